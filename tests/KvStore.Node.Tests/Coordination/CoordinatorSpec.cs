@@ -98,7 +98,7 @@ public sealed class CoordinatorSpec : ActorSpec
     public async Task Requests_share_aggregates_which_stop_when_their_requests_have_ended()
     {
         const int requests = (2 * AggregateRequests.Capacity) + 1;
-        var coordinator = Sys.ActorOf(CoordinatorActor.Props(_context, requests), "coordinator");
+        var coordinator = Start(_context, requests);
         for (var i = 0; i < requests; i++) coordinator.Tell(Get(), TestActor);
         var open = Enumerable.Range(0, requests).Select(_ => AwaitRead()).ToList();
         Assert.InRange(open.DistinctBy(request => request.Aggregate.Path.Name).Count(), 3, requests / 4);
@@ -153,7 +153,7 @@ public sealed class CoordinatorSpec : ActorSpec
         coordinator.Tell(PutOf(key) with { ForwardedAtEpoch = ring.Epoch.Next() }, TestActor);
         ExpectMsg<ReplicaMessages.MintReplica>();
         coordinator.Tell(DoOf(key) with { ForwardedAtEpoch = ring.Epoch.Next() }, TestActor);
-        ExpectMsg<LogActor.Run>();
+        ExpectMsg<LogRequest>();
     }
 
     [Fact]
@@ -185,7 +185,7 @@ public sealed class CoordinatorSpec : ActorSpec
         var calls = new ClientCalls(_context, extension: null, () => TimeSpan.Zero);
         var request = DoOf(bucket => new BucketKey(bucket, Key.Of("k"))) with { Command = new RegisterCommand.Put(new byte[1]) };
         Assert.True(_context.LogSlots.TryTake());
-        var call = calls.Begin(new LogActor.Run(default, request), client)!;
+        var call = calls.Begin(new LogRequest(default, request), client)!;
         call.Identity = call.Identity with { ProposedVersion = isProposed ? 1 : null };
 
         calls.Relay(new LogEffect.Relay(call, other.Id));
@@ -193,7 +193,7 @@ public sealed class CoordinatorSpec : ActorSpec
         LastSender.Tell(new ClientProtocol.Busy(request.Request));
 
         Assert.Equal(isProposed, ((ClientProtocol.StrongKeyRequest)relayed.Request).IsRepeat);
-        Assert.Equal(call.Identity, calls.Begin(new LogActor.Run(default, relayed.Request, relayed), client)!.Identity);
+        Assert.Equal(call.Identity, calls.Begin(new LogRequest(default, relayed.Request, relayed), client)!.Identity);
 
         if (isProposed) Assert.IsType<RegisterOutcome.Unknown>(client.ExpectMsg<ClientProtocol.StrongKeyDone>().Outcome);
         else client.ExpectMsg<ClientProtocol.Busy>();
@@ -229,8 +229,8 @@ public sealed class CoordinatorSpec : ActorSpec
     private ClientProtocol.StrongKeyRequest DoOf(Func<BucketName, BucketKey> key) =>
         new(Next(), key(Strong), new RegisterCommand.Get(), Budget);
 
-    private IActorRef Start(RequestContext context) =>
-        Sys.ActorOf(CoordinatorActor.Props(context, maxInFlight: 2), "coordinator");
+    private IActorRef Start(RequestContext context, int maxInFlight = 2) =>
+        new Coordinators(context, count: 1, maxInFlight, Sys.ActorOf).Actors[0];
 
     /// <summary>Asserts that two requests are accepted and the third is refused.</summary>
     private void HasTwoPlaces(IActorRef coordinator)

@@ -68,6 +68,9 @@ internal sealed class GetOperation
     /// <summary>The states that are merged into the outcome.</summary>
     public IEnumerable<SiblingSet> States => _answers.Where(known => Uses(known.Answer)).Select(known => known.Answer.Set);
 
+    /// <summary>Before <see cref="Start"/>, takes over a query that a <see cref="ReadRound"/> has sent.</summary>
+    public void OnAsked(NodeId node) => Set(node, State.Asked);
+
     /// <summary>Queries the primaries, or replies immediately if the quorum cannot be met.</summary>
     public void Start(List<GetEffect> effects)
     {

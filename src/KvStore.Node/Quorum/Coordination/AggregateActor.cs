@@ -8,31 +8,55 @@ namespace KvStore.Node.Coordination;
 
 /// <summary>
 /// /user/kv/coordinator/quorum-N: a short-lived actor that runs the quorum reads and writes that arrive at about the same time,
-/// and aggregates the replies of their replicas. Creating an actor costs more than a request's own work, so requests share one.
+/// and aggregates the replies of their replicas. Creating an actor costs more than a small batch's work, so batches share one.
 /// None of them waits for another. The actor stops when it is sealed and its last request has ended.
 /// <para>A request that throws ends alone, and its client times out with an unknown outcome. A violated invariant is escalated.
 /// </para>
 /// </summary>
 internal sealed class AggregateActor(AggregateRequests requests) : UntypedActor
 {
+    private readonly MessageBatcher _outbox = new();
     private int _open;
     private bool _isSealed;
 
     public static Props Props(AggregateRequests requests) =>
         Akka.Actor.Props.CreateBy(new RequestProducer<AggregateActor>(() => new AggregateActor(requests)));
 
+    /// <summary>Returns false for a failure that must be escalated.</summary>
+    public static bool EndsOnlyItsRequest(Exception failure) =>
+        KvSupervision.OfRequests.Decider.Decide(failure) == Directive.Stop;
+
+    /// <summary>Logs the failure of a request. Only code that runs in an aggregate may call it.</summary>
+    public static void LogFailure(Exception failure) =>
+        Context.GetLogger().Error(failure, "A request has failed, and its outcome is unknown");
+
     protected override void OnReceive(object message)
     {
         StageMeter.CountMessage(Stage.Quorum);
-        if (message is Seal) _isSealed = true;
-        else if (Sender is not RequestAddress address) Unhandled(message);
-        else if (requests.Find(address) is { } request) Run(request, message);
+        if (message is not MessageBatch batch) Handle(message, Sender);
+        else
+        {
+            foreach (var entry in batch.Entries) Handle(entry.Message, entry.Sender);
+        }
+        _outbox.Flush();
         if (_isSealed && _open == 0) Context.Stop(Self);
     }
 
     protected override void PostStop()
     {
-        foreach (var request in requests.Close()) request.OnEnded();
+        foreach (var request in requests.Close())
+        {
+            request.Outbox = _outbox;
+            request.OnEnded();
+        }
+        _outbox.Flush();
+    }
+
+    private void Handle(object message, IActorRef? sender)
+    {
+        if (message is Seal) _isSealed = true;
+        else if (sender is not RequestAddress address) Unhandled(message);
+        else if (requests.Find(address) is { } request) Run(request, message);
     }
 
     private void Run(QuorumRequest request, object message)
@@ -42,14 +66,15 @@ internal sealed class AggregateActor(AggregateRequests requests) : UntypedActor
             if (message is Start)
             {
                 _open++;
+                request.Outbox = _outbox;
                 request.OnStart();
             }
             else request.OnMessage(message);
             if (!request.IsFinished) return;
         }
-        catch (Exception failure) when (KvSupervision.OfRequests.Decider.Decide(failure) == Directive.Stop)
+        catch (Exception failure) when (EndsOnlyItsRequest(failure))
         {
-            Context.GetLogger().Error(failure, "A request has failed, and its outcome is unknown");
+            LogFailure(failure);
         }
         _open--;
         requests.Remove(request);

@@ -7,7 +7,7 @@ namespace KvStore.Node.Coordination;
 /// Starts quorum requests in the coordinator's newest <see cref="AggregateActor"/>, and replaces that actor when it is full or
 /// has accepted requests for <see cref="OpenFor"/>. Owned by the coordinator actor, which passes it its alarms.
 /// </summary>
-internal sealed class Aggregates(IActorContext coordinator, Alarms alarms)
+internal sealed class Aggregates(IActorContext coordinator, Alarms alarms, MessageBatcher outbox)
 {
     private static readonly TimeSpan OpenFor = TimeSpan.FromMilliseconds(100);
 
@@ -24,7 +24,7 @@ internal sealed class Aggregates(IActorContext coordinator, Alarms alarms)
             _newest = (coordinator.ActorOf(AggregateActor.Props(requests), $"quorum-{++_started}"), requests);
             alarms.Set(ref _sealing, OpenFor, coordinator.Self);
         }
-        request.Self.Tell(AggregateActor.Start.Instance, ActorRefs.NoSender);
+        outbox.Tell(request.Self, AggregateActor.Start.Instance, ActorRefs.NoSender);
     }
 
     public void OnAlarm(Alarm alarm)
@@ -36,6 +36,8 @@ internal sealed class Aggregates(IActorContext coordinator, Alarms alarms)
 
     private void Seal()
     {
+        // The seal must not overtake the start of a request.
+        outbox.Flush();
         _newest?.Actor.Tell(AggregateActor.Seal.Instance, ActorRefs.NoSender);
         _newest = null;
     }

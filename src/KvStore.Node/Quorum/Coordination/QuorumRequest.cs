@@ -1,13 +1,18 @@
+using KvStore.Node.Actors;
+
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// One quorum read, write or batch of commands, which runs in an <see cref="AggregateActor"/>. Only the aggregate calls its
-/// methods.
+/// A batch of reads, writes or commands, or a single read, which runs in an <see cref="AggregateActor"/>. Once it has been added,
+/// only the aggregate calls its methods.
 /// </summary>
 internal abstract class QuorumRequest
 {
     /// <summary>The address to which its replies and timeouts are sent. Set when it is added to an aggregate.</summary>
     public RequestAddress Self { get; set; } = null!;
+
+    /// <summary>The aggregate's outgoing messages, which it sends after each pass. Set before <see cref="OnStart"/>.</summary>
+    public MessageBatcher Outbox { get; set; } = null!;
 
     /// <summary>Whether it needs no more messages. The aggregate then calls <see cref="OnEnded"/>.</summary>
     public bool IsFinished { get; protected set; }

@@ -90,6 +90,17 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
         return true;
     }
 
+    /// <summary>Hedges now if its time has come, which saves waiting for the scheduler's next tick.</summary>
+    public void HedgeIfDue()
+    {
+        if (!_timers.TakeHedge(context.Alarms.Now)) return;
+        _operation.OnHedge(_effects);
+        Perform();
+    }
+
+    /// <summary>Repeats the query to a node whose reply was unusable.</summary>
+    public void ReadAgain(NodeId node) => Perform(new GetEffect.SendRead(node, PreferenceList.Epoch), timersFrom: null);
+
     /// <summary>Cancels the timeouts, and discards the effects that have not been performed.</summary>
     public virtual void Stop()
     {
@@ -104,6 +115,25 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
     /// <param name="monotonic">Whether to repair before replying.</param>
     protected void StartRead(IActorRef self, Quorum quorum, int initialFanout, bool monotonic)
     {
+        CreateOperation(self, quorum, initialFanout, monotonic);
+        _operation.Start(_effects);
+        Perform();
+    }
+
+    /// <summary>Starts a read whose first queries were sent at the given time, from which its timers count.</summary>
+    protected void ContinueRead(IActorRef self, Quorum quorum, IEnumerable<NodeId> asked, TimeSpan sentAt)
+    {
+        CreateOperation(self, quorum, quorum.R, monotonic: false);
+        foreach (var node in asked) _operation.OnAsked(node);
+        _operation.Start(_effects);
+        Perform(sentAt);
+    }
+
+    /// <summary>Handles the outcome. Read repair follows, unless this calls <see cref="Stop"/>.</summary>
+    protected abstract void OnOutcome(GetOutcome outcome);
+
+    private void CreateOperation(IActorRef self, Quorum quorum, int initialFanout, bool monotonic)
+    {
         var options = new ReadOptions
         {
             Deadline = timeout,
@@ -116,21 +146,16 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
         };
         (Self, _operation) = (self, new GetOperation(PreferenceList, quorum, context.Reaches, options));
         _effects.Clear();
-        _operation.Start(_effects);
-        Perform();
     }
 
-    /// <summary>Handles the outcome. Read repair follows, unless this calls <see cref="Stop"/>.</summary>
-    protected abstract void OnOutcome(GetOutcome outcome);
-
-    private void Perform()
+    private void Perform(TimeSpan? timersFrom = null)
     {
-        for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
+        for (var i = 0; i < _effects.Count; i++) Perform(_effects[i], timersFrom);
         _effects.Clear();
         if (!IsFinished) _timers.Arm(context.Alarms, Self);
     }
 
-    private void Perform(GetEffect effect)
+    private void Perform(GetEffect effect, TimeSpan? timersFrom)
     {
         switch (effect)
         {
@@ -149,10 +174,10 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
                     Self);
                 break;
             case GetEffect.StartTimer timer:
-                _timers.StartDeadline(context.Alarms.Now + timer.After);
+                _timers.StartDeadline((timersFrom ?? context.Alarms.Now) + timer.After);
                 break;
             case GetEffect.StartHedgeTimer timer:
-                _timers.StartHedge(context.Alarms.Now + timer.After);
+                _timers.StartHedge((timersFrom ?? context.Alarms.Now) + timer.After);
                 break;
             case GetEffect.Reply reply:
                 OnOutcome(reply.Outcome);

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Node.Actors;
 
 namespace KvStore.Node.Coordination;
 
@@ -8,7 +9,7 @@ namespace KvStore.Node.Coordination;
 /// <para>It does not refer to the request. A link keeps the address until the peer replies, and the ended requests of a hung peer
 /// would otherwise survive garbage collections and lengthen their pauses.</para>
 /// </summary>
-internal sealed class RequestAddress(IActorRef aggregate, int index) : MinimalActorRef
+internal sealed class RequestAddress(IActorRef aggregate, int index) : MinimalActorRef, IBatchedAddress
 {
     /// <summary>The actor that runs the request.</summary>
     public IActorRef Aggregate => aggregate;
@@ -19,6 +20,12 @@ internal sealed class RequestAddress(IActorRef aggregate, int index) : MinimalAc
     public override ActorPath Path => aggregate.Path / $"request-{index}";
 
     public override IActorRefProvider Provider => ((IInternalActorRef)aggregate).Provider;
+
+    public IActorRef Resolve(ref object message, ref IActorRef? sender)
+    {
+        sender = this;
+        return aggregate;
+    }
 
     protected override void TellInternal(object message, IActorRef? sender) => aggregate.Tell(message, this);
 }

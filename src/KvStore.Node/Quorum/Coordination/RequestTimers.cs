@@ -26,6 +26,14 @@ internal struct RequestTimers()
 
     public void StartDeadline(TimeSpan at) => _deadline = at;
 
+    /// <summary>Ends the hedge timer if it is due, and returns whether it was.</summary>
+    public bool TakeHedge(TimeSpan now)
+    {
+        if (_hedgeAt > now) return false;
+        _hedgeAt = Never;
+        return true;
+    }
+
     /// <summary>Sets the alarm, unless it is already set early enough.</summary>
     public void Arm(Alarms alarms, IActorRef recipient)
     {

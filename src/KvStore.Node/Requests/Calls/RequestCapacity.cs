@@ -3,8 +3,9 @@ using KvStore.Core;
 namespace KvStore.Node.Calls;
 
 /// <summary>
-/// Counts and limits the requests that a coordinator has in flight. Only the coordinator takes slots; any thread may release one.
-/// It survives a restart of the coordinator, whose old children release their slots when they stop.
+/// Counts and limits the requests that a node's coordinators have in flight. Each checks before it takes a slot, so each further
+/// coordinator can exceed the limit by one. It survives their restarts: old children release their slots when they stop.
+/// Thread-safe.
 /// </summary>
 internal sealed class RequestCapacity(int count)
 {
@@ -16,5 +17,5 @@ internal sealed class RequestCapacity(int count)
 
     public void Take() => Interlocked.Increment(ref _taken);
 
-    public void Release() => Invariant.Check(Interlocked.Decrement(ref _taken) >= 0);
+    public void Release(int slots = 1) => Invariant.Check(Interlocked.Add(ref _taken, -slots) >= 0);
 }

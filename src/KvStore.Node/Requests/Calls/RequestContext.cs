@@ -18,7 +18,7 @@ using KvStore.Node.Settings;
 
 namespace KvStore.Node.Calls;
 
-/// <summary>The immutable dependencies that the requests of one coordinator share.</summary>
+/// <summary>The immutable dependencies that the requests of one node share.</summary>
 /// <param name="Current">The current ring. It is set before the first request.</param>
 /// <param name="RingOwner">The ring owner actor, which can fetch a newer ring.</param>
 /// <param name="Peers">The other nodes.</param>
@@ -48,6 +48,9 @@ internal sealed record RequestContext(
         get;
         init => (field, IsOverdue) = (value, node => value.Now - Peers.Find(node)?.OldestRequestAt > Timeouts.Replica);
     }
+
+    /// <summary>Sends an actor a message after the work that is already queued, which ends the actor's batch.</summary>
+    public Action<IActorRef, object> TellAfterOthers { get; init; } = static (to, message) => to.Tell(message);
 
     /// <summary>The node's clock, for expiry.</summary>
     public required NodeClock Clock { get; init; }

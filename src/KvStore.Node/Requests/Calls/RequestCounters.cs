@@ -67,10 +67,10 @@ public sealed class RequestCounters
         WonElections.Add(1);
     }
 
-    internal void OnStarted(string kind)
+    internal void OnStarted(string kind, int count = 1)
     {
-        Interlocked.Increment(ref _started);
-        StartedRequests.Add(1, new KeyValuePair<string, object?>("kind", kind));
+        Interlocked.Add(ref _started, count);
+        StartedRequests.Add(count, new KeyValuePair<string, object?>("kind", kind));
     }
 
     internal static void OnRefused(string reason)

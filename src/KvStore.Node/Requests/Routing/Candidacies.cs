@@ -13,19 +13,18 @@ namespace KvStore.Node.Routing;
 /// Performs the effects of each partition's <see cref="Election"/>, and holds the terms that this node has won. Owned by the
 /// coordinator actor, and used only on its thread.
 /// </summary>
-internal sealed class Candidacies(RequestContext context, IActorRef coordinator)
+internal sealed class Candidacies(RequestContext context, IActorRef coordinator, PartitionViews views)
 {
     /// <summary>The number of lookups of one partition that await a result. Older ones have been repeated since.</summary>
     private const int MaxLookups = 256;
 
     private readonly Dictionary<PartitionId, (Election Election, Queue<(IActorRef Sender, NodeId Via)> Lookups)> _partitions = [];
     private readonly List<ElectionEffect> _effects = [];
-    private readonly PartitionViews _views = new(context);
 
     /// <summary>Returns the mandate for a term, or null if this node cannot lead in it.</summary>
     public Mandate? Find(PartitionId partition, Term term) =>
         _partitions.TryGetValue(partition, out var known) && known.Election.Mandate is { } mandate && mandate.Term == term
-        && _views.Of(partition) is var view && mandate.IsValidFor(view.PreferenceList) && view.ReachesMajority
+        && views.Of(partition) is var view && mandate.IsValidFor(view.PreferenceList) && view.ReachesMajority
             ? mandate
             : null;
 
@@ -47,21 +46,21 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator)
             _partitions.Add(lookup.Partition, known = (new Election(context.Self), new()));
         if (known.Lookups.Count == MaxLookups) known.Lookups.Dequeue();
         known.Lookups.Enqueue((sender, lookup.Via));
-        known.Election.OnLookup(lookup.MinTerm, _views.Of(lookup.Partition), _effects);
+        known.Election.OnLookup(lookup.MinTerm, views.Of(lookup.Partition), _effects);
         Perform(lookup.Partition);
     }
 
     public void OnPreVote(LeaderProtocol.PreVoteCast cast)
     {
         if (!_partitions.TryGetValue(cast.Partition, out var known)) return;
-        known.Election.OnPreVote(cast.Node, cast.Round, cast.Vote, _views.Of(cast.Partition), _effects);
+        known.Election.OnPreVote(cast.Node, cast.Round, cast.Vote, views.Of(cast.Partition), _effects);
         Perform(cast.Partition);
     }
 
     public void OnPromised(LeaderProtocol.TermPromised promised)
     {
         if (!_partitions.TryGetValue(promised.Partition, out var known)) return;
-        known.Election.OnPromised(promised.Node, promised.Term, _views.Of(promised.Partition), _effects);
+        known.Election.OnPromised(promised.Node, promised.Term, views.Of(promised.Partition), _effects);
         Perform(promised.Partition);
     }
 

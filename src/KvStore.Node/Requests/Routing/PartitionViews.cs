@@ -1,17 +1,56 @@
+using System.Runtime.InteropServices;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Node.Calls;
 
 namespace KvStore.Node.Routing;
 
-/// <summary>Creates this node's current view of a partition, without allocating.</summary>
-internal sealed class PartitionViews(RequestContext context)
+/// <summary>
+/// This node's view of the partitions during one pass over a batch. The clock and each node's reachability are read once for the
+/// whole pass. Not thread-safe.
+/// </summary>
+internal sealed class PartitionViews
 {
-    private readonly Func<NodeId, bool> _isReachable = context.IsReachable;
+    /// <summary>Beyond this many nodes, searching the list would cost more than it saves.</summary>
+    private const int MaxRemembered = 12;
+
+    private readonly RequestContext _context;
+    private readonly List<(NodeId Node, bool IsReachable)> _known = [];
+
+    public PartitionViews(RequestContext context)
+    {
+        _context = context;
+        IsReachable = Reaches;
+        IsHealthy = node => Reaches(node) && !context.Peers.Health.IsSlow(node);
+    }
+
+    /// <summary>The time at which the pass began.</summary>
+    public TimeSpan Now { get; private set; }
+
+    public Func<NodeId, bool> IsReachable { get; }
+
+    public Func<NodeId, bool> IsHealthy { get; }
+
+    public void Begin()
+    {
+        Now = _context.Alarms.Now;
+        _known.Clear();
+    }
 
     public PartitionView Of(PartitionId partition)
     {
-        var ring = context.Ring;
-        return new PartitionView(ring.PreferenceList(partition, ring.Replicas), _isReachable, context.IsSlow, context.Alarms.Now);
+        var ring = _context.Ring;
+        return new PartitionView(ring.PreferenceList(partition, ring.Replicas), IsReachable, _context.IsSlow, Now);
+    }
+
+    private bool Reaches(NodeId node)
+    {
+        foreach (ref var known in CollectionsMarshal.AsSpan(_known))
+        {
+            if (known.Node == node) return known.IsReachable;
+        }
+        var isReachable = _context.IsReachable(node);
+        if (_known.Count < MaxRemembered) _known.Add((node, isReachable));
+        return isReachable;
     }
 }

@@ -19,16 +19,17 @@ namespace KvStore.Node.Routing;
 /// </summary>
 /// <param name="context">The coordinator's context.</param>
 /// <param name="coordinator">The coordinator actor, which receives the router's replies and alarms and passes them to it.</param>
+/// <param name="views">The coordinator's view during its current pass.</param>
+/// <param name="outbox">The coordinator's outgoing messages.</param>
 /// <param name="runHere">Handles an attempt whose first hop is this node.</param>
 /// <param name="runWithoutTerm">Handles a client's request for which no leader can be elected.</param>
 internal sealed class RequestRouter(
-    RequestContext context, IActorRef coordinator, Action<LeaderProtocol.RoutedRequest, IActorRef> runHere,
-    Action<RoutedClientCall> runWithoutTerm)
+    RequestContext context, IActorRef coordinator, PartitionViews views, MessageBatcher outbox,
+    Action<LeaderProtocol.RoutedRequest, IActorRef> runHere, Action<RoutedClientCall> runWithoutTerm)
 {
     private readonly PartitionRoute?[] _routes = new PartitionRoute?[context.Ring.PartitionCount];
     private readonly SortedSet<int> _ticking = [];
     private readonly List<RouteEffect> _effects = [];
-    private readonly PartitionViews _views = new(context);
     private Ring _ring = context.Ring;
     private Alarm? _alarm;
 
@@ -96,7 +97,7 @@ internal sealed class RequestRouter(
     private PartitionView ViewOf(PartitionId partition)
     {
         if (context.Ring is var ring && !ReferenceEquals(ring, _ring)) OnRing(ring);
-        return _views.Of(partition);
+        return views.Of(partition);
     }
 
     private void OnRing(Ring ring)
@@ -114,7 +115,7 @@ internal sealed class RequestRouter(
         foreach (var effect in _effects) Perform(effect, partition, now);
         _effects.Clear();
         if (_routes[partition.Value]!.NeedsTick) _ticking.Add(partition.Value);
-        else _ticking.Remove(partition.Value);
+        else if (_ticking.Count > 0) _ticking.Remove(partition.Value);
         if (_ticking.Count > 0 && _alarm is null) context.Alarms.Set(ref _alarm, PartitionRoute.TickInterval, coordinator);
     }
 
@@ -152,6 +153,6 @@ internal sealed class RequestRouter(
             call.Term, call.EarlierLeaders, call.Deadline - call.ArrivedAt, call.Deadline - now, call.Request);
         var replyTo = new AttemptRef(coordinator, call, call.Attempts);
         if (call.Via == context.Self) runHere(routed, replyTo);
-        else context.Peers.Link(call.Via).Tell(routed, replyTo);
+        else outbox.Tell(context.Peers.Link(call.Via), routed, replyTo);
     }
 }

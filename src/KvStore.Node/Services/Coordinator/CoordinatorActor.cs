@@ -18,17 +18,18 @@ using KvStore.Node.Health;
 using KvStore.Node.Leaders;
 using KvStore.Node.PartitionLogs;
 using KvStore.Node.Routing;
-using KvStore.Node.Settings;
 using KvStore.Node.Transactions;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
+using static KvStore.Node.Coordinator.Admission;
 
 namespace KvStore.Node.Coordinator;
 
 /// <summary>
-/// /user/kv/coordinator: routes client requests. A plain read or write (a Get or Put message) runs in a short-lived
+/// /user/kv/coordinator: routes the client requests of its share of the partitions (<see cref="Coordinators"/>).
+/// The plain reads and writes (Get and Put messages) of one loop iteration run as batches in a short-lived
 /// <see cref="AggregateActor"/>. A command (a Redis command that is evaluated at the leader) goes to a
-/// <see cref="LeaderActor"/>, and a request on strong keys to the partition's <see cref="LogActor"/>.
+/// <see cref="LeaderActor"/>, and a request on strong keys to the partition's <see cref="LogDriver"/>.
 /// <para>Writes and commands run at the leader of their partition, so that only replicas assign write IDs (dots), a hot key does
 /// not accumulate siblings, and proposers of a strong key do not compete. The <see cref="RequestRouter"/> takes them to an
 /// elected leader. If the bucket does not use terms (elections), or no majority of the primaries is reachable, they are forwarded
@@ -46,26 +47,34 @@ internal sealed class CoordinatorActor : UntypedActor
     private readonly RequestRouter _router;
     private readonly Candidacies _candidacies;
     private readonly Aggregates _aggregates;
+    private readonly OpenBatches _batches;
+    private readonly Admission _admission;
+    private readonly BucketRequests _buckets;
+    private readonly PartitionViews _views;
+    private readonly Coordinators _all;
+    private readonly int _number;
+    private readonly MessageBatcher _outbox = new();
     private readonly LeaderTable _leaders = new();
     private readonly HashSet<IActorRef> _closingLeaders = [];
     private IActorRef? _closeRequester;
+    private bool _isIterationOpen;
     private long _started;
 
-    public CoordinatorActor(RequestContext context, RequestCapacity capacity)
+    public CoordinatorActor(RequestContext context, RequestCapacity capacity, Coordinators all, int number)
     {
-        (_context, _requestSlots) = (context, capacity);
-        _candidacies = new Candidacies(context, Self);
-        _router = new RequestRouter(context, Self, OnRouted, RunWithoutTerm);
-        _aggregates = new Aggregates(Context, context.Alarms);
+        (_context, _requestSlots, _all, _number, _views) = (context, capacity, all, number, new PartitionViews(context));
+        _candidacies = new Candidacies(context, Self, _views);
+        _router = new RequestRouter(context, Self, _views, _outbox, OnRouted, RunWithoutTerm);
+        _aggregates = new Aggregates(Context, context.Alarms, _outbox);
+        _batches = new OpenBatches(context, capacity, _aggregates, _views);
+        _admission = new Admission(context, capacity, Context);
+        _buckets = new BucketRequests(context, capacity, _admission);
     }
 
-    private TimeSpan Now => _context.Alarms.Now;
+    private TimeSpan Now => _views.Now;
 
-    public static Props Props(RequestContext context, int maxInFlight)
-    {
-        var capacity = new RequestCapacity(maxInFlight);
-        return LocalProps.Of(() => new CoordinatorActor(context, capacity));
-    }
+    public static Props Props(RequestContext context, RequestCapacity capacity, Coordinators all, int number) =>
+        LocalProps.Of(() => new CoordinatorActor(context, capacity, all, number));
 
     /// <summary>Releases the slot of a child that failed to initialize, because it sends no <c>RequestEnded</c>.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(failure =>
@@ -94,44 +103,90 @@ internal sealed class CoordinatorActor : UntypedActor
     {
         Context.System.EventStream.Unsubscribe(Self);
         _router.Stop();
+        _batches.Stop();
         _aggregates.Stop();
     }
 
     protected override void OnReceive(object message)
     {
         StageMeter.CountMessage(Stage.Coordinator);
+        _views.Begin();
+        try
+        {
+            if (message is MessageBatch batch) HandleAll(batch.Entries);
+            else Handle(message, Sender);
+        }
+        finally
+        {
+            _outbox.Flush();
+        }
+        if (_batches.IsEmpty || _isIterationOpen) return;
+        _isIterationOpen = true;
+        _context.TellAfterOthers(Self, IterationEnded.Instance);
+    }
+
+    private void HandleAll(Envelope[] entries)
+    {
+        var next = 0;
+        try
+        {
+            while (next < entries.Length)
+            {
+                var entry = entries[next++];
+                Handle(entry.Message, entry.Sender ?? Context.System.DeadLetters);
+            }
+        }
+        finally
+        {
+            // After a failure, the restarted actor handles the rest.
+            if (next < entries.Length) Self.Tell(new MessageBatch(entries[next..]));
+        }
+    }
+
+    private void Handle(object message, IActorRef sender)
+    {
+        if (_all.NumberFor(message) is { } owner && owner != _number)
+        {
+            // Inside a batch, a remote client's request is not filtered a second time.
+            _all.Actors[owner].Tell(new MessageBatch([new Envelope(message, sender)]));
+            return;
+        }
         switch (message)
         {
-            case ClientProtocol.Get get: OnGet(get, Sender); break;
-            case ClientProtocol.Put put: OnPut(put, ArrivalOf(put)); break;
-            case LeaderProtocol.RoutedRequest routed: OnRouted(routed, Sender); break;
-            case ClientProtocol.RunCommand command: OnClientCommand(command); break;
+            case ClientProtocol.Get get: OnGet(get, sender); break;
+            case ClientProtocol.Put put: OnPut(put, ArrivalOf(put, sender)); break;
+            case LeaderProtocol.RoutedRequest routed: OnRouted(routed, sender); break;
+            case ClientProtocol.RunCommand command: OnClientCommand(command, sender); break;
+            case IterationEnded:
+                _isIterationOpen = false;
+                _batches.Start();
+                break;
             case StartBatch start: _aggregates.Start(start.Batch); break;
-            case ClientProtocol.StrongKeyRequest request: OnRegister(request, ArrivalOf(request)); break;
-            case LogProtocol.RelayedRequest relayed: RunStrong(relayed.Request, Sender, relayed); break;
-            case InternalCommand own: OnCommand(own.Command, new Arrival(Sender)); break;
-            case ClientProtocol.ListKeys list: OnList(list); break;
-            case CountKeys count: OnCount(count); break;
-            case ClientProtocol.ChangeBucket change: OnChangeBucket(change); break;
-            case ClientProtocol.GetRing ask: OnGetRing(ask); break;
-            case AnnouncementProtocol.Watch watch: _context.Announcements.Actor.Forward(watch); break;
-            case WaitingRequest.Resumed resumed: OnResumed(resumed.Request, resumed.Budget); break;
-            case TransactionsActor.Run transaction: _context.Transactions().Forward(transaction); break;
+            case ClientProtocol.StrongKeyRequest request: OnRegister(request, ArrivalOf(request, sender)); break;
+            case LogProtocol.RelayedRequest relayed: RunStrong(relayed.Request, sender, relayed); break;
+            case InternalCommand own: OnCommand(own.Command, new Arrival(sender)); break;
+            case ClientProtocol.ListKeys list: _buckets.OnList(list, sender); break;
+            case CountKeys count: _buckets.OnCount(count, sender); break;
+            case ClientProtocol.ChangeBucket change: _buckets.OnChangeBucket(change, sender); break;
+            case ClientProtocol.GetRing ask: OnGetRing(ask, sender); break;
+            case AnnouncementProtocol.Watch watch: _context.Announcements.Actor.Tell(watch, sender); break;
+            case WaitingRequest.Resumed resumed: OnResumed(resumed.Request, resumed.Budget, sender); break;
+            case TransactionsActor.Run transaction: _context.Transactions().Tell(transaction, sender); break;
             case TransactionsActor.AwaitRelease released: OnReleased(released); break;
             case RequestEnded: _requestSlots.Release(); break;
             case AttemptRef.Failed failed: _router.OnAttemptFailed(failed); break;
             case LeaderProtocol.LeaderFound found: _router.OnLeaderFound(found); break;
             case AvailabilityChanged: _router.OnAvailabilityChanged(); break;
             case Alarm alarm: OnAlarm(alarm); break;
-            case LeaderProtocol.FindLeader lookup: _candidacies.OnLookup(lookup, Sender); break;
+            case LeaderProtocol.FindLeader lookup: _candidacies.OnLookup(lookup, sender); break;
             case LeaderProtocol.PreVoteCast vote: _candidacies.OnPreVote(vote); break;
             case LeaderProtocol.TermPromised promised: _candidacies.OnPromised(promised); break;
             case ReplicaProtocol.ReplicaRefused: break; // a voter is asked again at the next lookup
             case ReplicaProtocol.LeadershipRequest ask when ask.Partition.Value < _context.Ring.PartitionCount:
-                Leader(ask.Partition).Actor.Forward(ask);
+                Leader(ask.Partition).Actor.Tell(ask, sender);
                 break;
             case CloseLeaders: OnClose(); break;
-            case LeaderActor.LeaderClosed: OnLeaderClosed(Sender); break;
+            case LeaderActor.LeaderClosed: OnLeaderClosed(sender); break;
             case Terminated ended: OnTerminated(ended.ActorRef); break;
             default: Unhandled(message); break;
         }
@@ -149,13 +204,13 @@ internal sealed class CoordinatorActor : UntypedActor
         OnLeaderClosed(leader);
     }
 
-    private Arrival ArrivalOf(ClientProtocol.ILeaderRequest request) => new(FullDiskReply.For(Sender, _context, request));
+    private Arrival ArrivalOf(ClientProtocol.ILeaderRequest request, IActorRef sender) =>
+        new(FullDiskReply.For(sender, _context, request));
 
     private void OnGet(ClientProtocol.Get get, IActorRef client, bool hasWaited = false)
     {
-        if (!Admit(get, client, asRegister: false, get.Quorum, out _, out var quorum)) return;
-        var preferenceList = PreferenceListOf(get.Key, quorum);
-        Start(new QuorumRead(_context, preferenceList, quorum, get, client, _requestSlots) { HasWaited = hasWaited }, "get");
+        if (!_admission.Admit(get, client, asRegister: false, get.Quorum, out _, out var quorum)) return;
+        _batches.AddRead(PreferenceListOf(get.Key, quorum), quorum, get, client, hasWaited);
     }
 
     /// <summary>Repeats a plain read or write whose key was reserved.</summary>
@@ -205,8 +260,10 @@ internal sealed class CoordinatorActor : UntypedActor
     private bool TryRoute(
         ClientProtocol.ILeaderRequest request, PreferenceList preferenceList, Quorum quorum, bool isStrong, in Arrival arrival)
     {
-        if (!arrival.MayRoute || !Mandate.IsRequired(_context.Ring, preferenceList, quorum)) return false;
-        if (_router.Waiting >= _requestSlots.Limit) RefuseAsBusy(request, arrival.ReplyTo);
+        // A bucket that has appeared since this coordinator was chosen may place the key in another partition.
+        if (_all.NumberOf(preferenceList.Partition) != _number) RefuseAsBusy(request, arrival.ReplyTo);
+        else if (!arrival.MayRoute || !Mandate.IsRequired(_context.Ring, preferenceList, quorum)) return false;
+        else if (_router.Waiting * _all.Actors.Count >= _requestSlots.Limit) RefuseAsBusy(request, arrival.ReplyTo);
         else _router.Route(request, preferenceList.Partition, isStrong, arrival.ReplyTo);
         return true;
     }
@@ -219,8 +276,8 @@ internal sealed class CoordinatorActor : UntypedActor
             Refuse(put, client, InternalBuckets.Refusal(put.Key.Bucket));
             return;
         }
-        if (!Admit(put, client, asRegister: false, put.Quorum, out var bucket, out var quorum)
-            || !AdmitValue(put, client, put.Value))
+        if (!_admission.Admit(put, client, asRegister: false, put.Quorum, out var bucket, out var quorum)
+            || !_admission.AdmitValue(put, client, put.Value))
             return;
         if (!_context.Contexts.TryOpen(put.Key, put.Context.Span, out var context, out var error))
         {
@@ -248,7 +305,7 @@ internal sealed class CoordinatorActor : UntypedActor
                 Mandate = arrival.Mandate,
                 EarlierAttempts = arrival.EarlierAttempts,
             };
-            Start(new QuorumWrite(_context, preferenceList, quorum, write, client, _requestSlots), "put");
+            _batches.AddWrite(preferenceList, quorum, write, client);
         }
     }
 
@@ -260,8 +317,8 @@ internal sealed class CoordinatorActor : UntypedActor
             Refuse(request, client, InternalBuckets.Refusal(request.Key.Bucket));
             return;
         }
-        if (!Admit(request, client, asRegister: true, asked: null, out _, out var quorum)
-            || !AdmitValue(request, client, request.Command.NewData))
+        if (!_admission.Admit(request, client, asRegister: true, asked: null, out _, out var quorum)
+            || !_admission.AdmitValue(request, client, request.Command.NewData))
             return;
         var preferenceList = PreferenceListOf(request.Key, quorum);
         if (TryRoute(request, preferenceList, quorum, isStrong: true, arrival)) return;
@@ -277,13 +334,13 @@ internal sealed class CoordinatorActor : UntypedActor
     /// Rejects client writes to internal buckets. A command that another node forwards is not checked again: it may be an
     /// <see cref="InternalCommand"/> of that node, and the wire format does not mark those.
     /// </summary>
-    private void OnClientCommand(ClientProtocol.RunCommand request)
+    private void OnClientCommand(ClientProtocol.RunCommand request, IActorRef sender)
     {
-        if (request.Key.Bucket.IsReserved && Sender is not Links.ReplyRef && !InternalBuckets.OnlyReads(request))
-            Refuse(request, Sender, InternalBuckets.Refusal(request.Key.Bucket));
-        else if (IsOnlyForNodes(request) && Sender is not Links.ReplyRef)
-            Refuse(request, Sender, "The command is damaged. Nothing was done.");
-        else OnCommand(request, ArrivalOf(request));
+        if (request.Key.Bucket.IsReserved && sender is not Links.ReplyRef && !InternalBuckets.OnlyReads(request))
+            Refuse(request, sender, InternalBuckets.Refusal(request.Key.Bucket));
+        else if (IsOnlyForNodes(request) && sender is not Links.ReplyRef)
+            Refuse(request, sender, "The command is damaged. Nothing was done.");
+        else OnCommand(request, ArrivalOf(request, sender));
     }
 
     private static bool IsOnlyForNodes(ClientProtocol.RunCommand request) =>
@@ -293,8 +350,8 @@ internal sealed class CoordinatorActor : UntypedActor
     private void OnCommand(ClientProtocol.RunCommand request, in Arrival arrival)
     {
         var client = arrival.ReplyTo;
-        var isStrong = BucketOf(request) is { IsStrong: true };
-        if (!Admit(request, client, isStrong, asked: null, out var bucket, out var quorum)) return;
+        var isStrong = _admission.BucketOf(request) is { IsStrong: true };
+        if (!_admission.Admit(request, client, isStrong, asked: null, out var bucket, out var quorum)) return;
         var preferenceList = PreferenceListOf(request.Key, quorum);
         if (TryRoute(request, preferenceList, quorum, isStrong, arrival)) return;
         var leader = arrival.Mandate is not null ? _context.Self
@@ -342,7 +399,7 @@ internal sealed class CoordinatorActor : UntypedActor
             client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
         else if (!_context.LogSlots.TryTake()) RefuseAsBusy(request, client);
         else if (ring.PartitionOf(request.Key) is var partition)
-            _context.Logs.For(partition).Tell(new LogActor.Run(partition, request, relayed), client);
+            _outbox.Tell(_context.Logs.For(partition), new LogRequest(partition, request, relayed), client);
     }
 
     /// <summary>
@@ -382,57 +439,12 @@ internal sealed class CoordinatorActor : UntypedActor
         if (_closingLeaders.Remove(leader) && _closingLeaders.Count == 0) _closeRequester.Tell(new LeadersClosed());
     }
 
-    /// <summary>
-    /// Returns true if the request may run now. Otherwise rejects it, or delays it while the cluster version is too low.
-    /// </summary>
-    private bool Admit(
-        ClientProtocol.IClientRequest request, IActorRef client, bool asRegister, Quorum? asked, out BucketDefinition bucket,
-        out Quorum quorum)
+    private void OnResumed(ClientProtocol.IClientRequest request, TimeSpan budget, IActorRef sender)
     {
-        bucket = null!;
-        quorum = null!;
-        if (_requestSlots.IsFull) RefuseAsBusy(request, client);
-        else if (!VersionGate.IsOpen(_context.Ring)) Hold(request, client);
-        else if (BucketOf(request) is not { } found)
-            Refuse(request, client, BadRequestCodec.NoBucket(request.Key.Bucket));
-        else if (!found.Admits(asRegister, asked, out quorum, out var error)) Refuse(request, client, error);
-        else
-        {
-            bucket = found;
-            if (_context.Ring.CopiesOf(found) is var copies && copies != quorum.N)
-                quorum = Quorum.OfMajorities(copies, sloppy: false);
-            return true;
-        }
-        return false;
-    }
-
-    private BucketDefinition? BucketOf(ClientProtocol.IClientRequest request) =>
-        _context.Ring.Buckets.Find(request.Key.Bucket)
-        ?? (request is ClientProtocol.RunCommand { Key.Bucket.IsReserved: true, Kind: InvocationKind.Rows }
-            ? PartitionKeys.In(_context.Ring)
-            : null);
-
-    private void Hold(ClientProtocol.IClientRequest request, IActorRef client)
-    {
-        _requestSlots.Take();
-        Context.ActorOf(WaitingRequest.Props(_context, request, client), $"waiting-{++_started}");
-    }
-
-    private void OnResumed(ClientProtocol.IClientRequest request, TimeSpan budget)
-    {
-        if (request is ClientProtocol.Get get) OnGet(get with { Budget = budget }, Sender);
-        else if (request is ClientProtocol.ListKeys list) OnList(list with { Budget = budget });
+        if (request is ClientProtocol.Get get) OnGet(get with { Budget = budget }, sender);
+        else if (request is ClientProtocol.ListKeys list) _buckets.OnList(list with { Budget = budget }, sender);
         else if (request is ClientProtocol.ILeaderRequest change)
-            Dispatch(change, change.StartBy ?? Now + budget, budget, new Arrival(Sender));
-    }
-
-    private bool AdmitValue(ClientProtocol.IClientRequest request, IActorRef client, ReadOnlyMemory<byte>? value)
-    {
-        var (bytes, limit) = (value?.Length ?? 0, _context.MaxValueBytes);
-        if (bytes <= limit) return true;
-        Refuse(request, client, $"The value has {bytes} bytes, and this node's limit is {limit}. Nothing was done. "
-            + $"kv-store.limits.value-bytes can be set to {LimitSettings.LargestString} at most.");
-        return false;
+            Dispatch(change, change.StartBy ?? Now + budget, budget, new Arrival(sender));
     }
 
     /// <summary>
@@ -446,41 +458,9 @@ internal sealed class CoordinatorActor : UntypedActor
             ? _context.Self
             : PutOperation.ChooseCoordinator(preferenceList, _context.IsReachable);
 
-    private void OnList(ClientProtocol.ListKeys request)
+    private void OnGetRing(ClientProtocol.GetRing ask, IActorRef sender)
     {
-        if (_requestSlots.IsFull) Sender.Tell(new ClientProtocol.Busy(request.Request));
-        else if (!VersionGate.IsOpen(_context.Ring)) Hold(request, Sender);
-        else if (_context.Ring.Buckets.Find(request.Bucket) is not { } bucket)
-            Refuse(request, Sender, BadRequestCodec.NoBucket(request.Bucket));
-        else if (bucket.IsStrong) StartChild(StrongListing.Props(_context, request, Sender), "list");
-        else
-        {
-            var ring = _context.Ring;
-            var preferenceList = ring.PreferenceList(ring.PartitionOf(request.From.First), bucket.Quorum.N);
-            StartChild(
-                QuorumList.Props(_context, preferenceList, ring.PartitionCount, bucket, new QuorumList.Listing(request, Sender)),
-                "list");
-        }
-    }
-
-    private void OnCount(CountKeys request)
-    {
-        var ring = _context.Ring;
-        if (_requestSlots.IsFull || !VersionGate.IsOpen(ring) || ring.Buckets.Find(request.Bucket) is not { } bucket)
-            Sender.Tell(KeysCounted.Nothing(ring.PartitionCount));
-        else if (bucket.IsStrong) StartChild(StrongCount.Props(_context, request, Sender), "list");
-        else StartChild(QuorumCount.Props(_context, bucket, request, Sender), "list");
-    }
-
-    private void OnChangeBucket(ClientProtocol.ChangeBucket request)
-    {
-        if (_requestSlots.IsFull) Sender.Tell(new ClientProtocol.Busy(request.Request));
-        else StartChild(BucketRequest.Props(_context.RingOwner, request, Sender), "bucket");
-    }
-
-    private void OnGetRing(ClientProtocol.GetRing ask)
-    {
-        if (ask.Known < _context.Ring.Epoch) Sender.Tell(new ClientProtocol.RingReply(_context.Ring));
+        if (ask.Known < _context.Ring.Epoch) sender.Tell(new ClientProtocol.RingReply(_context.Ring));
     }
 
     private TimeSpan TimeToStart(ClientProtocol.ILeaderRequest request)
@@ -490,33 +470,7 @@ internal sealed class CoordinatorActor : UntypedActor
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
-    private static void RefuseAsBusy(ClientProtocol.IClientRequest request, IActorRef client)
-    {
-        RequestCounters.OnRefused("busy");
-        client.Tell(new ClientProtocol.Busy(request.Request));
-    }
-
-    private static void Refuse(ClientProtocol.IClientRequest request, IActorRef client, string reason)
-    {
-        RequestCounters.OnRefused("bad_request");
-        client.Tell(new ClientProtocol.BadRequest(request.Request, reason));
-    }
-
     private PreferenceList PreferenceListOf(BucketKey key, Quorum quorum) => _context.Ring.PreferenceList(key, quorum.N);
-
-    private void Start(QuorumRequest request, string kind)
-    {
-        _requestSlots.Take();
-        _context.Requests.OnStarted(kind);
-        _aggregates.Start(request);
-    }
-
-    private void StartChild(Props props, string kind)
-    {
-        _requestSlots.Take();
-        _context.Requests.OnStarted(kind);
-        Context.ActorOf(props, $"{kind}-{++_started}");
-    }
 
     /// <summary>
     /// Part of a graceful shutdown: rejects new commands and finishes those in flight. The reply is <see cref="LeadersClosed"/>.
@@ -527,4 +481,9 @@ internal sealed class CoordinatorActor : UntypedActor
     }
 
     public sealed class LeadersClosed : ILocalMessage;
+
+    private sealed class IterationEnded : ILocalMessage
+    {
+        public static readonly IterationEnded Instance = new();
+    }
 }

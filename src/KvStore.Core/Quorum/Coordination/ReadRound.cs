@@ -1,0 +1,134 @@
+using System.Numerics;
+using System.Runtime.InteropServices;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Coordination;
+
+/// <summary>
+/// The state machine for a batch of quorum reads, across partitions. It handles only the common case: each read asks as many
+/// healthy primaries as its quorum needs, and they return the same bytes. Any other read continues in a
+/// <see cref="GetOperation"/>, which takes over <see cref="AskedOf"/> and <see cref="AgreeingOf"/>. Not thread-safe.
+/// </summary>
+/// <param name="self">The coordinating node, which is asked first if it is a primary.</param>
+internal sealed class ReadRound(NodeId self)
+{
+    private readonly List<Read> _reads = [];
+
+    public enum Progress
+    {
+        Waiting,
+
+        /// <summary>The quorum is met, and <see cref="StateOf"/> is the result.</summary>
+        Agreed,
+
+        /// <summary>The reply was not counted, and the read needs a merge and a repair.</summary>
+        Differs,
+    }
+
+    /// <summary>The nodes to ask, each with the numbers of its reads in the order of its message.</summary>
+    public List<(NodeId Node, List<int> Reads)> Targets { get; } = [];
+
+    /// <summary>Adds a read under the next number. Returns false, and adds nothing, if too few primaries are healthy.</summary>
+    public bool TryAdd(PreferenceList preferenceList, Quorum quorum, Func<NodeId, bool> isHealthy)
+    {
+        var primaries = preferenceList.Primaries;
+        var (healthy, local, shared) = (0u, 0u, 0u);
+        for (var i = 0; i < primaries.Length; i++)
+        {
+            if (!isHealthy(primaries[i])) continue;
+            healthy |= 1u << i;
+            if (primaries[i] == self) local = 1u << i;
+            else if (ReadsAt(primaries[i]) is not null) shared |= 1u << i;
+        }
+        var needed = Math.Min(primaries.Length, Math.Max(quorum.R, quorum.PR));
+        if (BitOperations.PopCount(healthy) < needed) return false;
+
+        // Preferring the peers that other reads already ask saves messages.
+        var asked = Fill(Fill(local, shared, needed), healthy, needed);
+        for (var rest = asked; rest != 0; rest &= rest - 1)
+        {
+            var node = primaries[BitOperations.TrailingZeroCount(rest)];
+            if (ReadsAt(node) is { } reads) reads.Add(_reads.Count);
+            else Targets.Add((node, [_reads.Count]));
+        }
+        _reads.Add(new Read { PreferenceList = preferenceList, Asked = asked });
+        return true;
+    }
+
+    /// <summary>Returns the reads that a node is asked for, or null if there are none.</summary>
+    public List<int>? ReadsAt(NodeId node)
+    {
+        foreach (ref var target in CollectionsMarshal.AsSpan(Targets))
+        {
+            if (target.Node == node) return target.Reads;
+        }
+        return null;
+    }
+
+    /// <summary>Records a node's reply of any kind. Returns false unless it was awaited.</summary>
+    public bool OnReplied(int number, NodeId from)
+    {
+        ref var read = ref At(number);
+        var awaited = read.BitOf(from) & read.Asked & ~read.Replied;
+        read.Replied |= awaited;
+        return awaited != 0;
+    }
+
+    /// <summary>Counts the stored bytes of a complete primary, which are empty for an absent key.</summary>
+    public Progress OnState(int number, NodeId from, ReadOnlyMemory<byte> stored)
+    {
+        ref var read = ref At(number);
+        if (read.Agreeing == 0) read.State = stored;
+        else if (!read.State.Span.SequenceEqual(stored.Span)) return Progress.Differs;
+        read.Agreeing |= read.BitOf(from);
+        return read.Agreeing == read.Asked ? Progress.Agreed : Progress.Waiting;
+    }
+
+    public PreferenceList PreferenceListOf(int number) => At(number).PreferenceList;
+
+    public IEnumerable<NodeId> AskedOf(int number) => NodesOf(number, At(number).Asked);
+
+    /// <summary>Returns the nodes that have replied with <see cref="StateOf"/>.</summary>
+    public IEnumerable<NodeId> AgreeingOf(int number) => NodesOf(number, At(number).Agreeing);
+
+    public ReadOnlyMemory<byte> StateOf(int number) => At(number).State;
+
+    public OperationTally TallyOf(int number) => new(BitOperations.PopCount(At(number).Agreeing), 0, 0, 0, 0);
+
+    /// <summary>Drops the state of a read that has ended, so that a slow read does not keep the others' values alive.</summary>
+    public void OnEnded(int number) => At(number).State = default;
+
+    /// <summary>Adds the first candidates to a set until it has the size.</summary>
+    private static uint Fill(uint set, uint candidates, int size)
+    {
+        for (var rest = candidates; rest != 0 && BitOperations.PopCount(set) < size; rest &= rest - 1)
+            set |= 1u << BitOperations.TrailingZeroCount(rest);
+        return set;
+    }
+
+    private ref Read At(int number) => ref CollectionsMarshal.AsSpan(_reads)[number];
+
+    private IEnumerable<NodeId> NodesOf(int number, uint set) =>
+        PreferenceListOf(number).Primaries.Where((_, position) => (set & (1u << position)) != 0);
+
+    /// <summary>Each set has one bit for each position among the primaries.</summary>
+    private struct Read
+    {
+        public PreferenceList PreferenceList;
+        public ReadOnlyMemory<byte> State;
+        public uint Asked;
+        public uint Replied;
+        public uint Agreeing;
+
+        public readonly uint BitOf(NodeId node)
+        {
+            var primaries = PreferenceList.Primaries;
+            for (var i = 0; i < primaries.Length; i++)
+            {
+                if (primaries[i] == node) return 1u << i;
+            }
+            return 0;
+        }
+    }
+}

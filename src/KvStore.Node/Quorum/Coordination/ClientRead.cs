@@ -1,0 +1,56 @@
+using Akka.Actor;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Placement;
+using KvStore.Node.Calls;
+using KvStore.Node.Memory;
+using KvStore.Node.Settings;
+using KvStore.Node.Transactions;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>Coordinates one plain read, including read repair, and replies to its client.</summary>
+internal sealed class ClientRead(
+    RequestContext context, PreferenceList preferenceList, Quorum quorum, ClientProtocol.Get get, IActorRef client,
+    TimeSpan began)
+    : ReadDriver(context, preferenceList, get.Key, get.Budget)
+{
+    /// <summary>Whether the read has waited for reservations already. Later ones cannot have committed before it began.</summary>
+    public bool HasWaited { get; init; }
+
+    /// <summary>Records a read in the metrics, and returns the reply to its client.</summary>
+    public static IWireMessage Conclude(RequestContext node, ClientProtocol.Get get, GetOutcome outcome, TimeSpan took)
+    {
+        node.Requests.OnRead(outcome, took);
+        if (ProcessMemory.Guard is { } heap && outcome.State.ValueBytes() > RequestMemory.SmallBytes && heap.IsFull())
+        {
+            RequestCounters.OnRefused("busy");
+            return new ClientProtocol.Busy(get.Request);
+        }
+        var shown = Touches.Hide(outcome.State);
+        var isReadable = shown.IsPlain || (get.KnowsObjects && (get.KnowsStreams || !outcome.State.IsExtended));
+        var state = isReadable ? shown : ObjectView.PlainAt(shown, node.Clock.Now);
+        if (state is null && outcome.Result == GetResult.Done)
+            return ClientProtocol.BadRequest.WrongType(get.Request, ObjectView.HeadOf(outcome.State)?.Type);
+        return new ClientProtocol.GetDone(get.Request, outcome.Result, state ?? SiblingSet.Empty, outcome.Tally)
+        {
+            Context = get.WantsContext ? node.Contexts.Seal(get.Key, CausalContext.Of(outcome.State)) : default,
+        };
+    }
+
+    public void Start(IActorRef self) => StartRead(self, quorum, initialFanout: quorum.R, get.Monotonic);
+
+    /// <summary>Continues a read for which a batch has asked these nodes. The batch passes their replies on.</summary>
+    public void Continue(IActorRef self, IEnumerable<NodeId> asked) => ContinueRead(self, quorum, asked, began);
+
+    protected override void OnOutcome(GetOutcome outcome)
+    {
+        if (outcome.Result == GetResult.Done && !ReservedBy.IsEmpty && !HasWaited)
+            Node.Transactions().Tell(new TransactionsActor.AwaitRelease(get, new Arrival(client), began + get.Budget));
+        else client.Tell(Conclude(Node, get, outcome, Node.Alarms.Now - began));
+    }
+}

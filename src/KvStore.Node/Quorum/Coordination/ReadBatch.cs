@@ -1,0 +1,189 @@
+using System.Runtime.InteropServices;
+using Akka.Actor;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>
+/// Runs the plain reads of one loop iteration as one <see cref="ReadRound"/>, with one timer and one message to each node. A read
+/// that meets a refusal, a difference, a reservation or the timer continues as a <see cref="ClientRead"/>, with the replies that
+/// it has. Each read holds a request slot until it ends.
+/// </summary>
+internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, RingEpoch epoch) : QuorumRequest
+{
+    private const int MaxKeyBytes = 32 << 10;
+
+    private readonly ReadRound _round = new(context.Self);
+    private readonly List<Entry> _entries = [];
+    private TimeSpan _shortestBudget = TimeSpan.MaxValue;
+    private TimeSpan _longestBudget;
+    private TimeSpan _began;
+    private Alarm? _alarm;
+    private int _keyBytes;
+    private int _ended;
+    private int _released;
+
+    /// <summary>The epoch of the preference lists of all its reads.</summary>
+    public RingEpoch Epoch => epoch;
+
+    public int Count => _entries.Count;
+
+    public bool IsFull => Count == BatchProtocol.MaxEntries || _keyBytes >= MaxKeyBytes;
+
+    /// <summary>Returns false if the read is not the common case, and must run alone.</summary>
+    public bool TryAdd(
+        PreferenceList preferenceList, Quorum quorum, ClientProtocol.Get get, IActorRef client, Func<NodeId, bool> isHealthy)
+    {
+        if (get.Monotonic || get.Budget < context.Timeouts.Hedge || !_round.TryAdd(preferenceList, quorum, isHealthy))
+            return false;
+        _entries.Add(new Entry(get, quorum, client));
+        _keyBytes += get.Key.Key.Memory.Length;
+        if (get.Budget < _shortestBudget) _shortestBudget = get.Budget;
+        if (get.Budget > _longestBudget) _longestBudget = get.Budget;
+        return true;
+    }
+
+    public override void OnStart()
+    {
+        _began = context.Alarms.Now;
+        var hedge = context.Timeouts.Hedge;
+        context.Alarms.SetAt(ref _alarm, _began + (hedge > TimeSpan.Zero ? hedge : _shortestBudget), Self);
+        foreach (var (node, reads) in _round.Targets)
+        {
+            var keys = new BatchProtocol.ReadEntry[reads.Count];
+            for (var i = 0; i < keys.Length; i++)
+                keys[i] = new BatchProtocol.ReadEntry(_round.PreferenceListOf(reads[i]).Partition, At(reads[i]).Get!.Key);
+            var request = new BatchProtocol.ReadKeys(epoch, _longestBudget, keys);
+            if (node != context.Self) Outbox.Tell(context.Peers.Link(node), request, Self);
+            else if (!context.Table.Send(request, Self, Outbox))
+                Self.Tell(new ReplicaProtocol.ReplicaRefused(node, Refusal.NotReady, RingEpoch.None));
+        }
+    }
+
+    public override void OnMessage(object message)
+    {
+        switch (message)
+        {
+            case BatchProtocol.EntryReplies replies when _round.ReadsAt(replies.Node) is { } reads:
+                var took = context.Alarms.Now - _began;
+                foreach (ref var reply in replies.Replies.AsSpan()) OnReply(reads[reply.Index], replies.Node, reply, took);
+                break;
+            case ReplicaProtocol.ReplicaRefused refused when _round.ReadsAt(refused.Node) is { } refusedReads:
+                foreach (var number in refusedReads) OnReply(number, refused.Node, new(0, refused), TimeSpan.Zero);
+                break;
+            case Tagged tagged:
+                Continue((int)tagged.Tag, tagged.Answer);
+                break;
+            case Alarm alarm when alarm == _alarm:
+                for (var number = 0; number < Count; number++)
+                {
+                    if (At(number).Alone is null) Continue(number, message: null);
+                }
+                break;
+        }
+        ReleaseSlots(_ended);
+        IsFinished = _ended == Count;
+    }
+
+    public override void OnEnded()
+    {
+        context.Alarms.Cancel(_alarm);
+        for (var number = 0; _ended < Count && number < Count; number++) At(number).Alone?.Stop();
+        ReleaseSlots(Count);
+    }
+
+    /// <summary>Returns null for a damaged record.</summary>
+    private static SiblingSet? Decode(ReadOnlyMemory<byte> stored) =>
+        stored.IsEmpty ? SiblingSet.Empty : SiblingSetCodec.TryRead(stored, out var state) ? state : null;
+
+    private static void PassState(ClientRead read, NodeId from, ReadOnlyMemory<byte> stored)
+    {
+        // The replica has not decoded the record either. A separate read makes it find the damage.
+        if (Decode(stored) is not { } state) read.ReadAgain(from);
+        else
+            read.OnMessage(new ReplicaProtocol.ReplicaRead(
+                from, state.IsEmpty ? ReadReply.NotFound : ReadReply.Found(state, provisional: false)));
+    }
+
+    private ref Entry At(int number) => ref CollectionsMarshal.AsSpan(_entries)[number];
+
+    private void OnReply(int number, NodeId from, in BatchProtocol.EntryReply reply, TimeSpan took)
+    {
+        ref var entry = ref At(number);
+        if (entry.Get is not { } get || !_round.OnReplied(number, from)) return;
+        var isCounted = entry.Alone is null && reply.Message is null;
+        var progress = isCounted ? _round.OnState(number, from, reply.Stored) : ReadRound.Progress.Differs;
+        if (progress == ReadRound.Progress.Waiting) return;
+        if (progress == ReadRound.Progress.Differs) Continue(number, reply.Message ?? new StoredAt(from, reply.Stored));
+        else if (Decode(_round.StateOf(number)) is not { } state) Continue(number, message: null);
+        else Conclude(number, get, new GetOutcome(GetResult.Done, state, _round.TallyOf(number)), took);
+    }
+
+    private void Conclude(int number, ClientProtocol.Get get, GetOutcome outcome, TimeSpan took)
+    {
+        try
+        {
+            Outbox.Tell(At(number).Client, ClientRead.Conclude(context, get, outcome, took), Self.Aggregate);
+        }
+        catch (Exception failure) when (AggregateActor.EndsOnlyItsRequest(failure))
+        {
+            AggregateActor.LogFailure(failure);
+        }
+        End(number);
+    }
+
+    /// <summary>Detaches a read from the round if necessary, and passes it a message. If it throws, it ends alone.</summary>
+    private void Continue(int number, object? message)
+    {
+        if (At(number).Get is null) return;
+        try
+        {
+            var read = At(number).Alone ?? Detach(number);
+            if (message is null) read.HedgeIfDue();
+            else if (message is StoredAt stored) PassState(read, stored.Node, stored.Bytes);
+            else read.OnMessage(message);
+            if (!read.IsFinished) return;
+        }
+        catch (Exception failure) when (AggregateActor.EndsOnlyItsRequest(failure))
+        {
+            AggregateActor.LogFailure(failure);
+        }
+        End(number);
+    }
+
+    private ClientRead Detach(int number)
+    {
+        ref var entry = ref At(number);
+        var read = entry.Alone =
+            new ClientRead(context, _round.PreferenceListOf(number), entry.Quorum, entry.Get!, entry.Client, _began);
+        read.Continue(new TaggedRef(Self, number), _round.AskedOf(number));
+        foreach (var node in _round.AgreeingOf(number)) PassState(read, node, _round.StateOf(number));
+        return read;
+    }
+
+    private void End(int number)
+    {
+        At(number).Alone?.Stop();
+        At(number) = default;
+        _round.OnEnded(number);
+        _ended++;
+    }
+
+    private void ReleaseSlots(int total)
+    {
+        if (total > _released) slots.Release(total - _released);
+        _released = total;
+    }
+
+    /// <summary>One read. <c>Get</c> is null once it has ended, and <c>Alone</c> while the round counts its replies.</summary>
+    private record struct Entry(ClientProtocol.Get? Get, Quorum Quorum, IActorRef Client, ClientRead? Alone = null);
+
+    private sealed record StoredAt(NodeId Node, ReadOnlyMemory<byte> Bytes);
+}

@@ -1,0 +1,61 @@
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
+using KvStore.Node.Transactions;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordinator;
+
+/// <summary>
+/// The address of a node's coordinators, which divide the partitions among them. A message about no single partition goes to the
+/// first one. Thread-safe.
+/// </summary>
+internal sealed class Coordinators : MinimalActorRef, IBatchedAddress
+{
+    private readonly RequestContext _context;
+    private readonly IActorRef[] _actors;
+
+    /// <param name="context">The context of all requests.</param>
+    /// <param name="count">The number of coordinators.</param>
+    /// <param name="maxInFlight">The limit on the open requests of all of them.</param>
+    /// <param name="start">Starts an actor under a name.</param>
+    public Coordinators(RequestContext context, int count, int maxInFlight, Func<Props, string, IActorRef> start)
+    {
+        (_context, _actors) = (context, new IActorRef[count]);
+        var capacity = new RequestCapacity(maxInFlight);
+        // Remote clients know the first one by its path, so it starts when all others exist.
+        for (var i = count - 1; i >= 0; i--)
+            _actors[i] = start(CoordinatorActor.Props(context, capacity, this, i), i == 0 ? "coordinator" : $"coordinator-{i}");
+    }
+
+    public IReadOnlyList<IActorRef> Actors => _actors;
+
+    public override ActorPath Path => _actors[0].Path;
+
+    public override IActorRefProvider Provider => ((IInternalActorRef)_actors[0]).Provider;
+
+    public int NumberOf(PartitionId partition) => partition.Value % _actors.Length;
+
+    /// <summary>Returns the number of the coordinator that must handle a message, or null if any of them can.</summary>
+    public int? NumberFor(object message) => _actors.Length == 1 ? null : message switch
+    {
+        ClientProtocol.Get get => NumberOf(get.Key),
+        LeaderProtocol.RoutedRequest routed => NumberOf(routed.Request.Key),
+        ClientProtocol.ILeaderRequest request => NumberOf(request.Key),
+        InternalCommand own => NumberOf(own.Command.Key),
+        LogProtocol.RelayedRequest relayed => NumberOf(relayed.Request.Key),
+        TransactionsActor.AwaitRelease released => NumberOf(released.Request.Key),
+        WaitingRequest.Resumed { Request: ClientProtocol.ILeaderRequest resumed } => NumberOf(resumed.Key),
+        LeaderProtocol.FindLeader lookup => NumberOf(lookup.Partition),
+        ReplicaProtocol.LeadershipRequest ask => NumberOf(ask.Partition),
+        _ => null,
+    };
+
+    public IActorRef Resolve(ref object message, ref IActorRef? sender) => _actors[NumberFor(message) ?? 0];
+
+    protected override void TellInternal(object message, IActorRef? sender) =>
+        _actors[NumberFor(message) ?? 0].Tell(message, sender);
+
+    private int NumberOf(BucketKey key) => NumberOf(_context.Ring.PartitionOf(key));
+}

@@ -1,0 +1,80 @@
+using Akka.Actor;
+using KvStore.Core.Coordination;
+using KvStore.Core.Placement;
+using KvStore.Node.Calls;
+using KvStore.Node.Coordination;
+using KvStore.Node.Routing;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordinator;
+
+/// <summary>
+/// Collects the plain reads and writes that a coordinator admits during one loop iteration, and starts them as batches. Each
+/// takes a request slot here. Owned by the coordinator actor.
+/// </summary>
+internal sealed class OpenBatches(RequestContext context, RequestCapacity slots, Aggregates aggregates, PartitionViews views)
+{
+    private ReadBatch? _reads;
+    private WriteBatch? _writes;
+    private int _writeCount;
+
+    public bool IsEmpty => _reads is null && _writes is null;
+
+    public void AddRead(PreferenceList preferenceList, Quorum quorum, ClientProtocol.Get get, IActorRef client, bool hasWaited)
+    {
+        slots.Take();
+        if (!hasWaited && ReadsFor(preferenceList)?.TryAdd(preferenceList, quorum, get, client, views.IsHealthy) == true) return;
+        context.Requests.OnStarted("get");
+        var read = new ClientRead(context, preferenceList, quorum, get, client, views.Now) { HasWaited = hasWaited };
+        aggregates.Start(new QuorumRead(read, slots));
+    }
+
+    public void AddWrite(PreferenceList preferenceList, Quorum quorum, in QuorumWrite.Write write, IActorRef client)
+    {
+        (_writes ??= new WriteBatch(context, slots)).Add(preferenceList, quorum, write, client);
+        slots.Take();
+        _writeCount++;
+        if (_writes.IsFull) StartWrites();
+    }
+
+    public void Start()
+    {
+        StartReads();
+        StartWrites();
+    }
+
+    /// <summary>Releases the slots of the requests that have not started. Their clients time out.</summary>
+    public void Stop()
+    {
+        _reads?.OnEnded();
+        _writes?.OnEnded();
+    }
+
+    /// <summary>Returns null if a peer may not know batches, or the local replica must be created first.</summary>
+    private ReadBatch? ReadsFor(PreferenceList list)
+    {
+        if (context.Ring.Level < ClusterVersion.V5
+            || (context.Table.Find(list.Partition, list.Epoch) is null && list.IsPrimary(context.Self)))
+            return null;
+        if (_reads is { } open && (open.IsFull || open.Epoch != list.Epoch)) StartReads();
+        return _reads ??= new ReadBatch(context, slots, list.Epoch);
+    }
+
+    private void StartReads()
+    {
+        if (_reads is { Count: > 0 }) Start(_reads, "get", _reads.Count);
+        _reads = null;
+    }
+
+    private void StartWrites()
+    {
+        if (_writes is not null) Start(_writes, "put", _writeCount);
+        (_writes, _writeCount) = (null, 0);
+    }
+
+    private void Start(QuorumRequest batch, string kind, int count)
+    {
+        context.Requests.OnStarted(kind, count);
+        aggregates.Start(batch);
+    }
+}
