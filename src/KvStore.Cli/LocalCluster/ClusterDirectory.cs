@@ -146,6 +146,7 @@ internal sealed class ClusterDirectory
                 $"  tls {{ certificate = \"../tls/{name}.pem\", key = \"../tls/{name}.key\", ca = \"../tls/ca.pem\" }}");
         }
         text.AppendLine("}");
+        text.AppendLine(SharedMachine.LoopThreadsSetting(Environment.ProcessorCount, cluster.Active.Count()));
         text.AppendLine($"petabridge.cmd {{ host = \"127.0.0.1\", port = {node.ConsolePort} }}");
         text.AppendLine($"akka.remote.dot-netty.tcp {{ hostname = \"127.0.0.1\", port = {node.RemotingPort} }}");
         return text.ToString();

@@ -41,7 +41,7 @@ internal static partial class NodeProcess
             // The web UI's playground runs this program.
             Environment = { ["KV_UP_PROGRAM"] = typeof(NodeProcess).Assembly.Location },
         };
-        FastWarmUp.AddTo(start.Environment);
+        SharedMachine.ShortenWarmUp(start.Environment);
         var process = Process.Start(start)!;
         Started[process.Id] = process;
         var stat = ProcessStat.Of(process.Id)

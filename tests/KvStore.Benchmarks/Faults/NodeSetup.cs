@@ -2,15 +2,12 @@ using KvStore.Cli.LocalCluster;
 
 namespace KvStore.Benchmarks.Faults;
 
-/// <summary>What the nodes of a <see cref="NodeGroup"/> run, and how they differ from the defaults.</summary>
+/// <summary>What the nodes of a <see cref="NodeGroup"/> run, and how they differ from those of kv up.</summary>
 /// <param name="App">The folder of the built programs.</param>
 internal sealed record NodeSetup(string App)
 {
     /// <summary>Lines that are added to each node's settings file.</summary>
     public string Settings { get; init; } = "";
-
-    /// <summary>Whether the nodes run as under kv node, without the runtime variables of kv up.</summary>
-    public bool KeepsRuntimeDefaults { get; init; }
 
     /// <summary>Whether the nodes open their DynamoDB ports.</summary>
     public bool ServesDynamoDb { get; init; }
@@ -21,10 +18,12 @@ internal sealed record NodeSetup(string App)
     /// <summary>Starts a new cluster in a subfolder of the directory.</summary>
     public NodeGroup Start(int size, string directory, int portOffset) => ProcessCluster.Started(
         new NodeGroup(size, portOffset, directory) { HasDistinctAddresses = true },
-        group => group.StartMembers(number => SettingsOf(NodePorts.Of(portOffset, number)), Prepare)).GetAwaiter().GetResult();
+        group => group.StartMembers(number => SettingsOf(NodePorts.Of(portOffset, number), size), Prepare))
+        .GetAwaiter().GetResult();
 
-    private string SettingsOf(NodePorts ports) =>
-        ServesDynamoDb ? $"kv-store.listeners.dynamodb {{ enabled = on, port = {ports.DynamoDb} }}\n{Settings}" : Settings;
+    private string SettingsOf(NodePorts ports, int size) => string.Join(
+        '\n', SharedMachine.LoopThreadsSetting(Environment.ProcessorCount, size),
+        ServesDynamoDb ? $"kv-store.listeners.dynamodb {{ enabled = on, port = {ports.DynamoDb} }}" : "", Settings);
 
     private void Prepare(RealNode node)
     {
@@ -33,7 +32,7 @@ internal sealed record NodeSetup(string App)
         node.Build = new NodeBuild(App, Path.Combine(App, "KvStore.Server.dll"), Path.Combine(App, "KvStore.Cli.dll"));
         node.ConfigureEnvironment = environment =>
         {
-            if (!KeepsRuntimeDefaults) FastWarmUp.AddTo(environment);
+            SharedMachine.ShortenWarmUp(environment);
             if (Shim is null) return;
             environment["LD_PRELOAD"] = Shim;
             environment["BENCH_FAULT_CONTROL"] = FaultShim.ControlFileOf(node);

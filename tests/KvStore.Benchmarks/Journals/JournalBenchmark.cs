@@ -89,7 +89,7 @@ internal sealed class JournalBenchmark(Options options, string directory)
 
     private Result OnSeparateCluster()
     {
-        var setup = new NodeSetup(RequestsPlan.AppOf(options)) { KeepsRuntimeDefaults = true };
+        var setup = new NodeSetup(RequestsPlan.AppOf(options));
         using var cluster = setup.Start(Nodes, directory, PortOffset);
         var contact = cluster.Contact(1);
         using var worker = new WorkerProcess(

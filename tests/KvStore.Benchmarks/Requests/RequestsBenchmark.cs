@@ -23,6 +23,7 @@ internal static class RequestsBenchmark
         Sandbox.FollowParent();
         var machine = MachineFacts.Collect();
         Console.WriteLine($"{machine["cpu"]}, {machine["processors"]} processors, the servers and the load on the same machine.");
+        Console.WriteLine("The nodes of every build divide the processors between their event loops, as under kv up.");
         Console.WriteLine(
             $"{plan.Keys:N0} keys, {CommandTemplate.ValueBytes}-byte values, {plan.WarmUp} s of warm-up, "
             + $"medians of {plan.Rounds} rounds of {plan.Seconds} s.");

@@ -114,6 +114,6 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
     {
         RequireFree(Enumerable.Range(1, size).Select(number => NodePorts.Of(portOffset, number))
             .SelectMany(ports => new[] { ports.RespEndpoint, new IPEndPoint(IPAddress.Loopback, ports.Http) }));
-        return (setup with { KeepsRuntimeDefaults = true }).Start(size, directory, portOffset);
+        return setup.Start(size, directory, portOffset);
     }
 }
