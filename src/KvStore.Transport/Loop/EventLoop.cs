@@ -22,19 +22,17 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
     /// <summary>The limit on threads, including those that are blocked in an item.</summary>
     private const int MaxThreads = 256;
 
-    /// <summary>The number of items between two attempts to wake a further thread, each of which may be a system call.</summary>
-    private const int ItemsPerWake = 16;
-
     /// <summary>The number of items between two checks of the watchdog from which the loop counts as busy.</summary>
     private const int BusyItems = 200;
 
     /// <summary>A thread loses its slot if the watchdog finds it in the same item twice.</summary>
     private static readonly TimeSpan WatchWhenBusy = TimeSpan.FromMilliseconds(10), WatchWhenIdle = TimeSpan.FromMilliseconds(50);
 
-    private static readonly TimeSpan IterationLimit = TimeSpan.FromMilliseconds(4);
+    /// <summary>4 ms, in ticks of the <see cref="Stopwatch"/>.</summary>
+    private static readonly long IterationLimit = Stopwatch.Frequency / 250;
 
-    /// <summary>The length of an iteration from which a second thread saves more time than waking it costs.</summary>
-    private static readonly TimeSpan BacklogAfter = TimeSpan.FromMicroseconds(250);
+    /// <summary>The length of an iteration from which a second thread saves more time than waking it costs: 250 µs.</summary>
+    private static readonly long BacklogAfter = Stopwatch.Frequency / 4000;
 
     [ThreadStatic]
     private static (EventLoop Loop, Worker Worker)? _current;
@@ -129,15 +127,19 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void RunIteration(Worker worker)
     {
-        var began = Stopwatch.GetTimestamp();
-        for (var count = 1; worker.HasSlot && (_ready.TryDequeue(out var work) || _deferred.TryDequeue(out work)); count++)
+        var (began, shareAt) = (Stopwatch.GetTimestamp(), BacklogAfter);
+        while (worker.HasSlot && (_ready.TryDequeue(out var work) || _deferred.TryDequeue(out work)))
         {
             StageMeter.Enter(Stage.Other);
             worker.Steps++;
             work.Execute();
             worker.Steps++;
-            var elapsed = Stopwatch.GetElapsedTime(began);
-            if (count % ItemsPerWake == 0 && elapsed > BacklogAfter && _slots > 1 && !_ready.IsEmpty) ShareBacklog();
+            var elapsed = Stopwatch.GetTimestamp() - began;
+            if (_slots > 1 && elapsed > shareAt && !_ready.IsEmpty)
+            {
+                ShareBacklog();
+                shareAt = elapsed + BacklogAfter;
+            }
             if (elapsed < IterationLimit) continue;
             while (_deferred.TryDequeue(out var overdue)) _ready.Enqueue(overdue);
             return;
@@ -160,7 +162,7 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
         var events = Poller.Wait(mayBlock);
         Volatile.Write(ref _needsWake, false);
         Poller.Dispatch(events);
-        lock (_gate) _isPolling = false;
+        Volatile.Write(ref _isPolling, false);
         return true;
     }
 
