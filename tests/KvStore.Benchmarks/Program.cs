@@ -26,8 +26,11 @@ internal static class Program
             Faults.FaultsBenchmark.Run),
         new(
             "requests",
-            "rate, latency and cost of requests beside 0.3.0, Redis, Valkey, Kvrocks and dynalite, and the cost by stage",
+            "rate, latency and cost of requests beside 0.3.0, Redis, Valkey, Kvrocks and dynalite",
             Requests.RequestsBenchmark.Run),
+        new(
+            "cost", "instructions, allocated bytes and messages of an operation, by stage and by function",
+            Cost.CostBenchmark.Run),
         new(
             "capacity", "space, memory, rate and restart with a million keys and with ten million, in 512 MiB for each node",
             Capacity.CapacityBenchmark.Run),
@@ -48,6 +51,8 @@ internal static class Program
             return Faults.FaultsBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Requests.RequestsBenchmark.ChildCommand, _, ..])
             return Requests.RequestsBenchmark.RunChild(arguments[1], arguments[2..]);
+        if (arguments is [Cost.CostBenchmark.ChildCommand, _, ..])
+            return Cost.CostBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Capacity.CapacityBenchmark.ChildCommand, _, ..])
             return Capacity.CapacityBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Journals.JournalWorker.Command, _, _])

@@ -1,6 +1,9 @@
 namespace KvStore.Transport.Loop;
 
-/// <summary>A part of a request's path, to which <see cref="StageMeter"/> charges costs.</summary>
+/// <summary>
+/// A part of a request's path, to which <see cref="StageMeter"/> charges costs. Add new stages at the end, because
+/// <c>kv bench cost</c> also reads the numbers of earlier releases.
+/// </summary>
 internal enum Stage
 {
     /// <summary>Other actors, and the scheduling of mailboxes.</summary>

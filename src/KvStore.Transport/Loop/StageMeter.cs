@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 
 namespace KvStore.Transport.Loop;
 
@@ -53,6 +54,8 @@ internal static class StageMeter
         if (_meter is not null) Interlocked.Increment(ref ByStage[(int)_entered.Stage].SystemCalls);
     }
 
+    /// <summary>The instruction counter of <c>kv bench cost</c> finds this method by name, and reads its argument.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private static void Switch(Stage stage)
     {
         if (stage == _entered.Stage) return;

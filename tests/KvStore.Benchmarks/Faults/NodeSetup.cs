@@ -9,6 +9,9 @@ internal sealed record NodeSetup(string App)
     /// <summary>Lines that are added to each node's settings file.</summary>
     public string Settings { get; init; } = "";
 
+    /// <summary>Further environment variables of the nodes.</summary>
+    public IReadOnlyList<(string Name, string Value)> Variables { get; init; } = [];
+
     /// <summary>Whether the nodes open their DynamoDB ports.</summary>
     public bool ServesDynamoDb { get; init; }
 
@@ -33,6 +36,7 @@ internal sealed record NodeSetup(string App)
         node.ConfigureEnvironment = environment =>
         {
             SharedMachine.ShortenWarmUp(environment);
+            foreach (var (name, value) in Variables) environment[name] = value;
             if (Shim is null) return;
             environment["LD_PRELOAD"] = Shim;
             environment["BENCH_FAULT_CONTROL"] = FaultShim.ControlFileOf(node);

@@ -23,6 +23,5 @@ internal sealed record Part(string Name, Action<Testbed> Print, bool UsesSharedC
         new("dynamodb", DynamoDbPart.Print),
         new("transactions", DynamoDbPart.PrintTransactions),
         new("idle", IdlePart.Print),
-        new("stages", StagesPart.Print),
     ];
 }

@@ -7,5 +7,5 @@ internal sealed record Sample(LoadResult Load, Usage Usage)
 
     public double CpuMicroseconds => 1e6 * PerOperation(Usage.CpuSeconds);
 
-    public double PerOperation(string counter, string? stage = null) => Usage.Total(counter, stage) / Load.Operations;
+    public double PerOperation(string counter) => Usage.Total(counter) / Load.Operations;
 }

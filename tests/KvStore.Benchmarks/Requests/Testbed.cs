@@ -100,6 +100,10 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
         }
     }
 
+    public static void RequireFreePorts(int nodes, int portOffset) =>
+        RequireFree(Enumerable.Range(1, nodes).Select(number => NodePorts.Of(portOffset, number))
+            .SelectMany(ports => new[] { ports.RespEndpoint, new IPEndPoint(IPAddress.Loopback, ports.Http) }));
+
     public void Dispose() => StopSharedCluster();
 
     /// <summary>Otherwise the load could overwrite the data of a server that already has the port.</summary>
@@ -112,8 +116,7 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
 
     private NodeGroup Start(NodeSetup setup, int size, int portOffset)
     {
-        RequireFree(Enumerable.Range(1, size).Select(number => NodePorts.Of(portOffset, number))
-            .SelectMany(ports => new[] { ports.RespEndpoint, new IPEndPoint(IPAddress.Loopback, ports.Http) }));
+        RequireFreePorts(size, portOffset);
         return setup.Start(size, directory, portOffset);
     }
 }

@@ -12,6 +12,9 @@ internal sealed partial class Usage
     public const string AllocatedBytes = "dotnet_gc_heap_total_allocated_bytes_total";
     public const string StageSeconds = "kv_stage_time_seconds_total", StageBytes = "kv_stage_allocated_bytes_total";
     public const string StageMessages = "kv_stage_messages_total", StageSystemCalls = "kv_stage_system_calls_total";
+    public const string MemoryReads = "kv_storage_reads_memory_total", DiskReads = "kv_storage_reads_disk_total";
+    public const string Syncs = "kv_storage_syncs_total", Collections = "dotnet_gc_collections_total";
+    public const string Exchanges = "kv_exchanges_total", ReadRepairs = "kv_read_repairs_total";
 
     private readonly List<Counter> _growth;
 
@@ -37,7 +40,9 @@ internal sealed partial class Usage
 
     private static IEnumerable<Counter> Scrape(RealNode node)
     {
-        var all = node.Metrics(AllocatedBytes, StageSeconds, StageBytes, StageMessages, StageSystemCalls);
+        var all = node.Metrics(
+            AllocatedBytes, StageSeconds, StageBytes, StageMessages, StageSystemCalls, MemoryReads, DiskReads, Syncs, Collections,
+            Exchanges, ReadRepairs);
         if (!all.Any(series => series.Name == AllocatedBytes))
             throw new IOException($"Node {node.Number} did not report {AllocatedBytes} in /metrics at port {node.Ports.Http}.");
         return all.Select(series => new Counter(

@@ -36,6 +36,13 @@ internal sealed class WorkloadRun : IDisposable
         return Run(connection => Stopwatch.GetTimestamp() < end && AddRandomOperations(connection));
     }
 
+    /// <summary>Sends a number of pipelines, whose operations depend only on the seed.</summary>
+    public void RunPipelines(int count, ulong seed)
+    {
+        _random = new BenchRandom(seed);
+        Run(connection => count-- > 0 && AddRandomOperations(connection));
+    }
+
     public LoadResult WriteEachKey() => Run(AddNextKeys);
 
     public void Dispose()

@@ -17,6 +17,9 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
     /// <summary>Changes the environment variables of each start.</summary>
     public Action<IDictionary<string, string?>>? ConfigureEnvironment { get; set; }
 
+    /// <summary>A program and its options that run the node within their own process, such as Valgrind.</summary>
+    public IReadOnlyList<string> Launcher { get; set; } = [];
+
     public string Folder => folder;
 
     public NodePorts Ports => ports;
@@ -62,7 +65,7 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
             akka.remote.dot-netty.tcp { hostname = "{{Address}}", port = {{ports.Remoting}} }
             {{settings}}
             """);
-        Run(["dotnet", Build.Server, "--config", file, .. init ? ["--init"] : Array.Empty<string>()]);
+        Run([.. Launcher, "dotnet", Build.Server, "--config", file, .. init ? ["--init"] : Array.Empty<string>()]);
     }
 
     /// <summary>Starts any program that hosts the node, such as an application that embeds it.</summary>
