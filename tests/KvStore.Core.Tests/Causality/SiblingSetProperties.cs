@@ -80,7 +80,7 @@ public sealed class SiblingSetProperties
     [Fact]
     public void A_state_survives_serialization() => ForAllHistories(h => h.States.All(state =>
         SiblingSetCodec.TryRead(Bytes(state), out var read) && read.StateEquals(state)
-        && Bytes(read).SequenceEqual(Bytes(state))));
+        && Bytes(SiblingSet.Of(read.Context, read.Siblings)).SequenceEqual(Bytes(state))));
 
     [Fact]
     public void Truncated_or_altered_bytes_give_an_error_or_a_valid_state_and_never_an_exception() =>

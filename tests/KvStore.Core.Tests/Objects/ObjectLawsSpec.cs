@@ -120,7 +120,8 @@ public sealed class ObjectLawsSpec
             var bytes = Encode(primary.Run(AnyCommand(random, Any(random, ObjectTypes.WithCells))));
             Assert.False(SiblingSetCodec.TryRead(bytes.AsMemory(0, random.Next(bytes.Length)), out _));
             bytes[random.Next(Math.Min(bytes.Length, 300))] = (byte)random.Next(256);
-            if (SiblingSetCodec.TryRead(bytes, out var read)) Assert.True(SiblingSetCodec.TryRead(Encode(read), out _));
+            if (SiblingSetCodec.TryRead(bytes, out var read))
+                Assert.True(SiblingSetCodec.TryRead(Encode(read), out _) && SiblingSetCodec.TryRead(EncodeAnew(read), out _));
         }
     });
 

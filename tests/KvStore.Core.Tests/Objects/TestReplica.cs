@@ -97,6 +97,9 @@ internal sealed class TestReplica : IPageStore
         return bytes[..SiblingSetCodec.Write(bytes, state)];
     }
 
+    /// <summary>Encodes a state's fields, whatever bytes it has kept.</summary>
+    public static byte[] EncodeAnew(SiblingSet state) => Encode(SiblingSet.Of(state.Context, state.Siblings).With(state.Cells));
+
     public byte[]? Read(BucketKey key, long page)
     {
         PagesRead.Add(page);
@@ -161,6 +164,7 @@ internal sealed class TestReplica : IPageStore
     {
         Assert.True(SiblingSetCodec.TryRead(Encode(state), out var read));
         Assert.Equal(state.Hash, read.Hash);
+        Assert.True(read.Encoded.Bytes.IsEmpty || read.Encoded.Bytes.Span.SequenceEqual(EncodeAnew(read)));
         return read;
     }
 

@@ -22,6 +22,7 @@ public sealed partial class BucketCatalogue
     public const int MaxDropped = 256;
 
     private readonly Dictionary<BucketName, BucketDefinition> _byName;
+    private readonly BucketDefinition _default;
 
     /// <exception cref="ArgumentException">The arguments do not form a valid catalogue.</exception>
     public BucketCatalogue(ImmutableArray<BucketDefinition> definitions, ImmutableArray<DroppedBucket> dropped)
@@ -36,6 +37,7 @@ public sealed partial class BucketCatalogue
         _byName = definitions.ToDictionary(bucket => bucket.Name);
         HasStrong = definitions.Any(bucket => bucket.IsStrong);
         Require(_byName.ContainsKey(BucketName.Default), "There is a default bucket.");
+        _default = _byName[BucketName.Default];
     }
 
     /// <summary>Returns the catalogue of a new cluster, which contains only the default bucket.</summary>
@@ -58,7 +60,8 @@ public sealed partial class BucketCatalogue
         Definitions.All(bucket => bucket.Placement == KeyPlacement.Key) ? ClusterVersion.First : ClusterVersion.Commands;
 
     /// <summary>Returns the bucket with this name, or null if none currently exists.</summary>
-    public BucketDefinition? Find(BucketName name) => _byName.GetValueOrDefault(name);
+    public BucketDefinition? Find(BucketName name) =>
+        name.IsDefault ? _default : _byName.TryGetValue(name, out var bucket) ? bucket : null;
 
     /// <summary>
     /// Whether data from the given epoch belongs to the current bucket of this name. If not, it is discarded everywhere: a

@@ -70,7 +70,16 @@ public sealed class PreferenceList
     internal ImmutableArray<NodeId> AllPrimaries { get; }
 
     /// <summary>Whether the node is a primary of either set.</summary>
-    public bool IsPrimary(NodeId node) => OldPrimaries.Contains(node) || NewPrimaries.Contains(node);
+    public bool IsPrimary(NodeId node)
+    {
+        foreach (var primary in AllPrimaries)
+        {
+            if (primary == node)
+                return true;
+        }
+
+        return false;
+    }
 
     /// <summary>Whether both lists have the same old and new primaries, in the same order.</summary>
     internal bool HasSamePrimaries(PreferenceList other) =>

@@ -149,7 +149,7 @@ public sealed class Ring
     public bool Contains(NodeId node) => _byId.ContainsKey(node);
 
     /// <summary>The member with this id, or null.</summary>
-    public RingMember? Member(NodeId node) => _byId.GetValueOrDefault(node);
+    public RingMember? Member(NodeId node) => _byId.TryGetValue(node, out var member) ? member : null;
 
     /// <summary>Returns a partition's preference list for <paramref name="n"/> copies. The result is cached.</summary>
     public PreferenceList PreferenceList(PartitionId partition, int n)

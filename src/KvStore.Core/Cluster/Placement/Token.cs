@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Numerics;
-using System.Text;
 using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
@@ -30,9 +29,10 @@ public readonly record struct Token(ulong Value) : IComparable<Token>
     {
         var bucket = name.Bucket.Value;
         Span<byte> bytes = stackalloc byte[bucket.Length + 1 + name.Key.Length];
-        var length = Encoding.ASCII.GetBytes(bucket, bytes);
-        bytes[length++] = 0;
-        name.Key.Span.CopyTo(bytes[length..]);
+        for (var i = 0; i < bucket.Length; i++)
+            bytes[i] = (byte)bucket[i];
+        bytes[bucket.Length] = 0;
+        name.Key.Span.CopyTo(bytes[(bucket.Length + 1)..]);
         return new Token(StableHash.Of(bytes));
     }
 

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
+using System.Numerics;
+using System.Runtime.CompilerServices;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Causality;
@@ -37,10 +39,31 @@ internal static class ClockCodec
     /// <summary>
     /// Reads a varint and moves <paramref name="source"/> past it; false when it is cut short, too long or padded.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryReadVarint(ref ReadOnlySpan<byte> source, out ulong value)
     {
+        if (source.IsEmpty || source[0] >= 0x80)
+            return TryReadLongVarint(ref source, out value);
+        value = source[0];
+        source = source[1..];
+        return true;
+    }
+
+    private static bool TryReadLongVarint(ref ReadOnlySpan<byte> source, out ulong value)
+    {
         value = 0;
-        for (var i = 0; i < source.Length && i < MaxVarint; i++)
+        var i = 0;
+        if (BinaryPrimitives.TryReadUInt64LittleEndian(source, out var word))
+        {
+            // Ids and timestamps are long. Up to eight bytes that have a continuation bit are packed at once.
+            i = BitOperations.TrailingZeroCount(~word & 0x8080808080808080) >> 3;
+            word = (word & 0x007F007F007F007F) | ((word & 0x7F007F007F007F00) >> 1);
+            word = (word & 0x00003FFF00003FFF) | ((word & 0x3FFF00003FFF0000) >> 2);
+            word = (word & 0x000000000FFFFFFF) | ((word & 0x0FFFFFFF00000000) >> 4);
+            value = word & ((1UL << (7 * i)) - 1);
+        }
+
+        for (; i < source.Length && i < MaxVarint; i++)
         {
             var part = source[i];
             if (i == MaxVarint - 1 && part > 1)
@@ -95,6 +118,12 @@ internal static class ClockCodec
         vector = null;
         if (!TryReadVarint(ref source, out var count) || count > (ulong)(source.Length / MinDot))
             return false;
+        if (count == 1)
+        {
+            vector = TryReadDot(ref source, out var only) ? VersionVector.Of(only) : null;
+            return vector is not null;
+        }
+
         var entries = new Dot[(int)count];
         for (var i = 0; i < entries.Length; i++)
         {

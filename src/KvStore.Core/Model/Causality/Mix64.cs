@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace KvStore.Core.Causality;
 
 /// <summary>
@@ -8,6 +10,7 @@ namespace KvStore.Core.Causality;
 internal static class Mix64
 {
     /// <summary>A bijection of 64 bits in which each input bit flips about half of the output bits.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong Finish(ulong value)
     {
         value = (value ^ (value >> 30)) * 0xBF58476D1CE4E5B9;
@@ -16,6 +19,7 @@ internal static class Mix64
     }
 
     /// <summary>Folds one more word into a running hash; the order of the words matters.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong Fold(ulong hash, ulong word) => Finish((hash ^ word) + 0x9E3779B97F4A7C15);
 
     /// <summary>Folds a dot into a running hash.</summary>

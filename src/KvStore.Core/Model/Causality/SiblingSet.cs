@@ -20,38 +20,55 @@ namespace KvStore.Core.Causality;
 public sealed class SiblingSet
 {
     /// <summary>The state of an absent key.</summary>
-    public static readonly SiblingSet Empty = new(VersionVector.Empty, []);
+    public static readonly SiblingSet Empty = new(VersionVector.Empty, Array.Empty<Sibling>());
 
-    private readonly Sibling[] _siblings;
+    /// <summary>Null if there is exactly one sibling, as for most keys.</summary>
+    private readonly Sibling[]? _siblings;
+    private readonly Sibling _only = null!;
+    private EncodedState _encoded;
     private ulong _hash;
 
-    private SiblingSet(VersionVector context, Sibling[] siblings) => (Context, _siblings) = (context, siblings);
+    /// <summary>The clock must cover the sibling.</summary>
+    internal SiblingSet(VersionVector context, Sibling only) => (Context, _only) = (context, only);
+
+    private SiblingSet(VersionVector context, Sibling[] siblings)
+    {
+        Context = context;
+        if (siblings is [var only]) _only = only;
+        else _siblings = siblings;
+    }
 
     /// <summary>Every event that this state descends from.</summary>
     public VersionVector Context { get; }
 
     /// <summary>The versions that none of the others supersedes, sorted by dot; tombstones among them.</summary>
-    public ReadOnlySpan<Sibling> Siblings => _siblings;
+    public ReadOnlySpan<Sibling> Siblings =>
+        _siblings is null ? new ReadOnlySpan<Sibling>(in _only) : new ReadOnlySpan<Sibling>(_siblings);
+
+    /// <summary>The encoding, if <see cref="SiblingSetCodec"/> has kept it. A derived state never inherits it.</summary>
+    internal ref EncodedState Encoded => ref _encoded;
 
     /// <summary>The fields, elements or members of an object.</summary>
     internal CellMap Cells { get; private init; } = CellMap.None;
 
     /// <summary>Whether it has only strings and tombstones, which every release can read.</summary>
-    public bool IsPlain => Cells == CellMap.None && (_siblings is [var only]
-        ? only.Part is null
+    public bool IsPlain => Cells == CellMap.None && (_siblings is null
+        ? _only.Part is null
         : Array.TrueForAll(_siblings, static sibling => sibling.Part is null));
 
     /// <summary>Whether it has a stream or a field with an expiry, which releases before 0.3.0 cannot read.</summary>
-    internal bool IsExtended => Cells.IsExtended || Array.Exists(_siblings, static sibling => sibling.Type == ObjectType.Stream);
+    internal bool IsExtended => Cells.IsExtended || (_siblings is null
+        ? _only.Type == ObjectType.Stream
+        : Array.Exists(_siblings, static sibling => sibling.Type == ObjectType.Stream));
 
     /// <summary>The number of versions that are not counter totals. More than one means concurrent writes.</summary>
-    public int HeadCount => _siblings is [{ Part: null }] ? 1 : _siblings.Count(static sibling => !sibling.IsTotal);
+    public int HeadCount => _siblings?.Count(static sibling => !sibling.IsTotal) ?? (_only.IsTotal ? 0 : 1);
 
     /// <summary>The number of versions, including tombstones.</summary>
-    public int Count => _siblings.Length;
+    public int Count => _siblings?.Length ?? 1;
 
     /// <summary>Whether there is nothing, not even a tombstone.</summary>
-    public bool IsEmpty => _siblings.Length == 0;
+    public bool IsEmpty => _siblings is [];
 
     /// <summary>
     /// A hash of the clock and the dots: equal states have equal hashes on every node and in every version of this program.
@@ -98,7 +115,9 @@ public sealed class SiblingSet
     {
         if (cells is { IsEmpty: true, IsLarge: false })
             cells = CellMap.None;
-        return cells == Cells || IsEmpty ? this : new SiblingSet(Context, _siblings) { Cells = cells };
+        return cells == Cells || IsEmpty ? this
+            : _siblings is null ? new SiblingSet(Context, _only) { Cells = cells }
+            : new SiblingSet(Context, _siblings) { Cells = cells };
     }
 
     /// <summary>Whether a sibling carries the dot.</summary>
@@ -107,6 +126,8 @@ public sealed class SiblingSet
     /// <summary>The sibling under a dot, or null.</summary>
     public Sibling? Find(Dot dot)
     {
+        if (_siblings is null)
+            return _only.Dot == dot ? _only : null;
         var (from, to) = (0, _siblings.Length);
         while (from < to)
         {
@@ -153,6 +174,8 @@ public sealed class SiblingSet
     /// </summary>
     public static SiblingSet Sync(SiblingSet held, SiblingSet arriving, SeenEvents seen, SeenEvents seenByOther)
     {
+        if (arriving.Replaces(held, seen))
+            return arriving;
         if (held.StateEquals(arriving))
             return held;
         if (held.Cells == arriving.Cells)
@@ -180,7 +203,7 @@ public sealed class SiblingSet
             return arriving;
 
         var kept = new List<Sibling>(held.Count + arriving.Count);
-        foreach (var sibling in held._siblings)
+        foreach (var sibling in held.Siblings)
         {
             if (arriving.Find(sibling.Dot) is { } copy)
                 kept.Add(sibling.Join(copy));
@@ -188,7 +211,7 @@ public sealed class SiblingSet
                 kept.Add(sibling);
         }
 
-        foreach (var sibling in arriving._siblings)
+        foreach (var sibling in arriving.Siblings)
         {
             if (!held.Contains(sibling.Dot) && !held.Context.Covers(sibling.Dot) && !seen.Covers(sibling.Dot))
                 kept.Add(sibling);
@@ -208,14 +231,16 @@ public sealed class SiblingSet
     public SiblingSet Update(VersionVector context, Sibling version)
     {
         Invariant.Check(IsPlain && !Context.Covers(version.Dot));
-        Sibling[] kept = context.Covers(Context) ? [version] : [.. Discard(context), version];
-        if (kept.Length > 1)
-            Array.Sort(kept, static (x, y) => x.Dot.CompareTo(y.Dot));
+        if (context.Covers(Context))
+            return new SiblingSet(context.With(version.Dot), version);
+        Sibling[] kept = [.. Discard(context), version];
+        Array.Sort(kept, static (x, y) => x.Dot.CompareTo(y.Dot));
         return new SiblingSet(Context.Join(context).With(version.Dot), kept);
     }
 
     /// <summary>The versions that a context does not cover: those that a write based on it leaves in place.</summary>
-    public IEnumerable<Sibling> Discard(VersionVector context) => _siblings.Where(sibling => !context.Covers(sibling.Dot));
+    public IEnumerable<Sibling> Discard(VersionVector context) =>
+        (_siblings ?? [_only]).Where(sibling => !context.Covers(sibling.Dot));
 
     /// <summary>
     /// Returns the state without the values of expired versions; this instance if there are none. Never store or replicate the
@@ -224,19 +249,19 @@ public sealed class SiblingSet
     public SiblingSet DropExpiredBytes(long wallMilliseconds)
     {
         var any = false;
-        foreach (var sibling in _siblings)
+        foreach (var sibling in Siblings)
             any |= !sibling.IsTombstone && sibling.IsDeadAt(wallMilliseconds);
         if (!any || !IsPlain)
             return this;
         return new SiblingSet(
             Context,
-            Array.ConvertAll(_siblings, sibling => sibling.IsDeadAt(wallMilliseconds) ? sibling.AsTombstone() : sibling));
+            Array.ConvertAll(Siblings.ToArray(), one => one.IsDeadAt(wallMilliseconds) ? one.AsTombstone() : one));
     }
 
     /// <summary>Whether every version is a tombstone or expired. False for <see cref="Empty"/>.</summary>
     public bool IsDeadAt(long wallMilliseconds)
     {
-        foreach (var sibling in ObjectView.Flatten(this)._siblings)
+        foreach (var sibling in ObjectView.Flatten(this).Siblings)
         {
             if (!sibling.IsDeadAt(wallMilliseconds))
                 return false;
@@ -249,17 +274,25 @@ public sealed class SiblingSet
     public long ValueBytes()
     {
         var bytes = Cells.IsLarge ? Cells.Change?.Bytes ?? 0 : Cells.Bytes;
-        foreach (var sibling in _siblings)
+        foreach (var sibling in Siblings)
             bytes += sibling.Value.Length;
         return bytes;
     }
 
-    public override string ToString() => $"[{string.Join(", ", (object[])_siblings)}] {Context}";
+    public override string ToString() => $"[{string.Join(", ", (object[])Siblings.ToArray())}] {Context}";
+
+    /// <summary>
+    /// The usual merge: this state is one new write by a node that had seen all of <paramref name="held"/>. A write in
+    /// <paramref name="seen"/> is not new even if the key is absent, because it may have been deleted and reaped.
+    /// </summary>
+    private bool Replaces(SiblingSet held, in SeenEvents seen) =>
+        _siblings is null && Cells == held.Cells && Context.Covers(held.Context)
+        && !held.Context.Covers(_only.Dot) && !seen.Covers(_only.Dot);
 
     /// <summary>Whether none of this set's siblings survives as something new on the other side.</summary>
     private bool AddsNothingTo(SiblingSet other, SeenEvents seen)
     {
-        foreach (var sibling in _siblings)
+        foreach (var sibling in Siblings)
         {
             if (!other.Context.Covers(sibling.Dot) && !seen.Covers(sibling.Dot))
                 return false;
@@ -271,7 +304,7 @@ public sealed class SiblingSet
     /// <summary>Whether all of this set's siblings survive a sync with the other side.</summary>
     private bool KeepsAll(SiblingSet other, SeenEvents seenByOther)
     {
-        foreach (var sibling in _siblings)
+        foreach (var sibling in Siblings)
         {
             if (!other.Contains(sibling.Dot) && (other.Context.Covers(sibling.Dot) || seenByOther.Covers(sibling.Dot)))
                 return false;
@@ -284,9 +317,9 @@ public sealed class SiblingSet
     {
         if (Count != other.Count)
             return false;
-        for (var i = 0; i < _siblings.Length; i++)
+        for (var i = 0; i < Siblings.Length; i++)
         {
-            if (_siblings[i].Dot != other._siblings[i].Dot)
+            if (Siblings[i].Dot != other.Siblings[i].Dot)
                 return false;
         }
 
@@ -296,7 +329,7 @@ public sealed class SiblingSet
     private ulong ComputeHash()
     {
         var hash = Context.Fold(Mix64.Fold(0, (ulong)Context.Count));
-        foreach (var sibling in _siblings)
+        foreach (var sibling in Siblings)
             hash = Mix64.Fold(hash, sibling.Dot);
         hash = unchecked(hash + Cells.Sum);
         return hash == 0 ? 1 : hash;

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 
@@ -10,6 +11,8 @@ namespace KvStore.Core.Causality;
 /// <para>State: <c>format (1 byte) | clock (<see cref="ClockCodec"/>) | siblings (varint) | sibling...</c>. Sibling:
 /// <c>flags (1 byte: 1 tombstone, 2 request id, 4 timestamp, 8 expiry, 16 touch) | dot | [session, sequence] | [timestamp] |
 /// [expiry] | [touch] | value length | value</c>, numbers as varints, length and value only without flag 1.</para>
+/// <para>A state keeps the bytes that it was decoded from, and a small one keeps its first encoding. A write is therefore encoded
+/// once, and every replica stores those bytes. A large object is always encoded anew.</para>
 /// </summary>
 internal static class SiblingSetCodec
 {
@@ -23,6 +26,9 @@ internal static class SiblingSetCodec
 
     /// <summary>The maximum encoded size of a sibling excluding its value, in bytes.</summary>
     public const int MaxOverhead = 1 + ClockCodec.MaxDot + 6 * ClockCodec.MaxVarint;
+
+    /// <summary>The longest encoding of which a state keeps a copy. The copy at most doubles its memory.</summary>
+    public const int MaxKeptBytes = 2048;
 
     private const byte TombstoneFlag = 1;
     private const byte RequestFlag = 2;
@@ -40,15 +46,22 @@ internal static class SiblingSetCodec
         return size;
     }
 
+    /// <summary>Whether a record has the format of a plain state, which is never a large object. Checks nothing else.</summary>
+    public static bool IsPlain(ReadOnlySpan<byte> stored) => stored is [Format, ..];
+
     /// <summary>Writes a state; returns its length, at most <see cref="MaxSize"/>.</summary>
     public static int Write(Span<byte> target, SiblingSet set)
     {
-        target[0] = set.IsPlain ? Format : ObjectFormat;
-        var length = 1 + ClockCodec.Write(target[1..], set.Context);
-        length += ClockCodec.WriteVarint(target[length..], (ulong)set.Count);
-        foreach (var sibling in set.Siblings)
-            length += Write(target[length..], sibling);
-        return target[0] == Format ? length : length + ObjectCodec.Write(target[length..], set);
+        if (set.Encoded.Bytes is { IsEmpty: false } kept)
+        {
+            kept.Span.CopyTo(target);
+            return kept.Length;
+        }
+
+        var length = WriteFields(target, set);
+        if (length <= MaxKeptBytes && MayKeepBytes(set))
+            set.Encoded.Set(target[..length].ToArray());
+        return length;
     }
 
     /// <summary>
@@ -61,33 +74,57 @@ internal static class SiblingSetCodec
         var rest = source.Span;
         if (rest.IsEmpty || rest[0] is not (Format or ObjectFormat))
             return false;
+        var (format, isCanonical) = (rest[0], true);
         rest = rest[1..];
         if (!ClockCodec.TryReadVector(ref rest, out var context) || !ClockCodec.TryReadVarint(ref rest, out var count)
             || count > (ulong)(rest.Length / ClockCodec.MinDot))
             return false;
-        var siblings = new Sibling[(int)count];
-        for (var i = 0; i < siblings.Length; i++)
+        var siblings = count == 1 && format == Format ? null : new Sibling[(int)count];
+        Sibling? last = null;
+        for (var i = 0; i < (int)count; i++)
         {
+            var flags = rest.IsEmpty ? 0 : rest[0];
             if (!TryReadSibling(source, ref rest, out var sibling) || !context.Covers(sibling.Dot)
-                || (i > 0 && siblings[i - 1].Dot >= sibling.Dot))
+                || (last is not null && last.Dot >= sibling.Dot))
                 return false;
-            siblings[i] = sibling;
+            isCanonical &= flags == FlagsOf(sibling);
+            last = sibling;
+            if (siblings is not null)
+                siblings[i] = sibling;
         }
 
         if (count == 0 && !context.IsEmpty)
             return false;
-        if (source.Span[0] == ObjectFormat)
-            set = ObjectCodec.Read(source[^rest.Length..], context, siblings);
+        if (format == ObjectFormat)
+            set = ObjectCodec.Read(source[^rest.Length..], context, siblings!);
         else if (rest.IsEmpty)
-            set = SiblingSet.Wrap(context, siblings);
+            set = siblings is null ? new SiblingSet(context, last!) : SiblingSet.Wrap(context, siblings);
+        // A value already keeps the source alive. A tombstone does not, and the source may be part of a large buffer.
+        if (set is not null && isCanonical && last is { IsTombstone: false } && MayKeepBytes(set))
+            set.Encoded.Set(source);
         return set is not null;
     }
 
-    private static int Write(Span<byte> target, Sibling sibling)
+    private static bool MayKeepBytes(SiblingSet set) => !set.IsEmpty && !set.Cells.IsLarge;
+
+    private static int WriteFields(Span<byte> target, SiblingSet set)
     {
-        target[0] = (byte)((sibling.IsTombstone ? TombstoneFlag : 0) | (sibling.Request.IsNone ? 0 : RequestFlag)
+        target[0] = set.IsPlain ? Format : ObjectFormat;
+        var length = 1 + ClockCodec.Write(target[1..], set.Context);
+        length += ClockCodec.WriteVarint(target[length..], (ulong)set.Count);
+        foreach (var sibling in set.Siblings)
+            length += Write(target[length..], sibling);
+        return target[0] == Format ? length : length + ObjectCodec.Write(target[length..], set);
+    }
+
+    private static byte FlagsOf(Sibling sibling) =>
+        (byte)((sibling.IsTombstone ? TombstoneFlag : 0) | (sibling.Request.IsNone ? 0 : RequestFlag)
             | (sibling.Timestamp == HybridTimestamp.None ? 0 : TimestampFlag) | (sibling.ExpiresAt == 0 ? 0 : ExpiryFlag)
             | (sibling.TouchedAt == HybridTimestamp.None ? 0 : TouchFlag));
+
+    private static int Write(Span<byte> target, Sibling sibling)
+    {
+        target[0] = FlagsOf(sibling);
         var length = 1 + ClockCodec.Write(target[1..], sibling.Dot);
         if (!sibling.Request.IsNone)
         {
@@ -136,6 +173,7 @@ internal static class SiblingSetCodec
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool ReadIf(byte flags, byte flag, ref ReadOnlySpan<byte> rest, out ulong value)
     {
         value = 0;

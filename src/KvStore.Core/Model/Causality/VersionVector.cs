@@ -11,26 +11,36 @@ namespace KvStore.Core.Causality;
 public sealed class VersionVector : IEquatable<VersionVector>
 {
     /// <summary>The vector that covers no event.</summary>
-    public static readonly VersionVector Empty = new([]);
+    public static readonly VersionVector Empty = new(Array.Empty<Dot>());
 
-    private readonly Dot[] _entries;
+    /// <summary>Null if there is exactly one entry, as for most keys.</summary>
+    private readonly Dot[]? _entries;
+    private readonly Dot _only;
 
-    private VersionVector(Dot[] entries) => _entries = entries;
+    private VersionVector(Dot only) => _only = only;
+
+    private VersionVector(Dot[] entries)
+    {
+        if (entries is [var only]) _only = only;
+        else _entries = entries;
+    }
 
     /// <summary>The number of incarnations.</summary>
-    public int Count => _entries.Length;
+    public int Count => _entries?.Length ?? 1;
 
     /// <summary>Whether it has no entries.</summary>
-    public bool IsEmpty => _entries.Length == 0;
+    public bool IsEmpty => _entries is [];
 
     /// <summary>Its entries, sorted by incarnation.</summary>
-    public ReadOnlySpan<Dot> Entries => _entries;
+    public ReadOnlySpan<Dot> Entries => _entries is null ? new ReadOnlySpan<Dot>(in _only) : new ReadOnlySpan<Dot>(_entries);
 
     /// <summary>The highest counter known of an incarnation; 0 when none is.</summary>
     public ulong this[Incarnation incarnation]
     {
         get
         {
+            if (_entries is null)
+                return _only.Incarnation == incarnation ? _only.Counter : 0;
             // Binary search: this runs once per sibling, and a state may have as many siblings as clock entries.
             var (from, to) = (0, _entries.Length);
             while (from < to)
@@ -68,7 +78,7 @@ public sealed class VersionVector : IEquatable<VersionVector>
     public static VersionVector Of(Dot dot)
     {
         Invariant.Check(dot.Counter > 0);
-        return new VersionVector([dot]);
+        return new VersionVector(dot);
     }
 
     /// <summary>Whether it covers the event.</summary>
@@ -79,12 +89,14 @@ public sealed class VersionVector : IEquatable<VersionVector>
     {
         if (ReferenceEquals(this, other))
             return true;
+        if (other._entries is null)
+            return Covers(other._only);
         var i = 0;
-        foreach (ref readonly var entry in other._entries.AsSpan())
+        foreach (ref readonly var entry in other.Entries)
         {
-            while (i < _entries.Length && _entries[i].Incarnation < entry.Incarnation)
+            while (i < Entries.Length && Entries[i].Incarnation < entry.Incarnation)
                 i++;
-            if (i == _entries.Length || _entries[i].Incarnation != entry.Incarnation || _entries[i].Counter < entry.Counter)
+            if (i == Entries.Length || Entries[i].Incarnation != entry.Incarnation || Entries[i].Counter < entry.Counter)
                 return false;
         }
 
@@ -98,48 +110,50 @@ public sealed class VersionVector : IEquatable<VersionVector>
             return this;
         if (other.Covers(this))
             return other;
-        var joined = new Dot[_entries.Length + other._entries.Length];
+        var joined = new Dot[Entries.Length + other.Entries.Length];
         int i = 0, j = 0, n = 0;
-        while (i < _entries.Length && j < other._entries.Length)
+        while (i < Entries.Length && j < other.Entries.Length)
         {
-            var (mine, theirs) = (_entries[i], other._entries[j]);
+            var (mine, theirs) = (Entries[i], other.Entries[j]);
             var order = mine.Incarnation.CompareTo(theirs.Incarnation);
             joined[n++] = order < 0 || (order == 0 && mine.Counter >= theirs.Counter) ? mine : theirs;
             i += order <= 0 ? 1 : 0;
             j += order >= 0 ? 1 : 0;
         }
 
-        n += CopyRest(_entries, i, joined, n);
-        n += CopyRest(other._entries, j, joined, n);
+        n += CopyRest(Entries, i, joined, n);
+        n += CopyRest(other.Entries, j, joined, n);
         return new VersionVector(joined.AsSpan(0, n).ToArray());
     }
 
     /// <summary>Returns the vector that also covers one incarnation's events up to a dot.</summary>
-    public VersionVector With(Dot dot) => Covers(dot) ? this : Join(Of(dot));
+    public VersionVector With(Dot dot) => Covers(dot) ? this
+        : IsEmpty || (_entries is null && _only.Incarnation == dot.Incarnation) ? new VersionVector(dot)
+        : Join(Of(dot));
 
     /// <summary>Returns the vector without one incarnation's entry.</summary>
     public VersionVector Without(Incarnation incarnation) =>
-        this[incarnation] == 0 ? this : new VersionVector(Array.FindAll(_entries, entry => entry.Incarnation != incarnation));
+        this[incarnation] == 0 ? this : Wrap(Array.FindAll(Entries.ToArray(), entry => entry.Incarnation != incarnation));
 
     public bool Equals(VersionVector? other) =>
-        other is not null && (ReferenceEquals(this, other) || _entries.AsSpan().SequenceEqual(other._entries));
+        other is not null && (ReferenceEquals(this, other) || Entries.SequenceEqual(other.Entries));
 
     public override bool Equals(object? obj) => Equals(obj as VersionVector);
 
     public override int GetHashCode() => (int)Fold(0);
 
-    public override string ToString() => "{" + string.Join(", ", _entries) + "}";
+    public override string ToString() => "{" + string.Join(", ", Entries.ToArray()) + "}";
 
     internal ulong Fold(ulong hash)
     {
-        foreach (ref readonly var entry in _entries.AsSpan())
+        foreach (ref readonly var entry in Entries)
             hash = Mix64.Fold(hash, entry);
         return hash;
     }
 
-    private static int CopyRest(Dot[] source, int from, Dot[] target, int at)
+    private static int CopyRest(ReadOnlySpan<Dot> source, int from, Dot[] target, int at)
     {
-        source.AsSpan(from).CopyTo(target.AsSpan(at));
+        source[from..].CopyTo(target.AsSpan(at));
         return source.Length - from;
     }
 }

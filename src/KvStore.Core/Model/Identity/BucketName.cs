@@ -2,6 +2,8 @@ using System.Buffers;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Runtime.InteropServices;
+using KvStore.Core.Binary;
 
 namespace KvStore.Core.Identity;
 
@@ -16,19 +18,24 @@ public readonly record struct BucketName : IComparable<BucketName>
     public const int MaxLength = 64;
 
     /// <summary>The bucket for requests that specify none.</summary>
-    public static readonly BucketName Default = new("default");
+    public static readonly BucketName Default = new(DefaultText);
+
+    private const string DefaultText = "default";
 
     private static readonly SearchValues<char> Allowed = SearchValues.Create("abcdefghijklmnopqrstuvwxyz0123456789._-");
 
+    /// <summary>Null for the default bucket, so that most requests compare and hash no text.</summary>
     private readonly string? _value;
 
-    private BucketName(string value) => _value = value;
+    private BucketName(string value) => _value = value == DefaultText ? null : value;
 
     /// <summary>The name; that of <see cref="Default"/> for <c>default(BucketName)</c>.</summary>
-    public string Value => _value ?? Default.Value;
+    public string Value => _value ?? DefaultText;
 
     /// <summary>Whether the name is reserved by the store.</summary>
     public bool IsReserved => Value.StartsWith("kv.", StringComparison.Ordinal);
+
+    internal bool IsDefault => _value is null;
 
     /// <exception cref="ArgumentException">The text is not a valid bucket name.</exception>
     public static BucketName Create(string text) =>
@@ -50,9 +57,9 @@ public readonly record struct BucketName : IComparable<BucketName>
         return error is null;
     }
 
-    public bool Equals(BucketName other) => string.Equals(Value, other.Value, StringComparison.Ordinal);
+    public bool Equals(BucketName other) => string.Equals(_value, other._value, StringComparison.Ordinal);
 
-    public override int GetHashCode() => Value.GetHashCode(StringComparison.Ordinal);
+    public override int GetHashCode() => _value is null ? 0 : ProcessHash.Of(MemoryMarshal.AsBytes(_value.AsSpan()));
 
     public int CompareTo(BucketName other) => string.CompareOrdinal(Value, other.Value);
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using KvStore.Core.Binary;
 
 namespace KvStore.Core.Identity;
 
@@ -51,12 +52,7 @@ public readonly record struct Key : IComparable<Key>
 
     public bool Equals(Key other) => Span.SequenceEqual(other.Span);
 
-    public override int GetHashCode()
-    {
-        var hash = new HashCode();
-        hash.AddBytes(Span);
-        return hash.ToHashCode();
-    }
+    public override int GetHashCode() => ProcessHash.Of(Span);
 
     public int CompareTo(Key other) => Span.SequenceCompareTo(other.Span);
 
