@@ -35,6 +35,7 @@ internal sealed class TestReplica : IPageStore
         Replica = new Replica(Partition, meta with { Fence = Epoch }, stoppedCleanly: false, new HashTree(1), options)
         {
             Pages = this,
+            ReadCached = _ => _isUnreadable ? null : State,
         };
         Replica.Start(Effects);
         Replica.OnIncarnationBegun(FirstOf(node), options.LeaseBlock, Now, Effects);

@@ -49,6 +49,35 @@ public sealed class RecentRequestsSpec
         Assert.Equal((false, true), (recent.TryFind(IdOf(1), out _), recent.TryFind(IdOf(2), out _)));
     }
 
+    [Fact]
+    public void The_table_behaves_like_a_bounded_list() => Seeds.Run(0, 30, 3000, seed =>
+    {
+        var (random, capacity) = (new Random(seed), 1 + seed % 30);
+        var table = new RequestTable(capacity * RequestTable.EntryBytes);
+        long[] owners = [table.NewOwner(), table.NewOwner()];
+        var model = new List<(long Owner, RequestId Request, Dot Dot, TimeSpan At)>();
+        var now = TimeSpan.Zero;
+        for (var step = 1UL; step <= 300; step++)
+        {
+            var (owner, request) = (owners[random.Next(2)], IdOf(random.Next(20)));
+            var index = model.FindIndex(entry => entry.Owner == owner && entry.Request == request);
+            Assert.Equal(index >= 0, table.TryFind(owner, request, out var dot));
+            Assert.Equal(index >= 0 ? model[index].Dot : default, dot);
+            if (random.Next(5) == 0)
+            {
+                table.Remove(owner, request);
+                if (index >= 0) model[index] = model[index] with { Owner = 0 };
+                continue;
+            }
+            if (random.Next(20) == 0) now += RequestTable.KeepFor / 2;
+            table.Add(owner, request, Written with { Counter = step }, now);
+            model.RemoveAll(entry => now - entry.At > RequestTable.KeepFor);
+            if (model.Exists(entry => entry.Owner == owner && entry.Request == request)) continue;
+            model.Add((owner, request, Written with { Counter = step }, now));
+            if (model.Count > capacity) model.RemoveAt(0);
+        }
+    });
+
     private static RequestId IdOf(int number) => new(1, (ulong)number + 1);
 
     private static SiblingSet SetOf(int number) =>

@@ -25,10 +25,13 @@ internal sealed class ReplicaInTerm
     private int _loadedUpTo;
     private int _storedUpTo;
 
-    public ReplicaInTerm(ReplicaMeta? meta = null)
+    public ReplicaInTerm(ReplicaMeta? meta = null, bool isCached = true)
     {
         meta ??= ReplicaMeta.New with { Fence = Epoch, Term = First };
-        Replica = new Replica(Partition, meta, stoppedCleanly: false, new HashTree(1), new ReplicaOptions());
+        Replica = new Replica(Partition, meta, stoppedCleanly: false, new HashTree(1), new ReplicaOptions())
+        {
+            ReadCached = key => isCached ? _disk.GetValueOrDefault(key, SiblingSet.Empty) : null,
+        };
         Replica.Start([]);
         Replica.OnIncarnationBegun(FirstOf(A), 100_000, Now, []);
     }

@@ -31,6 +31,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     private SimHints _hints = null!;
     private readonly long _skew = world.Options.ClockSkew == 0 ? 0 : world.Random.Next(world.Options.ClockSkew);
     private long _lastCall;
+    private int _performing;
     private uint _serial;
     private bool _stoppedClean;
     private bool _syncing;
@@ -87,7 +88,10 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         var role = List.IsPrimary(Id) ? ReplicaRole.Primary : ReplicaRole.Fallback;
         var meta = Disk.Meta ?? (role == ReplicaRole.Primary ? ReplicaMeta.New : ReplicaMeta.StandIn) with { Fence = List.Epoch };
         var options = new ReplicaOptions { LeaseBlock = 8 };
-        Replica = new Replica(List.Partition, meta, !isNew && _stoppedClean, new HashTree(1, isComplete: false), options);
+        Replica = new Replica(List.Partition, meta, !isNew && _stoppedClean, new HashTree(1, isComplete: false), options)
+        {
+            ReadCached = ReadCached,
+        };
         (_antiEntropy, _handoff, _hints) = (new SimAntiEntropy(this), new SimHandoff(this), new SimHints(this));
         (Health, Router, Candidacy) = (new SimHealth(this), new SimRouter(this), new SimCandidacy(this));
         World.NoticeFaults();
@@ -371,8 +375,16 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         return call;
     }
 
+    /// <summary>
+    /// With a fast disk, every second call finds its key in the cache. A call from a callback does not, because its store would
+    /// overtake the effects that are being performed.
+    /// </summary>
+    private SiblingSet? ReadCached(BucketKey key) =>
+        World.LoadMilliseconds <= 3 && _lastCall % 2 == 0 && _performing == 0 ? Disk.Load(key).Set : null;
+
     private void Perform()
     {
+        _performing++;
         while (_effects.Count > 0)
         {
             var effects = _effects.ToArray();
@@ -380,6 +392,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
             foreach (var effect in effects)
                 Perform(effect);
         }
+        _performing--;
     }
 
     private void Perform(ReplicaEffect effect)

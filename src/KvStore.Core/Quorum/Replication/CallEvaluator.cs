@@ -24,9 +24,12 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     /// <summary>Returns a merge for this key that must first fetch a large object's members from a peer, or null.</summary>
     public LargeMerge? MergeNeedingFetch(ReplicaCall call, int keyIndex, SiblingSet held)
     {
+        if (call.IsConditionalMerge)
+            return null;
         for (var i = 0; call.StateAt(keyIndex, i) is { } incoming; i++)
         {
-            if (MergeOf(held, incoming, call.SeenBySender) is { NeedsFetch: true } merge && !call.HasFetched(incoming))
+            if ((held.Cells.IsLarge || incoming.Cells.IsLarge)
+                && MergeOf(held, incoming, call.SeenBySender) is { NeedsFetch: true } merge && !call.HasFetched(incoming))
                 return merge;
         }
 
@@ -49,6 +52,12 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     /// <summary>Applies a multi-key call to the states of its keys.</summary>
     public bool TryApplyMultiKey(ReplicaCall call, SiblingSet[] next, ReplicaTime time, List<ReplicaEffect> effects)
     {
+        for (var i = 0; call.IsConditionalMerge && i < next.Length; i++)
+        {
+            if (!MeetsCondition(call, i, call.Keys![i].Key, next[i]))
+                return Refuse(call, Refusal.ConditionFailed, effects);
+        }
+
         if (call.Kind == CallKind.Discard && next[0].Cells.IsLarge)
         {
             state.OnDamageFound(call.Keys![0].Key, effects);
@@ -91,6 +100,8 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
                 queues.End(call, new ReplicaEffect.Answered(call.Id, state.ReplyTo(pending.Key, pending.StoredState!)), effects);
                 return false;
             case CallKind.Merge:
+                if (call.IsConditionalMerge && !MeetsCondition(call, 0, pending.Key, next))
+                    return Refuse(call, Refusal.ConditionFailed, effects);
                 next = Merge(pending.Key, next, call.Set!, call.SeenBySender, time);
                 return true;
             case CallKind.Coordinate:
@@ -114,6 +125,16 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         }
     }
 
+    /// <summary>Whether a quorum read of this replica would have told the leader nothing new about a key.</summary>
+    private bool MeetsCondition(ReplicaCall merge, int keyIndex, BucketKey key, SiblingSet held) =>
+        CanVouch(key, held, merge.Term) && !merge.StateAt(keyIndex, 0)!.Cells.IsLarge
+        && keyIndex < merge.ReadClocks.Length && merge.ReadClocks[keyIndex].Covers(held.Context);
+
+    /// <summary>Whether this copy of a key can take the place of a reply to a leader's quorum read.</summary>
+    private bool CanVouch(BucketKey key, SiblingSet held, Term term) =>
+        state.Meta.IsCompletePrimary && state.Terms.IsConfirmed(term) && !held.Cells.IsLarge
+        && state.ReservationsOf(key).IsEmpty && !state.IsDamaged(key);
+
     private SiblingSet Merge(BucketKey key, SiblingSet held, SiblingSet incoming, SeenEvents seenBySender, ReplicaTime time)
     {
         writes.Observe(held, incoming, time);
@@ -129,8 +150,8 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     /// </summary>
     private static bool IsConflict(SiblingSet held, SiblingSet incoming, SiblingSet merged) =>
         merged.HeadCount > 1
-        || ((MayHideConflict(held) || MayHideConflict(incoming))
-            && !held.Context.Covers(incoming.Context) && !incoming.Context.Covers(held.Context));
+        || (!incoming.Context.Covers(held.Context) && !held.Context.Covers(incoming.Context)
+            && (MayHideConflict(held) || MayHideConflict(incoming)));
 
     private static bool MayHideConflict(SiblingSet input) => !input.IsPlain || Touches.HasAny(input);
 
@@ -161,12 +182,16 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         if (reliesOnLostCopy) return Refuse(call, Refusal.NotReady, effects);
         for (var i = 0; i < next.Length; i++)
         {
+            if (batch.IsConditional && !CanVouch(batch.Keys[i].Name, next[i], call.Term))
+                return Refuse(call, Refusal.ConditionFailed, effects);
             foreach (var peerState in batch.Keys[i].PeerStates)
                 next[i] = Merge(batch.Keys[i].Name, next[i], peerState, SeenEvents.None, time);
             if (time.IsExpiryUncertain(next[i])) return Refuse(call, Refusal.NotReady, effects);
         }
 
         batch.Run(next, state.Replies, time, state.Reserved);
+        // Without a change, no other primary would check what was read, so the replies must be neither sent nor cached.
+        if (batch.IsConditional && !batch.HasChanges) return Refuse(call, Refusal.ConditionFailed, effects);
         for (var i = 0; i < next.Length; i++)
         {
             if (batch.Keys[i].Write(batch.Keys[i].PolicyIn(batch.Bucket)) is { } write

@@ -32,13 +32,16 @@ internal sealed class CallScheduler
 
     public PendingFetches Fetches { get; }
 
+    /// <inheritdoc cref="Replica.ReadCached"/>
+    public Func<BucketKey, SiblingSet?>? ReadCached { get; set; }
+
     /// <summary>Admits and queues a single-key call, and runs it if its key is free.</summary>
     public void Submit(BucketKey key, ReplicaCall call, ReplicaTime time, List<ReplicaEffect> effects)
     {
         if (!_queues.Admit(call.Id, call.Epoch, effects))
             return;
         _queues.Enter(call);
-        if (_queues.Append(key, call, effects) is { IsFree: true } pending)
+        if (Append(key, call, ReadCached, effects) is { IsFree: true } pending)
             Run(pending, time, effects);
     }
 
@@ -46,7 +49,7 @@ internal sealed class CallScheduler
     public void EnqueueMultiKey(IEnumerable<BucketKey> keys, ReplicaCall call, ReplicaTime time, List<ReplicaEffect> effects)
     {
         _queues.Enter(call);
-        call.Keys = [.. keys.Select(key => _queues.Append(key, call, effects))];
+        call.Keys = [.. keys.Select(key => Append(key, call, readCached: null, effects))];
         RunMultiKey(call, time, effects);
     }
 
@@ -71,8 +74,17 @@ internal sealed class CallScheduler
     {
         if (_stores.Complete(ticket, time, effects) is not var (pending, others))
             return;
-        Run(pending, time, effects);
-        Resume(others, time, effects);
+        if (pending.Waiting.Count == 0 && others.Length == 0)
+        {
+            _queues.Recycle(pending);
+            _state.Incarnation.Extend(effects);
+        }
+        else
+        {
+            Run(pending, time, effects);
+            Resume(others, time, effects);
+        }
+
         _state.Fence.Confirm(effects);
     }
 
@@ -119,6 +131,19 @@ internal sealed class CallScheduler
         _isResuming = false;
     }
 
+    private PendingKey Append(
+        BucketKey key, ReplicaCall call, Func<BucketKey, SiblingSet?>? readCached, List<ReplicaEffect> effects)
+    {
+        var pending = _queues.Append(key, call, out var isNew);
+        if (!isNew)
+            return pending;
+        if (readCached?.Invoke(key) is { } held)
+            pending.StoredState = _stores.Open(key, held);
+        else
+            effects.Add(new ReplicaEffect.Load(key));
+        return pending;
+    }
+
     /// <summary>Applies a key's waiting calls up to the first multi-key call, and issues one store for them.</summary>
     private void Run(PendingKey pending, ReplicaTime time, List<ReplicaEffect> effects)
     {
@@ -142,7 +167,7 @@ internal sealed class CallScheduler
         pending.Waiting.RemoveRange(parked, taken - parked);
         if (parked > 0)
             incarnation.RequestNew(effects);
-        if (!ReferenceEquals(next, held) || pending.InFlight.Exists(static call => call.FallbackFor is not null))
+        if (!ReferenceEquals(next, held) || pending.IsHinted)
             _stores.Store(pending, next, lastMinted, effects);
         else
             _stores.AcknowledgeUnchanged(pending, time, effects);

@@ -20,8 +20,7 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     /// <summary>Records the request ids of both states of a merge, and observes the incoming timestamps.</summary>
     public void Observe(SiblingSet held, SiblingSet arriving, ReplicaTime time)
     {
-        _recent.Remember(held, time.Now);
-        _recent.Remember(arriving, time.Now);
+        _recent.Remember(held, arriving, time.Now);
         if (SiblingView.Latest(arriving) is { Timestamp: var stamp } && stamp > _clock.Last
             && _clock.Observe(stamp, time.WallMilliseconds))
             _fastest.Observe(stamp, time.Now);
@@ -71,8 +70,7 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         var refusal = Mint(write, dot, second, held, time, out after);
         if (refusal != Refusal.None)
             return refusal;
-        _recent.Remember(held, time.Now);
-        _recent.Remember(after, time.Now);
+        _recent.Remember(held, after, time.Now);
         return Refusal.None;
     }
 
@@ -156,6 +154,8 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     /// </summary>
     private Refusal Limit(SiblingSet held, SiblingSet after, int written)
     {
+        if (after.Count == 1 && after.IsPlain && after.Siblings[0].Value.Length <= written)
+            return Refusal.None;
         if (after.HeadCount > options.MaxSiblings && after.HeadCount > held.HeadCount)
             return Refusal.TooManySiblings;
         var isLarger = after.ValueBytes() > held.ValueBytes();

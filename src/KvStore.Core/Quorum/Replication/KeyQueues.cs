@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 
@@ -11,12 +12,16 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCalls)
 {
+    /// <summary>The limit on the empty queues that are kept for reuse, and on the capacity of each.</summary>
+    private const int MaxSpare = 4;
+
     private readonly Dictionary<BucketKey, PendingKey> _keys = [];
+    private readonly Stack<PendingKey> _spare = new();
 
     /// <summary>The number of calls that have entered and not ended.</summary>
     public int Calls { get; private set; }
 
-    public PendingKey? Find(BucketKey key) => _keys.TryGetValue(key, out var pending) ? pending : null;
+    public PendingKey? Find(BucketKey key) => _keys.Count > 0 && _keys.TryGetValue(key, out var pending) ? pending : null;
 
     public PendingKey[] Snapshot() => [.. _keys.Values];
 
@@ -41,15 +46,14 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
         terms.Enter(call.Term);
     }
 
-    /// <summary>Appends a call that has entered to the queue of a key.</summary>
-    public PendingKey Append(BucketKey key, ReplicaCall call, List<ReplicaEffect> effects)
+    /// <summary>Appends a call that has entered to the queue of a key. If the queue is new, the caller loads the key.</summary>
+    public PendingKey Append(BucketKey key, ReplicaCall call, out bool isNew)
     {
-        if (!_keys.TryGetValue(key, out var pending))
-        {
-            _keys.Add(key, pending = new PendingKey(key));
-            effects.Add(new ReplicaEffect.Load(key));
-        }
-
+        ref var pending = ref CollectionsMarshal.GetValueRefOrAddDefault(_keys, key, out var exists);
+        isNew = !exists;
+        if (isNew && _spare.TryPop(out pending))
+            pending.Key = key;
+        pending ??= new PendingKey(key);
         pending.Waiting.Add(call);
         return pending;
     }
@@ -81,6 +85,17 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
     }
 
     public void Remove(PendingKey pending) => _keys.Remove(pending.Key);
+
+    /// <summary>Removes an empty queue that will not be used again, and keeps it for another key.</summary>
+    public void Recycle(PendingKey pending)
+    {
+        Remove(pending);
+        if (_spare.Count == MaxSpare || Math.Max(pending.Waiting.Capacity, pending.InFlight.Capacity) > MaxSpare)
+            return;
+        pending.Key = default;
+        pending.StoredState = null;
+        _spare.Push(pending);
+    }
 
     public void Clear() => _keys.Clear();
 }

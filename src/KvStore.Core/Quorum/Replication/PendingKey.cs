@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal sealed class PendingKey(BucketKey key)
 {
-    public BucketKey Key { get; } = key;
+    public BucketKey Key { get; set; } = key;
 
     /// <summary>The stored state; null while it is being loaded.</summary>
     public SiblingSet? StoredState { get; set; }
@@ -35,10 +35,24 @@ internal sealed class PendingKey(BucketKey key)
     /// <summary>The calls that wait for the load or for the write in flight.</summary>
     public List<ReplicaCall> Waiting { get; } = new(capacity: 1);
 
+    /// <summary>Whether the write in flight is kept as a hint.</summary>
+    public bool IsHinted
+    {
+        get
+        {
+            for (var i = 0; i < InFlight.Count; i++)
+            {
+                if (InFlight[i].FallbackFor is not null)
+                    return true;
+            }
+
+            return false;
+        }
+    }
+
     /// <summary>The primaries for which the write in flight is kept as a hint.</summary>
-    public IReadOnlyList<NodeId> FallbackFor => InFlight.Exists(static call => call.FallbackFor is not null)
-        ? [.. InFlight.Select(call => call.FallbackFor).OfType<NodeId>().Distinct()]
-        : [];
+    public IReadOnlyList<NodeId> FallbackFor =>
+        IsHinted ? [.. InFlight.Select(call => call.FallbackFor).OfType<NodeId>().Distinct()] : [];
 
     /// <summary>
     /// Whether a call may join the calls in flight. A proposal may be discarded, so it is shared only by plain writes.
@@ -49,7 +63,7 @@ internal sealed class PendingKey(BucketKey key)
 
     /// <summary>Whether the state is the one to drop, and no call in flight keeps it for a primary again.</summary>
     public bool MayDrop(SiblingSet held, ReplicaCall drop) =>
-        !held.IsEmpty && held.Hash == drop.Hash && !InFlight.Exists(other => other.FallbackFor is not null);
+        !held.IsEmpty && held.Hash == drop.Hash && !IsHinted;
 
     /// <summary>Removes and returns the waiting calls that need the stored state. Merges stay.</summary>
     public List<ReplicaCall> TakeAllButMerges()

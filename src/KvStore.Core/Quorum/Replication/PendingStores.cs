@@ -3,6 +3,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
+using KvStore.Core.Transactions;
 
 namespace KvStore.Core.Replication;
 
@@ -66,7 +67,10 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     public void StoreAccepted(List<ReplicaEffect> effects)
     {
         while (Proposals.TakeAccepted() is { } accepted)
+        {
+            Invariant.Check(_stores.ContainsKey(accepted.Ticket), "a discarded proposal is never stored");
             Write(accepted.Ticket, accepted.Key, effects);
+        }
     }
 
     /// <summary>Refuses the calls of a proposal that will not be stored. Returns the keys that it frees.</summary>
@@ -106,11 +110,6 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         state.Fence.Confirm(effects);
     }
 
-    /// <summary>Whether a store contains a coordinated write, which is replicated as soon as it is logged.</summary>
-    public bool AwaitsLogged(StoreTicket ticket) =>
-        _stores.TryGetValue(ticket, out var pending) && !pending.IsMintReported
-        && pending.InFlight.Exists(call => call.Kind == CallKind.Coordinate);
-
     /// <summary>A store is in the log, and will be as durable as configured unless the node dies first.</summary>
     public void OnLogged(StoreTicket ticket, List<ReplicaEffect> effects)
     {
@@ -121,9 +120,10 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     /// <summary>Acknowledges the calls of a durable store. Returns the keys that it frees; null for an unknown ticket.</summary>
     public (PendingKey Last, PendingKey[] Others)? Complete(StoreTicket ticket, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        OnLogged(ticket, effects);
         if (!_stores.Remove(ticket, out var pending))
             return null;
+        if (!pending.IsMintReported)
+            Announce(pending, proposal: null, effects);
         state.Incarnation.OnStored(ticket);
         var (stored, others) = (pending.Storing!, pending.StoredWith);
         (pending.StoredState, pending.Storing, pending.IsMintReported, pending.StoredWith) = (stored, null, false, []);
@@ -187,7 +187,11 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
             Announce(pending, proposal, effects);
     }
 
-    private void TrackReservations(PendingKey key) => state.Reserved.Update(key.Key, key.StoredState, key.Storing);
+    private void TrackReservations(PendingKey key)
+    {
+        if (TransactionKeys.Contains(key.Key))
+            state.Reserved.Update(key.Key, key.StoredState, key.Storing);
+    }
 
     private static void Announce(PendingKey pending, Proposal? proposal, List<ReplicaEffect> effects)
     {
@@ -201,7 +205,6 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
 
     private void Write(StoreTicket ticket, PendingKey last, List<ReplicaEffect> effects)
     {
-        Invariant.Check(_stores.ContainsKey(ticket), "a discarded proposal is never stored");
         state.Tree.Grow(state.Role, effects);
         _isTreeUncertain = false;
         var fallbackFor = last.FallbackFor;
@@ -219,7 +222,12 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         pending.Storing = next;
         state.Tree.Update(pending.Key, pending.StoredState!.Hash, next.Hash);
         _isTreeUncertain |= before is null && !pending.StoredState.IsEmpty;
-        return new ReplicaEffect.Store(ticket, pending.Key, next, fallbackFor) { Before = before, Pages = pages };
+        return new ReplicaEffect.Store(ticket, pending.Key, next, fallbackFor)
+        {
+            Before = before,
+            Pages = pages,
+            AwaitsLogged = !pending.IsMintReported && pending.InFlight.Exists(call => call.Kind == CallKind.Coordinate),
+        };
     }
 
     /// <summary>Converts a state to the form stored in its record, and returns the resulting page changes, or null.</summary>
@@ -236,7 +244,8 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
 
     private void Acknowledge(ReplicaCall call, SiblingSet stored, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        state.Replies.Remember(call.Batch?.Answers ?? call.Replies, time.Now);
+        if ((call.Batch?.Answers ?? call.Replies) is { IsEmpty: false } replies)
+            state.Replies.Remember(replies, time.Now);
         var differs = call.Set is { } sent && !stored.StateEquals(sent);
         queues.End(call, new ReplicaEffect.Stored(call.Id, differs ? stored : null), effects);
     }

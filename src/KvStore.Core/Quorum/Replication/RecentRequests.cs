@@ -26,11 +26,8 @@ internal sealed class RecentRequests(RequestTable table)
     public void Remove(RequestId request) => table.Remove(_owner, request);
 
     /// <summary>Remembers the operations of all versions in a state.</summary>
-    public void Remember(SiblingSet set, TimeSpan now)
-    {
-        foreach (var sibling in set.Siblings)
-        {
-            if (!sibling.Request.IsNone) table.Add(_owner, sibling.Request, sibling.Dot, now);
-        }
-    }
+    public void Remember(SiblingSet set, TimeSpan now) => table.Add(_owner, [set], now);
+
+    /// <summary>The same for a state and its successor.</summary>
+    public void Remember(SiblingSet held, SiblingSet next, TimeSpan now) => table.Add(_owner, [held, next], now);
 }

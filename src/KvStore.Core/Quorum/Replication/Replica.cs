@@ -68,6 +68,16 @@ internal sealed class Replica
         init => _stores.Pages = value;
     }
 
+    /// <summary>
+    /// Returns a key's stored state if it is readable without blocking, so that a single-key call runs at once. If it returns
+    /// null, a load effect follows.
+    /// </summary>
+    public Func<BucketKey, SiblingSet?>? ReadCached
+    {
+        get => _scheduler.ReadCached;
+        init => _scheduler.ReadCached = value;
+    }
+
     /// <summary>Primary or fallback; changes with the ring.</summary>
     public ReplicaRole Role => _state.Role;
 
@@ -165,6 +175,7 @@ internal sealed class Replica
         var merge = new ReplicaCall(call, CallKind.Merge, epoch)
         {
             Set = set, FallbackFor = fallbackFor, Replies = from?.Replies ?? [], Term = from?.Term ?? Term.None,
+            ReadClocks = from?.ReadClocks ?? default,
         };
         if (AdmitTerm(merge, effects))
             _scheduler.Submit(key, merge, time, effects);
@@ -177,7 +188,7 @@ internal sealed class Replica
     {
         var merge = new ReplicaCall(call, CallKind.Merge, epoch)
         {
-            States = states, FallbackFor = fallbackFor, Replies = from.Replies, Term = from.Term,
+            States = states, FallbackFor = fallbackFor, Replies = from.Replies, Term = from.Term, ReadClocks = from.ReadClocks,
         };
         if (AdmitTerm(merge, effects) && _queues.Admit(call, epoch, effects))
             _scheduler.EnqueueMultiKey(states.Select(static state => state.Key), merge, time, effects);
@@ -198,7 +209,11 @@ internal sealed class Replica
     /// <summary>Whether a read at this epoch can bypass the queue, as most can.</summary>
     /// <remarks>The driver then only passes the stored state to <see cref="ReadReplyOf"/>.</remarks>
     public bool CanReadDirectly(RingEpoch epoch, BucketKey key) =>
-        _queues.RefusalAt(epoch) == Refusal.None && _queues.Find(key) is null;
+        _queues.RefusalAt(epoch) == Refusal.None && !HasCalls(key);
+
+    /// <summary>Whether the key's record, or its absence, is the whole reply to a read, unless it is a large object.</summary>
+    public bool CanReplyWithBytes(RingEpoch epoch, BucketKey key) =>
+        Meta.IsCompletePrimary && CanReadDirectly(epoch, key) && Reserved.RecordsOf(key).IsEmpty;
 
     /// <summary>Returns this replica's reply to a read.</summary>
     public ReadReply ReadReplyOf(BucketKey key, SiblingSet held) => _state.ReplyTo(key, held);
@@ -299,11 +314,10 @@ internal sealed class Replica
     public void OnLoaded(BucketKey key, LoadResult result, ReplicaTime time, List<ReplicaEffect> effects) =>
         _scheduler.OnLoaded(key, result, time, effects);
 
+    public bool HasCalls(BucketKey key) => _queues.Find(key) is not null;
+
     /// <summary>Whether a state of the key is being stored. Other nodes may have received it already.</summary>
     public bool IsStoring(BucketKey key) => _queues.Find(key)?.Storing is not null;
-
-    /// <inheritdoc cref="PendingStores.AwaitsLogged"/>
-    public bool AwaitsLogged(StoreTicket ticket) => _stores.AwaitsLogged(ticket);
 
     /// <inheritdoc cref="PendingStores.OnLogged"/>
     public void OnLogged(StoreTicket ticket, List<ReplicaEffect> effects) => _stores.OnLogged(ticket, effects);

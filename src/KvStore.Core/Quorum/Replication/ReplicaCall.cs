@@ -48,6 +48,11 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     /// <summary>The replies of the commands whose changes are in the state to merge.</summary>
     public ImmutableArray<CachedReply> Replies { get; init; } = [];
 
+    /// <inheritdoc cref="Replicated.ReadClocks"/>
+    public ImmutableArray<VersionVector> ReadClocks { get; init; }
+
+    public bool IsConditionalMerge => !ReadClocks.IsDefaultOrEmpty;
+
     /// <summary>The state to merge.</summary>
     public SiblingSet? Set { get; init; }
 
@@ -82,7 +87,11 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     public PendingKey[]? Keys { get; set; }
 
     /// <summary>The states to merge into those keys.</summary>
-    public ImmutableArray<KeyState> States { get; init; } = [];
+    public ImmutableArray<KeyState> States
+    {
+        get => _rare?.States ?? [];
+        init => Rare.States = value;
+    }
 
     /// <summary>Whether the call was already waiting at the previous slow-fetch notification.</summary>
     public bool HasWaited { get; set; }
@@ -131,6 +140,8 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     private sealed class RareFields
     {
         public SeenEvents SeenBySender { get; set; } = SeenEvents.None;
+
+        public ImmutableArray<KeyState> States { get; set; } = [];
 
         public NodeId? FallbackFor { get; set; }
 

@@ -30,6 +30,9 @@ internal abstract record ReplicaEffect
         /// <summary>Whether the next effect is a store with the same ticket. They form one batch, with one callback.</summary>
         public bool HasMoreInBatch { get; init; }
 
+        /// <summary>Whether a coordinator waits for OnLogged. Set only in the last store of a batch.</summary>
+        public bool AwaitsLogged { get; init; }
+
         /// <summary>The state that it replaces; null if that was unreadable.</summary>
         public SiblingSet? Before { get; init; }
 

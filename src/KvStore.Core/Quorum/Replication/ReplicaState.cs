@@ -227,8 +227,10 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
         Tree.Rebuild(Role, effects);
     }
 
+    public bool IsDamaged(BucketKey key) => _damaged.Count > 0 && _damaged.Contains(key);
+
     /// <summary>Records that a key is being rewritten, and returns whether its record was unreadable.</summary>
-    public bool ClearDamage(BucketKey key) => _damaged.Remove(key);
+    public bool ClearDamage(BucketKey key) => _damaged.Count > 0 && _damaged.Remove(key);
 
     /// <summary>Forgets all damage, and returns the keys that were still unreadable.</summary>
     public BucketKey[] ClearAllDamage()

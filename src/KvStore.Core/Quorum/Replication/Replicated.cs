@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 
@@ -7,4 +8,11 @@ namespace KvStore.Core.Replication;
 /// <summary>What a leader sends with a change that it replicates.</summary>
 /// <param name="Term">The leader's term; none if it has no term.</param>
 /// <param name="Replies">The replies of the commands that made the change.</param>
-internal readonly record struct Replicated(Term Term, ImmutableArray<CachedReply> Replies);
+internal readonly record struct Replicated(Term Term, ImmutableArray<CachedReply> Replies)
+{
+    /// <summary>
+    /// For a change that the leader evaluated without a quorum read: the clock that it read of each key. Default or empty for an
+    /// unconditional merge.
+    /// </summary>
+    public ImmutableArray<VersionVector> ReadClocks { get; init; }
+}

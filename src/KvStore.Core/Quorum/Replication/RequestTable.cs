@@ -1,3 +1,4 @@
+using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 
@@ -6,19 +7,28 @@ namespace KvStore.Core.Replication;
 /// <summary>
 /// Holds the <see cref="RecentRequests"/> of all replicas of a node, and evicts the oldest first. A limit for each partition
 /// would be either too low for a busy one or too high for all together. Thread-safe.
+/// <para>Entries are numbered, and lie in a ring buffer. Each hash chain leads from newer to older entries, and ends at the first
+/// number that has been evicted, so an eviction needs no lookup.</para>
 /// </summary>
 /// <param name="maxBytes">The limit on its memory.</param>
 internal sealed class RequestTable(long maxBytes)
 {
-    /// <summary>The memory of one request, with the unused slots of the dictionary.</summary>
+    /// <summary>A bound on the memory of one request, with its share of the chains.</summary>
     public const int EntryBytes = 128;
 
     public static readonly TimeSpan KeepFor = TimeSpan.FromMinutes(10);
 
-    private readonly int _capacity = (int)(maxBytes / EntryBytes);
+    private const long NoOwner = 0;
+
+    private readonly int _capacity = (int)Math.Max(1, maxBytes / EntryBytes);
     private readonly Lock _gate = new();
-    private readonly Dictionary<Entry, Dot> _dots = [];
-    private readonly Queue<(Entry Entry, TimeSpan At)> _order = [];
+    private Entry[] _entries = new Entry[1];
+
+    /// <summary>The number of each chain's newest entry.</summary>
+    private long[] _chains = new long[1];
+
+    private long _oldest = 1;
+    private long _next = 1;
     private long _owners;
 
     /// <summary>Returns an id that has no requests.</summary>
@@ -26,33 +36,86 @@ internal sealed class RequestTable(long maxBytes)
 
     public bool TryFind(long owner, RequestId request, out Dot dot)
     {
-        lock (_gate) return _dots.TryGetValue(new Entry(owner, request), out dot);
+        lock (_gate)
+        {
+            var number = Find(ChainOf(owner, request), owner, request);
+            dot = number == 0 ? default : At(number).Dot;
+            return number != 0;
+        }
     }
 
     public void Remove(long owner, RequestId request)
     {
-        lock (_gate) _dots.Remove(new Entry(owner, request));
+        lock (_gate)
+        {
+            if (Find(ChainOf(owner, request), owner, request) is not 0 and var number) At(number).Owner = NoOwner;
+        }
     }
 
     public void Add(long owner, RequestId request, Dot dot, TimeSpan now)
     {
-        var entry = new Entry(owner, request);
+        lock (_gate) Insert(owner, request, dot, now);
+    }
+
+    /// <summary>Adds the requests of all versions in these states.</summary>
+    public void Add(long owner, ReadOnlySpan<SiblingSet> states, TimeSpan now)
+    {
         lock (_gate)
         {
-            while (_order.TryPeek(out var oldest) && (_order.Count == _capacity || now - oldest.At > KeepFor))
-                _dots.Remove(_order.Dequeue().Entry);
-            if (_order.Count == _order.Capacity) Grow();
-            if (_dots.TryAdd(entry, dot)) _order.Enqueue((entry, now));
+            foreach (var state in states)
+            {
+                foreach (var sibling in state.Siblings)
+                {
+                    if (!sibling.Request.IsNone) Insert(owner, sibling.Request, sibling.Dot, now);
+                }
+            }
         }
     }
 
-    /// <summary>The collections would otherwise grow to twice the capacity.</summary>
-    private void Grow()
+    private void Insert(long owner, RequestId request, Dot dot, TimeSpan now)
     {
-        var size = Math.Min(_capacity, 4 * (_order.Count + 4));
-        _order.TrimExcess(size);
-        _dots.EnsureCapacity(size);
+        while (_oldest < _next && now.Ticks - At(_oldest).AddedAt.Ticks > KeepFor.Ticks) _oldest++;
+        if (_next - _oldest == _entries.Length && _entries.Length < _capacity) Grow();
+        ref var chain = ref ChainOf(owner, request);
+        if (Find(chain, owner, request) != 0) return;
+        if (_next - _oldest == _entries.Length) _oldest++;
+        At(_next) = new Entry(owner, request, dot, now, chain);
+        chain = _next++;
     }
 
-    private readonly record struct Entry(long Owner, RequestId Request);
+    /// <summary>Returns the number of a request's entry; 0 if it has none.</summary>
+    private long Find(long number, long owner, RequestId request)
+    {
+        while (number >= _oldest)
+        {
+            ref var entry = ref At(number);
+            if (entry.Owner == owner && entry.Request == request) return number;
+            number = entry.Older;
+        }
+
+        return 0;
+    }
+
+    private void Grow()
+    {
+        var (outgrown, size) = (_entries, (int)Math.Min(_capacity, 4L * _entries.Length));
+        (_entries, _chains) = (new Entry[size], new long[2 * size]);
+        for (var number = _oldest; number < _next; number++)
+        {
+            var entry = outgrown[number % outgrown.Length];
+            ref var chain = ref ChainOf(entry.Owner, entry.Request);
+            At(number) = entry with { Older = chain };
+            chain = number;
+        }
+    }
+
+    private ref Entry At(long number) => ref _entries[number % _entries.Length];
+
+    private ref long ChainOf(long owner, RequestId request)
+    {
+        var hash = Mix64.Fold(Mix64.Fold((ulong)(ProcessHash.Seed + owner), request.Session), request.Sequence);
+        return ref _chains[(uint)hash % (uint)_chains.Length];
+    }
+
+    private record struct Entry(long Owner, RequestId Request, Dot Dot, TimeSpan AddedAt, long Older);
 }
