@@ -84,7 +84,7 @@ public sealed class FrozenRelaySpec : IDisposable
         var coordinator = typeof(ActorCell).GetProperty("Actor", hidden)!.GetValue(cell)!;
         var context = (RequestContext)coordinator.GetType().GetField("_context", hidden)!.GetValue(coordinator)!;
         Assert.True(context.LogSlots.TryTake());
-        var run = new LogActor.Run(context.Ring.PartitionOf(Counter), request);
+        var run = new LogRequest(context.Ring.PartitionOf(Counter), request);
         return context.Logs.For(run.Partition).Ask<ClientProtocol.CommandDone>(run, Timeout.InfiniteTimeSpan);
     }
 }

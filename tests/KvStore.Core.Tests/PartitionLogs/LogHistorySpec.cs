@@ -24,6 +24,10 @@ public sealed class LogHistorySpec
             calls > runs * 50 && copies > runs && moves > (ulong)runs * 5, $"{calls} calls, {copies} copies, {moves} epochs");
     }
 
+    [Fact]
+    public void Histories_are_linearizable_if_several_events_share_a_step() =>
+        Seeds.Run(0, 30, fresh: 2_000, seed => Run(seed, sharesSteps: true));
+
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("CommitNamesNoBallot")]
@@ -43,9 +47,9 @@ public sealed class LogHistorySpec
         Assert.Contains(Enumerable.Range(0, 3_000), seed => PlantedBug.IsDetectedBy(Record.Exception(() => Run(seed))));
     }
 
-    private static (LogWorld World, int Calls) Run(int seed)
+    private static (LogWorld World, int Calls) Run(int seed, bool sharesSteps = false)
     {
-        var world = new LogWorld(seed) { IsLossy = true };
+        var world = new LogWorld(seed) { IsLossy = true, SharesSteps = sharesSteps };
         var (history, mover) = (new List<RegisterCall>(), new LogMover(world));
         var clients = Enumerable.Range(1, 4).Select(session => new LogClient(world, (ulong)session, history)).ToList();
         // Some logs begin during a move.

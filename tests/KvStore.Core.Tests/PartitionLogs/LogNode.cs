@@ -13,6 +13,8 @@ namespace KvStore.Core.Tests.PartitionLogs;
 /// </summary>
 internal sealed class LogNode(LogWorld world, NodeId id)
 {
+    private static readonly TimeSpan LongestPass = TimeSpan.FromMilliseconds(10);
+
     /// <summary>
     /// The versions of the disk that a crash may leave, oldest first. The last has all stores that were issued.
     /// </summary>
@@ -119,6 +121,8 @@ internal sealed class LogNode(LogWorld world, NodeId id)
         if (Log is null && view.List.IsPrimary(id)) Open(new LogState(Ring.LogsSince!.Value), open: null);
         if (Log is not { } log) return false;
         onEvent(log, view);
+        if (world.SharesSteps && world.Random.Next(2) == 0) Later(world.Delay(LongestPass), log, static (_, _) => { });
+        else log.Advance(view);
         Perform(log);
         if (log.NextTick is not { } next || _tickAt <= next) return true;
         _tickAt = next;

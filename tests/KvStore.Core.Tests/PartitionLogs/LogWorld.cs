@@ -65,6 +65,9 @@ internal sealed class LogWorld
     /// <summary>Whether messages are lost, repeated and long delayed.</summary>
     public bool IsLossy { get; set; }
 
+    /// <summary>Whether a log often takes several events before it advances.</summary>
+    public bool SharesSteps { get; init; }
+
     /// <summary>The pairs of nodes between which messages are lost. The first of a pair is the sender.</summary>
     public HashSet<(NodeId, NodeId)> Cuts { get; } = [];
 

@@ -35,7 +35,8 @@ internal sealed class OutboxDestination(LogWorld world)
 
     private ReadOnlyMemory<byte> Apply(RowRequest delivery)
     {
-        var view = world.Nodes[0].View with { Ring = world.Ring, Partition = world.Ring.PartitionOf(PartitionKey) };
+        var (_, _, time, random, isReachable) = world.Nodes[0].View;
+        var view = new LogView(world.Ring, world.Ring.PartitionOf(PartitionKey), time, random, isReachable);
         var (batch, before) = (new BatchContext(new RowDraft(_rows), view, default, world.Options), Number);
         var result = delivery.Run(batch, default);
         _rows = _rows.With(batch.Rows.ToWrites());

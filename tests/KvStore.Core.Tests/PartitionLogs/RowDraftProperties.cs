@@ -19,6 +19,7 @@ public sealed class RowDraftProperties
             };
             var below = MemoryLog.Empty.With(Enumerable.Range(0, 15).Select(_ => AnyWrite()));
             var (draft, model) = (new RowDraft(below), below);
+            var writes = new List<RowWrite>();
             for (var step = 0; step < 12; step++)
             {
                 var (write, key, range, descending) =
@@ -28,6 +29,11 @@ public sealed class RowDraftProperties
                 Assert.Equal(
                     (model.TryGet(key, out var expected), Hex(expected)), (draft.TryGet(key, out var actual), Hex(actual)));
                 Assert.Equal(model.Scan(range, descending).Select(Text), draft.Scan(range, descending).Select(Text));
+
+                writes.Add(write);
+                var applied = AppliedRows.Of(below, [.. writes.Chunk(3)]);
+                Assert.Equal((model.TryGet(key, out _), Hex(expected)), (applied.TryGet(key, out actual), Hex(actual)));
+                Assert.Equal(model.Scan(range, descending).Select(Text), applied.Scan(range, descending).Select(Text));
             }
             Assert.Equal(model.Listing, below.With(draft.ToWrites()).Listing);
         });

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Numerics;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -30,6 +31,10 @@ internal sealed class Electorate
     /// <summary>Whether these are a majority of each set.</summary>
     public bool IsMajority(IReadOnlySet<NodeId> nodes) => HasMajority(_old, nodes) && HasMajority(_new, nodes);
 
+    /// <summary>Whether the nodes whose bits are set are a majority of each set.</summary>
+    public bool IsMajority(ImmutableArray<NodeId> nodes, ulong bits) =>
+        HasMajority(_old, nodes, bits) && HasMajority(_new, nodes, bits);
+
     /// <summary>Whether a majority is impossible once these nodes have refused.</summary>
     public bool IsBlockedBy(IReadOnlySet<NodeId> refusing) => IsBlocked(_old, refusing) || IsBlocked(_new, refusing);
 
@@ -38,6 +43,15 @@ internal sealed class Electorate
         var votes = 0;
         foreach (var node in set) votes += nodes.Contains(node) ? 1 : 0;
         return votes >= set.Length / 2 + 1;
+    }
+
+    private static bool HasMajority(ImmutableArray<NodeId> set, ImmutableArray<NodeId> nodes, ulong bits)
+    {
+        for (var i = 0; set != nodes && i < nodes.Length; i++)
+        {
+            if (!set.Contains(nodes[i])) bits &= ~(1UL << i);
+        }
+        return BitOperations.PopCount(bits) >= set.Length / 2 + 1;
     }
 
     private static bool IsBlocked(ImmutableArray<NodeId> set, IReadOnlySet<NodeId> refusing) =>

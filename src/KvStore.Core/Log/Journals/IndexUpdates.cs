@@ -17,7 +17,12 @@ internal sealed class IndexUpdates(int slice, bool indexesAll)
 
     public void AddEvent(long chunk, Key id, JournalEvent stored, int bytes)
     {
-        foreach (var index in IndexesOf(stored, indexesAll)) Add(index, chunk, new IndexEntry(id, stored.SequenceNr, bytes));
+        var entry = new IndexEntry(id, stored.SequenceNr, bytes);
+        if (stored.Tags is not [])
+        {
+            foreach (var index in IndexesOf(stored, indexesAll)) Add(index, chunk, entry);
+        }
+        else if (indexesAll) Add(JournalKeys.AllEvents, chunk, entry);
     }
 
     /// <summary>The entries of one chunk must be added consecutively.</summary>

@@ -23,6 +23,7 @@ internal sealed class BatchEvaluation
     public BatchEvaluation(List<LogCall> calls, LogMember member, in LogView view, ulong seal, LogOptions options)
     {
         _calls = new (IRowFunction, CallIdentity)[calls.Count];
+        Results = new List<LogResult>(calls.Count);
         for (var i = 0; i < calls.Count; i++)
         {
             _calls[i] = (calls[i].Function, calls[i].Identity);
@@ -52,7 +53,7 @@ internal sealed class BatchEvaluation
     public OutboxPickup.Result? PickedUp { get; private set; }
 
     /// <summary>The results of the first calls. The other calls did not fit into the batch.</summary>
-    public List<LogResult> Results { get; } = [];
+    public List<LogResult> Results { get; }
 
     /// <summary>The batch to propose; null if nothing has changed.</summary>
     public LogBatch? Batch { get; private set; }
@@ -61,7 +62,7 @@ internal sealed class BatchEvaluation
     /// <exception cref="RowsUnavailableException">The rows could not be read.</exception>
     public void Run(IRowReader stored)
     {
-        var rows = _unstored.Length == 0 ? stored : RowDraft.Of(stored, _unstored);
+        var rows = AppliedRows.Of(stored, _unstored);
         // The pages that a change of a large object rewrites are known only at the end.
         for (Run(rows, _calls.Length); Batch?.Encoded.Length > LogBatch.MaxBytes; Run(rows, Results.Count / 2))
         {

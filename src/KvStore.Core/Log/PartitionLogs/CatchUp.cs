@@ -40,7 +40,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     public bool AwaitsLastBatch => IsFetching && _target == member.State.Applied.Slot + 1;
 
     public TimeSpan? NextTick =>
-        Times.Earliest(IsFetching || (!_holdsBudget && (IsBehind || IsDamaged)) ? _nextAt : null, RedirectAt);
+        IsFetching ? Times.Earliest(_nextAt, RedirectAt) : !_holdsBudget && (IsBehind || IsDamaged) ? _nextAt : null;
 
     private TimeSpan? RedirectAt =>
         IsFetching && CopyFrom is null && _alternative.Slot > member.State.Applied.Slot && _alternative.Node != Source

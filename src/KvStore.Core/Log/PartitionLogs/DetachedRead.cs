@@ -21,8 +21,8 @@ internal sealed class DetachedRead(LogCall call, LogMember member, in LogView vi
 
     /// <param name="stored">The rows on disk. They must contain no store that was issued after this read was created.</param>
     /// <exception cref="RowsUnavailableException">The rows could not be read.</exception>
-    public void Run(IRowReader stored) =>
-        Result = call.Function.Run(new BatchContext(RowDraft.Of(stored, _unstored), _view, _agenda, options), default);
+    public void Run(IRowReader stored) => Result = call.Function.Run(
+        new BatchContext(new RowDraft(AppliedRows.Of(stored, _unstored)), _view, _agenda, options), default);
 }
 
 /// <summary>Where a function runs. Only a read may be detached.</summary>

@@ -31,7 +31,22 @@ internal sealed class HeldReplies(OutboxRelay outbox, LogOptions options, LogOut
             var wait = hold is ReplyHold.UntilDelivered { IsRequired: false } ? options.HoldFor : options.WatchFor;
             _held.Add(new Held(reply, now + (wait < (reply.Call.Deadline - now) / 2 ? wait : (reply.Call.Deadline - now) / 2)));
         }
-        if (_watchers == 0 || batch is null) return;
+        if (_watchers > 0 && batch is not null) RunAgain(batch, calls);
+    }
+
+    public void Advance(TimeSpan now)
+    {
+        NextTick = null;
+        if (_held.Count > 0) ReleaseDue(now);
+    }
+
+    public void ReleaseAll()
+    {
+        foreach (var held in Take(_ => true)) Release(held.Reply);
+    }
+
+    private void RunAgain(LogBatch batch, CallQueue calls)
+    {
         var changed = batch.Writes.Select(write => write.Key).Where(_watched.Contains).ToHashSet(KeyOrder.Instance);
         if (changed.Count == 0) return;
         foreach (var held in Take(held => held.Reply.Result.Hold is ReplyHold.UntilChanged watch && changed.Contains(watch.Row)))
@@ -41,22 +56,21 @@ internal sealed class HeldReplies(OutboxRelay outbox, LogOptions options, LogOut
         }
     }
 
-    public void Advance(TimeSpan now)
+    private void ReleaseDue(TimeSpan now)
     {
-        NextTick = null;
-        if (_held.Count == 0) return;
         foreach (var held in Take(held => now >= held.Until || IsOver(held.Reply.Result.Hold!, now))) Release(held.Reply);
         foreach (var held in _held) NextTick = Times.Earliest(NextTick, held.Until);
     }
 
-    public void ReleaseAll()
+    private bool IsOver(ReplyHold hold, TimeSpan now)
     {
-        foreach (var held in Take(_ => true)) Release(held.Reply);
+        if (hold is not ReplyHold.UntilDelivered(var marks, var isRequired)) return false;
+        for (var i = 0; i < marks.Count; i++)
+        {
+            if (!outbox.HasDelivered(marks[i]) && (isRequired || !outbox.IsStuck(marks[i].Destination, now))) return false;
+        }
+        return true;
     }
-
-    private bool IsOver(ReplyHold hold, TimeSpan now) => hold is ReplyHold.UntilDelivered delivery
-        && delivery.Marks.All(
-            mark => outbox.HasDelivered(mark) || (!delivery.IsRequired && outbox.IsStuck(mark.Destination, now)));
 
     private void Release(LogEffect.Reply reply)
     {

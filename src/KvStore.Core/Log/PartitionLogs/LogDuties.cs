@@ -109,6 +109,7 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
         if (_hasGoneBuckets.Result) return TimeSpan.Zero;
         var dueAt = agenda.DueAt == 0 ? agenda.VerifyAt : Math.Min(agenda.DueAt, agenda.VerifyAt);
         var longest = agenda.DueAt == 0 ? LongestSleep : options.SweepInterval;
-        return TimeSpan.FromMilliseconds(Math.Clamp(dueAt - view.Time.WallMilliseconds, 0, longest.TotalMilliseconds));
+        var milliseconds = Math.Clamp(dueAt - view.Time.WallMilliseconds, 0, longest.Ticks / TimeSpan.TicksPerMillisecond);
+        return TimeSpan.FromMilliseconds(milliseconds);
     }
 }

@@ -60,6 +60,8 @@ internal sealed class LogLeader(
     /// <summary>Whether it has finished recovery, and knows of no higher ballot.</summary>
     public bool IsLeading => _stage >= Stage.Ready;
 
+    public bool IsConfirming => _stage == Stage.Confirming;
+
     /// <summary>Whether the next batch seals the log. The log sets it once the new primaries have caught up.</summary>
     public bool ShouldSeal { get; set; }
 
@@ -151,7 +153,7 @@ internal sealed class LogLeader(
         else if (_stage >= Stage.Ready && !member.State.IsComplete) StepDown();
     }
 
-    /// <summary>Takes the next step, if there is one. Called after each event.</summary>
+    /// <summary>Takes the next step, if there is one. Called after the events of a pass.</summary>
     public void Advance(in LogView view)
     {
         Check(view);
@@ -250,7 +252,8 @@ internal sealed class LogLeader(
     {
         Invariant.Check(_round is null, "one round is in flight at a time");
         Invariant.Check(_ballot.Epoch == view.Ring.Epoch, "a ballot is used only under the ring of its epoch");
-        (_stage, _round) = (stage, new LogRound(message, voters, options.ResendAfter * (1 + (bytes >> 20))));
+        var pause = new TimeSpan(options.ResendAfter.Ticks * (1 + (bytes >> 20)));
+        (_stage, _round) = (stage, new LogRound(message, view.List.AllPrimaries, voters, pause));
         _round.Send(view, options, output);
     }
 

@@ -58,8 +58,8 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         Invariant.Check(CanAccept(accept.Slot));
         if (State.Accepted != accept.Ballot)
             _writer.Add(new LogChange.PutBatch(accept.Slot, accept.Batch), accept.Batch.Encoded.Length);
-        Trim(keepAfter);
-        (State, _open) = (State with { Promised = accept.Ballot, Accepted = accept.Ballot }, accept.Batch);
+        State = State with { Promised = accept.Ballot, Accepted = accept.Ballot, Trimmed = Trim(keepAfter) };
+        _open = accept.Batch;
         Store(leader, new LogMessage.Accepted(accept.Ballot, State.Applied));
     }
 
@@ -97,7 +97,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
             && page.From.AsSpan().SequenceEqual(copyFrom))
             Apply(page);
         if (RowsVersion == before) return false;
-        Trim(keepAfter);
+        State = State with { Trimmed = Trim(keepAfter) };
         Store();
         return true;
     }
@@ -160,12 +160,13 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         _open = null;
     }
 
-    private void Trim(LogPosition keepAfter)
+    /// <summary>Deletes the batches that no member needs, and returns the position of the last deleted one.</summary>
+    private LogPosition Trim(LogPosition keepAfter)
     {
         keepAfter = LogPosition.Min(keepAfter, State.Previous);
-        if (keepAfter.Slot <= State.Trimmed.Slot) return;
+        if (keepAfter.Slot <= State.Trimmed.Slot) return State.Trimmed;
         _writer.Add(new LogChange.DeleteBatches(State.Trimmed.Slot + 1, keepAfter.Slot));
-        State = State with { Trimmed = keepAfter };
+        return keepAfter;
     }
 
     private void Store(NodeId replyTo = default, LogMessage? reply = null)

@@ -64,5 +64,5 @@ internal sealed record LogOptions
     public ILogExtension? Extension { get; init; }
 
     /// <summary>Returns the doubled pause, up to <see cref="LongestPause"/>.</summary>
-    public TimeSpan Doubled(TimeSpan pause) => pause * 2 < LongestPause ? pause * 2 : pause > LongestPause ? pause : LongestPause;
+    public TimeSpan Doubled(TimeSpan pause) => pause + pause < LongestPause ? pause + pause : Times.Longest(pause, LongestPause);
 }

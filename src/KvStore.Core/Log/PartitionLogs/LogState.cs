@@ -55,7 +55,7 @@ internal sealed record LogState(RingEpoch Since)
 
     public ReadOnlyMemory<byte> Encode()
     {
-        var fields = new FieldBuffer(128);
+        var fields = new FieldBuffer(112);
         fields.Count(Format);
         fields.Epoch(Since);
         WriteBallot(fields, Promised);

@@ -4,15 +4,19 @@ using KvStore.Core.Placement;
 
 namespace KvStore.Core.PartitionLogs;
 
-/// <summary>A node's view of one partition at the time of an event.</summary>
+/// <summary>A node's view of one partition during the events of one pass.</summary>
 /// <param name="Ring">The newest ring that the node has on disk.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="Time">The clocks.</param>
-/// <param name="Random">A random number, new for each event.</param>
+/// <param name="Random">A random number, new for each pass.</param>
 /// <param name="IsReachable">Whether a node, which may be this one, is reachable.</param>
 internal readonly record struct LogView(
     Ring Ring, PartitionId Partition, ReplicaTime Time, ulong Random, Func<NodeId, bool> IsReachable)
 {
+    public Ring Ring { get; } = Ring;
+
+    public PartitionId Partition { get; } = Partition;
+
     /// <summary>Whether the engine does not take writes at present.</summary>
     public bool IsDiskStalled { get; init; }
 
@@ -25,7 +29,7 @@ internal readonly record struct LogView(
     public TimeSpan Now => Time.Now;
 
     /// <summary>The members of the log are the partition's primaries, old and new.</summary>
-    public PreferenceList List => Ring.PreferenceList(Partition, Ring.Replicas);
+    public PreferenceList List { get; } = Ring.PreferenceList(Partition, Ring.Replicas);
 
     public bool IsHealthy(NodeId node) => IsReachable(node) && IsSlow?.Invoke(node) != true;
 }

@@ -18,7 +18,7 @@ internal sealed class Outbox
     private const int MaxRemovals = 4096;
 
     private readonly BatchContext _batch;
-    private readonly SortedDictionary<PartitionId, (ulong First, ulong Last)> _queues = [];
+    private readonly SortedList<PartitionId, (ulong First, ulong Last)> _queues = [];
 
     /// <summary>At least the highest number that any entry has had.</summary>
     private ulong _sequence;
@@ -41,7 +41,15 @@ internal sealed class Outbox
     public long Bytes => _bytes;
 
     /// <summary>The newest entry of each destination that has entries.</summary>
-    public IEnumerable<OutboxMark> Newest => _queues.Select(queue => new OutboxMark(queue.Key, queue.Value.Last));
+    public OutboxMark[] Newest
+    {
+        get
+        {
+            var marks = new OutboxMark[_queues.Count];
+            for (var i = 0; i < marks.Length; i++) marks[i] = new(_queues.GetKeyAtIndex(i), _queues.GetValueAtIndex(i).Last);
+            return marks;
+        }
+    }
 
     /// <summary>Whether an entry is still stored. If not, its destination has applied it.</summary>
     public bool Holds(OutboxMark mark) => _queues.TryGetValue(mark.Destination, out var queue) && queue.First <= mark.Sequence;

@@ -12,7 +12,7 @@ namespace KvStore.Core.PartitionLogs;
 /// <param name="First">The destination to begin with, so that none starves.</param>
 /// <param name="MustRemove">Whether to delete entries even if the batch changes nothing else.</param>
 internal sealed record OutboxPickup(
-    ImmutableDictionary<PartitionId, ulong> Delivered, ImmutableHashSet<PartitionId> Busy, PartitionId First, bool MustRemove)
+    ImmutableDictionary<PartitionId, ulong> Delivered, PartitionId[] Busy, PartitionId First, bool MustRemove)
 {
     public const int MaxDeliveries = 16;
 
@@ -28,12 +28,15 @@ internal sealed record OutboxPickup(
         var outbox = batch.Outbox;
         if (MustRemove || !batch.Rows.IsEmpty) outbox.Remove(Delivered);
         outbox.Flush();
-        OutboxMark[] newest = [.. outbox.Newest];
-        var due = newest.Where(mark => !Busy.Contains(mark.Destination) && mark.Sequence > DeliveredTo(mark.Destination))
-            .OrderBy(mark => mark.Destination.Value < First.Value)
-            .Take(MaxDeliveries - InFlight);
-        return new Result(
-            [.. due.Select(mark => outbox.DeliveryTo(mark.Destination, DeliveredTo(mark.Destination)))], newest, outbox.Bytes);
+        var (newest, deliveries, start) = (outbox.Newest, new List<OutboxDelivery>(), 0);
+        while (start < newest.Length && newest[start].Destination.Value < First.Value) start++;
+        for (var i = 0; i < newest.Length && deliveries.Count < MaxDeliveries - InFlight; i++)
+        {
+            var (destination, last) = newest[(start + i) % newest.Length];
+            if (DeliveredTo(destination) is var delivered && last > delivered && !Busy.AsSpan().Contains(destination))
+                deliveries.Add(outbox.DeliveryTo(destination, delivered));
+        }
+        return new Result(deliveries, newest, outbox.Bytes);
     }
 
     private ulong DeliveredTo(PartitionId destination) => Delivered.GetValueOrDefault(destination);

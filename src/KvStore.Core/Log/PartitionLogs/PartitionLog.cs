@@ -8,8 +8,9 @@ namespace KvStore.Core.PartitionLogs;
 
 /// <summary>
 /// One node's part in the replicated log of a partition: docs/internals/partition-log.md describes the protocol. It passes each
-/// event to its parts, and then lets each of them take its next step. The driver performs and clears <see cref="Effects"/> after
-/// every call, and calls <see cref="OnTick"/> at <see cref="NextTick"/> and when the ring changes.
+/// event to its parts, and then lets each of them take its next step. After the events that arrive together, the driver calls
+/// <see cref="Advance"/>, and performs and clears <see cref="Effects"/>. It calls <see cref="OnTick"/> at <see cref="NextTick"/>
+/// and when the ring changes.
 /// <para>Owned by an actor; not thread-safe. The driver closes the log when it <see cref="IsObsolete"/>, and delivers a message
 /// only when this node's ring is at least as new as the sender's.</para>
 /// <para>Invariant: an idle log whose members are up to date sends nothing until its next sweep.</para>
@@ -28,6 +29,7 @@ internal sealed class PartitionLog
     private readonly HeldReplies _held;
     private readonly DetachedReads _reads;
     private readonly ChecksumVote _checksums;
+    private bool _isStepDue;
 
     /// <param name="state">The stored state, or a new one.</param>
     /// <param name="open">The batch in the open slot, if the state has one.</param>
@@ -71,13 +73,18 @@ internal sealed class PartitionLog
             return;
         }
         _leader.Calls.Add(call);
-        Advance(view);
+        _isStepDue = true;
     }
 
     public void OnMessage(NodeId from, LogMessage message, in LogView view)
     {
-        Handle(from, message, view);
-        Advance(view);
+        // Confirming a leader changes nothing here, and neither does a confirmation after the majority's.
+        if (message is LogMessage.Confirm confirm) OnConfirm(from, confirm, view);
+        else if (message is not LogMessage.Confirmed || _leader.IsConfirming)
+        {
+            Handle(from, message, view);
+            _isStepDue = true;
+        }
     }
 
     /// <summary>The oldest store in flight has completed.</summary>
@@ -85,14 +92,20 @@ internal sealed class PartitionLog
     {
         _member.OnStored();
         if (!_catchUp.IsBehind) _follower.Resume(view);
-        Advance(view);
+        _isStepDue = true;
+    }
+
+    /// <summary>Takes one step for all calls, messages and stores since the last one, so that the calls share a batch.</summary>
+    public void Advance(in LogView view)
+    {
+        if (_isStepDue) Step(view);
     }
 
     public void OnEvaluated(BatchEvaluation evaluation, in LogView view)
     {
         _leader.Check(view);
         _leader.OnEvaluated(evaluation, view);
-        Advance(view);
+        Step(view);
     }
 
     /// <summary>A read that has failed is also reported to <see cref="OnUnreadable"/>.</summary>
@@ -106,31 +119,31 @@ internal sealed class PartitionLog
         _catchUp.Advance(view);
         // Calls that may not be relayed run once more, and then fail.
         if (evaluation is not null) _leader.OnUnreadable(evaluation, canRelay: !wasDamaged && RelayTarget(view) is not null);
-        Advance(view);
+        Step(view);
     }
 
     public void OnChecksum(ulong slot, ulong hash, in LogView view)
     {
         foreach (var node in view.List.AllPrimaries) _output.Send(node, new LogMessage.Checksum(slot, hash));
-        Advance(view);
+        Step(view);
     }
 
     public void OnDelivered(OutboxDelivery delivery, bool isDone, in LogView view)
     {
         _outbox.OnDelivered(delivery, isDone, view.Now);
-        Advance(view);
+        Step(view);
     }
 
     /// <summary>The move coordinator waits for the seal. It repeats its request until <see cref="IsSealed"/>.</summary>
     public void OnSealRequested(RingEpoch epoch, in LogView view)
     {
         if (!IsSealed(epoch, view)) _duties.RequestSeal(epoch, view.Now);
-        Advance(view);
+        Step(view);
     }
 
     public bool IsSealed(RingEpoch epoch, in LogView view) => _duties.IsSealed(epoch, view);
 
-    public void OnTick(in LogView view) => Advance(view);
+    public void OnTick(in LogView view) => Step(view);
 
     /// <summary>Stores the batches that are applied in memory only, for a reader of the disk.</summary>
     public void Flush() => _member.Flush();
@@ -147,10 +160,14 @@ internal sealed class PartitionLog
         _leader.Calls.FailWaiting(reason);
         _held.ReleaseAll();
         _reads.FailAll(reason);
+        while (_output.ToRead.TryDequeue(out var call)) _output.Reply(call, call.Failure(reason));
         _catchUp.Release();
         if (erase) _member.Erase(State.Since);
         else _member.Flush();
     }
+
+    /// <summary>Returns what the log holds of the node's budgets, and produces no effect. No event may follow.</summary>
+    public void Abandon() => _catchUp.Release();
 
     private void Handle(NodeId from, LogMessage message, in LogView view)
     {
@@ -166,8 +183,7 @@ internal sealed class PartitionLog
                 _leader.OnAccepted(from, accepted, view);
                 break;
             case LogMessage.Confirm confirm:
-                if (!_member.Rejects(from, confirm.Ballot, view))
-                    _output.Send(from, new LogMessage.Confirmed(confirm.Ballot, confirm.Round));
+                OnConfirm(from, confirm, view);
                 break;
             case LogMessage.Confirmed confirmed:
                 _leader.OnConfirmed(from, confirmed, view.Now);
@@ -189,6 +205,12 @@ internal sealed class PartitionLog
                 HandleRepair(from, message, view);
                 break;
         }
+    }
+
+    private void OnConfirm(NodeId from, LogMessage.Confirm confirm, in LogView view)
+    {
+        if (!_member.Rejects(from, confirm.Ballot, view))
+            _output.Send(from, new LogMessage.Confirmed(confirm.Ballot, confirm.Round));
     }
 
     private void HandleRepair(NodeId from, LogMessage message, in LogView view)
@@ -225,8 +247,9 @@ internal sealed class PartitionLog
         }
     }
 
-    private void Advance(in LogView view)
+    private void Step(in LogView view)
     {
+        _isStepDue = false;
         do
         {
             while (_output.ToSelf.TryDequeue(out var message)) Handle(_output.Self, message, view);

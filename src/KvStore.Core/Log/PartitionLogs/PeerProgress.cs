@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.PartitionLogs;
@@ -9,7 +10,7 @@ namespace KvStore.Core.PartitionLogs;
 /// </summary>
 internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutput output)
 {
-    private readonly Dictionary<NodeId, LogMessage.Progress> _known = [];
+    private readonly Dictionary<NodeId, (LogPosition Applied, bool IsComplete)> _known = [];
     private readonly Dictionary<NodeId, (LogPosition After, TimeSpan Until)> _fetching = [];
     private ImmutableArray<NodeId> _members = [];
     private TimeSpan _pause;
@@ -19,8 +20,8 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
 
     public void Record(NodeId peer, LogPosition applied, bool isComplete)
     {
-        if (!_known.TryGetValue(peer, out var known) || known.Applied.Slot <= applied.Slot)
-            _known[peer] = new LogMessage.Progress(applied, isComplete);
+        ref var known = ref CollectionsMarshal.GetValueRefOrAddDefault(_known, peer, out _);
+        if (known.Applied.Slot <= applied.Slot) known = (applied, isComplete);
     }
 
     /// <summary>Discards what is known, because members may have deleted their copies since.</summary>

@@ -49,8 +49,9 @@ internal sealed class RecentReplies
         {
             ChangedAt = reader.Time(), EvictedVersion = reader.Number(), EvictedUnsettledVersion = reader.Number(),
         };
-        for (var left = reader.Items(); left > 0; left--) replies.Settled.Add(new RequestId(reader.Number(), reader.Number()));
-        for (var left = reader.Items(); left > 0; left--)
+        for (var left = Reserve(replies.Settled, reader.Items()); left > 0; left--)
+            replies.Settled.Add(new RequestId(reader.Number(), reader.Number()));
+        for (var left = Reserve(replies.Entries, reader.Items()); left > 0; left--)
         {
             var sender = (int)reader.Count(replies.Settled.Count);
             var session = sender == 0 ? reader.Number() : replies.Settled[sender - 1].Session;
@@ -153,6 +154,13 @@ internal sealed class RecentReplies
             if (entry.RowTime != 0) rows.Delete(RowKeys.Reply(entry.RowTime, entry.Request));
         }
         Entries.RemoveRange(0, kept);
+    }
+
+    /// <summary>Makes room for the stored items and one more, and returns their number.</summary>
+    private static int Reserve<T>(List<T> list, int count)
+    {
+        list.Capacity = Math.Min(count, MaxUnsettled) + 1;
+        return count;
     }
 
     /// <summary>Forgets requests that are too old to be repeated. The sweep removes the rows of their replies.</summary>

@@ -5,12 +5,12 @@ internal static class Times
     /// <summary>Returns the earliest of the times that are set, or null.</summary>
     public static TimeSpan? Earliest(params ReadOnlySpan<TimeSpan?> times)
     {
-        TimeSpan? earliest = null;
-        foreach (var time in times)
+        var earliest = TimeSpan.MaxValue;
+        foreach (ref readonly var time in times)
         {
-            if (earliest is null || time < earliest) earliest = time;
+            if (time is { } set && set < earliest) earliest = set;
         }
-        return earliest;
+        return earliest == TimeSpan.MaxValue ? null : earliest;
     }
 
     public static TimeSpan Longest(TimeSpan a, TimeSpan b) => a > b ? a : b;

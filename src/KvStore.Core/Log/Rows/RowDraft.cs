@@ -26,7 +26,13 @@ internal sealed class RowDraft(IRowReader below) : IRowReader
     }
 
     /// <summary>Returns the changes in an order in which they can be applied.</summary>
-    public RowWrite[] ToWrites() => [.. _deleted.Select(RowWrite.Delete), .. _rows.Values];
+    public RowWrite[] ToWrites()
+    {
+        var writes = new RowWrite[_deleted.Count + _rows.Count];
+        for (var i = 0; i < _deleted.Count; i++) writes[i] = RowWrite.Delete(_deleted[i]);
+        _rows.Values.CopyTo(writes, _deleted.Count);
+        return writes;
+    }
 
     public void Put(byte[] key, ReadOnlyMemory<byte> value) => Apply(RowWrite.Put(key, value));
 
@@ -44,7 +50,10 @@ internal sealed class RowDraft(IRowReader below) : IRowReader
         }
         var range = new RowRange(write.Key, write.Value.ToArray());
         if (range.IsEmpty) return;
-        foreach (var key in _rows.Keys.Where(key => range.Contains(key)).ToArray()) _rows.Remove(key);
+        foreach (var key in _rows.Keys)
+        {
+            if (range.Contains(key)) _rows.Remove(key);
+        }
         _deleted.Add(range);
     }
 

@@ -19,8 +19,9 @@ internal readonly record struct RowWrite(RowWriteKind Kind, byte[] Key, ReadOnly
     public static void WriteAll(FieldBuffer fields, IReadOnlyList<RowWrite> writes)
     {
         fields.Count(writes.Count);
-        foreach (var write in writes)
+        for (var i = 0; i < writes.Count; i++)
         {
+            var write = writes[i];
             fields.Count((int)write.Kind);
             fields.Bytes(write.Key);
             if (write.Kind != RowWriteKind.Delete) fields.Bytes(write.Value.Span);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
@@ -8,13 +7,19 @@ namespace KvStore.Core.Binary;
 /// <summary>Writes fields that a <see cref="FieldReader"/> reads, into a buffer that grows. Not thread-safe.</summary>
 internal sealed class FieldBuffer(int capacity = 64)
 {
+    /// <summary>Without spare room, the next field would double a buffer that has just grown to fit a large value.</summary>
     private const int SpareBytes = 64;
 
-    private readonly ArrayBufferWriter<byte> _bytes = new(capacity);
+    private byte[] _bytes = new byte[capacity];
+    private int _length;
 
-    public ReadOnlyMemory<byte> Written => _bytes.WrittenMemory;
+    public ReadOnlyMemory<byte> Written => new(_bytes, 0, _length);
 
-    public void Number(ulong value) => _bytes.Advance(ClockCodec.WriteVarint(_bytes.GetSpan(ClockCodec.MaxVarint), value));
+    public void Number(ulong value)
+    {
+        if (value < 0x80 && _length < _bytes.Length) _bytes[_length++] = (byte)value;
+        else _length += ClockCodec.WriteVarint(Room(ClockCodec.MaxVarint), value);
+    }
 
     public void Count(long value) => Number((ulong)value);
 
@@ -23,13 +28,15 @@ internal sealed class FieldBuffer(int capacity = 64)
     public void Bytes(ReadOnlySpan<byte> value)
     {
         Count(value.Length);
-        // Without spare room, the next field would double a buffer that has just grown to fit a large value.
-        if (value.Length > _bytes.FreeCapacity) _bytes.GetSpan(value.Length + SpareBytes);
-        _bytes.Write(value);
+        Raw(value);
     }
 
     /// <summary>Appends fields that are already encoded.</summary>
-    public void Raw(ReadOnlySpan<byte> fields) => _bytes.Write(fields);
+    public void Raw(ReadOnlySpan<byte> fields)
+    {
+        fields.CopyTo(Room(fields.Length));
+        _length += fields.Length;
+    }
 
     public void Keys(IReadOnlyCollection<Key> keys)
     {
@@ -47,7 +54,13 @@ internal sealed class FieldBuffer(int capacity = 64)
 
     public void Node(NodeId node)
     {
-        node.Write(_bytes.GetSpan(NodeId.Size));
-        _bytes.Advance(NodeId.Size);
+        node.Write(Room(NodeId.Size));
+        _length += NodeId.Size;
+    }
+
+    private Span<byte> Room(int size)
+    {
+        if (size > _bytes.Length - _length) Array.Resize(ref _bytes, _bytes.Length + Math.Max(size + SpareBytes, _bytes.Length));
+        return _bytes.AsSpan(_length);
     }
 }

@@ -7,6 +7,7 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.SortedRows;
 using KvStore.Core.Strong;
 using KvStore.Core.StrongCalls;
+using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
 using KvStore.Node.Routing;
@@ -15,7 +16,7 @@ using KvStore.Wire;
 namespace KvStore.Node.PartitionLogs;
 
 /// <summary>
-/// Translates between clients' requests and the calls of one partition's log. Owned by a <see cref="LogActor"/>.
+/// Translates between clients' requests and the calls of one partition's log. Owned by a <see cref="LogDriver"/>.
 /// <para>Invariant: the slot that the coordinator took for a request is released exactly once.</para>
 /// </summary>
 internal sealed class ClientCalls(RequestContext context, ILogExtension? extension, Func<TimeSpan> clock)
@@ -23,17 +24,21 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     private int _open;
     private ulong _seedCounter;
 
+    /// <summary>Collects the results of calls. The shard flushes it.</summary>
+    public MessageBatcher Messages { get; init; } = new();
+
     /// <summary>Returns the call for a request, or null after it has refused the request.</summary>
-    public LogCall? Begin(LogActor.Run run, IActorRef client)
+    public LogCall? Begin(LogRequest run, IActorRef client)
     {
         var (request, now) = (run.Request, clock());
+        _open++;
         if (FunctionOf(request, now, out var refusal) is not { } function)
         {
+            _open--;
             context.LogSlots.Release(1);
             client.Tell(new ClientProtocol.BadRequest(request.Request, refusal!));
             return null;
         }
-        _open++;
         var identity = request is ClientProtocol.RunCommand command
             ? new CallIdentity(command.Request, command.Settled, command.IsRepeat)
             : new CallIdentity(request.Request, Settled: null, ((ClientProtocol.StrongKeyRequest)request).IsRepeat);
@@ -56,12 +61,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
 
         if (call.Function is not RowRequest)
             context.Requests.OnRegister(result.Status, (result.Answer as StrongCommand.Decided)?.Outcome, clock() - since);
-        if (result.Answer is StrongCommand.WrongType(var mismatch))
-            client.Tell(ClientProtocol.BadRequest.WrongType(request.Request, mismatch.Type) with { Mismatch = mismatch });
-        else if (request is ClientProtocol.StrongKeyRequest) client.Tell(RegisterReply(request, result));
-        else
-            client.Tell(new ClientProtocol.CommandDone(
-                request.Request, result.Status, result.Failure, result.Answer is LogAnswer.Encoded(var reply) ? reply : default));
+        Messages.Tell(client, ReplyTo(request, result), sender: null);
     }
 
     public void Relay(LogEffect.Relay relay, RelayedCalls.Attempt? attempt = null)
@@ -99,6 +99,15 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         _open = 0;
     }
 
+    private static IWireMessage ReplyTo(ClientProtocol.ILeaderRequest request, in LogResult result)
+    {
+        if (result.Answer is StrongCommand.WrongType(var mismatch))
+            return ClientProtocol.BadRequest.WrongType(request.Request, mismatch.Type) with { Mismatch = mismatch };
+        if (request is ClientProtocol.StrongKeyRequest) return RegisterReply(request, result);
+        return new ClientProtocol.CommandDone(
+            request.Request, result.Status, result.Failure, result.Answer is LogAnswer.Encoded(var reply) ? reply : default);
+    }
+
     private static ClientProtocol.StrongKeyDone RegisterReply(ClientProtocol.ILeaderRequest request, LogResult result)
     {
         var reason = result.Failure switch
@@ -134,13 +143,15 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
             return refusal is null ? new StrongRestore(run.Key.Bucket, batch) : null;
         }
         if (!ReceivedCommand.TryRead(run, now, out var command, out refusal)) return null;
-        var bucket = context.Ring.Buckets.Find(run.Key.Bucket);
-        if (command.Keys.Length == 1
-            || Array.TrueForAll(command.Keys, key => bucket?.KeepsTogether(run.Key.Key, key.Key) != false))
+        if (command.Keys.Length == 1 || LiveTogether(run.Key, command.Keys))
             return new StrongCommandFunction(command, context, clock, CommandSeed.Of(run.Request, ++_seedCounter));
         refusal = "The command's keys do not live together. Nothing was done. Give them the same {tag}.";
         return null;
     }
+
+    private bool LiveTogether(BucketKey first, BucketKey[] keys) =>
+        context.Ring.Buckets.Find(first.Bucket) is not { } bucket
+        || Array.TrueForAll(keys, key => bucket.KeepsTogether(first.Key, key.Key));
 
     /// <summary>The coordinator has checked only the key by which the request was routed.</summary>
     private string? RefusalOf(RowRequest? request, BucketKey routedBy) =>

@@ -23,5 +23,8 @@ internal sealed record LogContext(RequestContext Requests, NodeDisk Disk, IActor
 
     public required OutboxMetrics Outboxes { get; init; }
 
+    /// <summary>The number of actors that host the logs.</summary>
+    public int Shards { get; init; } = 1;
+
     public FetchBudget Fetches { get; } = new(MaxFetches);
 }

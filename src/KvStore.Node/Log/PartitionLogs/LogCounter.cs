@@ -11,9 +11,9 @@ namespace KvStore.Node.PartitionLogs;
 
 /// <summary>
 /// Keeps one log's part of the node's counts current, and has the leader count the journals that lack totals, one page at a time.
-/// Owned by a <see cref="LogActor"/>.
+/// Owned by a <see cref="LogDriver"/>.
 /// </summary>
-internal sealed class LogCounter(LogContext context, PartitionId partition, IActorRef self, ITimerScheduler timers)
+internal sealed class LogCounter(LogContext context, PartitionId partition, IActorRef self, PartitionTimers timers)
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(10), RetryAfter = TimeSpan.FromSeconds(2);
 
@@ -31,9 +31,9 @@ internal sealed class LogCounter(LogContext context, PartitionId partition, IAct
 
     public void OnStore(LogEffect.Store store)
     {
-        foreach (var change in store.Changes)
+        for (var change = 0; change < store.Changes.Count; change++)
         {
-            if (change is not LogChange.WriteRows rows) continue;
+            if (store.Changes[change] is not LogChange.WriteRows rows) continue;
             for (var i = 0; i < rows.Writes.Count; i++) _tally.Apply(rows.Writes[i]);
         }
         Update();
@@ -71,7 +71,7 @@ internal sealed class LogCounter(LogContext context, PartitionId partition, IAct
     private void Schedule(TimeSpan delay)
     {
         _isScheduled = true;
-        timers.StartSingleTimer(nameof(LogCounter), new Due(), delay);
+        timers.Start(nameof(LogCounter), new Due(), delay);
     }
 
     public sealed class Due : ILocalMessage;

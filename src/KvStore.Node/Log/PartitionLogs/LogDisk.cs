@@ -10,7 +10,7 @@ namespace KvStore.Node.PartitionLogs;
 
 /// <summary>
 /// One session of a log with the storage actor: it turns stores into engine writes, and counts their completions in order. Owned
-/// by a <see cref="LogActor"/>, which starts a new session whenever it opens its log.
+/// by a <see cref="LogDriver"/>, which starts a new session whenever it opens its log.
 /// </summary>
 internal sealed class LogDisk(LogContext context, PartitionId partition, IActorRef self)
 {
@@ -48,12 +48,13 @@ internal sealed class LogDisk(LogContext context, PartitionId partition, IActorR
 
     public void Store(LogEffect.Store store)
     {
-        var writes = new List<StorageProtocol.DataWrite>(8);
-        foreach (var change in store.Changes) Add(change, writes);
+        var writes = new List<StorageProtocol.DataWrite>(CountWrites(store.Changes));
+        for (var i = 0; i < store.Changes.Count; i++) Add(store.Changes[i], writes);
         writes.Add(new(Keys.State, store.State?.Encode()));
         context.Storage.Tell(
             new StorageProtocol.Commit(
-                new StorageProtocol.WriteTicket(self, WriterId, _generation, ++_issued), writes, store.Synced));
+                new StorageProtocol.WriteTicket(self, WriterId, _generation, ++_issued), writes, store.Synced),
+            ActorRefs.NoSender);
     }
 
     /// <summary>
@@ -70,6 +71,14 @@ internal sealed class LogDisk(LogContext context, PartitionId partition, IActorR
         _completed++;
         while (_completedEarly.Remove(_completed + 1)) _completed++;
         return (int)(_completed - tag + 1);
+    }
+
+    /// <summary>Exact unless several batches are deleted.</summary>
+    private static int CountWrites(IReadOnlyList<LogChange> changes)
+    {
+        var count = 1;
+        for (var i = 0; i < changes.Count; i++) count += changes[i] is LogChange.WriteRows rows ? rows.Writes.Count : 1;
+        return count;
     }
 
     private void Add(LogChange change, List<StorageProtocol.DataWrite> writes)

@@ -11,11 +11,14 @@ using KvStore.Wire;
 
 namespace KvStore.Node.PartitionLogs;
 
-/// <summary>A read of a partition's log on a thread that may block. Its result is a <see cref="LogJob.Done"/>.</summary>
+/// <summary>A read of a partition's log outside its shard. Its result is a <see cref="LogJob.Done"/>.</summary>
 /// <param name="disk">The session of the log that asks. Results of an earlier session are ignored.</param>
 internal abstract class LogJob(LogDisk disk) : DiskJob(disk.Self, disk.Partition)
 {
     public LogDisk Disk => disk;
+
+    /// <summary>False if it runs at an <see cref="EvaluatorActor"/>, and fails if a row is not cached.</summary>
+    public bool MayBlock { get; init; } = true;
 
     protected virtual bool FillsCache => false;
 
@@ -23,7 +26,8 @@ internal abstract class LogJob(LogDisk disk) : DiskJob(disk.Self, disk.Partition
     {
         try
         {
-            var (isDone, bytes) = Read(new StoredLog(store, disk.Keys, Snapshot) { FillsCache = FillsCache });
+            var log = new StoredLog(store, disk.Keys, Snapshot) { FillsCache = FillsCache, MayBlock = MayBlock };
+            var (isDone, bytes) = Read(log);
             return (isDone ? new Done(this, Failure: null) : this, bytes);
         }
         // The log waits for a result, so even an unexpected failure must produce one.

@@ -1,30 +1,30 @@
 using Akka.Actor;
 using KvStore.Core.PartitionLogs;
 using KvStore.Node.Actors;
-using KvStore.Wire;
 
 namespace KvStore.Node.PartitionLogs;
 
-/// <summary>Sends one log's outbox deliveries through the coordinator. Owned by a <see cref="LogActor"/>.</summary>
-internal sealed class OutboxCourier(LogContext context, IActorRef self, ITimerScheduler timers)
+/// <summary>Sends one log's outbox deliveries through the coordinator. Owned by a <see cref="LogDriver"/>.</summary>
+internal sealed class OutboxCourier(LogContext context, IActorRef self, MessageBatcher messages)
 {
-    private readonly Dictionary<long, (OutboxDelivery Delivery, TimeSpan SentAt)> _inFlight = [];
+    private readonly Dictionary<long, (OutboxDelivery Delivery, TimeSpan SentAt, Alarm? Timeout)> _inFlight = [];
     private long _reportedBytes;
 
     public void Send(OutboxDelivery delivery)
     {
         var tag = context.Disk.NextLife();
-        _inFlight.Add(tag, (delivery, context.Requests.Alarms.Now));
-        context.Coordinator()?.Tell(
-            PartitionRequests.To(delivery.Destination, delivery, context.Requests), new TaggedRef(self, tag));
-        timers.StartSingleTimer(tag, new Tagged(tag, new TimedOut()), 2 * context.Requests.Timeouts.Request);
+        var (replyTo, now, timeout) = (new TaggedRef(self, tag), context.Requests.Alarms.Now, default(Alarm));
+        context.Requests.Alarms.SetAt(ref timeout, now + 2 * context.Requests.Timeouts.Request, replyTo);
+        _inFlight.Add(tag, (delivery, now, timeout));
+        if (context.Coordinator() is { } coordinator)
+            messages.Tell(coordinator, PartitionRequests.To(delivery.Destination, delivery, context.Requests), replyTo);
     }
 
     /// <summary>Returns the delivery that a reply ends, or its applied part; null if the reply is not for one.</summary>
     public (OutboxDelivery Delivery, bool IsDone)? OnReply(Tagged reply)
     {
         if (!_inFlight.Remove(reply.Tag, out var sent)) return null;
-        timers.Cancel(reply.Tag);
+        context.Requests.Alarms.Cancel(sent.Timeout);
         var (delivery, isDone) = PartitionRequests.ReplyIn(reply.Answer) is { } bytes
             ? (sent.Delivery.AppliedBy(bytes), true)
             : (sent.Delivery, false);
@@ -38,6 +38,4 @@ internal sealed class OutboxCourier(LogContext context, IActorRef self, ITimerSc
         if (bytes != _reportedBytes) context.Outboxes.Add(bytes - _reportedBytes);
         _reportedBytes = bytes;
     }
-
-    private sealed class TimedOut : ILocalMessage;
 }

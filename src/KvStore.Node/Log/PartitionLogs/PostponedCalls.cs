@@ -14,21 +14,22 @@ namespace KvStore.Node.PartitionLogs;
 
 /// <summary>
 /// Holds the calls of one log that are <see cref="Postponed"/>, imports the registers that they need, and submits them again.
-/// Owned by a <see cref="LogActor"/>.
+/// Owned by a <see cref="LogDriver"/>.
 /// </summary>
 /// <param name="context">The logs' context.</param>
 /// <param name="partition">The partition.</param>
-/// <param name="self">The log's actor, which passes replies and <see cref="Retry"/> to this object.</param>
+/// <param name="self">The log's address. Its driver passes replies and <see cref="Retry"/> to this object.</param>
 /// <param name="timers">Its timers.</param>
 /// <param name="submit">Gives a call to the log.</param>
 internal sealed class PostponedCalls(
-    LogContext context, PartitionId partition, IActorRef self, ITimerScheduler timers, Action<LogCall> submit)
+    LogContext context, PartitionId partition, IActorRef self, PartitionTimers timers, Action<LogCall> submit)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<long, Import> _imports = [];
     private readonly List<LogCall> _paused = [];
+    private bool _isTimerSet;
 
     public void Add(LogCall call, Postponed reason, Ring ring)
     {
@@ -74,6 +75,7 @@ internal sealed class PostponedCalls(
     /// <summary>Repeats unanswered requests. The log fails the calls that are overdue.</summary>
     public void OnRetry(TimeSpan now)
     {
+        _isTimerSet = false;
         foreach (var (tag, import) in _imports.Where(entry => !entry.Value.IsRead).ToList())
         {
             _paused.AddRange(import.Calls.Where(call => call.Deadline <= now));
@@ -115,8 +117,9 @@ internal sealed class PostponedCalls(
 
     private void SetTimer()
     {
-        if (_paused.Count + _imports.Count > 0 && !timers.IsTimerActive(nameof(Retry)))
-            timers.StartSingleTimer(nameof(Retry), new Retry(), RetryAfter);
+        if (_isTimerSet || _paused.Count + _imports.Count == 0) return;
+        _isTimerSet = true;
+        timers.Start(nameof(Retry), new Retry(), RetryAfter);
     }
 
     public sealed class Retry : ILocalMessage;

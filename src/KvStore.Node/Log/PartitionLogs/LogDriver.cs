@@ -20,12 +20,13 @@ using LogMessage = KvStore.Core.PartitionLogs.LogMessage;
 namespace KvStore.Node.PartitionLogs;
 
 /// <summary>
-/// /user/kv/logs/p-N: this node's member of one partition's log. It performs the effects of a <see cref="PartitionLog"/>. It runs
-/// a batch on its own thread if all rows are cached, and otherwise on a reader's. A child of <see cref="LogsActor"/>.
+/// This node's member of one partition's log. It passes the messages of a pass to a <see cref="PartitionLog"/>, and then performs
+/// the effects. It runs a batch itself only if it has no script and all its rows are cached. Owned by a
+/// <see cref="LogShardActor"/>; not thread-safe.
 /// <para>Invariants: (1) the log sees no message from a newer ring than this node's, and no event once it is obsolete; (2) a log
 /// whose state is unreadable does not vote.</para>
 /// </summary>
-internal sealed class LogActor : UntypedActor, IWithTimers
+internal sealed class LogDriver
 {
     /// <summary>
     /// The maximum number of peers' messages that wait for the disk or a newer ring. Their senders repeat them.
@@ -34,7 +35,10 @@ internal sealed class LogActor : UntypedActor, IWithTimers
 
     private static readonly TimeSpan ReopenAfter = TimeSpan.FromSeconds(10);
 
-    private readonly ILoggingAdapter _logger = Context.GetLogger();
+    private readonly LogShard _shard;
+    private readonly PartitionAddress _self;
+    private readonly PartitionTimers _timers;
+    private readonly LogCounter _counter;
     private readonly LogContext _context;
     private readonly PartitionId _partition;
     private readonly PartitionClock _clock;
@@ -45,74 +49,83 @@ internal sealed class LogActor : UntypedActor, IWithTimers
     private LogDisk _disk = null!;
     private PostponedCalls _postponed = null!;
     private OutboxCourier _courier = null!;
-    private LogCounter _counter = null!;
     private PartitionLog? _log;
     private bool _isOpening;
     private bool _isUnreadable;
     private LogView _view;
-    private TimeSpan? _tickAt;
     private RingEpoch? _sealRequest;
     private ulong _random;
 
-    public LogActor(LogContext context, PartitionId partition)
+    public LogDriver(LogShard shard, PartitionAddress self)
     {
-        (_context, _partition) = (context, partition);
-        var (requests, scheduler) = (context.Requests, Context.System.Scheduler);
+        var (context, partition) = (shard.Context, self.Partition);
+        (_shard, _self, _context, _partition) = (shard, self, context, partition);
+        var (requests, scheduler) = (context.Requests, shard.Scheduler);
+        _timers = new PartitionTimers(scheduler, self);
+        _counter = new LogCounter(context, partition, self, _timers);
         _clock = new PartitionClock(requests.Clock, requests.Current, requests.Peers, partition);
-        _clients = new ClientCalls(requests, context.Options.Extension, () => scheduler.MonotonicClock);
+        _clients = new ClientCalls(requests, context.Options.Extension, () => scheduler.MonotonicClock)
+        {
+            Messages = shard.Messages,
+        };
         // Reachability comes from gossip, not from link state, so that a reconnecting link does not fail requests.
         _isReachable = node => node == requests.Self || requests.Reachability.IsReachable(node);
         _random = requests.Self.Low ^ (ulong)scheduler.Now.UtcTicks ^ ((ulong)partition.Value << 48);
-    }
-
-    public ITimerScheduler Timers { get; set; } = null!;
-
-    private NodeId Me => _context.Requests.Self;
-
-    public static Props Props(LogContext context, PartitionId partition) => LocalProps.Of(() => new LogActor(context, partition));
-
-    protected override void PreStart()
-    {
-        _counter = new LogCounter(_context, _partition, Self, Timers);
         Open();
     }
 
-    protected override void PostStop()
-    {
-        _log?.Close(CommandFailure.Unreachable, erase: false);
-        _clients.Abandon();
-        if (!_relayed.IsEmpty) Context.System.EventStream.Unsubscribe(Self);
-        _courier?.ReportSize(0);
-        _counter?.Reset();
-        _context.Requests.LogSlots.Release(_held.Count(held => held.Message is Run));
-    }
+    public PartitionId Partition => _partition;
 
-    protected override void OnReceive(object message)
+    /// <summary>Whether the log has had a message in the current pass.</summary>
+    public bool IsInPass { get; private set; }
+
+    /// <summary>The time at which it needs a <see cref="Tick"/>, or null.</summary>
+    public TimeSpan? NextTick => _log?.NextTick;
+
+    private NodeId Me => _context.Requests.Self;
+
+    public void BeginPass(in ClockReading time)
     {
+        IsInPass = true;
         var disk = _context.Disk;
-        _view = new LogView(_context.Requests.Ring, _partition, _clock.Now, Mix64.Finish(++_random), _isReachable)
+        _view = new LogView(_context.Requests.Ring, _partition, _clock.At(time), Mix64.Finish(++_random), _isReachable)
         {
             IsDiskStalled = disk.IsBehind && !disk.IsFull,
             IsDiskFull = disk.IsFull,
             IsSlow = _context.Requests.IsSlow,
         };
         if (_log?.IsObsolete(_view) == true) Close(CommandFailure.StaleRing, erase: true);
-        Handle(message, Sender);
+    }
+
+    public void EndPass()
+    {
+        IsInPass = false;
         Perform();
     }
 
-    private void Handle(object message, IActorRef sender)
+    /// <summary>Discards the log without performing its effects. The clients of its calls time out.</summary>
+    public void Stop()
+    {
+        _log?.Abandon();
+        _log = null;
+        _timers.CancelAll();
+        _clients.Abandon();
+        _courier.ReportSize(0);
+        _counter.Reset();
+        _context.Requests.LogSlots.Release(_held.Count(held => held.Message is LogRequest));
+    }
+
+    public void Handle(object message, IActorRef sender)
     {
         switch (message)
         {
-            case Run or LogProtocol.IForLog or ReplicaProtocol.MoveStrongData:
+            case LogProtocol.LogEnvelope or LogRequest or LogProtocol.InspectKey or ReplicaProtocol.MoveStrongData:
                 OnRequest(message, sender);
                 break;
             case StorageProtocol.Committed committed when committed.WriterId == _disk.WriterId:
                 for (var count = _disk.OnCommitted(committed.Tag); count > 0; count--) _log?.OnStored(_view);
                 break;
             case Tick:
-                _tickAt = null;
                 _log?.OnTick(_view);
                 break;
             case LogJob.Done done when done.Job.Disk == _disk:
@@ -122,6 +135,9 @@ internal sealed class LogActor : UntypedActor, IWithTimers
                 if (_courier.OnReply(reply) is var (delivery, isDone)) _log?.OnDelivered(delivery, isDone, _view);
                 else if (!_counter.OnReply(reply)) _postponed.OnReply(reply);
                 break;
+            case PartitionTimers.Fired fired when _timers.Take(fired) is { } due:
+                Handle(due, sender);
+                break;
             case LogCounter.Due:
                 _counter.OnDue();
                 break;
@@ -130,7 +146,6 @@ internal sealed class LogActor : UntypedActor, IWithTimers
                 break;
             case AvailabilityChanged:
                 foreach (var call in _relayed.TakeBack(_view).Where(_clients.TryResume)) OnCall(call);
-                if (_relayed.IsEmpty) Context.System.EventStream.Unsubscribe(Self);
                 break;
             case CurrentRing.RingChanged:
                 _counter.Update();
@@ -149,9 +164,9 @@ internal sealed class LogActor : UntypedActor, IWithTimers
     /// <summary>Begins a session. Its state is read once the writes of earlier sessions have completed.</summary>
     private void Open()
     {
-        _disk = new LogDisk(_context, _partition, Self);
-        _postponed = new PostponedCalls(_context, _partition, Self, Timers, call => _log!.OnCall(call, _view));
-        _courier = new OutboxCourier(_context, Self, Timers);
+        _disk = new LogDisk(_context, _partition, _self);
+        _postponed = new PostponedCalls(_context, _partition, _self, _timers, call => _log!.OnCall(call, _view));
+        _courier = new OutboxCourier(_context, _self, _shard.Messages);
         (_log, _isOpening, _sealRequest) = (null, true, null);
         _disk.Begin();
     }
@@ -161,11 +176,11 @@ internal sealed class LogActor : UntypedActor, IWithTimers
         _isOpening = false;
         _counter.Reset(opened.Tally);
         if (failure is not null && !_isUnreadable)
-            _logger.Error(
+            _shard.Logger.Error(
                 failure, "The log of {Partition} cannot be read. This node does not vote on its strong keys. "
                 + "If this persists, replace the node (kv replace)", _partition);
         _isUnreadable = failure is not null;
-        if (_isUnreadable) Timers.StartSingleTimer(nameof(Reopen), new Reopen(), ReopenAfter);
+        if (_isUnreadable) _timers.Start(nameof(Reopen), new Reopen(), ReopenAfter);
         else if (opened.State is { } state)
         {
             _log = NewLog(state, opened.OpenBatch);
@@ -204,7 +219,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
             _log = NewLog(new LogState(since), open: null);
         switch (message)
         {
-            case Run run when _clients.Begin(run, sender) is { } call:
+            case LogRequest run when _clients.Begin(run, sender) is { } call:
                 OnCall(call);
                 break;
             case LogProtocol.LogEnvelope envelope when envelope.Epoch >= _view.Ring.LogsSince:
@@ -231,12 +246,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
         else _log.OnCall(call, _view);
     }
 
-    private void Relay(LogEffect.Relay relay)
-    {
-        // Before the target's health is read, so that no change is missed.
-        if (_relayed.IsEmpty) Context.System.EventStream.Subscribe(Self, typeof(AvailabilityChanged));
-        _clients.Relay(relay, _relayed.Add(relay, _view));
-    }
+    private void Relay(LogEffect.Relay relay) => _clients.Relay(relay, _relayed.Add(relay, _view));
 
     /// <summary>Returns a primary that can lead without this node's vote, or null.</summary>
     private NodeId? Substitute()
@@ -276,6 +286,8 @@ internal sealed class LogActor : UntypedActor, IWithTimers
             inspect.Requester.Tell(
                 (IWireMessage?)inspect.Reply ?? new ReplicaProtocol.ReplicaRefused(Me, Refusal.Unreadable, _view.Ring.Epoch));
         else if (job is LogJob.Detached detached) OnRead(detached.Reading, failure);
+        else if (failure is not null && job is LogJob.Evaluate { MayBlock: false } missed)
+            _disk.Run(new LogJob.Evaluate(_disk, missed.Evaluation));
         else if (failure is not null) OnUnreadable((job as LogJob.Evaluate)?.Evaluation, failure);
         else if (job is LogJob.Evaluate evaluate) _log?.OnEvaluated(evaluate.Evaluation, _view);
         else if (job is LogJob.Serve serve) Send(serve.To, serve.Reply!);
@@ -290,17 +302,23 @@ internal sealed class LogActor : UntypedActor, IWithTimers
 
     private void OnUnreadable(BatchEvaluation? evaluation, RowsUnavailableException failure)
     {
-        _logger.Warning(
+        _shard.Logger.Warning(
             "Rows of {Partition} cannot be read: {Reason} Damaged rows are replaced by a copy from another primary", _partition,
             (failure.InnerException ?? failure).Message);
         _log?.OnUnreadable(evaluation, failure.Problem, _view);
     }
 
-    /// <summary>Performs the effects, including those that they cause, and sets the timer.</summary>
+    /// <summary>Advances the log, and performs the effects, including those that they cause.</summary>
     private void Perform()
     {
         if (_log is not { } log) return;
-        for (var i = 0; i < log.Effects.Count; i++) Perform(log.Effects[i]);
+        log.Advance(_view);
+        for (var i = 0; i < log.Effects.Count; i++)
+        {
+            Perform(log.Effects[i]);
+            // The reply to an import submits calls.
+            log.Advance(_view);
+        }
         log.Effects.Clear();
         _courier.ReportSize(log.OutboxBytes);
         if (_sealRequest is { } epoch && log.IsSealed(epoch, _view))
@@ -308,9 +326,6 @@ internal sealed class LogActor : UntypedActor, IWithTimers
             _sealRequest = null;
             _context.Announce(new ReplicaProtocol.StrongDataMoved(Me, _partition, epoch));
         }
-        if (log.NextTick is not { } next || _tickAt <= next) return;
-        _tickAt = next;
-        Timers.StartSingleTimer(Tick.Instance, Tick.Instance, Times.Longest(next - _view.Now, TimeSpan.FromMilliseconds(1)));
     }
 
     private void Perform(LogEffect effect)
@@ -330,7 +345,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
                 _context.Requests.RingOwner.Tell(new RingCommands.AwaitEpoch(refresh.From, refresh.AtLeast));
                 break;
             case LogEffect.ChecksumsDiffer difference:
-                _logger.Error(
+                _shard.Logger.Error(
                     "The primaries of {Partition} have different rows at slot {Slot}. {Remedy}", _partition, difference.Slot,
                     difference.IsOutvoted
                         ? "This node is outvoted, and takes a new copy. Check its disk and memory"
@@ -360,15 +375,16 @@ internal sealed class LogActor : UntypedActor, IWithTimers
         else if (!_postponed.OnImported(call, result)) _clients.Reply(call, result);
     }
 
-    private void Send(NodeId to, LogMessage message) =>
-        _context.Requests.Peers.Link(to)
-            .Tell(new LogProtocol.LogEnvelope(_view.Ring.Epoch, _partition, Me, message), ActorRefs.NoSender);
+    private void Send(NodeId to, LogMessage message) => _shard.Messages.Tell(
+        _context.Requests.Peers.Link(to), new LogProtocol.LogEnvelope(_view.Ring.Epoch, _partition, Me, message), sender: null);
 
     private void Evaluate(BatchEvaluation evaluation)
     {
         try
         {
             if (evaluation.Scans) _disk.Run(new LogJob.Evaluate(_disk, evaluation));
+            else if (evaluation.MayRunLong)
+                _shard.EvaluatorOf(_partition).Tell(new LogJob.Evaluate(_disk, evaluation) { MayBlock = false });
             else
             {
                 evaluation.Run(_disk.Cached);
@@ -400,14 +416,7 @@ internal sealed class LogActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>From the coordinator, which has taken a slot for it: runs a request, and replies to the sender.</summary>
-    /// <param name="Partition">The partition of the request's key.</param>
-    /// <param name="Request">The request.</param>
-    /// <param name="Relayed">The message that enclosed the request, if another member has relayed it.</param>
-    public sealed record Run(
-        PartitionId Partition, ClientProtocol.ILeaderRequest Request, LogProtocol.RelayedRequest? Relayed = null) : ILocalMessage;
-
-    private sealed class Tick : ILocalMessage
+    public sealed class Tick
     {
         public static readonly Tick Instance = new();
     }

@@ -1,0 +1,18 @@
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Identity;
+using KvStore.Node.Actors;
+
+namespace KvStore.Node.PartitionLogs;
+
+/// <summary>What the logs of one <see cref="LogShardActor"/> share. They may use it only during a pass.</summary>
+/// <param name="Context">The node's context, with a storage address that collects the messages of a pass.</param>
+/// <param name="Scheduler">The actor system's scheduler.</param>
+/// <param name="Logger">The shard's logger.</param>
+/// <param name="EvaluatorOf">Returns a partition's <see cref="EvaluatorActor"/>.</param>
+internal sealed record LogShard(
+    LogContext Context, IScheduler Scheduler, ILoggingAdapter Logger, Func<PartitionId, IActorRef> EvaluatorOf)
+{
+    /// <summary>Collects the messages of a pass for links, coordinators and clients.</summary>
+    public MessageBatcher Messages { get; } = new();
+}
