@@ -44,6 +44,7 @@ public sealed class ReplicaTableSpec : ActorSpec
     public void No_replica_is_found_when_the_parent_has_stopped()
     {
         _table.End();
+        Assert.False(_table.Send(new BatchProtocol.ReadKeys(_ring.Epoch, default, [new(Held, Key)]), TestActor));
         Assert.Null(_table.Find(Read(Held, _ring.Epoch)));
     }
 

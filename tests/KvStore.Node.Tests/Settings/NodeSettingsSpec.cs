@@ -26,6 +26,14 @@ public sealed class NodeSettingsSpec
         Assert.Equal(TimeSpan.FromSeconds(5), settings.Timeouts.Request);
     }
 
+    [Theory]
+    [InlineData("auto", 1, 1)]
+    [InlineData("auto", 7, 3)]
+    [InlineData("auto", 64, 8)]
+    [InlineData("12", 2, 12)]
+    public void The_number_of_shards_follows_the_threads_unless_it_is_set(string setting, int threads, int shards) =>
+        Assert.Equal(shards, Read($"{Alone}\nkv-store.node.shards = {setting}").ForThreads(threads).Shards);
+
     [Fact]
     public void Every_error_is_listed_at_once()
     {

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
+using KvStore.Node.Actors;
 using KvStore.Node.Membership;
 using KvStore.Wire;
 
@@ -12,10 +13,11 @@ namespace KvStore.Node.Links;
 internal sealed class ReplicaTable(CurrentRing ring)
 {
     private volatile IActorRef?[] _replicas = [];
+    private volatile int _shards = 1;
 
     /// <summary>
-    /// Returns the replica for a request of the given epoch. Returns null if the parent must route it, because the replica does
-    /// not exist yet or this node does not have that ring.
+    /// Returns the replica for a request of the given epoch. Returns null if the parent must route it, because no shards
+    /// run or this node does not have that ring.
     /// </summary>
     public IActorRef? Find(PartitionId partition, RingEpoch epoch) =>
         _replicas is var replicas && partition.Value < replicas.Length && epoch <= ring.Value!.Epoch
@@ -30,8 +32,30 @@ internal sealed class ReplicaTable(CurrentRing ring)
         _ => null,
     };
 
-    /// <summary>Creates an empty table when the parent starts or restarts.</summary>
-    internal IActorRef?[] Begin(int partitions) => _replicas = new IActorRef?[partitions];
+    /// <summary>Sends a batch to each shard that has entries in it. Returns false, and does nothing, if no shards run.</summary>
+    public bool Send(BatchProtocol.IReplicaBatch batch, IActorRef replyTo, MessageBatcher? outbox = null)
+    {
+        var (replicas, shards) = (_replicas, _shards);
+        if (replicas.Length == 0 || Volatile.Read(ref replicas[0]) is null) return false;
+        var unsent = ulong.MaxValue >> (64 - shards);
+        for (var i = 0; unsent != 0 && i < batch.Count; i++)
+        {
+            var number = batch.PartitionOf(i).Value % shards;
+            if ((unsent & (1UL << number)) == 0) continue;
+            unsent ^= 1UL << number;
+            // A shard accepts a batch at the address of any of its partitions, the first of which has its number.
+            if (outbox is null) replicas[number]!.Tell(batch, replyTo);
+            else outbox.Tell(replicas[number]!, batch, replyTo);
+        }
+        return true;
+    }
+
+    /// <summary>Creates an empty table when the parent starts or restarts. The parent fills in partition 0 last.</summary>
+    internal IActorRef?[] Begin(int partitions, int shards = 1)
+    {
+        _shards = shards;
+        return _replicas = new IActorRef?[partitions];
+    }
 
     /// <summary>Clears the table when the parent and its replicas stop.</summary>
     internal void End() => _replicas = [];

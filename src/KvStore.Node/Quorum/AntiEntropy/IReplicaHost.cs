@@ -9,8 +9,8 @@ using KvStore.Wire;
 namespace KvStore.Node.AntiEntropy;
 
 /// <summary>
-/// The services that a replica actor provides to the exchanges and reap rounds that it hosts. All calls and callbacks run on that
-/// actor's thread.
+/// The services that a replica provides to the exchanges and reap rounds that it hosts. All calls and callbacks run in the
+/// actor that has the partition.
 /// </summary>
 internal interface IReplicaHost
 {
@@ -54,7 +54,7 @@ internal interface IReplicaHost
     /// <summary>Removes an entry from the due index, in order with the stores.</summary>
     void RemoveDue(DueKey entry);
 
-    /// <summary>Sends a message to another node's replica of this partition, with this actor as the sender.</summary>
+    /// <summary>Sends a message to another node's replica of this partition, with this replica as the sender.</summary>
     void Send(NodeId node, IWireMessage message);
 
     /// <summary>

@@ -11,7 +11,7 @@ namespace KvStore.Node.AntiEntropy;
 
 /// <summary>
 /// Runs one replica's exchanges, as initiator and as responder, by performing the effects of <see cref="ExchangeSession"/> and
-/// <see cref="ExchangeResponder"/>. Owned by the replica actor whose hash tree they compare, and used only on its thread.
+/// <see cref="ExchangeResponder"/>. Owned by the replica whose hash tree they compare; not thread-safe.
 /// </summary>
 internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings settings)
 {

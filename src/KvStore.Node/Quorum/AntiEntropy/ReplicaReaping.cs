@@ -15,7 +15,7 @@ namespace KvStore.Node.AntiEntropy;
 /// <summary>
 /// Removes one replica's deleted and expired keys. A <see cref="ReapPass"/> reads the due index page by page and runs a
 /// <see cref="ReapRound"/> for each batch, until nothing is due or a primary does not reply. Also responds to the rounds of the
-/// other primaries. Runs on the thread of the replica actor.
+/// other primaries. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) one pass and one round run at a time; (2) the index is only advisory: the record decides, and a scan
 /// adds missing entries after the start and once in <see cref="ScanEvery"/>; (3) no round is started or responded to while
 /// removals wait for the disk, so the slowest primary sets the pace.</para>

@@ -15,7 +15,7 @@ namespace KvStore.Node.AntiEntropy;
 /// <summary>
 /// Drops a fallback's copies safely. Before the first drop, a primary must adopt all dots that the fallback has minted; otherwise
 /// the tombstones that name the fallback could never be reaped. This class performs the effects of <see cref="RetireRound"/>, and
-/// responds to the rounds of other nodes. Owned by the replica actor, and used only on its thread.
+/// responds to the rounds of other nodes. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) one round runs at a time, with one state in flight; (2) a drop waits until a round has succeeded. Drops
 /// beyond <see cref="MaxWaiting"/>, and those lost in a restart, are left to <c>CleanupActor</c>.</para>
 /// </summary>

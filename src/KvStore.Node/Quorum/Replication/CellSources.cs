@@ -13,7 +13,7 @@ namespace KvStore.Node.Replication;
 
 /// <summary>
 /// Serves other nodes' fetches of large objects. Each fetch reads from an engine snapshot, so the object can keep changing
-/// meanwhile. Owned by a replica actor, and used only on its thread.
+/// meanwhile. Owned by one replica; not thread-safe.
 /// </summary>
 internal sealed class CellSources(IReplicaHost host, LsmStore store)
 {

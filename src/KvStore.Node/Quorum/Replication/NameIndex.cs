@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
@@ -6,12 +7,13 @@ using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Node.Listing;
+using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
 
 /// <summary>
 /// Maintains a large partition's index of keys in scan order, so that a page of a listing does not read the whole partition. A
-/// small partition has none. Owned by the replica actor, and used only on its thread.
+/// small partition has none. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) once the build has begun, a new key and its entry are written atomically; (2) the mark of completeness
 /// follows all entries of the build, so a crash only repeats the build; (3) an entry may be stale, because a listing reads the
 /// key's state; (4) there is no index below cluster version 4, because older releases would not maintain it.</para>
@@ -23,6 +25,9 @@ namespace KvStore.Node.Replication;
 internal sealed class NameIndex(
     ReplicaContext context, PartitionId partition, ReplicaDisk disk, Action<StorageProtocol.DataWrite[], Action> write)
 {
+    /// <summary>The number of pages in which a large partition is listed.</summary>
+    private const int PagesOfLarge = 16;
+
     /// <summary>Whether the build has begun.</summary>
     public bool IsMaintained { get; private set; }
 
@@ -54,6 +59,17 @@ internal sealed class NameIndex(
         return store.Set.IsEmpty ? new(entry, Value: null) : new StorageProtocol.DataWrite(entry, ReadOnlyMemory<byte>.Empty);
     }
 
+    /// <summary>Has a reader list a page of the partition, which has this many keys, and reply.</summary>
+    public void List(ReplicaProtocol.ListReplica request, BucketDefinition bucket, long keys, long now, IActorRef replyTo)
+    {
+        // Without an index, each page scans the partition. It is then listed in few pages, however small the requested size.
+        // That also holds for an indexed partition that has shrunk, because the other primaries may have no index.
+        var max = IsComplete && keys >= context.Options.IndexedFromKeys
+            ? request.Max
+            : (int)Math.Clamp(keys / PagesOfLarge, request.Max, WireLimits.MaxPage);
+        disk.Send(new StorageProtocol.ListNames(replyTo, context.Self, request, bucket, max, now) { IsIndexed = IsComplete });
+    }
+
     public void OnRead(NamesRead page)
     {
         if (page.Names is null) return;
@@ -66,7 +82,7 @@ internal sealed class NameIndex(
         });
     }
 
-    private void Read(byte[]? from) => context.Storage.Tell(new ReadNames(disk.Owner, disk.WriterId, partition, from));
+    private void Read(byte[]? from) => disk.Send(new ReadNames(disk.Owner, disk.WriterId, partition, from));
 
     /// <summary>Returns null if the bucket has been dropped, or has a new placement that puts the key elsewhere.</summary>
     private byte[]? EntryOf(BucketKey name) =>

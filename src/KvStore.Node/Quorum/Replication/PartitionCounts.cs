@@ -6,7 +6,6 @@ using KvStore.Core.Counting;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
-using KvStore.Node.Clocks;
 using KvStore.Node.Counting;
 using KvStore.Node.Disk;
 using KvStore.Wire;
@@ -14,7 +13,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Replication;
 
 /// <summary>
-/// Maintains the key counts of a partition's states. A bucket is counted from its first change or query. The owning actor reports
+/// Maintains the key counts of a partition's states. A bucket is counted from its first change or query. The replica reports
 /// each change before it sends the change to storage, and passes on every <see cref="CountMessage"/>.
 /// <para>Invariants: (1) a count covers what is stored or being stored; (2) a recount starts in a message of its own, so never
 /// between a change and its write; (3) the counts saved at shutdown are deleted before the next change is written, so they are
@@ -23,13 +22,11 @@ namespace KvStore.Node.Replication;
 /// </summary>
 /// <param name="context">The node's replica context.</param>
 /// <param name="partition">The partition whose keys are counted.</param>
-/// <param name="self">The owning actor.</param>
-/// <param name="clock">The node's clock.</param>
+/// <param name="slot">The replica's slot.</param>
 /// <param name="record">The key under which the counts are saved at shutdown.</param>
-/// <param name="write">Writes a record, in order with the actor's other writes.</param>
+/// <param name="write">Writes a record, in order with the replica's other writes.</param>
 internal sealed class PartitionCounts(
-    ReplicaContext context, PartitionId partition, IActorRef self, NodeClock clock, byte[] record,
-    Action<StorageProtocol.DataWrite> write)
+    ReplicaContext context, PartitionId partition, ReplicaSlot slot, byte[] record, Action<StorageProtocol.DataWrite> write)
 {
     /// <summary>The maximum number of queries that wait for a recount. Beyond it, the oldest is rejected.</summary>
     private const int MaxWaiting = 256;
@@ -41,19 +38,23 @@ internal sealed class PartitionCounts(
     private readonly Dictionary<BucketName, MaintainedCount?> _counts = [];
     private readonly List<CountMessage.Asked> _waiting = [];
     private readonly CountRecords _records = new(partition);
+
+    /// <summary>The count that the last change left equal to its record. Every other event resets it.</summary>
+    private MaintainedCount? _settled;
     private bool _isOpen;
     private bool _isSaved;
 
-    private long Now => clock.Now;
+    private long Now => slot.Pass.Time.Now;
 
     /// <summary>Whether counts are stored with the states. Older releases would not update them.</summary>
     private bool IsStored => context.Ring.Level >= ClusterVersion.V4;
 
     /// <summary>
-    /// Discards the counts when the actor reopens its storage, because the outcome of its last writes is unknown.
+    /// Discards the counts when the replica reopens its storage, because the outcome of its last writes is unknown.
     /// </summary>
     public void OnOpening()
     {
+        _settled = null;
         _isOpen = _isSaved = false;
         _counts.Clear();
     }
@@ -82,6 +83,7 @@ internal sealed class PartitionCounts(
             Invalidate();
             return null;
         }
+        if (_settled is { } settled && settled.Bucket.Name == name.Bucket && CountsTheSame(before, after)) return null;
         var kept = Changing(name.Bucket);
         if (kept is { Bucket.Conflicts: var policy })
         {
@@ -89,6 +91,7 @@ internal sealed class PartitionCounts(
             kept.Change(name.Key, CountedKey.Of(name.Key, before, policy), counted, Now);
             if (kept.HasDueIndex == true) kept.HasDueIndex = counted.IsInDueIndex(name, after);
         }
+        _settled = kept is { IsComplete: true, HasDueIndex: true } ? kept : null;
         return _records.Update(name.Bucket, kept);
     }
 
@@ -98,6 +101,7 @@ internal sealed class PartitionCounts(
     /// </summary>
     public void Invalidate()
     {
+        _settled = null;
         DeleteSaved();
         foreach (var bucket in _records.Buckets) WriteRecord(bucket, kept: null);
         foreach (var bucket in _counts.Keys.ToList()) _counts[bucket] = null;
@@ -108,6 +112,7 @@ internal sealed class PartitionCounts(
     /// <summary>Removes the counts of buckets that were dropped or emptied, before their keys are deleted.</summary>
     public void Invalidate(GoneBuckets gone)
     {
+        _settled = null;
         DeleteSaved();
         foreach (var bucket in _records.Buckets.Union(_counts.Keys).ToList())
         {
@@ -121,6 +126,7 @@ internal sealed class PartitionCounts(
     /// <summary>Saves the complete counts that have no <see cref="CountRecord"/> for the next start.</summary>
     public void Save()
     {
+        _settled = null;
         var complete = _counts.Values.OfType<MaintainedCount>().Where(kept => kept is { IsComplete: true, HasDueIndex: not true })
             .ToList();
         if (complete.Count == 0) return;
@@ -130,6 +136,7 @@ internal sealed class PartitionCounts(
 
     public void Handle(CountMessage message)
     {
+        _settled = null;
         switch (message)
         {
             case CountMessage.Asked asked:
@@ -154,6 +161,11 @@ internal sealed class PartitionCounts(
         }
     }
 
+    /// <summary>Recognizes the most frequent change: a value replaces one of the same size, and neither expires.</summary>
+    private static bool CountsTheSame(SiblingSet before, SiblingSet after) =>
+        before.IsPlain && after.IsPlain && before.Siblings is [{ IsTombstone: false, ExpiresAt: 0 } old]
+        && after.Siblings is [{ IsTombstone: false, ExpiresAt: 0 } next] && old.Value.Length == next.Value.Length;
+
     private MaintainedCount? Changing(BucketName bucket)
     {
         DeleteSaved();
@@ -162,7 +174,7 @@ internal sealed class PartitionCounts(
             && !(kept is { IsComplete: true, HasDueIndex: null } && IsStored);
         if (isKnown || context.Ring.Level < ClusterVersion.Commands) return kept;
         _counts[bucket] = null;
-        self.Tell(new CountMessage.Changed(bucket));
+        slot.Address.Tell(new CountMessage.Changed(bucket));
         return null;
     }
 
@@ -199,8 +211,8 @@ internal sealed class PartitionCounts(
                 : null;
         var kept = _counts[bucket.Name] =
             new MaintainedCount(bucket, new KeyCount(now), isComplete: false) { HasDueIndex = IsStored ? true : null };
-        context.Storage.Tell(
-            new Recounts.Request(self, partition, kept, now) { Earlier = earlier, ChecksDueIndex = IsStored });
+        slot.Pass.TellStorage(
+            new Recounts.Request(slot.Address, partition, kept, now) { Earlier = earlier, ChecksDueIndex = IsStored });
     }
 
     /// <summary>
@@ -232,7 +244,7 @@ internal sealed class PartitionCounts(
 
     private void RetryWaiting()
     {
-        foreach (var asked in _waiting) self.Tell(asked);
+        foreach (var asked in _waiting) slot.Address.Tell(asked);
         _waiting.Clear();
     }
 

@@ -1,55 +1,109 @@
-using Akka.Actor;
+using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
 
 /// <summary>
-/// A replica's calls in flight. It assigns their ids, and delivers each result as a message to the actor that made the request,
-/// or to the callback of an exchange, a reap round or a retirement. Owned by the replica actor, and used only on its thread.
-/// <para>Invariants: (1) an id is never reused; (2) a call is completed at most once.</para>
+/// A replica's calls in flight. It assigns their ids, and delivers each result to the requester, or to the callback of an
+/// exchange, a reap round or a retirement. Owned by a <see cref="ReplicaServer"/>; not thread-safe.
+/// <para>Invariants: (1) an id is a serial number followed by the call's index in the table, so an ended call's id does not match
+/// the call that takes its place; (2) a call is completed at most once.</para>
 /// </summary>
-internal sealed class ReplicaCalls
+internal sealed class ReplicaCalls(ReplicaSlot slot)
 {
-    private readonly Dictionary<CallId, IActorRef> _callers = [];
-    private readonly Dictionary<CallId, Action<ReplicaEffect>> _callbacks = [];
-    private readonly Dictionary<CallId, ReplicaProtocol.ReadReplica> _repeats = [];
-    private long _last;
+    private const int IndexBits = 24;
 
-    public CallId Add(IActorRef caller)
+    private readonly Stack<int> _free = new();
+
+    /// <summary>Index 0 stays unused, so that no id equals <see cref="CallId.None"/>.</summary>
+    private Call[] _calls = new Call[4];
+    private int _lastIndex;
+    private long _serial;
+    private int _longCalls;
+
+    /// <summary>Whether a call that may run long has yet to run.</summary>
+    public bool HasLongCalls => _longCalls > 0;
+
+    public CallId Add(Requester from, bool mayRunLong = false)
     {
-        var call = new CallId(++_last);
-        _callers.Add(call, caller);
-        return call;
+        ref var call = ref Begin();
+        (call.From, call.MayRunLong) = (from, mayRunLong);
+        if (mayRunLong) _longCalls++;
+        return call.Id;
     }
 
     public CallId Add(Action<ReplicaEffect> done)
     {
-        var call = new CallId(++_last);
-        _callbacks.Add(call, done);
-        return call;
+        ref var call = ref Begin();
+        call.Done = done;
+        return call.Id;
     }
 
     /// <summary>Records a read that asks about the earlier attempts of repeated requests.</summary>
-    public void AddRepeats(CallId call, ReplicaProtocol.ReadReplica read) => _repeats.Add(call, read);
+    public void AddRepeats(CallId id, ReplicaProtocol.ReadReplica read) => Find(id).Repeats = read;
 
-    public ReplicaProtocol.ReadReplica? RepeatsOf(CallId call) => _repeats.GetValueOrDefault(call);
+    public ReplicaProtocol.ReadReplica? RepeatsOf(CallId id) => Find(id).Repeats;
 
-    /// <summary>Sends an intermediate reply. The call remains in flight.</summary>
-    public void Notify(CallId call, object message) => _callers[call].Tell(message);
+    /// <summary>Sends the intermediate reply of a call that has run. It remains in flight.</summary>
+    public void Notify(CallId id, object message)
+    {
+        ref var call = ref Find(id);
+        Invariant.Check(!call.Id.IsNone, "only a call in flight is notified");
+        if (call.MayRunLong) _longCalls--;
+        call.MayRunLong = false;
+        slot.Pass.Reply(call.From, message);
+    }
 
     /// <summary>Completes a call that has a callback. Returns false for any other call.</summary>
-    public bool TryCallBack(CallId call, ReplicaEffect result)
+    public bool TryCallBack(CallId id, ReplicaEffect result)
     {
-        if (!_callbacks.Remove(call, out var done)) return false;
+        ref var call = ref Find(id);
+        if (call.Done is not { } done) return false;
+        End(ref call);
         done(result);
         return true;
     }
 
-    /// <summary>Completes an actor's call.</summary>
-    public void Reply(CallId call, object reply)
+    /// <summary>Completes a requester's call.</summary>
+    public void Reply(CallId id, object reply)
     {
-        if (_repeats.Count > 0) _repeats.Remove(call);
-        if (_callers.Remove(call, out var caller)) caller.Tell(reply);
+        ref var call = ref Find(id);
+        if (call.Id.IsNone) return;
+        slot.Pass.Reply(call.From, reply);
+        End(ref call);
+    }
+
+    private static int IndexOf(CallId id) => (int)(id.Value & ((1 << IndexBits) - 1));
+
+    /// <summary>Returns the unused entry if the call is not in flight.</summary>
+    private ref Call Find(CallId id)
+    {
+        ref var call = ref _calls[IndexOf(id)];
+        return ref call.Id.Value == id.Value ? ref call : ref _calls[0];
+    }
+
+    private ref Call Begin()
+    {
+        if (!_free.TryPop(out var index) && (index = ++_lastIndex) == _calls.Length) Array.Resize(ref _calls, 2 * index);
+        ref var call = ref _calls[index];
+        call.Id = new CallId((++_serial << IndexBits) + index);
+        return ref call;
+    }
+
+    private void End(ref Call call)
+    {
+        if (call.MayRunLong) _longCalls--;
+        _free.Push(IndexOf(call.Id));
+        call = default;
+    }
+
+    private struct Call
+    {
+        public CallId Id;
+        public Requester From;
+        public Action<ReplicaEffect>? Done;
+        public ReplicaProtocol.ReadReplica? Repeats;
+        public bool MayRunLong;
     }
 }

@@ -16,12 +16,12 @@ namespace KvStore.Node.Replication;
 
 /// <summary>
 /// Translates a replica's disk effects into messages to the storage actor: it builds the records, and matches replies to
-/// requests. Owned by one <see cref="ReplicaActor"/>. A session is the period from one <c>Open</c> to the next.
-/// <para>Invariants: (1) within a session, messages are sent in the order of the effects; (2) a restart of either actor starts a
+/// requests. Owned by one <see cref="ReplicaServer"/>. A session is the period from one <c>Open</c> to the next.
+/// <para>Invariants: (1) within a session, messages are sent in the order of the effects; (2) a restart of either side starts a
 /// new session, which ignores replies to the previous one; (3) a synced metadata write (an incarnation, a lease of dot counters
 /// or a fence) either becomes durable or is written again in the next session.</para>
 /// </summary>
-internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition, IActorRef self)
+internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition, ReplicaSlot slot)
 {
     /// <summary>
     /// A placeholder for the keys in unreadable blocks, whose names are unknown. No client can write it, because its bucket is
@@ -35,8 +35,8 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     private long _lastTag;
     private bool _lastReadMissedCache;
 
-    /// <summary>The replica's actor.</summary>
-    public IActorRef Owner => self;
+    /// <summary>The replica's address.</summary>
+    public IActorRef Owner => slot.Address;
 
     /// <summary>The id of the current session. Every request carries it, and every reply returns it.</summary>
     public long WriterId { get; private set; }
@@ -69,12 +69,15 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         return stoppedCleanly ? tree : new HashTree(HashTree.DepthFor(tree.Keys), isComplete: false);
     }
 
+    /// <summary>Sends a request to the storage actor, in order with the stores.</summary>
+    public void Send(object request) => slot.Pass.TellStorage(request);
+
     /// <summary>Starts a new session. The storage actor first completes all earlier requests.</summary>
     public void Open()
     {
         WriterId = context.Disk.NextLife();
         _scans.Clear();
-        context.Storage.Tell(new StorageProtocol.OpenReplica(self, WriterId, partition, DataKeys.StateCounts(partition)));
+        Send(new StorageProtocol.OpenReplica(Owner, WriterId, partition, DataKeys.StateCounts(partition)));
     }
 
     /// <summary>
@@ -83,8 +86,22 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// </summary>
     public SiblingSet? TryRead(BucketKey name)
     {
+        if (_lastReadMissedCache) return null;
         _lastReadMissedCache = !TryLoadCached(name, out var result);
         return _lastReadMissedCache ? null : result.Set;
+    }
+
+    /// <summary>Like <see cref="TryRead"/>, but also returns null for a large object, whose calls may block.</summary>
+    public SiblingSet? TryReadSmall(BucketKey name) => TryRead(name) is { Cells.IsLarge: false } set ? set : null;
+
+    /// <summary>Like <see cref="TryReadSmall"/>, for the undecoded state, which is null if the key does not exist.</summary>
+    public bool TryReadBytes(BucketKey name, out byte[]? stored)
+    {
+        var lookup = context.Disk.TryReadState(partition, name, out stored);
+        _lastReadMissedCache = lookup == RecordLookup.NeedsDisk;
+        if (lookup != RecordLookup.Done) return false;
+        return stored is null || SiblingSetCodec.IsPlain(stored)
+            || (SiblingSetCodec.TryRead(stored, out var set) && !set.Cells.IsLarge);
     }
 
     /// <summary>
@@ -94,26 +111,25 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     {
         (var missedCache, _lastReadMissedCache, result) = (_lastReadMissedCache, false, default);
         if (!missedCache && TryLoadCached(name, out result)) return true;
-        context.Storage.Tell(new StorageProtocol.Load(self, WriterId, partition, name, DataKeys.State(partition, name)));
+        Send(new StorageProtocol.Load(Owner, WriterId, partition, name, DataKeys.State(partition, name)));
         return false;
     }
 
     /// <param name="store">The state to write.</param>
     /// <param name="derived">The counts and index entries that change with it.</param>
-    /// <param name="wantsLogged">Whether a caller waits for the write to reach the commit log.</param>
-    /// <param name="wallMilliseconds">The current time, for hint records.</param>
-    public void Store(ReplicaEffect.Store store, StorageProtocol.DataWrite[] derived, bool wantsLogged, long wallMilliseconds)
+    public void Store(ReplicaEffect.Store store, StorageProtocol.DataWrite[] derived)
     {
         var (wasDue, due) = (DueKey.Of(store.Key, store.Before ?? SiblingSet.Empty), DueKey.Of(store.Key, store.Set));
         if (wasDue == due && _batch.Count == 0 && IsOneSmallRecord(store))
         {
-            context.Storage.Tell(
-                new StorageProtocol.CommitState(TicketOf(store.Ticket.Value, wantsLogged), partition, store.Key, store.Set)
-                {
-                    Derived = derived,
-                });
-            return;
+            var ticket = TicketOf(store.Ticket.Value, store.AwaitsLogged);
+            Send(new StorageProtocol.CommitState(ticket, partition, store.Key, store.Set) { Derived = derived });
         }
+        else StoreRecords(store, derived, wasDue, due);
+    }
+
+    private void StoreRecords(ReplicaEffect.Store store, StorageProtocol.DataWrite[] derived, DueKey? wasDue, DueKey? due)
+    {
         // In a conditional expression, null would be converted to an empty value instead of an absent one.
         ReadOnlyMemory<byte>? bytes = null;
         if (!store.Set.IsEmpty) bytes = BytesOf(store.Set);
@@ -124,12 +140,12 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         if (store.Pages is { } pages) _batch.AddRange(WritesOf(store.Key, pages));
         for (var i = 0; i < store.FallbackFor.Count; i++)
         {
-            var hint = new HintRecord(wallMilliseconds, bytes?.Length ?? 0, Counts: true).ToBytes();
+            var hint = new HintRecord(slot.Pass.Time.Now, bytes?.Length ?? 0, Counts: true).ToBytes();
             _batch.Add(
                 new StorageProtocol.DataWrite(DataKeys.Hint(new HintId(store.FallbackFor[i], partition, store.Key)), hint));
         }
         if (store.HasMoreInBatch) return;
-        Send(store.Ticket.Value, [.. _batch], synced: false, wantsLogged);
+        Send(store.Ticket.Value, [.. _batch], synced: false, store.AwaitsLogged);
         _batch.Clear();
     }
 
@@ -212,10 +228,10 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <returns>The tag of the scan's replies.</returns>
     public long Scan(HashTree tree, Incarnation? incarnation)
     {
-        var scan = new StorageProtocol.Scan(self, WriterId, --_lastTag, partition, incarnation);
+        var scan = new StorageProtocol.Scan(Owner, WriterId, --_lastTag, partition, incarnation);
         foreach (var (tag, _) in _scans.Where(earlier => scan.Supersedes(earlier.Value.Request)).ToList()) _scans.Remove(tag);
         _scans.Add(scan.Tag, (scan, tree));
-        context.Storage.Tell(scan);
+        Send(scan);
         return scan.Tag;
     }
 
@@ -270,7 +286,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         return context.Disk.TryLoad(key, out result);
     }
 
-    /// <summary>A large object does not qualify, because only this actor may read its pages.</summary>
+    /// <summary>A large object does not qualify, because only the replica may read its pages.</summary>
     private static bool IsOneSmallRecord(ReplicaEffect.Store store) =>
         store is { Pages: null, HasMoreInBatch: false, FallbackFor.Count: 0, Set: { IsEmpty: false, Cells.IsLarge: false } }
         && SiblingSetCodec.MaxSize(store.Set) <= StorageProtocol.CommitState.MaxBytes;
@@ -299,7 +315,8 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     private StorageProtocol.DataWrite MetaRecord(ReplicaMeta meta) => new(DataKeys.Meta(partition), ReplicaMetaCodec.Write(meta));
 
     private void Send(long tag, StorageProtocol.DataWrite[] writes, bool synced, bool wantsLogged = false) =>
-        context.Storage.Tell(new StorageProtocol.Commit(TicketOf(tag, wantsLogged), writes, synced));
+        Send(new StorageProtocol.Commit(TicketOf(tag, wantsLogged), writes, synced));
 
-    private StorageProtocol.WriteTicket TicketOf(long tag, bool wantsLogged) => new(self, WriterId, Generation, tag, wantsLogged);
+    private StorageProtocol.WriteTicket TicketOf(long tag, bool wantsLogged) =>
+        new(Owner, WriterId, Generation, tag, wantsLogged);
 }

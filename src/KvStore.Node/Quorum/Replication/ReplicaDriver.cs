@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
@@ -14,25 +15,28 @@ namespace KvStore.Node.Replication;
 
 /// <summary>
 /// Holds a partition's <see cref="Core.Replication.Replica"/>, performs its effects, and passes the replies of storage back to
-/// it. Owned by the replica actor, and used only on its thread.
+/// it. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) effects are performed in the order in which they were produced; (2) key counts change before a write is
 /// sent to storage; (3) after a crash, the previous incarnation's last dot counter is recovered only from the first scan of the
 /// partition, and only if everything was readable.</para>
 /// </summary>
 /// <param name="context">The node's replica context.</param>
-/// <param name="partition">The replica's partition.</param>
+/// <param name="slot">The replica's slot.</param>
 /// <param name="disk">Receives the loads and writes.</param>
 /// <param name="counts">The partition's key counts, which each change updates.</param>
 /// <param name="names">The partition's name index.</param>
 /// <param name="calls">Receives the results of calls.</param>
 /// <param name="clock">The partition's clock.</param>
 /// <param name="beginFetch">Starts the fetch of a large object.</param>
-/// <param name="log">The actor's log.</param>
+/// <param name="log">The shard's log.</param>
 internal sealed class ReplicaDriver(
-    ReplicaContext context, PartitionId partition, ReplicaDisk disk, PartitionCounts counts, NameIndex names, ReplicaCalls calls,
+    ReplicaContext context, ReplicaSlot slot, ReplicaDisk disk, PartitionCounts counts, NameIndex names, ReplicaCalls calls,
     PartitionClock clock, Action<CellFetch> beginFetch, ILoggingAdapter log)
 {
     private readonly StoreReports _reports = new(context.Announcements);
+
+    /// <summary>The large objects that have calls, and some whose calls have ended.</summary>
+    private readonly HashSet<BucketKey> _large = [];
     private Replica? _replica;
     private Incarnation? _lastIncarnation;
     private long _recoveryScan;
@@ -45,7 +49,9 @@ internal sealed class ReplicaDriver(
     /// <summary>The effects that await <see cref="Perform()"/>.</summary>
     public List<ReplicaEffect> Effects { get; } = [];
 
-    public ReplicaTime Now => clock.Now;
+    public ReplicaTime Now => clock.At(in slot.Pass.Time);
+
+    private PartitionId Partition => slot.Address.Partition;
 
     /// <param name="replica">The new replica.</param>
     /// <param name="interrupted">The incarnation whose counter must be recovered, if it did not end in a clean shutdown.</param>
@@ -69,6 +75,22 @@ internal sealed class ReplicaDriver(
     {
         for (var i = 0; i < Effects.Count; i++) Perform(Effects[i]);
         Effects.Clear();
+    }
+
+    /// <summary>Whether a large object has calls, which may read its pages from disk.</summary>
+    public bool HasLargeObjects()
+    {
+        if (_large.Count > 0) _large.RemoveWhere(key => !Replica.HasCalls(key));
+        return _large.Count > 0;
+    }
+
+    /// <summary>Runs the calls of a loaded key. On a shard, a large object becomes a message, which goes to a worker.</summary>
+    public void OnLoaded(BucketKey key, LoadResult result)
+    {
+        var isLarge = result.Set is { Cells.IsLarge: true };
+        if (isLarge) _large.Add(key);
+        if (!isLarge || slot.Pass.MayBlock) Replica.OnLoaded(key, result, Now, Effects);
+        else slot.Address.Tell(new StorageProtocol.Loaded(disk.WriterId, key, result), ActorRefs.NoSender);
     }
 
     public void OnStored(StoreTicket ticket)
@@ -136,13 +158,32 @@ internal sealed class ReplicaDriver(
     {
         switch (effect)
         {
-            case ReplicaEffect.Load load:
-                if (disk.TryLoad(load.Key, out var held)) Replica.OnLoaded(load.Key, held, Now, Effects);
-                break;
             case ReplicaEffect.Store store:
                 // A replica that is being filled gets nothing that the complete ones lack.
                 if (Replica.Meta.IsWhole) _reports.OnStore(store);
-                disk.Store(store, DerivedFrom(store), Replica.AwaitsLogged(store.Ticket), Now.WallMilliseconds);
+                if (store.Pages is not null) _large.Add(store.Key);
+                disk.Store(store, DerivedFrom(store));
+                break;
+            case ReplicaEffect.Stored stored:
+                if (!calls.TryCallBack(stored.Call, stored)) calls.Reply(stored.Call, context.Stored);
+                break;
+            case ReplicaEffect.Minted minted:
+                calls.Notify(
+                    minted.Call,
+                    new ReplicaMessages.ReplicaMinted(disk.Owner, minted.Dot, minted.Set) { Proposal = minted.Proposal });
+                break;
+            default:
+                PerformRare(effect);
+                break;
+        }
+    }
+
+    private void PerformRare(ReplicaEffect effect)
+    {
+        switch (effect)
+        {
+            case ReplicaEffect.Load load:
+                if (disk.TryLoad(load.Key, out var held)) OnLoaded(load.Key, held);
                 break;
             case ReplicaEffect.Fetch fetch:
                 beginFetch(fetch.Cells);
@@ -167,12 +208,7 @@ internal sealed class ReplicaDriver(
                 counts.Invalidate();
                 StorageMetrics.CountDamage();
                 log.Error(
-                    "The key {Key} in {Partition} cannot be read. The copies on other nodes replace it", damaged.Key, partition);
-                break;
-            case ReplicaEffect.Minted minted:
-                calls.Notify(
-                    minted.Call,
-                    new ReplicaMessages.ReplicaMinted(disk.Owner, minted.Dot, minted.Set) { Proposal = minted.Proposal });
+                    "The key {Key} in {Partition} cannot be read. The copies on other nodes replace it", damaged.Key, Partition);
                 break;
             default:
                 Complete(effect);
@@ -190,7 +226,6 @@ internal sealed class ReplicaDriver(
             _ => [],
         };
 
-    /// <summary>Delivers the result of a call.</summary>
     /// <summary>Adds what the replica knows of repeated requests, which must match the state that the read returns.</summary>
     private ReplicaProtocol.ReplicaRead ReplyTo(ReplicaEffect.Answered read)
     {
@@ -210,14 +245,11 @@ internal sealed class ReplicaDriver(
         };
     }
 
+    /// <summary>Delivers the result of a call.</summary>
     private void Complete(ReplicaEffect result)
     {
         switch (result)
         {
-            case ReplicaEffect.Stored stored:
-                if (calls.TryCallBack(stored.Call, result)) break;
-                calls.Reply(stored.Call, context.Stored);
-                break;
             case ReplicaEffect.Answered read:
                 if (calls.TryCallBack(read.Call, result)) break;
                 calls.Reply(read.Call, ReplyTo(read));
@@ -227,11 +259,11 @@ internal sealed class ReplicaDriver(
                 calls.Reply(refused.Call, new ReplicaProtocol.ReplicaRefused(context.Self, refused.Refusal, refused.Fence));
                 break;
             case ReplicaEffect.Fenced fenced:
-                calls.Reply(fenced.Call, new ReplicaProtocol.ReplicaFenced(context.Self, partition, fenced.Epoch));
+                calls.Reply(fenced.Call, new ReplicaProtocol.ReplicaFenced(context.Self, Partition, fenced.Epoch));
                 break;
             case ReplicaEffect.Promised promised:
                 if (calls.TryCallBack(promised.Call, result)) break;
-                calls.Reply(promised.Call, new LeaderProtocol.TermPromised(context.Self, partition, promised.Term));
+                calls.Reply(promised.Call, new LeaderProtocol.TermPromised(context.Self, Partition, promised.Term));
                 break;
             default:
                 throw new UnreachableException();
@@ -240,7 +272,7 @@ internal sealed class ReplicaDriver(
 
     private void OnPageLost(BucketKey key)
     {
-        if (!context.Ring.IsOnlyPrimary(partition, context.Self)) Replica.OnPageLost(key, Now, Effects);
+        if (!context.Ring.IsOnlyPrimary(Partition, context.Self)) Replica.OnPageLost(key, Now, Effects);
         else
             log.Error(
                 "A part of the key {Key} cannot be read, and there is no other copy. Delete the key, or restore it from a backup",

@@ -9,10 +9,10 @@ using KvStore.Wire;
 namespace KvStore.Node.Replication;
 
 /// <summary>
-/// Runs one replica's fetches of large objects, with limited concurrency. Owned by the replica actor, and used only on its
-/// thread.
+/// Runs one replica's fetches of large objects, with limited concurrency. Owned by one replica;
+/// not thread-safe.
 /// </summary>
-/// <param name="host">The replica actor.</param>
+/// <param name="host">The replica's services.</param>
 /// <param name="context">The node's replica context.</param>
 /// <param name="self">Receives the sources' replies, <see cref="Tagged"/> with negative numbers.</param>
 /// <param name="write">Writes pages, and calls back when they are readable.</param>
@@ -26,6 +26,8 @@ internal sealed class ReplicaFetches(
     private readonly List<CellFetch> _running = [];
     private readonly Queue<CellFetch> _waiting = [];
     private readonly Dictionary<long, (CellFetch Fetch, TimeSpan Until)> _pending = [];
+
+    public bool IsRunning => _running.Count > 0;
 
     public void Begin(CellFetch fetch)
     {

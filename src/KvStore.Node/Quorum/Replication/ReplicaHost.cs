@@ -16,7 +16,7 @@ namespace KvStore.Node.Replication;
 
 /// <summary>
 /// Sends the requests of a replica's background work (exchanges, reap rounds, retirements and fetches) to storage and to other
-/// nodes, and matches the replies to their callbacks. Owned by the replica actor, and used only on its thread.
+/// nodes, and matches the replies to their callbacks. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) a callback runs at most once; (2) callbacks that wait for storage are discarded when the replica
 /// reopens; (3) requests to other nodes have positive tags, because <see cref="ReplicaFetches"/> uses the negative ones.</para>
 /// </summary>
@@ -25,10 +25,10 @@ namespace KvStore.Node.Replication;
 /// <param name="driver">Holds the replica and its effects.</param>
 /// <param name="disk">Receives the writes.</param>
 /// <param name="calls">Assigns the ids of calls.</param>
-/// <param name="actor">The actor that runs the callbacks.</param>
+/// <param name="owner">The server that runs the callbacks.</param>
 internal sealed class ReplicaHost(
     ReplicaContext context, PartitionId partition, ReplicaDriver driver, ReplicaDisk disk, ReplicaCalls calls,
-    ReplicaHost.Owner actor) : IReplicaHost
+    ReplicaHost.Owner owner) : IReplicaHost
 {
     private readonly Dictionary<long, Action<IReadOnlyList<KeyHash>>> _listings = [];
     private readonly Dictionary<long, Action<StorageProtocol.DueListed>> _dueListings = [];
@@ -60,13 +60,13 @@ internal sealed class ReplicaHost(
     public void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done)
     {
         _listings.Add(++_lastListing, done);
-        context.Storage.Tell(new StorageProtocol.ListStates(actor.Self, disk.WriterId, _lastListing, partition, filter));
+        disk.Send(new StorageProtocol.ListStates(owner.Self, disk.WriterId, _lastListing, partition, filter));
     }
 
     public void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done)
     {
         _dueListings.Add(++_lastListing, done);
-        context.Storage.Tell(new StorageProtocol.ListDue(actor.Self, disk.WriterId, _lastListing, partition, dueBy, from));
+        disk.Send(new StorageProtocol.ListDue(owner.Self, disk.WriterId, _lastListing, partition, dueBy, from));
     }
 
     public void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null)
@@ -79,7 +79,7 @@ internal sealed class ReplicaHost(
 
     /// <summary>Writes pages of a large object, and calls back when they are readable, if the replica is open then.</summary>
     public void WritePages(BucketKey key, PageBatch pages, Action done) =>
-        _whenStored.Add(disk.Write(key, pages), () => actor.WhenOpen(done));
+        _whenStored.Add(disk.Write(key, pages), () => owner.WhenOpen(done));
 
     /// <summary>Writes records in order with the stores, and calls back when they are readable.</summary>
     public void Write(StorageProtocol.DataWrite[] records, Action done)
@@ -91,28 +91,28 @@ internal sealed class ReplicaHost(
 
     public void WhenStored(Action done)
     {
-        actor.Perform();
+        owner.Perform();
         _whenStored.Add(disk.LastMeta, done);
     }
 
-    public void Send(NodeId node, IWireMessage message) => context.Peers.Link(node).Tell(message, actor.Self);
+    public void Send(NodeId node, IWireMessage message) => context.Peers.Link(node).Tell(message, owner.Self);
 
     public void Ask(NodeId node, IWireMessage message, Action<object> done)
     {
         _pendingRequests.Add(++_lastRequestTag, done);
-        context.Peers.Link(node).Tell(message, new TaggedRef(actor.Self, _lastRequestTag));
+        context.Peers.Link(node).Tell(message, new TaggedRef(owner.Self, _lastRequestTag));
     }
 
     public void ClearPendingRequests() => _pendingRequests.Clear();
 
     public bool IsLinked(NodeId node) => context.Peers.IsLinked(node);
 
-    public void Publish(object fact) => actor.Events.Publish(fact);
+    public void Publish(object fact) => owner.Events.Publish(fact);
 
     public void StartTimer(object timer, TimeSpan after, Action action) =>
-        actor.Timers.StartSingleTimer(timer, new Due(action), after);
+        owner.Timers.Start(timer, new Due(action), after);
 
-    public void StopTimer(object timer) => actor.Timers.Cancel(timer);
+    public void StopTimer(object timer) => owner.Timers.Cancel(timer);
 
     public void OnOpening()
     {
@@ -134,13 +134,13 @@ internal sealed class ReplicaHost(
         if (!_listings.Remove(listed.Tag, out var done)) return;
         driver.ReportDamage(listed.Unreadable, listed.HasHoles);
         done(listed.Entries);
-        actor.Perform();
+        owner.Perform();
     }
 
     public void OnDueListed(StorageProtocol.DueListed listed)
     {
         if (!_dueListings.Remove(listed.Tag, out var done)) return;
-        actor.WhenOpen(() =>
+        owner.WhenOpen(() =>
         {
             driver.ReportDamage(listed.Unreadable, listed.HasHoles);
             done(listed);
@@ -149,17 +149,17 @@ internal sealed class ReplicaHost(
 
     public void OnReply(Tagged reply)
     {
-        if (_pendingRequests.Remove(reply.Tag, out var done)) actor.WhenOpen(() => done(reply.Answer));
+        if (_pendingRequests.Remove(reply.Tag, out var done)) owner.WhenOpen(() => done(reply.Answer));
     }
 
-    /// <summary>The services of the replica actor.</summary>
+    /// <summary>The services of the <see cref="ReplicaServer"/>.</summary>
     /// <param name="Self">Receives the replies.</param>
-    /// <param name="Timers">The actor's timers.</param>
+    /// <param name="Timers">The replica's timers.</param>
     /// <param name="Events">The node's event stream.</param>
     /// <param name="Perform">Performs the replica's pending effects.</param>
     /// <param name="WhenOpen">Runs an action and performs its effects. Does nothing unless the replica is open.</param>
     public sealed record Owner(
-        IActorRef Self, ITimerScheduler Timers, EventStream Events, Action Perform, Action<Action> WhenOpen);
+        IActorRef Self, PartitionTimers Timers, EventStream Events, Action Perform, Action<Action> WhenOpen);
 
     /// <summary>A timer has expired.</summary>
     public sealed record Due(Action Action) : ILocalMessage;

@@ -6,7 +6,7 @@ namespace KvStore.Node.Replication;
 
 /// <summary>
 /// Tracks whether a replica is open, and queues the requests that arrive while it loads its metadata or deletes the keys of
-/// dropped buckets. Owned by the replica actor, and used only on its thread.
+/// dropped buckets. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) at most <see cref="MaxQueued"/> requests are queued, and they are released in order; (2) a deletion is
 /// sent to storage once, and reopening discards it; (3) a replica that is closing never opens again.</para>
 /// </summary>
@@ -60,7 +60,7 @@ internal sealed class ReplicaLifecycle(IActorRef self)
         return true;
     }
 
-    /// <summary>Sends the queued requests to the actor again, with their original senders.</summary>
+    /// <summary>Sends the queued requests to the replica again, with their original senders.</summary>
     public void ReleaseQueued()
     {
         foreach (var (sender, request) in _queued) self.Tell(request, sender);

@@ -7,7 +7,7 @@ using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
 
-/// <summary>The local messages of a <see cref="ReplicaActor"/>.</summary>
+/// <summary>The local messages of a <see cref="ReplicaServer"/>.</summary>
 internal static class ReplicaMessages
 {
     /// <summary>
@@ -28,6 +28,14 @@ internal static class ReplicaMessages
 
     /// <summary>Runs a batch, and handles its change as <see cref="MintReplica"/> does a write. Local only.</summary>
     public sealed record RunBatch(RingEpoch Epoch, PartitionId Partition, CommandBatch Batch) : ILocalMessage;
+
+    /// <summary>The batches of commands of several partitions. Each entry gets all replies of its message.</summary>
+    public sealed record RunBatches(RunBatch[] Entries) : BatchProtocol.IReplicaBatch, ILocalMessage
+    {
+        public int Count => Entries.Length;
+
+        public PartitionId PartitionOf(int index) => Entries[index].Partition;
+    }
 
     /// <summary>The dot of a write and the key's resulting state, which is to be sent to the other replicas.</summary>
     public sealed record ReplicaMinted(IActorRef Replica, Dot Dot, SiblingSet Set) : ILocalMessage
@@ -50,8 +58,17 @@ internal static class ReplicaMessages
         public static readonly CloseReplica Instance = new();
     }
 
-    /// <summary>To the parent: the replica has saved its state.</summary>
+    /// <summary>To the parent: an acceptor has saved its state.</summary>
     public sealed record ReplicaClosed(PartitionId Partition) : ILocalMessage;
+
+    /// <summary>To the parent: all replicas of a shard have saved their states.</summary>
+    public sealed class ShardClosed : ILocalMessage
+    {
+        public static readonly ShardClosed Instance = new();
+    }
+
+    /// <summary>A request for the cells of a large object, which no longer waits for a store.</summary>
+    public sealed record ServeCells(ReplicaProtocol.AskCells Ask) : ILocalMessage;
 
     /// <summary>
     /// Makes the replica apply the current ring now, so that the keys of dropped buckets are deleted without waiting for a

@@ -8,8 +8,8 @@ using KvStore.Node.Disk;
 namespace KvStore.Node.Replication;
 
 /// <summary>
-/// Reports a replica's key count, completeness and readiness to the rest of the node. Owned by the replica actor, and used only
-/// on its thread.
+/// Reports a replica's key count, completeness and readiness to the rest of the node. Owned by one replica;
+/// not thread-safe.
 /// <para>Invariants: (1) an event is published each time the replica becomes incomplete, because it must then exchange with every
 /// other primary; (2) the parent is notified once, when the replica can mint dots: its incarnation and lease are on disk.</para>
 /// </summary>
@@ -23,8 +23,9 @@ internal sealed class ReplicaReporter(PartitionId partition, NodeDisk disk, IAct
         var isComplete = replica.Role != ReplicaRole.Primary || replica.Meta.IsWhole;
         if (!isComplete && _wasComplete) events.Publish(new ReplicaExchanges.ReplicaIncomplete(partition));
         _wasComplete = isComplete;
-        disk.Incomplete[partition.Value] = !isComplete;
-        disk.Keys[partition.Value] = replica.Tree.Keys;
+        // Neighboring entries belong to other shards, so needless writes would contend for their cache lines.
+        if (disk.Incomplete[partition.Value] == isComplete) disk.Incomplete[partition.Value] = !isComplete;
+        if (disk.Keys[partition.Value] != replica.Tree.Keys) disk.Keys[partition.Value] = replica.Tree.Keys;
         if (_wasReady || !isReady) return;
         _wasReady = true;
         parent.Tell(new ReplicaMessages.ReplicaReady(partition));

@@ -11,10 +11,9 @@ using KvStore.Wire;
 namespace KvStore.Node.Replication;
 
 /// <summary>
-/// /user/kv/replicas: the parent of this node's replicas. It forwards each request to the replica of its partition, unless the
-/// sender found that replica in the <see cref="ReplicaTable"/>. For a partition of which this node is not a primary, the replica
-/// is created when the first copy arrives. A failed replica restarts from its state on disk. An invariant violation is escalated,
-/// and stops the node.
+/// /user/kv/replicas: the parent of this node's replica shards. It forwards each request to the replica of its partition, unless
+/// the sender found that replica in the <see cref="ReplicaTable"/>. A failed shard restarts from the state on disk. An invariant
+/// violation is escalated, and stops the node.
 /// </summary>
 internal sealed class ReplicasActor : ReceiveActor, IWithTimers
 {
@@ -41,13 +40,14 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     public ReplicasActor(ReplicaContext context, AcceptorProps acceptorProps)
     {
         (_context, _acceptorProps, _servedAt) = (context, acceptorProps, context.Ring.Epoch);
-        _replicas = context.Table.Begin(context.Ring.PartitionCount);
         _acceptors = new IActorRef?[context.Ring.PartitionCount];
-        foreach (var partition in context.Ring.PartitionsOf(context.Self, context.Ring.Replicas))
-        {
-            ReplicaOf(partition);
-            _awaited.Add(partition);
-        }
+        PartitionId[] primaries = [.. context.Ring.PartitionsOf(context.Self, context.Ring.Replicas)];
+        _awaited.UnionWith(primaries);
+        var shards = Enumerable.Range(0, context.Settings.Shards)
+            .Select(number => Context.ActorOf(ReplicaShardActor.Props(context, number, primaries), $"shard-{number}")).ToList();
+        _replicas = context.Table.Begin(context.Ring.PartitionCount, shards.Count);
+        for (var i = _replicas.Length - 1; i >= 0; i--)
+            Volatile.Write(ref _replicas[i], new PartitionAddress(shards[i % shards.Count], new PartitionId(i)));
         // The most frequent messages are matched first.
         Receive<ReplicaProtocol.ReadReplica>(
             read => ReplicaOf(read.Partition).Forward(read), read => HasValidPartition(read) && !IsAhead(read));
@@ -55,6 +55,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
             store => ReplicaOf(store.Partition).Forward(store), store => HasValidPartition(store) && !IsAhead(store));
         Receive<ReplicaMessages.MintReplica>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaMessages.RunBatch>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<BatchProtocol.IReplicaBatch>(batch => { context.Table.Send(batch, Sender); });
         Receive<ReplicaProtocol.IReplicaRequest>(Hold, IsAhead);
         Receive<CurrentRing.RingChanged>(changed => OnRing(changed.Ring));
         Receive<HoldTimedOut>(_ => ReleaseHeld());
@@ -68,7 +69,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<ReplicaReaping.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<AntiEntropyActor.ReportIfIncomplete>(request =>
         {
-            foreach (var replica in Context.GetChildren()) replica.Tell(request);
+            foreach (var child in Context.GetChildren()) child.Tell(request);
         });
         Receive<ReplicaMessages.ReplicaReady>(OnReady);
         Receive<GetReady>(_ =>
@@ -78,10 +79,11 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         });
         Receive<StorageProtocol.StorageRestarted>(restarted =>
         {
-            foreach (var replica in Context.GetChildren()) replica.Tell(restarted);
+            foreach (var child in Context.GetChildren()) child.Tell(restarted);
         });
         Receive<CloseReplicas>(_ => OnClose());
         Receive<ReplicaMessages.ReplicaClosed>(_ => { _closing.Remove(Sender); });
+        Receive<ReplicaMessages.ShardClosed>(_ => { _closing.Remove(Sender); });
         Receive<Terminated>(OnTerminated);
         Receive<CloseTimedOut>(_ => ReportClosed(isClean: false));
     }
@@ -157,7 +159,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     private void OnRing(Ring ring)
     {
         if (ring.Buckets.GoneSince(_servedAt) is not null || ring.Epoch.Generation > _servedAt.Generation)
-            foreach (var replica in Context.GetChildren()) replica.Tell(ReplicaMessages.FollowRing.Instance);
+            foreach (var child in Context.GetChildren()) child.Tell(ReplicaMessages.FollowRing.Instance);
         _servedAt = ring.Epoch;
         ReleaseHeld();
     }
@@ -188,8 +190,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         _ => ReplicaOf(request.Partition),
     };
 
-    private IActorRef ReplicaOf(PartitionId partition) =>
-        _replicas[partition.Value] ??= Context.ActorOf(ReplicaActor.Props(_context, partition), partition.ToString());
+    private IActorRef ReplicaOf(PartitionId partition) => _replicas[partition.Value]!;
 
     private IActorRef AcceptorOf(PartitionId partition) =>
         _acceptors[partition.Value] ??= Context.ActorOf(
@@ -215,11 +216,11 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         if (_closeRequester is not null) return;
         _closeRequester = Sender;
         Timers.StartSingleTimer(CloseTimedOut.Instance, CloseTimedOut.Instance, ClosingTimeout);
-        foreach (var replica in Context.GetChildren())
+        foreach (var child in Context.GetChildren())
         {
-            _closing.Add(replica);
-            Context.Watch(replica);
-            replica.Tell(ReplicaMessages.CloseReplica.Instance);
+            _closing.Add(child);
+            Context.Watch(child);
+            child.Tell(ReplicaMessages.CloseReplica.Instance);
         }
         if (_closing.Count == 0) ReportClosed(isClean: true);
     }

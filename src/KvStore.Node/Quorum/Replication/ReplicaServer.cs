@@ -24,24 +24,23 @@ using static KvStore.Node.Replication.ReplicaMessages;
 namespace KvStore.Node.Replication;
 
 /// <summary>
-/// /user/kv/replicas/p-N: this node's replica of one partition. It admits each message and passes it to its
-/// <see cref="Core.Replication.Replica"/>, whose effects <see cref="ReplicaDriver"/> performs. Reads that need no disk access run
-/// inline, and all other I/O goes to the storage actor. A child of <see cref="ReplicasActor"/>.
+/// This node's replica of one partition. It admits each message and passes it to its <see cref="Core.Replication.Replica"/>,
+/// whose effects <see cref="ReplicaDriver"/> performs. Reads that need no disk access run inline, and other I/O goes to the
+/// storage actor. Owned by a <see cref="ReplicaSlot"/>; not thread-safe.
 /// <para>A bounded number of requests wait while the metadata is loaded or the keys of a dropped bucket are deleted. Further
-/// requests, and all requests once the actor is closing, are rejected as "not ready".</para>
-/// <para>A restart of this actor or of the storage actor ends the calls in flight with an unknown outcome, and reloads the
+/// requests, and all requests once the replica is closing, are rejected as "not ready".</para>
+/// <para>A restart of the replica or of the storage actor ends the calls in flight with an unknown outcome, and reloads the
 /// metadata after all earlier storage requests. Storage replies to requests from before the restart are ignored.</para>
 /// </summary>
-internal sealed class ReplicaActor : UntypedActor, IWithTimers
+internal sealed class ReplicaServer
 {
-    /// <summary>The number of pages in which a large partition is listed.</summary>
-    private const int PagesOfLarge = 16;
-
     private static readonly TimeSpan ExpireEvery = TimeSpan.FromSeconds(1);
 
     private readonly ReplicaContext _context;
     private readonly PartitionId _partition;
-    private readonly ReplicaCalls _calls = new();
+    private readonly ReplicaSlot _slot;
+    private readonly PartitionTimers _timers;
+    private readonly ReplicaCalls _calls;
     private readonly ReplicaLifecycle _lifecycle;
     private readonly ReplicaDisk _disk;
     private readonly PartitionCounts _counts;
@@ -55,21 +54,23 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private readonly ReplicaFetches _fetches;
     private readonly CellSources _sources;
     private PreferenceList? _primaries;
+    private Requester _from;
     private bool _isExpiryScheduled;
 
-    public ReplicaActor(ReplicaContext context, PartitionId partition)
+    public ReplicaServer(ReplicaContext context, ReplicaSlot slot, ActorSystem system, IActorRef parent, ILoggingAdapter log)
     {
-        (_context, _partition) = (context, partition);
-        var (nodeClock, events) = (NodeClock.Get(Context.System), Context.System.EventStream);
+        var (partition, nodeClock, events) = (slot.Address.Partition, NodeClock.Get(system), system.EventStream);
+        (_context, _partition, _slot, _calls) = (context, partition, slot, new ReplicaCalls(slot));
         var clock = new PartitionClock(nodeClock, context.Current, context.Peers, partition);
+        _timers = new PartitionTimers(system.Scheduler, Self);
         _lifecycle = new ReplicaLifecycle(Self);
-        _disk = new ReplicaDisk(context, partition, Self);
-        _counts = new PartitionCounts(context, partition, Self, nodeClock, DataKeys.StateCounts(partition), _disk.Write);
+        _disk = new ReplicaDisk(context, partition, slot);
+        _counts = new PartitionCounts(context, partition, slot, DataKeys.StateCounts(partition), _disk.Write);
         _names = new NameIndex(context, partition, _disk, (records, done) => _host!.Write(records, done));
-        _driver = new ReplicaDriver(context, partition, _disk, _counts, _names, _calls, clock, BeginFetch, Context.GetLogger());
-        _reporter = new ReplicaReporter(partition, context.Disk, Context.Parent, events);
+        _driver = new ReplicaDriver(context, slot, _disk, _counts, _names, _calls, clock, BeginFetch, log);
+        _reporter = new ReplicaReporter(partition, context.Disk, parent, events);
         _host = new ReplicaHost(
-            context, partition, _driver, _disk, _calls, new ReplicaHost.Owner(Self, Timers, events, Perform, WhenOpen));
+            context, partition, _driver, _disk, _calls, new ReplicaHost.Owner(Self, _timers, events, Perform, WhenOpen));
         _exchanges = new ReplicaExchanges(_host, context.Settings.AntiEntropy);
         _reaping = new ReplicaReaping(_host, context.Settings.AntiEntropy);
         _retirement = new ReplicaRetirement(_host, context.Settings.AntiEntropy);
@@ -77,7 +78,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _sources = new CellSources(_host, context.Disk.Store);
     }
 
-    public ITimerScheduler Timers { get; set; } = null!;
+    private PartitionAddress Self => _slot.Address;
+
+    private IActorRef Sender => _from.ToSender(_context.Self);
 
     private Replica Replica => _driver.Replica;
 
@@ -85,22 +88,41 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private ReplicaTime Now => _driver.Now;
 
-    public static Props Props(ReplicaContext context, PartitionId partition) =>
-        LocalProps.Of(() => new ReplicaActor(context, partition));
+    public void Open()
+    {
+        _lifecycle.BeginOpening();
+        _host.OnOpening();
+        _fetches.Forget();
+        _sources.ReleaseAll();
+        _reaping.Abort();
+        _counts.OnOpening();
+        _disk.Open();
+    }
 
-    protected override void PreStart() => Open();
-
-    protected override void PostStop()
+    /// <summary>Ends the background work of a replica that stops or has failed.</summary>
+    public void Release()
     {
         _exchanges.OnStopped();
         _reaping.Abort();
         _sources.ReleaseAll();
-        base.PostStop();
+        _timers.CancelAll();
     }
 
-    protected override void OnReceive(object message)
+    /// <summary>Whether handling a message may run a script or read pages. Any message can resume a waiting call.</summary>
+    public bool MayBlock(object message) => _driver.HasLargeObjects() || _calls.HasLongCalls || _fetches.IsRunning
+        || message is RunBatch { Batch.MayRunLong: true } or ReplicaProtocol.AskCells or ServeCells
+            or StorageProtocol.Loaded { Result.Set.Cells.IsLarge: true };
+
+    /// <summary>Reads a key for <see cref="BatchProtocol.EntryReply.Stored"/>, under the current ring's epoch.</summary>
+    public bool TryReadBytes(RingEpoch epoch, BucketKey key, out byte[]? stored)
     {
-        StageMeter.CountMessage(Stage.Replica);
+        stored = null;
+        return _lifecycle.IsOpen && Replica.CanReplyWithBytes(epoch, key) && _disk.TryReadBytes(key, out stored);
+    }
+
+    public void Handle(object message, Requester from)
+    {
+        _from = from;
         switch (message)
         {
             case ReplicaProtocol.ReadReplica m: OnRead(m); break;
@@ -113,6 +135,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case StorageProtocol.Loaded m when m.WriterId == _disk.WriterId: OnLoaded(m); break;
             default: OnRareMessage(message); break;
         }
+        _from = default; // the requester may refer to large values
     }
 
     /// <summary>Separate from the messages of reads and writes, because its closures are allocated on entry.</summary>
@@ -130,6 +153,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case ReplicaProtocol.CountReplica m: OnCount(m); break;
             case CountMessage m: _counts.Handle(m); break;
             case ReplicaProtocol.AskCells m: OnCellsRequest(m); break;
+            case ServeCells m: WhenOpen(() => Reply(_sources.Answer(m.Ask))); break;
             case ReplicaProtocol.FenceReplica m: OnFence(m); break;
             case LeaderProtocol.RequestPreVote m: OnPreVote(m); break;
             case LeaderProtocol.PromiseTerm m: OnPromise(m); break;
@@ -151,19 +175,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case StorageProtocol.DueListed m when m.WriterId == _disk.WriterId: _host.OnDueListed(m); break;
             case ReplicaHost.Due due: WhenOpen(due.Action); break;
             case AntiEntropyActor.ReportIfIncomplete: WhenOpen(_reporter.RepeatIncomplete); break;
-            default: Unhandled(message); break;
+            case PartitionTimers.Fired fired when _timers.Take(fired) is { } timer: OnRareMessage(timer); break;
         }
-    }
-
-    private void Open()
-    {
-        _lifecycle.BeginOpening();
-        _host.OnOpening();
-        _fetches.Forget();
-        _sources.ReleaseAll();
-        _reaping.Abort();
-        _counts.OnOpening();
-        _disk.Open();
     }
 
     private void OnOpened(StorageProtocol.ReplicaOpened opened)
@@ -194,29 +207,32 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         {
             BeforeDiskRead = EventLoop.BeforeBlocking,
         };
-        var replica = new Replica(_partition, meta, stoppedCleanly, tree, _context.Options, _context.Retries) { Pages = pages };
+        var replica = new Replica(_partition, meta, stoppedCleanly, tree, _context.Options, _context.Retries)
+        {
+            Pages = pages,
+            ReadCached = _disk.TryReadSmall,
+        };
         _driver.Start(replica, stoppedCleanly ? null : meta.Tenure);
     }
 
     private void OnMint(MintReplica m)
     {
         if (!Admits(m, isWrite: true, m.Write.IsDelete)) return;
-        Replica.OnCoordinate(_calls.Add(Sender), m.Epoch, m.Key, m.Write, m.FallbackFor, Now, Effects);
+        Replica.OnCoordinate(_calls.Add(_from), m.Epoch, m.Key, m.Write, m.FallbackFor, Now, Effects);
         Perform();
     }
 
     private void OnBatch(RunBatch m)
     {
         if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && !m.Batch.MayStoreValue)) return;
-        Replica.OnBatch(_calls.Add(Sender), m.Epoch, m.Batch, Now, Effects);
+        Replica.OnBatch(_calls.Add(_from, m.Batch.MayRunLong), m.Epoch, m.Batch, Now, Effects);
         Perform();
     }
 
     private void OnStore(ReplicaProtocol.StoreReplica m)
     {
-        if (!Admits(m, isWrite: true, m.OnlyRemoves || (IsDeleted(m.Set) && m.Others.All(static other => IsDeleted(other.Set)))))
-            return;
-        var (call, from) = (_calls.Add(Sender), new Replicated(m.Term, m.Answers));
+        if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && OnlyDeletes(m))) return;
+        var (call, from) = (_calls.Add(_from), new Replicated(m.Term, m.Answers) { ReadClocks = m.ReadClocks });
         if (m.Others.IsEmpty) Replica.OnMerge(call, m.Epoch, m.Key, m.Set, m.FallbackFor, Now, Effects, from);
         else
             Replica.OnMergeMultiKey(
@@ -230,10 +246,10 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (m.Repeats.IsEmpty && m.RepeatedWrite.IsNone && Replica.CanReadDirectly(m.Epoch, m.Key)
             && _disk.TryRead(m.Key) is { } held)
         {
-            Sender.Tell(new ReplicaProtocol.ReplicaRead(_context.Self, Replica.ReadReplyOf(m.Key, held)));
+            Reply(new ReplicaProtocol.ReplicaRead(_context.Self, Replica.ReadReplyOf(m.Key, held)));
             return;
         }
-        var call = _calls.Add(Sender);
+        var call = _calls.Add(_from);
         if (!m.Repeats.IsEmpty || !m.RepeatedWrite.IsNone) _calls.AddRepeats(call, m);
         Replica.OnRead(call, m.Epoch, m.Key, Now, Effects);
         Perform();
@@ -272,13 +288,13 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         {
             IsDiskStalled = _context.Disk.Health.Delay >= _context.Settings.Timeouts.SlowNode,
         };
-        Sender.Tell(new LeaderProtocol.PreVoteCast(_context.Self, _partition, m.Round, vote));
+        Reply(new LeaderProtocol.PreVoteCast(_context.Self, _partition, m.Round, vote));
     }
 
     private void OnPromise(LeaderProtocol.PromiseTerm m)
     {
         if (!Admits(m, isWrite: false)) return;
-        Replica.OnPromise(_calls.Add(Sender), m.Term, Effects);
+        Replica.OnPromise(_calls.Add(_from), m.Term, Effects);
         Perform();
     }
 
@@ -297,7 +313,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         Replica.ExpireProposals(Now, Effects);
         var buckets = _context.Ring.Buckets;
         foreach (var overdue in Replica.Reserved.CheckOverdue(held => held.IsValidIn(buckets.Find(held.Bucket))))
-            Context.System.EventStream.Publish(new TransactionsActor.Overdue(overdue));
+            _host.Publish(new TransactionsActor.Overdue(overdue));
         Perform();
     }
 
@@ -308,20 +324,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (Replica.RefusesListing(m.Epoch) is var refusal and not Refusal.None) Refuse(refusal);
         else if (_context.Ring.Buckets.Find(m.Bucket) is not { } bucket) Refuse(Refusal.StaleEpoch);
         else if (bucket.IsStrong) Refuse(Refusal.NotReady);
-        else
-        {
-            // Without an index, each page scans the partition. It is then listed in few pages, however small the requested size.
-            // That also holds for an indexed partition that has shrunk, because the other primaries may have no index.
-            var (isIndexed, keys) = (_names.IsComplete, Replica.Tree.Keys);
-            var max = isIndexed && keys >= _context.Options.IndexedFromKeys
-                ? m.Max
-                : (int)Math.Clamp(keys / PagesOfLarge, m.Max, WireLimits.MaxPage);
-            _context.Storage.Tell(
-                new StorageProtocol.ListNames(Sender, _context.Self, m, bucket, max, Now.WallMilliseconds)
-                {
-                    IsIndexed = isIndexed,
-                });
-        }
+        else _names.List(m, bucket, Replica.Tree.Keys, Now.WallMilliseconds, Sender);
     }
 
     /// <summary>
@@ -340,10 +343,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         var requester = Sender;
         if (!_lifecycle.IsOpen) Refuse(Refusal.NotReady);
         // A change may be replicated before it is stored, but a snapshot contains it only afterwards.
-        else if (ask.Hash == 0 && Replica.IsStoring(ask.Key)) _host.WritePages(ask.Key, new PageBatch(), Reply);
-        else WhenOpen(Reply);
-
-        void Reply() => requester.Tell(_sources.Answer(ask));
+        else if (ask.Hash == 0 && Replica.IsStoring(ask.Key))
+            _host.WritePages(ask.Key, new PageBatch(), () => Self.Tell(new ServeCells(ask), requester));
+        else OnRareMessage(new ServeCells(ask));
     }
 
     private void OnFence(ReplicaProtocol.FenceReplica m)
@@ -356,20 +358,20 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _lifecycle.TryQueue(m, Sender);
             return;
         }
-        Replica.OnFence(_calls.Add(Sender), m.Epoch, _context.Ring.RoleOf(_partition, _context.Self), Effects);
+        Replica.OnFence(_calls.Add(_from), m.Epoch, _context.Ring.RoleOf(_partition, _context.Self), Effects);
         Perform();
     }
 
     private void OnPrepareSource(HandoffMessages.PrepareSource m)
     {
         if (_lifecycle.IsOpen && Replica.ConfirmedFence >= m.Epoch && Replica.Meta.IsWhole)
-            Sender.Tell(new HandoffMessages.SourceReady(m.Generation, Replica.Meta.Watermarks.Join(Replica.Origins)));
+            Reply(new HandoffMessages.SourceReady(m.Generation, Replica.Meta.Watermarks.Join(Replica.Origins)));
     }
 
     private void OnStoreStreamed(HandoffMessages.StoreStreamed m)
     {
         if (!Admits(m, isWrite: true)) return;
-        Replica.OnStreamed(_calls.Add(Sender), m.Epoch, m.Key, m.Set, m.SeenBySource, Now, Effects);
+        Replica.OnStreamed(_calls.Add(_from), m.Epoch, m.Key, m.Set, m.SeenBySource, Now, Effects);
         Perform();
     }
 
@@ -378,7 +380,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (!_lifecycle.IsOpen || Replica.Fence < m.Epoch || Replica.Role != ReplicaRole.Primary) return;
         var isFilled = Replica.OnFilled(m.Seen, _context.Ring.StreamsSuffice(_partition, _context.Self), Effects);
         Perform();
-        if (isFilled) Sender.Tell(new HandoffMessages.MarkedFilled(m.Epoch));
+        if (isFilled) Reply(new HandoffMessages.MarkedFilled(m.Epoch));
     }
 
     private void OnStartExchange(ReplicaExchanges.Start start)
@@ -409,9 +411,10 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         return Refuse(Refusal.Busy);
     }
 
-    /// <summary>
-    /// Returns true if a state has no live value. Such a state is small, and frees the space of the value that it replaces.
-    /// </summary>
+    /// <summary>A state without a live value is small, and frees the space of the value that it replaces.</summary>
+    private static bool OnlyDeletes(ReplicaProtocol.StoreReplica store) =>
+        store.OnlyRemoves || (IsDeleted(store.Set) && store.Others.All(static other => IsDeleted(other.Set)));
+
     private static bool IsDeleted(SiblingSet set)
     {
         foreach (var sibling in set.Siblings)
@@ -421,10 +424,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         return true;
     }
 
+    private void Reply(object reply) => _slot.Pass.Reply(_from, reply);
+
     private bool Refuse(Refusal refusal)
     {
         var fence = _driver.IsStarted ? Replica.Fence : RingEpoch.None;
-        Sender.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, refusal, fence));
+        Reply(new ReplicaProtocol.ReplicaRefused(_context.Self, refusal, fence));
         return false;
     }
 
@@ -468,6 +473,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void RaiseFence(Ring ring)
     {
+        _slot.Pass.DiscardTime(); // the ring may have arrived during the pass
         // A departed primary may be the only one that has accepted a command.
         if (_primaries?.HasSamePrimaries(PreferenceListIn(ring)) != true) Replica.CachedReplies.MarkIncomplete(Now.Now);
         _primaries = PreferenceListIn(ring);
@@ -493,7 +499,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         else Replica.OnFetchFailed(fetch, Now, Effects);
     }
 
-    /// <summary>Ends all fetches and releases all snapshots. Neither may outlive a bucket's keys or this actor.</summary>
+    /// <summary>Ends all fetches and releases all snapshots. Neither may outlive a bucket's keys or the replica.</summary>
     private void EndFetches()
     {
         _fetches.EndAll();
@@ -510,7 +516,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void OnCommitted(long tag)
     {
         if (ReplicaDisk.IsStore(tag)) _driver.OnStored(new StoreTicket(tag));
-        else if (tag == _disk.ClosingTag) OnClosed();
+        else if (tag == _disk.ClosingTag) _slot.Stop(isSaved: true);
         else if (tag == _disk.DeletingTag) OnBucketsDeleted();
         else if (!_host.OnCommitted(tag)) _driver.OnMetaSynced(tag);
         Perform();
@@ -518,7 +524,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void OnLoaded(StorageProtocol.Loaded m)
     {
-        Replica.OnLoaded(m.Name, m.Result, Now, Effects);
+        _driver.OnLoaded(m.Name, m.Result);
         Perform();
     }
 
@@ -533,18 +539,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (_lifecycle.IsOpening)
         {
             // Nothing has changed since the replica began to open, so there is nothing to save.
-            Context.Stop(Self);
+            _slot.Stop(isSaved: false);
             return;
         }
         _reaping.Abort();
         EndFetches();
         Perform();
-    }
-
-    private void OnClosed()
-    {
-        Context.Parent.Tell(new ReplicaClosed(_partition));
-        Context.Stop(Self);
     }
 
     /// <summary>
@@ -556,7 +556,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (!_isExpiryScheduled && (Replica.HasProposals || (!Replica.Reserved.IsEmpty && Replica.Role == ReplicaRole.Primary)))
         {
             _isExpiryScheduled = true;
-            Timers.StartSingleTimer(ExpireOverdue.Instance, ExpireOverdue.Instance, ExpireEvery);
+            _timers.Start(ExpireOverdue.Instance, ExpireOverdue.Instance, ExpireEvery);
         }
         _reporter.Report(Replica, isReady: !_disk.HasUnsyncedMeta);
         if (_lifecycle.IsOpen) _names.BuildIfLarge(Replica.Tree.Keys);
