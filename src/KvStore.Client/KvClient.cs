@@ -371,8 +371,9 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
             if (_isEnded || _system.WhenTerminated.IsCompleted)
                 return Task.FromException<T>(new ObjectDisposedException(nameof(KvClient)));
             var reply = new AwaitedReply<T>(_actor, Timers, maxWait, message is ClientCall ? GraceSeconds : 0, cancelled);
+            if (!_ownsSystem) reply.FailWhen(_stopped);
             _actor.Tell(message, reply);
-            return _ownsSystem ? reply.Task : CallerContext.Without(() => Await(reply.Task));
+            return reply.Task;
         }
         finally
         {

@@ -12,6 +12,7 @@ internal sealed class AwaitedReply<T> : MinimalActorRef
     private readonly IActorRef _actor;
     private readonly CancellationTokenRegistration _canceling;
     private readonly ITimer _timer;
+    private CancellationTokenRegistration _stopping;
     private int _graceSeconds;
 
     /// <param name="actor">The actor that will reply.</param>
@@ -37,10 +38,15 @@ internal sealed class AwaitedReply<T> : MinimalActorRef
 
     public override IActorRefProvider Provider => ((IInternalActorRef)_actor).Provider;
 
+    /// <summary>Fails the wait if the actor stops without a reply. Call it before the message is sent.</summary>
+    public void FailWhen(CancellationToken stopped) => _stopping = stopped.UnsafeRegister(
+        static reply => ((TaskCompletionSource<T>)reply!).TrySetException(new ObjectDisposedException(nameof(KvClient))), _reply);
+
     protected override void TellInternal(object message, IActorRef? sender)
     {
         _timer.Dispose();
         _canceling.Unregister();
+        _stopping.Unregister();
         if (message is Status.Failure failure) _reply.TrySetException(failure.Cause);
         else _reply.TrySetResult((T)message);
     }

@@ -180,7 +180,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         var deadline = now + call.Timeout;
         var pending = new PendingCall(call, id, requester, now, deadline, NewRun(call, deadline));
         _calls.Add(id, pending);
-        Do(pending, effects => pending.Run.Start(now, effects));
+        pending.Run.Start(now, _effects);
+        Perform(pending);
     }
 
     private void FailEarly(TimeSpan now)
@@ -274,7 +275,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             verdict = verdict with { IsFinal = false };
             AskAnyForRing(_routes.Ring.Epoch);
         }
-        Do(pending, effects => pending.Run.OnReply(verdict, from, now, effects));
+        pending.Run.OnReply(verdict, from, now, _effects);
+        Perform(pending);
     }
 
     private static RequestId IdOf(IWireMessage answer) => answer switch
@@ -293,20 +295,18 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _ => RequestId.None,
     };
 
-    private void Do(PendingCall pending, Action<List<RunEffect>> step)
+    private void Perform(PendingCall pending)
     {
+        for (var i = 0; i < _effects.Count; i++)
+        {
+            if (_effects[i] is RunEffect.Send send) Send(pending, send);
+            else if (_effects[i] is RunEffect.Finish finish) Finish(pending, finish.Last);
+        }
         _effects.Clear();
-        step(_effects);
-        for (var i = 0; i < _effects.Count; i++) Perform(pending, _effects[i]);
-        if (!_calls.ContainsKey(pending.Id)) return;
-        _due.Enqueue(pending.Id, pending.Run.DueAt);
-        WakeBy(pending.Run.DueAt);
-    }
-
-    private void Perform(PendingCall pending, RunEffect effect)
-    {
-        if (effect is RunEffect.Send send) Send(pending, send);
-        else if (effect is RunEffect.Finish finish) Finish(pending, finish.Last);
+        if (pending.Run.IsFinished) return;
+        var due = pending.Run.DueAt;
+        _due.Enqueue(pending.Id, due);
+        WakeBy(due);
     }
 
     private void Send(PendingCall pending, RunEffect.Send send)
@@ -319,7 +319,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
         var revocable = new RevocableRequest(request, _routes!.HasDeadlines ? send.StartBy : null);
         if (_routes.HasDeadlines || request is ClientProtocol.RunCommand)
-            pending.Run.SetWithdraw(() => revocable.Take() is not null);
+            pending.Run.SetWithdraw(revocable.TryWithdraw);
         _routes.Coordinator(send.Node)?.Tell(revocable);
         // A watch's wait for a change does not mean that the node is slow.
         if (pending.Call is WatchCall)
@@ -419,10 +419,13 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     {
         _wakeAt = TimeSpan.MaxValue;
         var now = Now;
-        while (_due.TryPeek(out var id, out var at) && at <= now)
+        // A call that has finished needs no timer.
+        while (_due.TryPeek(out var id, out var at) && (at <= now || !_calls.ContainsKey(id)))
         {
             _due.Dequeue();
-            if (_calls.TryGetValue(id, out var pending)) Do(pending, effects => pending.Run.OnDue(now, effects));
+            if (!_calls.TryGetValue(id, out var pending)) continue;
+            pending.Run.OnDue(now, _effects);
+            Perform(pending);
         }
         if (_due.TryPeek(out _, out var next)) WakeBy(next);
         FailEarly(now);
@@ -450,7 +453,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         foreach (var node in _slow.OnTick(now, _probes))
         {
             _logger.NodeSlow(node);
-            foreach (var pending in _calls.Values.ToList()) Do(pending, effects => pending.Run.OnSlow(node, now, effects));
+            foreach (var pending in _calls.Values.ToList())
+            {
+                pending.Run.OnSlow(node, now, _effects);
+                Perform(pending);
+            }
         }
         foreach (var node in _probes) _routes!.Coordinator(node)?.Probe(hasPings: _routes.HasDeadlines);
         _isWatching = false;

@@ -16,6 +16,8 @@ internal sealed class RevocableRequest(IWireMessage request, TimeSpan? startBy)
 
     public bool IsTaken => _request is null;
 
+    public bool TryWithdraw() => Take() is not null;
+
     /// <summary>Takes the request, either to send it or to withdraw it. Returns null if it was already taken.</summary>
     public IWireMessage? Take()
     {

@@ -33,7 +33,9 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock)
         {
             { "db.system.name", "kvstore" }, { "db.namespace", bucket }, { "db.operation.name", operation },
         };
-        using var activity = Source.StartActivity($"{operation} {bucket}", ActivityKind.Client, parentContext: default, tags);
+        using var activity = Source.HasListeners()
+            ? Source.StartActivity($"{operation} {bucket}", ActivityKind.Client, parentContext: default, tags)
+            : null;
         var (began, error) = (clock.HighResMonotonicClock, default(string));
         try
         {

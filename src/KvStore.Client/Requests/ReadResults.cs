@@ -71,7 +71,7 @@ internal static class ReadResults
         return new ReadResult
         {
             Status = shown.Count == 0 ? ReadStatus.Absent : ReadStatus.Found,
-            Siblings = [.. shown.Select(sibling => sibling.Value)],
+            Siblings = shown is [var only] ? [only.Value] : [.. shown.Select(sibling => sibling.Value)],
             Context = CausalToken.FromBytes(done.Context),
             Tally = done.Tally,
             Attempts = attempts,

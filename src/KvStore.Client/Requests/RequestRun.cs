@@ -91,7 +91,7 @@ internal sealed class RequestRun(
     public void OnReply(ReplyVerdict verdict, NodeId? from, TimeSpan now, List<RunEffect> effects)
     {
         if (IsFinished) return;
-        var index = from is { } node ? _open.FindIndex(attempt => attempt.Node == node) : -1;
+        var index = from is { } node ? IndexOfOpen(node) : -1;
         var late = from is { } slow ? _overdue.IndexOf(slow) : -1;
         var isContacted = index >= 0 || late >= 0;
         // Only the reply proves that a repeat did not run: the node may know of a newer, strong bucket with this name.
@@ -138,6 +138,15 @@ internal sealed class RequestRun(
         if (attempt.TryWithdraw()) _open.Clear();
         else if (!limits.IsRead || !budget.TrySpend(now)) return;
         Ask(now, effects);
+    }
+
+    private int IndexOfOpen(NodeId node)
+    {
+        for (var i = 0; i < _open.Count; i++)
+        {
+            if (_open[i].Node == node) return i;
+        }
+        return -1;
     }
 
     private void TryNext(TimeSpan now, List<RunEffect> effects, TimeSpan pause)

@@ -5,7 +5,7 @@ namespace KvStore.Client.Requests;
 /// <param name="AttemptTimeout">The timeout of one attempt.</param>
 /// <param name="MaxAttempts">The maximum number of attempts, including hedged reads.</param>
 /// <param name="HedgeAfter">The delay before the request is also sent to a second node; null for never.</param>
-internal sealed record RunLimits(TimeSpan Deadline, TimeSpan AttemptTimeout, int MaxAttempts, TimeSpan? HedgeAfter)
+internal readonly record struct RunLimits(TimeSpan Deadline, TimeSpan AttemptTimeout, int MaxAttempts, TimeSpan? HedgeAfter)
 {
     /// <summary>Whether the request changes nothing, so that its attempts may overlap.</summary>
     public bool IsRead { get; init; }

@@ -22,6 +22,12 @@ internal static class CoordinatorOrder
         var list = ring.PreferenceList(key, copies);
         var primaries = list.Primaries;
         var first = isRead ? (int)(rotation % (ulong)primaries.Length) : 0;
-        return [.. primaries[first..].Concat(primaries[..first]).Concat(list.Fallbacks).OrderBy(isSlow)];
+        var order = new List<NodeId>(ring.Members.Length);
+        var healthy = 0;
+        for (var i = 0; i < primaries.Length; i++) Add(primaries[(first + i) % primaries.Length]);
+        foreach (var fallback in list.Fallbacks) Add(fallback);
+        return order;
+
+        void Add(NodeId node) => order.Insert(isSlow(node) ? order.Count : healthy++, node);
     }
 }
