@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using KvStore.DynamoDb.Protocol;
@@ -15,6 +16,9 @@ internal readonly struct RequestSignature
     public static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(15);
 
     private const string Algorithm = "AWS4-HMAC-SHA256", TimeFormat = "yyyyMMdd'T'HHmmss'Z'", DateHeader = "X-Amz-Date";
+
+    /// <summary>The last key that was derived from each secret. It takes four HMACs, and changes once a day.</summary>
+    private static readonly ConditionalWeakTable<string, SigningKey> SigningKeys = [];
 
     private readonly HttpRequest _request;
     private readonly ReadOnlyMemory<char> _credential, _signedHeaders, _signature;
@@ -68,10 +72,17 @@ internal readonly struct RequestSignature
     public bool IsMadeWith(string secret, ReadOnlySpan<byte> body)
     {
         var scope = _credential.Span[(_credential.Span.IndexOf('/') + 1)..].ToString();
-        var signingKey = scope.Split('/').Aggregate(Encoding.UTF8.GetBytes($"AWS4{secret}"), Sign);
         var signed = $"{Algorithm}\n{Text(SignedAt())}\n{scope}\n{Hash(Encoding.UTF8.GetBytes(CanonicalRequest(body)))}";
-        var expected = Encoding.ASCII.GetBytes(Convert.ToHexStringLower(Sign(signingKey, signed)));
+        var expected = Encoding.ASCII.GetBytes(Convert.ToHexStringLower(Sign(KeyFor(secret, scope), signed)));
         return CryptographicOperations.FixedTimeEquals(expected, Encoding.ASCII.GetBytes(_signature.ToString()));
+    }
+
+    private static byte[] KeyFor(string secret, string scope)
+    {
+        if (SigningKeys.TryGetValue(secret, out var known) && known.Scope == scope) return known.Bytes;
+        var key = scope.Split('/').Aggregate(Encoding.UTF8.GetBytes($"AWS4{secret}"), Sign);
+        SigningKeys.AddOrUpdate(secret, new SigningKey(scope, key));
+        return key;
     }
 
     private static ReadOnlyMemory<char> Parameter(string header, string name)
@@ -99,20 +110,33 @@ internal readonly struct RequestSignature
 
     private string CanonicalRequest(ReadOnlySpan<byte> body)
     {
+        var target = _request.Path.Value == "/" && !_request.QueryString.HasValue ? "/\n" : CanonicalTarget();
+        var text = new StringBuilder(capacity: 1024).Append(_request.Method).Append('\n').Append(target).Append('\n');
+        // Distinct, so that a long header that is named many times cannot multiply the text.
+        foreach (var name in _signedHeaders.ToString().Split(';').Distinct(StringComparer.OrdinalIgnoreCase))
+        {
+            var values = _request.Headers[name];
+            text.Append(name).Append(':');
+            for (var i = 0; i < values.Count; i++) text.Append(i > 0 ? "," : "").Append(WithSingleSpaces(values[i] ?? ""));
+            text.Append('\n');
+        }
+        return text.Append('\n').Append(_signedHeaders).Append('\n').Append(Hash(body)).ToString();
+    }
+
+    private string CanonicalTarget()
+    {
         // The path is encoded twice, and the query once.
         var path = string.Join('/', _request.Path.ToUriComponent().Split('/').Select(Uri.EscapeDataString));
         var query = _request.Query
             .SelectMany(pair => pair.Value, (pair, one) => (Uri.EscapeDataString(pair.Key), Uri.EscapeDataString(one ?? "")))
             .OrderBy(pair => pair.Item1, StringComparer.Ordinal).ThenBy(pair => pair.Item2, StringComparer.Ordinal)
             .Select(pair => $"{pair.Item1}={pair.Item2}");
-        var text = new StringBuilder().AppendJoin('\n', _request.Method, path, string.Join('&', query)).Append('\n');
-        // Distinct, so that a long header that is named many times cannot multiply the text.
-        foreach (var name in _signedHeaders.ToString().Split(';').Distinct(StringComparer.OrdinalIgnoreCase))
-        {
-            var values = _request.Headers[name]
-                .Select(value => string.Join(' ', (value ?? "").Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)));
-            text.Append(name).Append(':').AppendJoin(',', values).Append('\n');
-        }
-        return text.Append('\n').Append(_signedHeaders).Append('\n').Append(Hash(body)).ToString();
+        return $"{path}\n{string.Join('&', query)}";
     }
+
+    private static string WithSingleSpaces(string value) => value.AsSpan().ContainsAny(' ', '\t')
+        ? string.Join(' ', value.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+        : value;
+
+    private sealed record SigningKey(string Scope, byte[] Bytes);
 }

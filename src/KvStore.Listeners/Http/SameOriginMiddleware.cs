@@ -22,6 +22,9 @@ internal sealed class SameOriginMiddleware(bool isLoopback, string? publicName, 
     /// <summary>Domains outside the public DNS, in which Docker and Kubernetes name their services.</summary>
     private static readonly string[] PrivateDomains = [".localhost", ".internal", ".svc", ".cluster.local", ".home.arpa"];
 
+    /// <summary>The last Host header that named this machine. Most requests repeat it, and need no parsing.</summary>
+    private string? _lastLocalHost;
+
     /// <summary>The host that the node advertises, to which the web UIs of other nodes link.</summary>
     public string? NodeName { get; init; }
 
@@ -36,7 +39,7 @@ internal sealed class SameOriginMiddleware(bool isLoopback, string? publicName, 
     /// <summary>Returns the message with which the request must be refused, or null.</summary>
     public string? WhyRefused(HttpRequest request, bool isHealthCheck)
     {
-        if (isLoopback && !isHealthCheck && !IsThisMachine(request.Host))
+        if (isLoopback && !isHealthCheck && !NamesThisMachine(request))
             return "The request has a host name that is not this machine's. Nothing was changed. "
                 + "Use localhost, 127.0.0.1 or [::1]. "
                 + $"For a proxy on this machine, set {section}.public-address to the name that clients use.";
@@ -55,6 +58,15 @@ internal sealed class SameOriginMiddleware(bool isLoopback, string? publicName, 
     /// </summary>
     private static bool IsPlainBrowser(IHeaderDictionary headers) =>
         headers.ContainsKey("Origin") || (headers.ContainsKey("Accept-Language") && !headers.ContainsKey("Sec-Fetch-Mode"));
+
+    private bool NamesThisMachine(HttpRequest request)
+    {
+        var header = request.Headers.Host.ToString();
+        if (header == _lastLocalHost) return true;
+        if (!IsThisMachine(request.Host)) return false;
+        _lastLocalHost = header;
+        return true;
+    }
 
     private bool IsOwnName(HostString host) =>
         IsThisMachine(host) || !host.Host.Contains('.', StringComparison.Ordinal) || IPAddress.TryParse(host.Host, out _)
