@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Client.Connection;
 using KvStore.Node.Clients;
+using KvStore.Node.Coordinator;
 using KvStore.Node.Membership;
 using KvStore.Transport;
 using KvStore.Transport.Connections;
@@ -25,11 +26,13 @@ internal static class ClientListener
     /// </summary>
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(5);
 
-    public static void Open(ActorSystem system, IActorRef coordinator, NodeContext node)
+    public static void Open(ActorSystem system, Coordinators coordinators, NodeContext node)
     {
+        var coordinator = coordinators.Actors[0];
         var cluster = node.Ring.Value!.Cluster;
         var connections = SystemRuntime.Of(system).Connections;
-        var admission = node.Clients = new ClientAdmission(node.Accounts, coordinator);
+        var requests = RequestBatcher.For(system, coordinators);
+        var admission = node.Clients = new ClientAdmission(node.Accounts, requests);
         LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, SendLocally));
         if (connections is null && !system.Settings.HasCluster) return;
         var stopped = coordinator.WatchAsync();
@@ -51,8 +54,8 @@ internal static class ClientListener
             var bytes = WireCodec.EncodeNumbered(request);
             request = WireCodec.DecodeNumbered(bytes);
             var now = system.Scheduler.MonotonicClock;
-            if (startBy is not { } deadline) coordinator.Tell(request, client);
-            else if (now < deadline) coordinator.Tell(ClientDeadline.Apply(request, deadline, now), client);
+            if (startBy is not { } deadline) requests.Tell(request, client);
+            else if (now < deadline) requests.Tell(ClientDeadline.Apply(request, deadline, now), client);
             else client.Tell(new ClientConnectionProtocol.Expired(WireCodec.RequestOf(bytes), now));
         }
 

@@ -38,14 +38,12 @@ internal sealed class DirectConnection(SocketChannel channel, TransportSettings 
     /// work of the thread pool: no thread has to be woken, and frames added meanwhile share one system call. After the end, the
     /// frame is lost like any frame in flight.
     /// </summary>
-    public void Send(ReadOnlySpan<byte> frame)
-    {
-        var isTaken = channel.Loop is null && ThreadPool.PendingWorkItemCount > 0
-            ? _outlet.Write(frame)
-            : _outlet.WriteHere(frame);
-        if (!isTaken && !_outlet.IsEnding)
-            Cut($"the peer is not reading, and more than {_outlet.HighWaterMark:N0} bytes are queued for it");
-    }
+    public void Send(ReadOnlySpan<byte> frame) =>
+        Write(frame, isQueued: channel.Loop is null && ThreadPool.PendingWorkItemCount > 0);
+
+    /// <summary>Like <see cref="Send"/>, but also waits for the ready work of an event loop, which may add frames.</summary>
+    public void SendSoon(ReadOnlySpan<byte> frame) =>
+        Write(frame, isQueued: channel.Loop is not null || ThreadPool.PendingWorkItemCount > 0);
 
     /// <summary>Flushes the queue and closes the connection.</summary>
     public void End() => _outlet.End();
@@ -118,6 +116,12 @@ internal sealed class DirectConnection(SocketChannel channel, TransportSettings 
         }
         _outlet.Close();
         return _whyCut ?? reason;
+    }
+
+    private void Write(ReadOnlySpan<byte> frame, bool isQueued)
+    {
+        if (!(isQueued ? _outlet.Write(frame) : _outlet.WriteHere(frame)) && !_outlet.IsEnding)
+            Cut($"the peer is not reading, and more than {_outlet.HighWaterMark:N0} bytes are queued for it");
     }
 
     private void Cut(string why)

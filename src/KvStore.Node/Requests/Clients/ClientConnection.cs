@@ -42,7 +42,7 @@ internal sealed class ClientConnection(
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is IWireMessage reply) Reply(reply);
+        if (message is IWireMessage reply) connection.SendSoon(WireCodec.EncodeTransient(reply));
     }
 
     private void Reply(IWireMessage reply) => connection.Send(WireCodec.EncodeTransient(reply));
