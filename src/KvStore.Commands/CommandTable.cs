@@ -45,10 +45,15 @@ internal static class CommandTable
     /// (<see cref="KeyCommand.Run"/>).
     /// </summary>
     public static bool TryParse(
-        Invocation invocation, [NotNullWhen(true)] out Command? command, [NotNullWhen(false)] out Reply.Error? wrong)
+        Invocation invocation, [NotNullWhen(true)] out Command? command, [NotNullWhen(false)] out Reply.Error? wrong) =>
+        TryParseAs(Find(invocation.Name), invocation, out command, out wrong);
+
+    /// <summary>Parses a command whose name has been looked up.</summary>
+    public static bool TryParseAs(
+        CommandDefinition? definition, Invocation invocation, [NotNullWhen(true)] out Command? command,
+        [NotNullWhen(false)] out Reply.Error? wrong)
     {
         (command, wrong) = (null, null);
-        var definition = Find(invocation.Name);
         if (definition is null || !definition.Takes(invocation.Arguments.Count + 1))
         {
             wrong = definition is null ? Unknown(invocation.Name) : CommandErrors.WrongNumber(invocation.Name);

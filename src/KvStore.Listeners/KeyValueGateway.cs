@@ -27,9 +27,8 @@ internal sealed class KeyValueGateway(
     IActorRef coordinator, NodeSettings settings, IWorkQueue? queue = null, ListenerRuntime? runtime = null)
 {
     private readonly ulong _session = (runtime ?? ListenerRuntime.Machine).NewSession();
-    private readonly RequestSender _sender =
-        new(coordinator, RequestAttempts.Grace, runtime) { Queue = queue ?? ThreadPoolQueue.Instance };
-    private readonly RequestSender _internal = new(coordinator, RequestAttempts.Grace, runtime) { IsInternal = true };
+    private readonly RequestSender _sender = new(coordinator, RequestAttempts.Grace, runtime, queue);
+    private readonly RequestSender _internal = new(coordinator, RequestAttempts.Grace, runtime, queue) { IsInternal = true };
     private ulong _lastRequest;
 
     internal IActorRef Coordinator => coordinator;

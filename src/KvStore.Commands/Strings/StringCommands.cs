@@ -14,7 +14,7 @@ internal static class StringCommands
     /// <summary>For commands that also accept a key of another type.</summary>
     private static readonly CommandGroup AnyType = new("string", type: null);
 
-    private static readonly KeyCommand Get = Values.CommandOf(Reads, (current, _) => Decision.Only(Reply.Of(current)));
+    public static readonly KeyCommand Get = Values.CommandOf(Reads, (current, _) => Decision.Only(Reply.Of(current)));
 
     public static readonly CommandDefinition[] All =
     [

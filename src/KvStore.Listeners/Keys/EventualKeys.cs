@@ -1,9 +1,11 @@
 using KvStore.Commands;
 using KvStore.Commands.Keys;
+using KvStore.Commands.Strings;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Listeners.Requests;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Keys;
@@ -26,25 +28,38 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
     /// </summary>
     public void Start(BucketKey key, KeyCommand command, Invocation invocation, IKeyCaller caller, CancellationToken cancelled)
     {
+        var access = command.Access;
         // Only a command knows whether it has created its key.
-        if (command.Access == AccessMode.Updates || command.ReadsMembers
-            || (command.Access == AccessMode.Writes && gateway.Announcements.Events.Includes(EventClasses.NewKeys)))
+        if (access == AccessMode.Updates || command.ReadsMembers
+            || (access == AccessMode.Writes && gateway.Announcements.Events.Includes(EventClasses.NewKeys)))
             gateway.Send(key, invocation, new LeaderRequest(caller, command.IsRead), cancelled);
-        else if (command.Access == AccessMode.Reads)
+        else if (access == AccessMode.Reads)
             gateway.Send(gateway.Get(key), new ReadRequest(caller, this, command), cancelled);
+        else if (command is Set { Expiry: null } set && set.Value.Length <= gateway.MaxValueBytes)
+            gateway.Send(gateway.Put(key, set.Value), new WriteRequest(caller, Reply.Ok), cancelled);
         else Write(key, command.Run(KeyValue.Nothing, gateway.CurrentContext()), caller, cancelled);
     }
 
     private void Write(BucketKey key, Decision decision, IKeyCaller caller, CancellationToken cancelled)
     {
-        if (decision.Change?.After(KeyValue.Nothing) is not { } after) caller.OnOutcome(decision.Answer);
+        if (decision.Change?.After(KeyValue.Nothing) is not { } after)
+            caller.OnOutcome(decision.Answer, gateway.Time.GetTimestamp());
         else
             gateway.Send(
                 gateway.Put(key, after.BytesOrNull, after.ExpiresAt), new WriteRequest(caller, decision.Answer), cancelled);
     }
 
-    private Reply Evaluate(KeyCommand read, SiblingSet state)
+    private Reply Evaluate(KeyCommand read, SiblingSet state, ref ReplyTime time)
     {
+        // GET needs no context, which costs more than the command.
+        if (ReferenceEquals(read, StringCommands.Get))
+        {
+            var now = time.UnixMilliseconds ??= gateway.Now;
+            var held = Show(state, now);
+            return !held.Exists || held.IsPast(now) ? Reply.None
+                : held.Type == ObjectType.Bytes ? new Reply.Bytes(held.Bytes)
+                : CommandErrors.WrongType;
+        }
         var at = gateway.CurrentContext();
         return read.Run(Show(state, at.Now), at).Answer;
     }
@@ -66,15 +81,15 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
 
     private sealed class ReadRequest(IKeyCaller caller, EventualKeys keys, KeyCommand command) : KeyRequest(caller)
     {
-        protected override Outcome<Reply> OutcomeOf(IWireMessage? reply) =>
+        protected override Outcome<Reply> OutcomeOf(IWireMessage? reply, ref ReplyTime time) =>
             reply is ClientProtocol.GetDone { Result: GetResult.Done } done
-                ? keys.Evaluate(command, done.State)
+                ? keys.Evaluate(command, done.State, ref time)
                 : Problems.OfRead(reply);
     }
 
     private sealed class WriteRequest(IKeyCaller caller, Reply whenDone) : KeyRequest(caller)
     {
-        protected override Outcome<Reply> OutcomeOf(IWireMessage? reply) =>
+        protected override Outcome<Reply> OutcomeOf(IWireMessage? reply, ref ReplyTime time) =>
             Problems.OfWrite(reply, isRepeatable: true) is { } problem ? problem : whenDone;
     }
 }

@@ -5,7 +5,11 @@ namespace KvStore.Listeners.Keys;
 /// <summary>Receives the result of a command on one key. Exactly one method is called, once, on any thread.</summary>
 internal interface IKeyCaller
 {
-    void OnOutcome(Outcome<Reply> outcome);
+    /// <summary>Whether other work waits for the result, and continues on the thread that delivers it.</summary>
+    bool IsAwaited { get; }
+
+    /// <summary>Handles the result, which was known at the timestamp.</summary>
+    void OnOutcome(Outcome<Reply> outcome, long timestamp);
 
     /// <summary>Handles an exception of the listener's own code.</summary>
     void OnFailure(Exception failure);
@@ -14,7 +18,9 @@ internal interface IKeyCaller
 /// <summary>Completes a task with the result. Its continuation runs on the caller's thread.</summary>
 internal sealed class AwaitingCaller : TaskCompletionSource<Outcome<Reply>>, IKeyCaller
 {
-    public void OnOutcome(Outcome<Reply> outcome) => SetResult(outcome);
+    public bool IsAwaited => true;
+
+    public void OnOutcome(Outcome<Reply> outcome, long timestamp) => SetResult(outcome);
 
     public void OnFailure(Exception failure) => SetException(failure);
 }

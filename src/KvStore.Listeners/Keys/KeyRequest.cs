@@ -7,27 +7,29 @@ namespace KvStore.Listeners.Keys;
 /// <summary>The request that a command on one key needs. It converts the coordinator's reply for the caller.</summary>
 internal abstract class KeyRequest(IKeyCaller caller) : PendingRequest
 {
-    /// <summary>Returns the command's outcome. A null reply means a timeout.</summary>
-    protected abstract Outcome<Reply> OutcomeOf(IWireMessage? reply);
+    protected sealed override bool ResumesOtherWork => caller.IsAwaited;
 
-    protected sealed override void OnEnded(IWireMessage? reply)
+    /// <summary>Returns the command's outcome. A null reply means a timeout.</summary>
+    protected abstract Outcome<Reply> OutcomeOf(IWireMessage? reply, ref ReplyTime time);
+
+    protected sealed override void OnEnded(IWireMessage? reply, ref ReplyTime time)
     {
         Outcome<Reply> outcome;
         try
         {
-            outcome = OutcomeOf(reply);
+            outcome = OutcomeOf(reply, ref time);
         }
         catch (Exception failure)
         {
             caller.OnFailure(failure);
             return;
         }
-        caller.OnOutcome(outcome);
+        caller.OnOutcome(outcome, time.Timestamp);
     }
 }
 
 /// <summary>A command that runs on its key's leader.</summary>
 internal sealed class LeaderRequest(IKeyCaller caller, bool onlyReads) : KeyRequest(caller)
 {
-    protected override Outcome<Reply> OutcomeOf(IWireMessage? reply) => Problems.OfCommand(reply, onlyReads);
+    protected override Outcome<Reply> OutcomeOf(IWireMessage? reply, ref ReplyTime time) => Problems.OfCommand(reply, onlyReads);
 }

@@ -15,6 +15,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     private readonly EventualKeys _siblings = new(gateway, ConflictPolicy.Siblings, metrics);
     private readonly EventualKeys _lastWriter = new(gateway, ConflictPolicy.LastWriterWins, metrics);
     private readonly StrongKeys _strong = new(gateway);
+    private DefaultSpace? _default;
 
     public KeyValueGateway Gateway => gateway;
 
@@ -43,7 +44,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
 
     /// <summary>Returns the key spaces of a running node. A null queue selects the thread pool.</summary>
     public static KeySpaces For(KvNode node, ListenerMetrics metrics, IWorkQueue? queue, ListenerRuntime runtime) => new(
-        new KeyValueGateway(node.Coordinator, node.Settings, queue, runtime)
+        new KeyValueGateway(node.Coordinators, node.Settings, queue, runtime)
         {
             Clock = NodeClock.Get(node.Disk.ActorSystem),
             Memory = node.RequestMemory,
@@ -61,12 +62,20 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
 
     public Outcome<IKeySpace> Of(BucketName name)
     {
-        if (!Bucket(name).TryGet(out var bucket, out var problem)) return problem;
-        return new Outcome<IKeySpace>(bucket.Policy switch
-        {
-            BucketPolicy.Strong => _strong,
-            BucketPolicy.LastWriterWins => _lastWriter,
-            _ => _siblings,
-        });
+        if (name != BucketName.Default)
+            return Bucket(name).TryGet(out var bucket, out var problem) ? new Outcome<IKeySpace>(SpaceOf(bucket)) : problem;
+        var (buckets, known) = (ring().Buckets, _default);
+        if (known is null || known.Buckets != buckets) _default = known = new DefaultSpace(buckets, SpaceOf(buckets.Find(name)!));
+        return new Outcome<IKeySpace>(known.Space);
     }
+
+    private IKeySpace SpaceOf(BucketDefinition bucket) => bucket.Policy switch
+    {
+        BucketPolicy.Strong => _strong,
+        BucketPolicy.LastWriterWins => _lastWriter,
+        _ => _siblings,
+    };
+
+    /// <summary>The default bucket's key space under one catalogue, which saves most requests a lookup.</summary>
+    private sealed record DefaultSpace(BucketCatalogue Buckets, IKeySpace Space);
 }

@@ -10,7 +10,7 @@ namespace KvStore.Listeners.Requests;
 
 /// <summary>
 /// A listener's request to this node's coordinator. It sends and waits as <see cref="RequestAttempts"/> decides. The object is
-/// its own reply address and work item, so a request needs no task, timer or registered actor path. Thread-safe.
+/// its own reply address and list node, so a request needs no task, timer or registered actor path. Thread-safe.
 /// <para>Invariant: <see cref="OnEnded"/> is called once, on the work queue and never inside an actor.</para>
 /// </summary>
 internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
@@ -20,7 +20,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     private CancellationToken _cancelled;
     private IWireMessage? _reply;
     private RequestAttempts _attempts;
-    private bool _isAwaiting;
+    private bool _isAwaiting, _hasBegun;
 
     public override ActorPath Path => _sender.Coordinator.Path / $"ask-{_request.Request.Session}-{_request.Request.Sequence}";
 
@@ -32,21 +32,39 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     /// <summary>Its index in <see cref="RequestTimeouts"/>, which owns this value.</summary>
     internal int Slot { get; set; }
 
-    private TimeSpan Now => _sender.Timeouts.Now;
+    /// <summary>Its link in a <see cref="RequestInbox"/>, and in the pass that follows.</summary>
+    internal PendingRequest? Next { get; set; }
 
-    /// <summary>Sends the first attempt. After <paramref name="cancelled"/>, no further attempt is made.</summary>
+    /// <summary>Whether <see cref="OnEnded"/> may run further commands, for which the other replies must not wait.</summary>
+    protected virtual bool ResumesOtherWork => false;
+
+    /// <summary>Queues the first attempt. After <paramref name="cancelled"/>, no further attempt is made.</summary>
     internal void Start(RequestSender sender, ClientProtocol.IClientRequest request, CancellationToken cancelled)
     {
-        var now = sender.Timeouts.Now;
         _sender = sender;
         _request = request;
         _cancelled = cancelled;
-        // Each attempt of a plain request has the full budget.
-        _attempts = request is ClientProtocol.RunCommand
-            ? new RequestAttempts(RequestKind.Command, now + request.Budget)
-            : new RequestAttempts(RequestKind.Plain, TimeSpan.MaxValue);
         if (sender.WriteObserver is { } observer && request is ClientProtocol.ILeaderRequest write) observer(write, cancelled);
-        Attempt(now);
+        sender.Unsent.Add(this);
+    }
+
+    /// <summary>Returns the message for the coordinator, or null if no time remains.</summary>
+    internal object? BeginAttempt(TimeSpan now)
+    {
+        var command = _request as ClientProtocol.RunCommand;
+        if (!_hasBegun)
+        {
+            // Each attempt of a plain request has the full budget.
+            _attempts = command is null
+                ? new RequestAttempts(RequestKind.Plain, TimeSpan.MaxValue)
+                : new RequestAttempts(RequestKind.Command, now + command.Budget);
+            _hasBegun = true;
+        }
+        if (_attempts.Begin(now) is not { } budget) return null;
+        if (command is not null) _request = command = _attempts.CommandFor(command, budget);
+        Deadline = now + _request.Budget + _sender.Grace;
+        Volatile.Write(ref _isAwaiting, true);
+        return command is not null && _sender.IsInternal ? new InternalCommand(command) : (object)_request;
     }
 
     /// <summary>Ends the present attempt, unless it has ended already. A null reply means a timeout.</summary>
@@ -54,54 +72,45 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     {
         if (!Interlocked.Exchange(ref _isAwaiting, false)) return;
         _reply = reply;
-        _sender.Queue.Post(this);
+        _sender.Answered.Add(this);
+    }
+
+    /// <summary>Schedules the next attempt, or ends the request.</summary>
+    internal void OnAttemptEnded(TimeSpan now, ref ReplyTime time)
+    {
+        // An answer is final, whatever the schedule allows.
+        if (_attempts.IsInFlight && RoutedReplies.KindOf(_reply) is not ReplyKind.Answered and var kind
+            && _attempts.OnReply(kind, now, _cancelled.IsCancellationRequested) is { } pause)
+            _ = AttemptAfter(pause);
+        else if (ResumesOtherWork) _sender.Queue.Post(this);
+        else End(ref time);
     }
 
     void IThreadPoolWorkItem.Execute()
     {
         StageMeter.Enter(Stage.Port);
-        if (_attempts.IsInFlight)
-        {
-            _sender.Timeouts.Remove(this);
-            if (_attempts.OnReply(RoutedReplies.KindOf(_reply), Now, _cancelled.IsCancellationRequested) is { } pause)
-            {
-                _ = AttemptAfter(pause);
-                return;
-            }
-        }
-        _sender.OnEnded(_request);
-        var hasTimedOut = _reply is null && _attempts.MayHaveRun;
-        OnEnded(hasTimedOut ? null : _attempts.FinalReply(_request, _reply));
+        var time = new ReplyTime(_sender.Time.GetTimestamp());
+        End(ref time);
     }
 
     /// <summary>Handles the final reply, or null after a timeout. It must not throw.</summary>
-    protected abstract void OnEnded(IWireMessage? reply);
+    protected abstract void OnEnded(IWireMessage? reply, ref ReplyTime time);
 
     protected override void TellInternal(object message, IActorRef sender)
     {
         if (message is IWireMessage reply) EndAttempt(reply);
     }
 
-    private void Attempt(TimeSpan now)
+    private void End(ref ReplyTime time)
     {
-        if (_attempts.Begin(now) is not { } budget)
-        {
-            _sender.Queue.Post(this);
-            return;
-        }
-        if (_request is ClientProtocol.RunCommand earlier) _request = _attempts.CommandFor(earlier, budget);
-        Deadline = now + _request.Budget + _sender.Grace;
-        var message = _sender.IsInternal && _request is ClientProtocol.RunCommand command
-            ? new InternalCommand(command)
-            : (object)_request;
-        _sender.Timeouts.Add(this);
-        Volatile.Write(ref _isAwaiting, true);
-        _sender.Coordinator.Tell(message, this);
+        _sender.OnEnded(_request);
+        var hasTimedOut = _reply is null && _attempts.MayHaveRun;
+        OnEnded(hasTimedOut ? null : _attempts.FinalReply(_request, _reply), ref time);
     }
 
     private async Task AttemptAfter(TimeSpan pause)
     {
-        await _sender.Timeouts.Time.Delay(pause, CancellationToken.None);
-        Attempt(Now);
+        await _sender.Time.Delay(pause, CancellationToken.None);
+        _sender.Unsent.Add(this);
     }
 }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Routing;
 using KvStore.Listeners.Runtime;
+using KvStore.Node.Actors;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 
@@ -9,30 +10,48 @@ namespace KvStore.Listeners.Requests;
 
 /// <summary>
 /// Sends the listeners' requests to this node's coordinator, and numbers their commands. Each <see cref="PendingRequest"/> makes
-/// its own attempts. Thread-safe.
+/// its own attempts. The attempts of one iteration of the loop leave in one pass, and the replies are handled in another. A pass
+/// reads the clock and takes the lock once. Thread-safe.
 /// </summary>
-/// <param name="coordinator">This node's coordinator.</param>
-/// <param name="grace">The extra wait for a reply, beyond the request's budget.</param>
-/// <param name="runtime">Null for the machine's.</param>
-internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace, ListenerRuntime? runtime = null)
+internal sealed class RequestSender
 {
-    private readonly ulong _session = (runtime ?? ListenerRuntime.Machine).NewSession();
+    private readonly ulong _session;
     private readonly SessionNumbers _numbers = new();
+    private readonly Lock _gate = new();
+    private readonly MessageBatcher _batcher = new();
+    private readonly RequestTimeouts _timeouts;
+
+    /// <param name="coordinator">This node's coordinator.</param>
+    /// <param name="grace">The extra wait for a reply, beyond the request's budget.</param>
+    /// <param name="runtime">Null for the machine's.</param>
+    /// <param name="queue">Runs the passes; null for the thread pool.</param>
+    public RequestSender(IActorRef coordinator, TimeSpan grace, ListenerRuntime? runtime = null, IWorkQueue? queue = null)
+    {
+        var source = runtime ?? ListenerRuntime.Machine;
+        (Coordinator, Grace, Time, Queue) = (coordinator, grace, source.Time, queue ?? ThreadPoolQueue.Instance);
+        (_session, _timeouts) = (source.NewSession(), new RequestTimeouts(Time, _gate));
+        (Unsent, Answered) = (new RequestInbox(Queue, SendAttempts), new RequestInbox(Queue, HandleReplies));
+    }
 
     /// <summary>Whether the commands come from the store itself, and so may write to internal buckets.</summary>
     public bool IsInternal { get; init; }
 
-    /// <summary>Handles the replies.</summary>
-    public IWorkQueue Queue { get; init; } = ThreadPoolQueue.Instance;
+    public IWorkQueue Queue { get; }
 
     /// <summary>Is given each write and command before it is sent, with the token of its connection; normally null.</summary>
     public Action<ClientProtocol.ILeaderRequest, CancellationToken>? WriteObserver { get; set; }
 
-    internal IActorRef Coordinator => coordinator;
+    internal IActorRef Coordinator { get; }
 
-    internal TimeSpan Grace => grace;
+    internal TimeSpan Grace { get; }
 
-    internal RequestTimeouts Timeouts { get; } = new((runtime ?? ListenerRuntime.Machine).Time);
+    internal TimeProvider Time { get; }
+
+    /// <summary>The requests whose next attempt is due.</summary>
+    internal RequestInbox Unsent { get; }
+
+    /// <summary>The requests whose attempt has ended.</summary>
+    internal RequestInbox Answered { get; }
 
     /// <summary>
     /// Returns the request for an encoded command, which must then be sent. It also carries the sequence number up to which all
@@ -59,6 +78,40 @@ internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace, Liste
             _numbers.End(command.Request.Sequence);
     }
 
+    private void SendAttempts()
+    {
+        lock (_gate)
+        {
+            var next = Unsent.TakeAll();
+            var now = Time.GetElapsedTime(0);
+            for (var count = 1; next is { } request; count++)
+            {
+                (next, request.Next) = (request.Next, null);
+                _timeouts.Add(request);
+                if (request.BeginAttempt(now) is { } message) _batcher.Tell(Coordinator, message, request);
+                else Answered.Add(request);
+                if (count % BatchProtocol.MaxEntries == 0) _batcher.Flush();
+            }
+            _batcher.Flush();
+        }
+    }
+
+    private void HandleReplies()
+    {
+        var next = Answered.TakeAll();
+        lock (_gate)
+        {
+            for (var ended = next; ended is not null; ended = ended.Next) _timeouts.Remove(ended);
+        }
+        var time = new ReplyTime(Time.GetTimestamp());
+        var now = Time.GetElapsedTime(0, time.Timestamp);
+        while (next is { } request)
+        {
+            (next, request.Next) = (request.Next, null);
+            request.OnAttemptEnded(now, ref time);
+        }
+    }
+
     private sealed class AwaitedRequest : PendingRequest
     {
         /// <summary>Continuations run on the thread pool, because those of HTTP handlers may block.</summary>
@@ -66,6 +119,6 @@ internal sealed class RequestSender(IActorRef coordinator, TimeSpan grace, Liste
 
         public Task<IWireMessage?> Reply => _reply.Task;
 
-        protected override void OnEnded(IWireMessage? reply) => _reply.SetResult(reply);
+        protected override void OnEnded(IWireMessage? reply, ref ReplyTime time) => _reply.SetResult(reply);
     }
 }

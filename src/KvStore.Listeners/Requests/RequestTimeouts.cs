@@ -2,38 +2,27 @@ namespace KvStore.Listeners.Requests;
 
 /// <summary>
 /// Times out the attempts that get no reply. The coordinator normally reports a timeout itself, so this is a backstop: one coarse
-/// timer scans all attempts, and only while there are any. Thread-safe.
+/// timer scans all attempts, and only while there are any. Callers hold the gate.
 /// </summary>
-internal sealed class RequestTimeouts(TimeProvider time)
+internal sealed class RequestTimeouts(TimeProvider time, Lock gate)
 {
     private static readonly TimeSpan ScanEvery = TimeSpan.FromMilliseconds(50);
 
-    private readonly Lock _gate = new();
     private readonly List<PendingRequest> _pending = [];
     private ITimer? _timer;
 
-    public TimeProvider Time => time;
-
-    public TimeSpan Now => time.GetElapsedTime(0);
-
     public void Add(PendingRequest request)
     {
-        lock (_gate)
-        {
-            request.Slot = _pending.Count;
-            _pending.Add(request);
-            _timer ??= StartTimer();
-        }
+        request.Slot = _pending.Count;
+        _pending.Add(request);
+        _timer ??= StartTimer();
     }
 
     public void Remove(PendingRequest request)
     {
-        lock (_gate)
-        {
-            var last = _pending[^1];
-            (_pending[request.Slot], last.Slot) = (last, request.Slot);
-            _pending.RemoveAt(_pending.Count - 1);
-        }
+        var last = _pending[^1];
+        (_pending[request.Slot], last.Slot) = (last, request.Slot);
+        _pending.RemoveAt(_pending.Count - 1);
     }
 
     private ITimer StartTimer()
@@ -44,8 +33,8 @@ internal sealed class RequestTimeouts(TimeProvider time)
 
     private void Scan()
     {
-        var now = Now;
-        lock (_gate)
+        var now = time.GetElapsedTime(0);
+        lock (gate)
         {
             foreach (var request in _pending)
             {

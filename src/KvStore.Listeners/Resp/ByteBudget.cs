@@ -26,31 +26,38 @@ internal sealed class ByteBudget(IWorkQueue queue)
     /// <param name="closed">Signals that the client has disconnected.</param>
     public ValueTask Take(long bytes, long most, CancellationToken closed)
     {
+        if (TryTake(bytes, most)) return ValueTask.CompletedTask;
         lock (_lock)
         {
-            if (TryTake(bytes, most)) return ValueTask.CompletedTask;
+            var waiter = new Waiter();
             _wanted = (bytes, most);
-            _waiting = new Waiter();
-            return new ValueTask(_waiting.Task.WaitAsync(closed));
+            // Either a concurrent change sees the waiter, or this sees the change.
+            Interlocked.Exchange(ref _waiting, waiter);
+            if (!TryTake(bytes, most)) return new ValueTask(waiter.Task.WaitAsync(closed));
+            _waiting = null;
+            return ValueTask.CompletedTask;
         }
     }
 
     /// <summary>Adjusts the total when a reservation turns out to be larger or smaller.</summary>
     public void Change(long by)
     {
+        Interlocked.Add(ref _held, by);
+        if (Volatile.Read(ref _waiting) is null) return;
         lock (_lock)
         {
-            _held += by;
             if (_waiting is null || !TryTake(_wanted.Bytes, _wanted.Most)) return;
             queue.Defer(_waiting);
             _waiting = null;
         }
     }
 
-    private bool TryTake(long bytes, long most)
+    /// <summary>Like <see cref="Take"/>, but returns false instead of waiting.</summary>
+    public bool TryTake(long bytes, long most)
     {
-        if (_held > 0 && _held + bytes > most) return false;
-        _held += bytes;
+        var held = Volatile.Read(ref _held);
+        if (held > 0 && held + bytes > most) return false;
+        Interlocked.Add(ref _held, bytes);
         return true;
     }
 

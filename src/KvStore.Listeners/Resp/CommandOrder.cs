@@ -13,6 +13,9 @@ internal sealed class CommandOrder
     /// <summary>The number of keys below which those of finished commands are not removed.</summary>
     private const int FewKeys = 8;
 
+    /// <summary>Clearing a larger table costs more than removing its keys.</summary>
+    private const int MaxCleared = 1024;
+
     private readonly Dictionary<int, (PipelinedCommand Command, int Tag)> _lastOfKey = [];
     private readonly Dictionary<int, PipelinedCommand> _lastOfTag = [];
     private PipelinedCommand? _alone;
@@ -27,7 +30,8 @@ internal sealed class CommandOrder
     {
         if (keys.IsEmpty) return null;
         if (_lastOfKey.Count >= _purgeAt) Purge();
-        List<Task>? earlier = _alone is { IsFinished: false } ? [_alone.End] : null;
+        var first = _alone is { IsFinished: false } ? _alone.End : null;
+        List<Task>? all = null;
         foreach (var (key, tag) in keys)
         {
             var lastOfTag = _lastOfTag.Count == 0 ? null : _lastOfTag.GetValueOrDefault(tag);
@@ -43,11 +47,13 @@ internal sealed class CommandOrder
             last = (command, tag);
         }
 
-        return earlier is null ? null : Task.WhenAll(earlier);
+        return all is null ? first : Task.WhenAll(all);
 
         void Await(PipelinedCommand? other)
         {
-            if (other is { IsFinished: false } && other != command) (earlier ??= []).Add(other.End);
+            if (other is not { IsFinished: false } || other == command) return;
+            if (first is null) first = other.End;
+            else (all ??= [first]).Add(other.End);
         }
     }
 
@@ -64,6 +70,14 @@ internal sealed class CommandOrder
         _lastOfTag.Clear();
         (_alone, _aloneOverlaps) = (command, overlaps);
         return earlier;
+    }
+
+    /// <summary>Reports that all commands have finished, so that their keys need not be removed one by one.</summary>
+    public void OnIdle()
+    {
+        if (_lastOfKey.Capacity > MaxCleared) return;
+        _lastOfKey.Clear();
+        _lastOfTag.Clear();
     }
 
     public static KeyHash HashOf(ReadOnlySpan<byte> key)

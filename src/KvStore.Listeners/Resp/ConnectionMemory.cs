@@ -7,7 +7,7 @@ namespace KvStore.Listeners.Resp;
 /// <summary>
 /// One connection's share of the node's <see cref="RequestMemory"/>. Reserving the largest possible reply, as the connection's
 /// own <see cref="ByteBudget"/> does, would allow only a few commands on the whole node. So it reserves by the sizes that the
-/// connection has recently sent and received. Thread-safe.
+/// connection has recently sent and received. Only the connection's reader takes memory; any thread may release it.
 /// </summary>
 internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = null) : IDisposable
 {
@@ -23,6 +23,9 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
     /// <summary>The expected size falls by this fraction with each smaller reply.</summary>
     private const int Decay = 8;
 
+    /// <summary>Taken ahead for a run of commands, so that the run takes the node's lock once.</summary>
+    private const int RunBytes = 32 * MinCommandBytes;
+
     private readonly RequestMemory.Share? _share = limits.Memory?.Open();
 
     /// <summary>One reply may reserve only so much, or a long MGET of small values would wait for all other commands.</summary>
@@ -30,6 +33,11 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
 
     /// <summary>The expected reply per key. Concurrent updates may be lost, which only delays the adjustment.</summary>
     private long _expected = limits.ValueSizes?.Bytes ?? limits.MaxValueBytes;
+
+    /// <summary>The bytes that were taken ahead and are unused, and those that await <see cref="Settle"/>.</summary>
+    private long _spare, _released;
+
+    private bool _isDeferring;
 
     /// <summary>A new connection's estimate is high. Unless it pipelines, the node's applies if that is lower.</summary>
     private long ExpectedBytes =>
@@ -59,7 +67,50 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
         return _share is null || (bytes == 0 && input == _share.Input) ? default : _share.Take(bytes, input, closed);
     }
 
-    public void Change(long by) => _share?.Change(by);
+    /// <summary>Reserves bytes if memory is plentiful. Call <see cref="EndRun"/> before the reader waits for anything.</summary>
+    /// <param name="bytes">The bytes of a command.</param>
+    /// <param name="expectsMore">Whether further commands follow at once.</param>
+    public bool TryTake(long bytes, bool expectsMore)
+    {
+        if (_share is null) return true;
+        if (_spare < bytes)
+        {
+            var wanted = bytes - _spare + (expectsMore ? RunBytes : 0);
+            if (!_share.TryTakeAhead(wanted)) return false;
+            _spare += wanted;
+        }
+        _spare -= bytes;
+        return true;
+    }
+
+    /// <summary>Returns what was taken ahead and not used.</summary>
+    public void EndRun()
+    {
+        if (_spare > 0) _share?.Change(-_spare);
+        _spare = 0;
+    }
+
+    /// <summary>Adjusts a reservation. The caller then wakes the reply writer, which may have deferred releases.</summary>
+    public void Change(long by)
+    {
+        if (by > 0)
+        {
+            _share?.Change(by);
+            return;
+        }
+        Interlocked.Add(ref _released, -by);
+        if (!Volatile.Read(ref _isDeferring)) Release(0);
+    }
+
+    /// <summary>Collects releases until <see cref="Settle"/>. Only for a writer that does not wait for its client.</summary>
+    public void DeferReleases() => Volatile.Write(ref _isDeferring, true);
+
+    /// <summary>Releases the collected bytes together with those of written replies.</summary>
+    public void Settle(long written)
+    {
+        Volatile.Write(ref _isDeferring, false);
+        Release(written);
+    }
 
     /// <summary>Awaits a read from the client, which may stall only while it holds no memory for an incomplete command.</summary>
     /// <inheritdoc cref="AwaitClient"/>
@@ -74,6 +125,12 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
         _share is null || operation.IsCompleted ? operation : new ValueTask<T>(Watch(_share, operation.AsTask(), cancel));
 
     public void Dispose() => _share?.Dispose();
+
+    private void Release(long bytes)
+    {
+        bytes += Interlocked.Exchange(ref _released, 0);
+        if (bytes > 0) _share?.Change(-bytes);
+    }
 
     private async Task<T> Watch<T>(RequestMemory.Share share, Task<T> operation, Action cancel)
     {

@@ -9,13 +9,14 @@ namespace KvStore.Listeners.Resp;
 /// A command of a <see cref="RespPipeline"/> that is unfinished, or whose reply has not been written. One thread finishes it;
 /// any thread may then read its result.
 /// </summary>
-internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespVersion version) : IKeyCaller
+internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespVersion version, long startedAt) : IKeyCaller
 {
     private static readonly TaskCompletionSource Finished = new();
 
     private TaskCompletionSource? _end;
-    private RespReply? _reply;
-    private ExceptionDispatchInfo? _failure;
+
+    /// <summary>The reply, or an <see cref="ExceptionDispatchInfo"/>.</summary>
+    private object? _result;
     private volatile bool _hasBlocked;
 
     /// <summary>The command's name, or "unknown".</summary>
@@ -23,7 +24,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
 
     public RespVersion Version { get; set; } = version;
 
-    public long StartedAt { get; } = pipeline.Time.GetTimestamp();
+    public long StartedAt => startedAt;
 
     /// <summary>The bytes that the command holds in its connection's budget.</summary>
     public long ReservedBytes { get; set; }
@@ -64,6 +65,11 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
 
     public bool IsFinished => Volatile.Read(ref _end) == Finished;
 
+    public bool IsAwaited => Volatile.Read(ref _end) is not null;
+
+    /// <summary>The reply of a finished command; null if it has failed, or after <see cref="TakeReply"/>.</summary>
+    public RespReply? Result => _result as RespReply;
+
     /// <summary>Completes when the command has finished. The task is created only if another command waits for it.</summary>
     public Task End
     {
@@ -76,7 +82,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     }
 
     /// <summary>Runs the command, and returns when it has to wait.</summary>
-    public void Execute(RespCommandInfo info, RespRequest request)
+    public void Execute(RespCommandInfo info, in RespRequest request)
     {
         try
         {
@@ -96,7 +102,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
         else Execute(info, request);
     }
 
-    public void OnOutcome(Outcome<Reply> outcome)
+    public void OnOutcome(Outcome<Reply> outcome, long timestamp)
     {
         RespReply reply;
         try
@@ -108,34 +114,33 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
             OnFailure(failure);
             return;
         }
-        Finish(reply);
+        Finish(reply, reply, timestamp);
     }
 
     /// <summary>The reply writer rethrows the exception, which ends the connection.</summary>
-    public void OnFailure(Exception failure)
-    {
-        _failure = ExceptionDispatchInfo.Capture(failure);
-        Finish(RespReply.Null);
-    }
+    public void OnFailure(Exception failure) =>
+        Finish(ExceptionDispatchInfo.Capture(failure), RespReply.Null, pipeline.Time.GetTimestamp());
 
     public void Block() => (Duration, _hasBlocked) = (pipeline.Time.GetElapsedTime(StartedAt), true);
 
-    public void Finish(RespReply reply)
-    {
-        _reply = reply;
-        if (!_hasBlocked) Duration = pipeline.Time.GetElapsedTime(StartedAt);
-        pipeline.Charge(this, reply);
-        var end = Interlocked.Exchange(ref _end, Finished);
-        pipeline.OnFinished();
-        end?.SetResult();
-    }
+    public void Finish(RespReply reply) => Finish(reply, reply, pipeline.Time.GetTimestamp());
 
     /// <summary>Returns the reply and releases it, because <see cref="CommandOrder"/> may keep the command for longer.</summary>
     public RespReply TakeReply()
     {
-        _failure?.Throw();
-        (var reply, _reply) = (_reply!, null);
+        (_result as ExceptionDispatchInfo)?.Throw();
+        (var reply, _result) = ((RespReply)_result!, null);
         return reply;
+    }
+
+    private void Finish(object result, RespReply charged, long timestamp)
+    {
+        _result = result;
+        if (!_hasBlocked) Duration = pipeline.Time.GetElapsedTime(startedAt, timestamp);
+        pipeline.Charge(this, charged);
+        var end = Interlocked.Exchange(ref _end, Finished);
+        pipeline.OnFinished();
+        end?.SetResult();
     }
 
     private async Task FinishWith(ValueTask<RespResult> execution)

@@ -15,7 +15,8 @@ internal sealed record RespCommandInfo : CommandMetadata
     public Func<RespRequest, ValueTask<RespResult>> Execute { get; init; }
 
     /// <summary>
-    /// Starts the command's common form without a task. If it is null or returns false, <see cref="Execute"/> runs instead.
+    /// Starts the common form of a command whose first argument is its key, without a task. If it is null or returns false,
+    /// <see cref="Execute"/> runs instead.
     /// </summary>
     public Func<RespRequest, IKeyCaller, bool>? TryStart { get; init; }
 
@@ -42,6 +43,11 @@ internal sealed record RespCommandInfo : CommandMetadata
 
     /// <summary>The arguments that COMMAND reports as keys only so that cluster clients can choose a node.</summary>
     public KeyRange ShardChannels { get; init; } = KeyRange.None;
+
+    /// <summary>Whether the command waits only for earlier ones on its first argument, whatever the others are.</summary>
+    public bool IsOrderedByFirstArgument =>
+        TryStart is not null && MovableKeys is null && AwaitsEarlier is null && MayBlock is null
+        && !Has(CommandFlags.CountsKeys | CommandFlags.TouchesAnyKey | CommandFlags.UsesColocatedKeys);
 
     /// <summary>Returns the right that the command lacks with these arguments, which have a valid count, or null.</summary>
     public Violation? Check(Rights rights, IReadOnlyList<ReadOnlyMemory<byte>> arguments, RespSession session) =>

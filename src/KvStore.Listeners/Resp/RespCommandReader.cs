@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using System.Runtime.CompilerServices;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Node.Settings;
 
@@ -24,6 +25,8 @@ internal sealed class RespCommandReader(RespLimits limits)
 
     /// <summary>The limits of a small command. Whatever keeps one of its arguments keeps all of them in memory.</summary>
     private const int SmallBytes = 512, SmallArguments = 16;
+
+    private readonly int _smallBytes = Math.Min(SmallBytes, Math.Min(limits.MaxArgumentBytes, limits.MaxCommandBytes));
 
     /// <summary>The arguments of the current array that have arrived so far.</summary>
     private List<ReadOnlyMemory<byte>> _taken = [];
@@ -58,6 +61,11 @@ internal sealed class RespCommandReader(RespLimits limits)
             buffer = buffer.Slice(length);
             return true;
         }
+        return TryReadAny(ref buffer, ref command);
+    }
+
+    private bool TryReadAny(ref ReadOnlySequence<byte> buffer, ref RespCommand command)
+    {
         while (!buffer.IsEmpty)
         {
             var reader = new SequenceReader<byte>(buffer);
@@ -84,7 +92,7 @@ internal sealed class RespCommandReader(RespLimits limits)
     /// </summary>
     private int TryReadSmall(ReadOnlySpan<byte> input, ref RespCommand command)
     {
-        input = input[..Math.Min(input.Length, Math.Min(SmallBytes, Math.Min(limits.MaxArgumentBytes, limits.MaxCommandBytes)))];
+        input = input[..Math.Min(input.Length, _smallBytes)];
         var at = 0;
         var count = SmallLength(input, (byte)'*', ref at);
         if (count <= 0 || count > Math.Min(SmallArguments, limits.MaxArguments)) return 0;
@@ -95,8 +103,8 @@ internal sealed class RespCommandReader(RespLimits limits)
             if (length < 0 || at + length > input.Length || !input[(at + length)..].StartsWith("\r\n"u8)) return 0;
             (parts[i], at) = ((at, length), at + length + 2);
         }
-        var first = count > 1 ? parts[1].Start : at;
-        var (copy, arguments) = (input[first..at].ToArray(), new ReadOnlyMemory<byte>[count - 1]);
+        var first = count > 1 ? parts[1].Start : at - 2;
+        var (copy, arguments) = (input[first..(at - 2)].ToArray(), new ReadOnlyMemory<byte>[count - 1]);
         for (var i = 1; i < count; i++) arguments[i - 1] = copy.AsMemory(parts[i].Start - first, parts[i].Length);
         var name = CommandName.Of(input.Slice(parts[0].Start, parts[0].Length));
         command = new RespCommand(name.Upper, arguments) { NameAsSent = name.AsSent };
@@ -104,6 +112,7 @@ internal sealed class RespCommandReader(RespLimits limits)
     }
 
     /// <summary>Reads a line with a marker and up to four digits. Returns -1 for anything else.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int SmallLength(ReadOnlySpan<byte> input, byte marker, ref int at)
     {
         if (at >= input.Length || input[at] != marker) return -1;

@@ -25,19 +25,15 @@ internal sealed class RespCommandTable(IEnumerable<RespCommandInfo> commands, Co
 
     public RespCommandInfo? Find(string name) => _commands.GetValueOrDefault(name);
 
-    /// <summary>Returns the command to execute, or null with the error to send instead.</summary>
-    public RespCommandInfo? Admit(RespCommand command, RespSession session, out RespReply.Error? refused)
-    {
-        var info = Find(command.Name);
-        refused = info is null ? Unknown(command)
+    /// <summary>Returns the error for a command whose name has been looked up, or null if it may run.</summary>
+    public RespReply.Error? Refusal(RespCommandInfo? info, RespCommand command, RespSession session) =>
+        info is null ? Unknown(command)
             : !info.Takes(command.Arguments.Count + 1) ? RespArguments.WrongNumber(command.Name)
             : !session.IsAuthenticated && !info.Has(CommandFlags.BeforeAuthentication) ? NoAuthentication
             : guard.Refusal(info, command, session) is { } denied ? denied
             : session.IsInSubscribedMode && !IsForSubscribers(info) ? NotForSubscribers(info, command, session)
             : session.IsMonitor && (info.IsWrite || info.Has(CommandFlags.Reads)) ? NotForMonitors
             : session.Slots?.Redirect(info, command.Arguments, isInTransaction: session.Transaction is not null);
-        return refused is null ? info : null;
-    }
 
     private static readonly RespReply.Error NoAuthentication = new("NOAUTH", "Authentication required.");
 

@@ -165,16 +165,17 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
                 waiting == 0 ? input.ReadAsync(gone.Token) : ReadBehind(holder!, input, waiting, gone.Token), cancelRead);
             var buffer = read.Buffer;
             if (!buffer.IsEmpty) pipeline.RetryCodes.OnInput();
-            session.Activity.LastReadAt = Time.GetTimestamp();
+            pipeline.BeginRun(session.Activity.LastReadAt = Time.GetTimestamp());
             if (buffer.Length > session.Activity.UnparsedBytes)
                 session.Statistics.RecordRead(buffer.Length - session.Activity.UnparsedBytes);
             try
             {
                 while ((holder = session.Blocking is { HoldsConnection: true } blocking ? blocking : null) is null
-                    && !stopping.IsCancellationRequested && reader.TryRead(ref buffer, out var command))
+                    && !stopping.IsCancellationRequested && !buffer.IsEmpty && reader.TryRead(ref buffer, out var command))
                 {
-                    pipeline.RetryCodes.OnCommand(hasMoreInput: !buffer.IsEmpty);
-                    if (!await pipeline.Begin(command, gone.Token)) return;
+                    var hasMoreInput = !buffer.IsEmpty;
+                    pipeline.RetryCodes.OnCommand(hasMoreInput);
+                    if (!await pipeline.Begin(command, hasMoreInput, gone.Token)) return;
                     if (session.IsAuthenticated == wasAuthenticated) continue;
                     wasAuthenticated = session.IsAuthenticated;
                     reader = new RespCommandReader(wasAuthenticated ? limits : RespLimits.BeforeAuthentication);
@@ -182,6 +183,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             }
             finally
             {
+                pipeline.EndRun();
                 session.Activity.UnparsedBytes = buffer.Length;
                 input.AdvanceTo(buffer.Start, buffer.End);
             }

@@ -5,6 +5,7 @@ using KvStore.Commands.Codecs;
 using KvStore.Commands.Scripts;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Resp.Pushes;
+using KvStore.Listeners.Resp.Statistics;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 
@@ -15,6 +16,8 @@ namespace KvStore.Listeners.Resp;
 /// command rather than for the sum of all. Replies are written in command order.
 /// <para>Owner: one connection. Its reader calls <see cref="Begin"/> sequentially; <see cref="WriteReplies"/> runs
 /// concurrently.</para>
+/// <para>Consecutive single-key commands of one read form a run, as do the short replies that are ready together. A run reads the
+/// clock and changes the node's memory once, and needs no task.</para>
 /// Invariants:
 /// <list type="number">
 /// <item>A command sees the connection's earlier writes: it starts after every earlier command that shares a key with it has
@@ -48,6 +51,7 @@ internal sealed class RespPipeline(
     private const int CommandSize = 256;
 
     private readonly CommandOrder _order = new();
+    private readonly RecentCommands _recent = new(commands, session.Statistics);
     private readonly Action _cancelFlush = output.CancelPendingFlush;
     private readonly ByteBudget _budget = new(queue ?? ThreadPoolQueue.Instance);
     private readonly PushQueue _pushes = session.Pushes = new PushQueue(limits, queue ?? ThreadPoolQueue.Instance, () =>
@@ -64,6 +68,9 @@ internal sealed class RespPipeline(
     /// reply writer takes the command after <see cref="_written"/>.
     /// </summary>
     private PipelinedCommand? _first, _written, _last;
+
+    /// <summary>The timestamp of the reader's run; null between runs.</summary>
+    private long? _runBegan;
 
     private long _repliesWritten;
     private volatile bool _isComplete;
@@ -83,71 +90,63 @@ internal sealed class RespPipeline(
 
     private long QueuedBytes => session.Transaction?.Bytes ?? 0;
 
+    private long MaxBytesInFlight => (session.IsAuthenticated ? limits : RespLimits.BeforeAuthentication).MaxBytesInFlight;
+
     /// <summary>Reserves the node's memory for a command that is still arriving, waiting if necessary.</summary>
     /// <exception cref="ConnectionAbortedException">The client does not read its replies.</exception>
     public ValueTask ReserveInput(long bytes, CancellationToken closed) =>
         Await(memory.Take(0, bytes + QueuedBytes, closed), closed);
 
+    /// <summary>Begins the run of commands that were read at a timestamp.</summary>
+    public void BeginRun(long timestamp)
+    {
+        _runBegan = timestamp;
+        if (Volatile.Read(ref _written) == _last) _order.OnIdle();
+    }
+
+    /// <summary>Ends the run, before the reader waits or does anything slow.</summary>
+    public void EndRun()
+    {
+        _runBegan = null;
+        memory.EndRun();
+    }
+
     /// <summary>
     /// Starts a command, waiting for capacity if necessary. Returns false if the connection must end after this command.
     /// </summary>
     /// <param name="command">The next command.</param>
+    /// <param name="hasMoreInput">Whether input has arrived behind it.</param>
     /// <param name="closed">Cancels the wait.</param>
     /// <exception cref="ConnectionAbortedException">The client does not read its replies.</exception>
-    public async ValueTask<bool> Begin(RespCommand command, CancellationToken closed)
+    public ValueTask<bool> Begin(RespCommand command, bool hasMoreInput, CancellationToken closed)
     {
-        if (session.IsClosing) return false;
+        if (session.IsClosing) return new(false);
         if (session.ReplyMode >= ReplyMode.SkipsNext)
             session.ReplyMode = session.ReplyMode == ReplyMode.Skips ? ReplyMode.On : ReplyMode.Skips;
-        var info = commands.Admit(command, session, out var refused);
-        var statistics =
-            (info ?? commands.Find(command.Name)) is { } known ? session.Statistics.Of(known, command.Arguments) : null;
+        var (known, statistics) = _recent.Find(command);
+        var refused = commands.Refusal(known, command, session);
+        var info = refused is null ? known : null;
         session.Activity.LastCommand = statistics?.Name;
         // Refuse an oversized value first, so that it is not held while waiting for capacity.
-        refused ??= RestoreCommands.TooLarge(command, limits) ?? CheckSizes(info!, command.Arguments);
+        var argumentBytes = BytesOf(command.Arguments);
+        refused ??= RestoreCommands.TooLarge(command, limits) ?? CheckSizes(info!, command.Arguments, argumentBytes);
         var open = session.Transaction is { IsOpen: true } ? session.Transaction : null;
         if ((open?.Take(command, info, refused, session.Database) ?? refused) is { } reply)
-        {
-            var size = CommandSize + reply.Size;
-            await ReserveBytes(size, closed);
-            await Await(memory.Take(size, QueuedBytes, closed), closed);
-            Enqueue(new PipelinedCommand(this, info?.Name ?? "unknown", session.Version)
-            {
-                ReservedBytes = size, NodeBytes = size, Statistics = statistics, IsRejected = reply is RespReply.Error,
-                IsSilent = session.ReplyMode != ReplyMode.On,
-            }).Finish(reply);
-            return true;
-        }
+            return Answer(info?.Name ?? "unknown", statistics, reply, closed);
 
-        var toExecute = command.Name == "EXEC" ? open : null;
-        if (toExecute is not null) session.Transaction = null;
-        var argumentBytes = toExecute?.Bytes ?? BytesOf(command.Arguments);
+        var toExecute = open is not null && command.Name == "EXEC" ? open : null;
+        if (toExecute is not null) (session.Transaction, argumentBytes) = (null, toExecute.Bytes);
+        var keys = toExecute?.Commands.Count ?? info!.Keys.CountOf(command.Arguments.Count);
         var replyBytes = toExecute is null ? ReplyReservation(info!, command.Arguments) : ReplyReservation(toExecute);
         // Each command reserves at least an equal share of the budget, which enforces MaxInFlight.
         var bytes = Math.Max(limits.MaxBytesInFlight / limits.MaxInFlight, argumentBytes + replyBytes);
-        await ReserveBytes(bytes, closed);
-        var keys = toExecute?.Commands.Count ?? info!.Keys.CountOf(command.Arguments.Count);
+        var admitted = new Admitted(command, info!, statistics, toExecute, keys, argumentBytes, replyBytes, bytes);
+        if (info!.TryStart is null || session.Transaction is not null || !_budget.TryTake(bytes, MaxBytesInFlight))
+            return StartOutsideRun(admitted, hasBudget: false, closed);
         var nodeBytes = memory.ReservationFor(argumentBytes, keys, replyBytes);
-        await Await(memory.Take(nodeBytes, QueuedBytes, closed), closed);
-        var next = new PipelinedCommand(this, info!.Name, session.Version)
-        {
-            ReservedBytes = bytes, NodeBytes = nodeBytes, ArgumentBytes = argumentBytes, Statistics = statistics,
-            KeyCount = replyBytes > 0 ? Math.Max(1, keys) : 0, Sent = command,
-            IsSilent = session.ReplyMode != ReplyMode.On && info.Pushes == PushEffect.None,
-        };
-        var request = new RespRequest(session, session.Selected, command.Name, command.Arguments, closed)
-        {
-            Transaction = toExecute, IsTracked = session.Tracking?.OnCommand(command.Name) == true,
-            Blocking = info.MayBlock?.Invoke(command.Arguments) == true ? session.Blocking = new(this, next) : null,
-        };
-        // Nothing would interrupt a wait that begins after the connection has ended, and it would take an element.
-        if (request.Blocking is not null && (_isComplete || closed.IsCancellationRequested)) return false;
-        if (!session.Statistics.Monitors.IsEmpty) session.Statistics.Monitors.OnCommand(session, command, toExecute);
-        if (info.Pushes != PushEffect.None) return await ChangePushes(next, info, request);
-        if (info.Has(CommandFlags.ChangesSession)) return await ChangeSession(next, info, request);
-        if (EarlierOf(Enqueue(next), info, request, argumentBytes) is { } earlier) _ = next.ExecuteAfter(earlier, info, request);
-        else next.Execute(info, request);
-        return true;
+        return memory.TryTake(nodeBytes, hasMoreInput)
+            ? Start(admitted, nodeBytes, _runBegan ??= Time.GetTimestamp(), closed)
+            : StartOutsideRun(admitted, hasBudget: true, closed);
     }
 
     /// <summary>Signals that no more commands will arrive, and ends the wait of a blocked command.</summary>
@@ -171,13 +170,15 @@ internal sealed class RespPipeline(
             var isLast = _isComplete;
             while (true)
             {
+                memory.Settle(WriteRun());
                 // Read first: the pushes that precede a reply were all added before its command entered the pipeline.
                 var next = NextToWrite;
                 if (_pushes.Bytes > 0 && !await WritePushes(next, closed)) return;
                 if (next is not { IsFinished: true }) break;
                 if (!await Write(next, closed)) return;
             }
-            if (!await Flush(closed) || (isLast && NextToWrite is null)) return;
+            if ((output.UnflushedBytes > 0 && !await Flush(closed)) || (isLast && NextToWrite is null)) return;
+            memory.DeferReleases();
             await HasOutput.Wait();
         }
     }
@@ -185,7 +186,7 @@ internal sealed class RespPipeline(
     /// <summary>Replaces a finished command's reservation with the size of its reply, and logs it if it was slow.</summary>
     internal void Charge(PipelinedCommand command, RespReply reply)
     {
-        if (command.Sent is { } sent) session.Statistics.SlowLog.Observe(session, sent, command.Duration);
+        if (command.Sent is { } sent) session.Statistics.SlowLog.Observe(session, sent, command.ArgumentBytes, command.Duration);
         command.Sent = null;
         var size = reply.Size;
         if (size > limits.ValueSizes?.Bytes) ObserveValues(reply);
@@ -201,6 +202,60 @@ internal sealed class RespPipeline(
         SetReservation(command, command.ArgumentBytes > LargeBytes ? command.ArgumentBytes : 0);
         command.Block();
         HasOutput.Set();
+    }
+
+    /// <summary>Replies to a command that is refused or queued.</summary>
+    private async ValueTask<bool> Answer(string name, CommandStatistics? statistics, RespReply reply, CancellationToken closed)
+    {
+        EndRun();
+        var size = CommandSize + reply.Size;
+        await ReserveBytes(size, closed);
+        await Await(memory.Take(size, QueuedBytes, closed), closed);
+        Enqueue(new PipelinedCommand(this, name, session.Version, Time.GetTimestamp())
+        {
+            ReservedBytes = size, NodeBytes = size, Statistics = statistics, IsRejected = reply is RespReply.Error,
+            IsSilent = session.ReplyMode != ReplyMode.On,
+        }).Finish(reply);
+        return true;
+    }
+
+    /// <summary>Starts a command that may have to wait for capacity, or may run for long on the reader's thread.</summary>
+    private async ValueTask<bool> StartOutsideRun(Admitted admitted, bool hasBudget, CancellationToken closed)
+    {
+        EndRun();
+        if (!hasBudget) await ReserveBytes(admitted.ReservedBytes, closed);
+        var nodeBytes = memory.ReservationFor(admitted.ArgumentBytes, admitted.Keys, admitted.ReplyBytes);
+        await Await(memory.Take(nodeBytes, QueuedBytes, closed), closed);
+        return await Start(admitted, nodeBytes, Time.GetTimestamp(), closed);
+    }
+
+    /// <summary>Starts a command whose memory is reserved.</summary>
+    private ValueTask<bool> Start(in Admitted admitted, long nodeBytes, long timestamp, CancellationToken closed)
+    {
+        var (command, info, argumentBytes) = (admitted.Command, admitted.Info, admitted.ArgumentBytes);
+        var next = new PipelinedCommand(this, info.Name, session.Version, timestamp)
+        {
+            ReservedBytes = admitted.ReservedBytes, NodeBytes = nodeBytes, ArgumentBytes = argumentBytes,
+            Statistics = admitted.Statistics, KeyCount = admitted.ReplyBytes > 0 ? Math.Max(1, admitted.Keys) : 0, Sent = command,
+            IsSilent = session.ReplyMode != ReplyMode.On && info.Pushes == PushEffect.None,
+        };
+        var request = new RespRequest(session, session.Selected, command.Name, command.Arguments, closed)
+        {
+            Transaction = admitted.Transaction, IsTracked = session.Tracking?.OnCommand(command.Name) == true,
+            Blocking = info.MayBlock?.Invoke(command.Arguments) == true ? session.Blocking = new(this, next) : null,
+        };
+        // Nothing would interrupt a wait that begins after the connection has ended, and it would take an element.
+        if (request.Blocking is not null && (_isComplete || closed.IsCancellationRequested)) return new(false);
+        if (!session.Statistics.Monitors.IsEmpty) session.Statistics.Monitors.OnCommand(session, command, admitted.Transaction);
+        if (info.Pushes != PushEffect.None) return ChangePushes(next, info, request);
+        if (info.Has(CommandFlags.ChangesSession)) return ChangeSession(next, info, request);
+        Enqueue(next);
+        var earlier = info.IsOrderedByFirstArgument && argumentBytes <= LargeBytes
+            ? _order.Add(next, [CommandOrder.HashOf(command.Arguments[0].Span)], usesWholeTags: false)
+            : EarlierOf(next, info, request, argumentBytes);
+        if (earlier is null) next.Execute(info, request);
+        else _ = next.ExecuteAfter(earlier, info, request);
+        return new(true);
     }
 
     private async ValueTask<bool> ChangeSession(PipelinedCommand command, RespCommandInfo info, RespRequest request)
@@ -224,6 +279,26 @@ internal sealed class RespPipeline(
         return true;
     }
 
+    /// <summary>Writes the scalar replies that are next, until a buffer is full. Returns the memory that they held.</summary>
+    private long WriteRun()
+    {
+        var command = NextToWrite;
+        if (command is not { IsFinished: true, IsSilent: false }) return 0;
+        var buffer = output.GetSpan();
+        var (now, length, count, bytes) = (Time.GetTimestamp(), 0, 0, 0L);
+        while (command is not null && command.IsFinished && !command.IsSilent && _pushes.Bytes == 0 && command.Result is { } reply
+            && RespWriter.TryWriteScalar(buffer[length..], reply, command.Version) is > 0 and var written)
+        {
+            RetryCodes.OnReply();
+            OnWritten(command, command.TakeReply(), now);
+            (length, count, bytes) = (length + written, count + 1, bytes + command.ReservedBytes);
+            command = command.Next;
+        }
+        output.Advance(length);
+        if (count > 0) Release(count, bytes);
+        return bytes;
+    }
+
     /// <summary>Writes the first command's reply, releases its budget, and records its statistics.</summary>
     private async ValueTask<bool> Write(PipelinedCommand command, CancellationToken closed)
     {
@@ -232,18 +307,33 @@ internal sealed class RespPipeline(
             reply = await RetryCodes.Choose(command, error, closed);
         RetryCodes.OnReply();
         if (!command.IsSilent && !await Write(reply, command.Version, closed)) return false;
+        OnWritten(command, reply, Time.GetTimestamp());
+        Release(1, command.ReservedBytes);
+        memory.Settle(command.NodeBytes);
+        return true;
+    }
+
+    private void OnWritten(PipelinedCommand command, RespReply reply, long now)
+    {
         // Otherwise an old command that is still referenced would keep all later ones alive.
         _written?.Next = null;
         (_first, _written) = (null, command);
-        _repliesWritten++;
         var errorCode = (reply as RespReply.Error)?.Code;
-        session.Activity.ChangeUnsent(-1, -command.ReservedBytes);
-        SetReservation(command, 0);
-        var elapsed = command.HasBlocked ? command.Duration : Time.GetElapsedTime(command.StartedAt);
+        // The command may have finished after its run has read the clock.
+        var elapsed = Time.GetElapsedTime(command.StartedAt, now);
+        if (command.HasBlocked || elapsed < command.Duration) elapsed = command.Duration;
         metrics.Answered(command.Name, elapsed, errorCode is not null);
         session.Statistics.RecordReply(command.Statistics, command.IsRejected ? null : command.Duration, errorCode);
         if (!command.IsRejected && errorCode is null) command.Statistics?.RecordLookups(reply);
-        return true;
+    }
+
+    /// <summary>Counts written replies, and returns their bytes to the connection's budget.</summary>
+    private void Release(int replies, long bytes)
+    {
+        _repliesWritten += replies;
+        session.Activity.ChangeUnsent(-replies, -bytes);
+        session.Statistics.CountReplies(replies);
+        _budget.Change(-bytes);
     }
 
     /// <summary>
@@ -325,11 +415,8 @@ internal sealed class RespPipeline(
         return true;
     }
 
-    private ValueTask ReserveBytes(long bytes, CancellationToken closed)
-    {
-        var most = session.IsAuthenticated ? limits.MaxBytesInFlight : RespLimits.BeforeAuthentication.MaxBytesInFlight;
-        return Await(_budget.Take(bytes, most, closed), closed);
-    }
+    private ValueTask ReserveBytes(long bytes, CancellationToken closed) =>
+        Await(_budget.Take(bytes, MaxBytesInFlight, closed), closed);
 
     private ValueTask Await(ValueTask room, CancellationToken closed) =>
         room.IsCompletedSuccessfully ? room : new ValueTask(WaitFor(room.AsTask(), closed));
@@ -396,8 +483,9 @@ internal sealed class RespPipeline(
         return _last = command;
     }
 
-    private RespReply.Error? CheckSizes(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments)
+    private RespReply.Error? CheckSizes(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments, long totalBytes)
     {
+        if (totalBytes <= Math.Min(limits.MaxValueBytes, limits.ValueSizes?.Bytes ?? int.MaxValue)) return null;
         // The payload of RESTORE holds many values.
         if (!info.IsWrite || RestoreCommands.Includes(info.Name)) return null;
         for (var i = 0; i < arguments.Count; i++)
@@ -427,7 +515,6 @@ internal sealed class RespPipeline(
     /// <summary>Flushes the output. Returns false if the connection is closed.</summary>
     private async ValueTask<bool> Flush(CancellationToken closed)
     {
-        if (output.UnflushedBytes == 0) return true;
         session.Statistics.RecordWrite(output.UnflushedBytes);
         Volatile.Write(ref _flushes, _flushes + 1);
         var flushed = await memory.AwaitClient(output.FlushAsync(closed), _cancelFlush);
@@ -437,8 +524,13 @@ internal sealed class RespPipeline(
 
     private static long BytesOf(IReadOnlyList<ReadOnlyMemory<byte>> arguments)
     {
-        var bytes = (long)arguments.Count * ArgumentSize;
-        for (var i = 0; i < arguments.Count; i++) bytes += arguments[i].Length;
+        var bytes = 0L;
+        for (var i = arguments.Count - 1; i >= 0; i--) bytes += ArgumentSize + arguments[i].Length;
         return bytes;
     }
+
+    /// <summary>A command that may run once its memory is reserved.</summary>
+    private readonly record struct Admitted(
+        RespCommand Command, RespCommandInfo Info, CommandStatistics? Statistics, RespTransaction? Transaction, int Keys,
+        long ArgumentBytes, long ReplyBytes, long ReservedBytes);
 }

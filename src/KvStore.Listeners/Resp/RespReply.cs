@@ -30,6 +30,7 @@ internal abstract record RespReply
     public long Size => ItemSize + this switch
     {
         Bulk bulk => bulk.Bytes.Length,
+        Simple or Integer => 0,
         Encoded encoded => encoded.Bytes.Length,
         Verbatim verbatim => verbatim.Text.Length,
         Array array => array.Items.Sum(item => item.Size),

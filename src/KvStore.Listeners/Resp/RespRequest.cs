@@ -8,7 +8,7 @@ namespace KvStore.Listeners.Resp;
 /// <param name="Name">The command, in upper case.</param>
 /// <param name="Arguments">The arguments after the name.</param>
 /// <param name="Cancelled">Signals that the client has disconnected.</param>
-internal sealed record RespRequest(
+internal readonly record struct RespRequest(
     RespSession Session, BucketName Bucket, string Name, IReadOnlyList<ReadOnlyMemory<byte>> Arguments,
     CancellationToken Cancelled)
 {

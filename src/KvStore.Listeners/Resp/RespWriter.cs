@@ -12,6 +12,9 @@ internal static class RespWriter
     /// <summary>The maximum length of a status or error line, in characters.</summary>
     private const int MaxLine = 2048;
 
+    /// <summary>A bound on the length of a line with a number.</summary>
+    private const int MaxNumber = 24;
+
     private static ReadOnlySpan<byte> NewLine => "\r\n"u8;
 
     public static void Write(IBufferWriter<byte> output, RespReply reply, RespVersion version)
@@ -28,7 +31,7 @@ internal static class RespWriter
                 Number(output, (byte)':', integer.Value);
                 break;
             case RespReply.Nothing nothing:
-                output.Write(version == RespVersion.Resp3 ? "_\r\n"u8 : nothing.IsArray ? "*-1\r\n"u8 : "$-1\r\n"u8);
+                output.Write(TextOf(nothing, version));
                 break;
             case RespReply.Bulk bulk:
                 Counted(output, (byte)'$', bulk.Bytes.Span);
@@ -59,6 +62,27 @@ internal static class RespWriter
             default:
                 throw new UnreachableException();
         }
+    }
+
+    /// <summary>Writes OK, a string, a null or an integer, if it fits. Returns its length, or 0 if it wrote nothing.</summary>
+    public static int TryWriteScalar(Span<byte> target, RespReply reply, RespVersion version)
+    {
+        if (target.Length < MaxNumber) return 0;
+        if (reply is RespReply.Bulk bulk)
+        {
+            var bytes = bulk.Bytes.Span;
+            if (bytes.Length > target.Length - MaxNumber) return 0;
+            var head = Format(target, (byte)'$', bytes.Length);
+            bytes.CopyTo(target[head..]);
+            NewLine.CopyTo(target[(head + bytes.Length)..]);
+            return head + bytes.Length + 2;
+        }
+        if (reply is RespReply.Integer integer) return Format(target, (byte)':', integer.Value);
+        var text = ReferenceEquals(reply, RespReply.Ok) ? "+OK\r\n"u8
+            : reply is RespReply.Nothing nothing ? TextOf(nothing, version)
+            : default;
+        text.CopyTo(target);
+        return text.Length;
     }
 
     /// <summary>Begins an array, whose items follow one by one.</summary>
@@ -136,13 +160,18 @@ internal static class RespWriter
         output.Write(NewLine);
     }
 
-    private static void Number(IBufferWriter<byte> output, byte type, long value)
+    private static ReadOnlySpan<byte> TextOf(RespReply.Nothing nothing, RespVersion version) =>
+        version == RespVersion.Resp3 ? "_\r\n"u8 : nothing.IsArray ? "*-1\r\n"u8 : "$-1\r\n"u8;
+
+    private static void Number(IBufferWriter<byte> output, byte type, long value) =>
+        output.Advance(Format(output.GetSpan(MaxNumber), type, value));
+
+    private static int Format(Span<byte> target, byte type, long value)
     {
-        var span = output.GetSpan(24);
-        span[0] = type;
-        Utf8Formatter.TryFormat(value, span[1..], out var length);
-        NewLine.CopyTo(span[(1 + length)..]);
-        output.Advance(length + 3);
+        target[0] = type;
+        Utf8Formatter.TryFormat(value, target[1..], out var length);
+        NewLine.CopyTo(target[(1 + length)..]);
+        return length + 3;
     }
 }
 

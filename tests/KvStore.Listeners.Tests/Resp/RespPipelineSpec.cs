@@ -300,7 +300,8 @@ public sealed class RespPipelineSpec : IDisposable
     }
 
     private Task<bool> Send(string name, params string[] arguments) => _pipeline.Begin(
-        new RespCommand(name, [.. arguments.Select(a => (ReadOnlyMemory<byte>)Encoding.ASCII.GetBytes(a))]), default).AsTask();
+        new RespCommand(name, [.. arguments.Select(a => (ReadOnlyMemory<byte>)Encoding.ASCII.GetBytes(a))]),
+        hasMoreInput: false, default).AsTask();
 
     private void End(string name) => _begun[name].SetResult(new RespReply.Simple(name));
 

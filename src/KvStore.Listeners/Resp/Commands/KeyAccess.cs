@@ -18,7 +18,7 @@ internal sealed class KeyAccess(KeySpaces spaces)
         where !definition.Has(CommandFlags.Internal)
         let command = new RespCommandInfo(definition, Run) { Resolve = AsSent }
         from offered in command.Name == RestoreCommands.Restore ? RestoreCommands.All(command, this)
-            : definition.Keys == KeyRange.One ? [command with { TryStart = TryStart }]
+            : definition.Keys == KeyRange.One ? [command with { TryStart = StarterOf(definition) }]
             : [command]
         select offered;
 
@@ -42,16 +42,17 @@ internal sealed class KeyAccess(KeySpaces spaces)
         return Replies.Of(run);
     }
 
-    /// <summary>Starts a valid command on one key, without a task. Returns false, having done nothing, for any other.</summary>
-    private bool TryStart(RespRequest request, IKeyCaller caller)
+    /// <summary>The result starts a valid command on one key. For any other, it does nothing and returns false.</summary>
+    private Func<RespRequest, IKeyCaller, bool> StarterOf(CommandDefinition definition) => (request, caller) =>
     {
         var invocation = new Invocation(request.Name, request.Arguments);
-        if (!CommandTable.TryParse(invocation, out var command, out _) || command is not KeyCommand one
-            || !Find(request, invocation.Arguments[0]).TryGet(out var target, out _))
+        if (!CommandTable.TryParseAs(definition, invocation, out var command, out _) || command is not KeyCommand one
+            || !spaces.Of(request.Bucket).TryGet(out var space, out _)
+            || !Key.TryCreate(request.Arguments[0], out var key, out _))
             return false;
-        target.Space.Start(target.Key, one, invocation, caller, request.Cancelled);
+        space.Start(new BucketKey(request.Bucket, key), one, invocation, caller, request.Cancelled);
         return true;
-    }
+    };
 
     public async Task<Outcome<Reply>> RunTogether(RespRequest request, Command command, Invocation invocation) =>
         spaces.Bucket(request.Bucket).TryGet(out var bucket, out var problem)

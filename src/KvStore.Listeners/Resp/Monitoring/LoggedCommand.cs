@@ -35,12 +35,14 @@ internal static class LoggedCommand
         Words(command, maxWords: 64, maxBytes: 256).Skip(1 + from)
             .Select(word => Encoding.UTF8.GetString([.. word.TakeWhile(next => next >= ' ')])));
 
+    public static bool MayHoldSecret(RespCommand command) => command.Name is "AUTH" or "HELLO" or "CONFIG" or "ACL";
+
     private static byte[] More(int count, string what) => Encoding.ASCII.GetBytes($"... ({count} more {what})");
 
     /// <summary>It also covers passwords in commands that are refused, such as CONFIG SET requirepass.</summary>
     private static bool IsSecret(RespCommand command, int index)
     {
-        return command.Name switch
+        return MayHoldSecret(command) && command.Name switch
         {
             "AUTH" => true,
             "HELLO" => Follows(1, "AUTH") || Follows(2, "AUTH"),

@@ -1,15 +1,18 @@
 namespace KvStore.Listeners.Resp.Monitoring;
 
-/// <summary>The latest slow commands of a node's connections. Thread-safe.</summary>
+/// <summary>
+/// The latest slow commands of a node's connections. Under load most commands are slow, so a small one is kept as it is, and
+/// formatted only when the log is read. Thread-safe.
+/// </summary>
 internal sealed class SlowLog
 {
     /// <summary>The highest <see cref="MaxLength"/>. An entry has up to about 6 KiB.</summary>
     public const int LengthLimit = 10_000;
 
-    private const int MaxWords = 32, MaxWordBytes = 128;
+    private const int MaxWords = 32, MaxWordBytes = 128, SmallBytes = 4096;
 
     private readonly Lock _lock = new();
-    private readonly Queue<RespReply> _entries = new();
+    private readonly Queue<Entry> _entries = new();
     private long _slowerThan = 10_000, _maxLength = 128, _nextId;
 
     /// <summary>The duration in microseconds from which a command is logged; negative for none.</summary>
@@ -33,16 +36,18 @@ internal sealed class SlowLog
     }
 
     /// <summary>Logs a command if it was slow.</summary>
-    public void Observe(RespSession session, RespCommand command, TimeSpan duration)
+    public void Observe(RespSession session, RespCommand command, long argumentBytes, TimeSpan duration)
     {
         var (microseconds, threshold) = (duration.Ticks / TimeSpan.TicksPerMicrosecond, SlowerThan);
-        if (microseconds >= threshold && threshold >= 0) Add(session, command, microseconds);
+        if (microseconds >= threshold && threshold >= 0) Add(session, command, argumentBytes, microseconds);
     }
 
     /// <summary>Returns the entries as SLOWLOG GET does, newest first.</summary>
     public List<RespReply> Entries()
     {
-        lock (_lock) return [.. _entries.Reverse()];
+        Entry[] entries;
+        lock (_lock) entries = [.. _entries.Reverse()];
+        return [.. entries.Select(entry => entry.ToReply())];
     }
 
     public void Clear()
@@ -50,18 +55,16 @@ internal sealed class SlowLog
         lock (_lock) _entries.Clear();
     }
 
-    private void Add(RespSession session, RespCommand command, long microseconds)
+    private static List<byte[]> WordsOf(RespCommand command) => LoggedCommand.Words(command, MaxWords, MaxWordBytes);
+
+    private void Add(RespSession session, RespCommand command, long argumentBytes, long microseconds)
     {
-        var words = LoggedCommand.Words(command, MaxWords, MaxWordBytes).ConvertAll(word => new RespReply.Bulk(word));
-        var name = session.Name;
+        object kept = argumentBytes <= SmallBytes && !LoggedCommand.MayHoldSecret(command) ? command : WordsOf(command);
+        var (name, at) = (session.Name, session.Runtime.Time.GetUtcNow());
+        if (name.Length > MaxWordBytes) name = name[..MaxWordBytes];
         lock (_lock)
         {
-            _entries.Enqueue(new RespReply.Array(
-            [
-                new RespReply.Integer(_nextId++), new RespReply.Integer(session.Runtime.Time.GetUtcNow().ToUnixTimeSeconds()),
-                new RespReply.Integer(microseconds), new RespReply.Array(words), RespReply.OfText(session.Peer),
-                RespReply.OfText(name[..Math.Min(name.Length, MaxWordBytes)]),
-            ]));
+            _entries.Enqueue(new Entry(_nextId++, at, microseconds, kept, session.Peer, name));
             Trim();
         }
     }
@@ -69,5 +72,18 @@ internal sealed class SlowLog
     private void Trim()
     {
         while (_entries.Count > _maxLength) _entries.Dequeue();
+    }
+
+    /// <summary>Its command is a <see cref="RespCommand"/>, or the words to show.</summary>
+    private readonly record struct Entry(long Id, DateTimeOffset At, long Microseconds, object Command, string Peer, string Name)
+    {
+        private List<byte[]> Words => Command as List<byte[]> ?? WordsOf((RespCommand)Command);
+
+        public RespReply.Array ToReply() => new(
+        [
+            new RespReply.Integer(Id), new RespReply.Integer(At.ToUnixTimeSeconds()), new RespReply.Integer(Microseconds),
+            new RespReply.Array(Words.ConvertAll(word => new RespReply.Bulk(word))), RespReply.OfText(Peer),
+            RespReply.OfText(Name),
+        ]);
     }
 }

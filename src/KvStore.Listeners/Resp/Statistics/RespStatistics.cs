@@ -69,12 +69,13 @@ internal sealed class RespStatistics(ListenerRuntime? runtime = null)
         OutputBytes.Add(bytes, _runtime.CoarseMilliseconds);
     }
 
+    internal void CountReplies(int count) => Replies.Add(count, _runtime.CoarseMilliseconds);
+
     /// <param name="command">Null for an unknown command.</param>
     /// <param name="duration">Null if the command was rejected before it ran.</param>
     /// <param name="errorCode">Null unless the reply is an error.</param>
     internal void RecordReply(CommandStatistics? command, TimeSpan? duration, string? errorCode)
     {
-        Replies.Add(1, _runtime.CoarseMilliseconds);
         if (duration is { } elapsed) command?.RecordCall(elapsed, failed: errorCode is not null);
         else command?.RecordRejection();
         if (errorCode is not null) RecordError(errorCode);

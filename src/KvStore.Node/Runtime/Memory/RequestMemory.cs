@@ -99,6 +99,17 @@ internal sealed class RequestMemory(long limit, int maxValueBytes = 1024 * 1024)
             }
         }
 
+        /// <summary>Reserves bytes that may not all be needed, but only while memory is plentiful.</summary>
+        public bool TryTakeAhead(long bytes)
+        {
+            lock (all._lock)
+            {
+                if (_input > 0 || all._waiting.Count > 0 || all._held + bytes > all.Limit / 2) return false;
+                Add(bytes);
+                return true;
+            }
+        }
+
         /// <summary>Reserves bytes and sets <see cref="Input"/>, waiting for room if necessary.</summary>
         /// <param name="bytes">The bytes of a request that is about to run.</param>
         /// <param name="input">The bytes of the requests that are still incomplete after it.</param>

@@ -221,7 +221,8 @@ public sealed class ClusterPortSpec
         var words = line.Split(' ');
         var command = new RespCommand(
             words[0], [.. words[1..].Select(word => (ReadOnlyMemory<byte>)Encoding.ASCII.GetBytes(word))]);
-        if (Table.Admit(command, _session, out var refused) is not { } info) return Text(refused!);
+        var info = Table.Find(command.Name)!;
+        if (Table.Refusal(info, command, _session) is { } refused) return Text(refused);
         return Text(
             (await info.Execute(new RespRequest(_session, BucketName.Default, command.Name, command.Arguments, default))).Reply);
     }

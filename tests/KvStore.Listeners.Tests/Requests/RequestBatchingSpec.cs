@@ -1,0 +1,137 @@
+using System.IO.Pipelines;
+using System.Text;
+using Akka.Actor;
+using KvStore.Commands;
+using KvStore.Core.Identity;
+using KvStore.Listeners.Keys;
+using KvStore.Listeners.Requests;
+using KvStore.Listeners.Resp;
+using KvStore.Listeners.Tests.Resp;
+using KvStore.Node.Actors;
+using KvStore.Node.Clients;
+using KvStore.Node.Memory;
+using KvStore.Transport.Loop;
+using KvStore.Wire;
+
+namespace KvStore.Listeners.Tests.Requests;
+
+/// <summary>Tests what the requests of one iteration share. The test plays the loop and the coordinator.</summary>
+public sealed class RequestBatchingSpec : ActorSpec
+{
+    private readonly ManualQueue _loop = new();
+
+    [Fact]
+    public void Requests_leave_in_order_in_one_message_and_their_replies_share_a_work_item()
+    {
+        var sender = new RequestSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
+        var replies = Reads(3).ConvertAll(read => sender.Send(read, default));
+        Assert.True(_loop.RunOne());
+        var entries = ExpectMsg<MessageBatch>().Entries;
+        Assert.Equal<object>(Reads(3), entries.Select(entry => entry.Message));
+
+        foreach (var entry in entries.Concat(entries)) entry.Sender.Tell(new ClientProtocol.Busy(default));
+        Assert.True(_loop.RunOne());
+        Assert.All(replies, reply => Assert.True(reply.IsCompletedSuccessfully));
+        Assert.False(_loop.RunOne());
+    }
+
+    [Fact]
+    public void A_reply_that_resumes_other_commands_does_not_delay_the_rest()
+    {
+        var sender = new RequestSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
+        var awaiting = new AwaitingCaller();
+        new LeaderRequest(awaiting, onlyReads: true).Start(sender, Reads(2)[0], default);
+        var other = sender.Send(Reads(2)[1], default);
+        Assert.True(_loop.RunOne());
+        foreach (var entry in ExpectMsg<MessageBatch>().Entries) entry.Sender.Tell(new ClientProtocol.Busy(default));
+
+        Assert.True(_loop.RunOne());
+        Assert.Equal((false, true), (awaiting.Task.IsCompleted, other.IsCompleted));
+        Assert.True(_loop.RunOne());
+        Assert.True(awaiting.Task.IsCompleted);
+    }
+
+    [Fact]
+    public void The_requests_of_NET_clients_form_batches_of_a_limited_size()
+    {
+        var (batcher, reads) = (new RequestBatcher(new Coordinators(TestActor), _loop), Reads(BatchProtocol.MaxEntries + 1));
+        foreach (var read in reads) batcher.Tell(read, TestActor);
+        Assert.Equal<object>(reads[..^1], ExpectMsg<MessageBatch>().Entries.Select(entry => entry.Message));
+        Assert.True(_loop.RunOne());
+        ExpectMsg(reads[^1]);
+    }
+
+    [Fact]
+    public async Task A_run_is_answered_in_order_and_holds_only_the_memory_of_unanswered_commands()
+    {
+        var (node, pipe, callers) = (new RequestMemory(1 << 30), new Pipe(), new List<IKeyCaller>());
+        var limits = new RespLimits { Memory = node };
+        var command = RespCommandGroup.Server.Sync("ONE", 2, CommandFlags.None, "", _ => RespReply.Ok) with { TryStart = Hold };
+        using var memory = new ConnectionMemory(limits);
+        using var metrics = new ListenerMetrics();
+        var pipeline =
+            new RespPipeline(TestAccounts.Table([command]), TestAccounts.Session(), pipe.Writer, limits, memory, metrics);
+        var writing = pipeline.WriteReplies(default);
+        var value = new string('v', 5000);
+        Reply[] replies = [Reply.Ok, Reply.None, new Reply.Bytes(Encoding.ASCII.GetBytes(value)), new Reply.Integer(-7)];
+        for (byte key = 0; key < replies.Length; key++)
+            await pipeline.Begin(new RespCommand("ONE", [new[] { key }]), hasMoreInput: true, default);
+        pipeline.EndRun();
+        Assert.Equal(replies.Length * memory.ReservationFor(0, 0, 0), node.Held);
+
+        for (var i = replies.Length - 1; i >= 0; i--) callers[i].OnOutcome(replies[i], pipeline.Time.GetTimestamp());
+        var expected = $"+OK\r\n$-1\r\n$5000\r\n{value}\r\n:-7\r\n";
+        Assert.Equal(expected, Encoding.ASCII.GetString((await pipe.Reader.ReadAtLeastAsync(expected.Length)).Buffer));
+        Assert.Equal(0, node.Held);
+        pipeline.Complete();
+        await writing;
+
+        bool Hold(RespRequest _, IKeyCaller caller)
+        {
+            callers.Add(caller);
+            return true;
+        }
+    }
+
+    [Fact]
+    public void No_memory_is_taken_ahead_once_half_is_in_use()
+    {
+        var node = new RequestMemory(1 << 20);
+        using var memory = new ConnectionMemory(new RespLimits { Memory = node });
+        Assert.True(memory.TryTake(node.Limit / 2, expectsMore: false));
+        Assert.False(memory.TryTake(1, expectsMore: true));
+        memory.Change(-node.Limit / 2);
+        Assert.Equal(0, node.Held);
+    }
+
+    private static List<ClientProtocol.Get> Reads(int count) =>
+    [
+        .. Enumerable.Range(1, count).Select(i => new ClientProtocol.Get(
+            new RequestId(1, (ulong)i), new BucketKey(BucketName.Default, Key.Of($"{i}")), HangGuard.Timeout)),
+    ];
+
+    private sealed class ManualQueue : IWorkQueue
+    {
+        private readonly Queue<IThreadPoolWorkItem> _work = new();
+
+        public void Post(IThreadPoolWorkItem work) => _work.Enqueue(work);
+
+        public void Defer(IThreadPoolWorkItem work) => Post(work);
+
+        public bool RunOne()
+        {
+            if (!_work.TryDequeue(out var work)) return false;
+            work.Execute();
+            return true;
+        }
+    }
+
+    private sealed class Coordinators(IActorRef actor) : MinimalActorRef, IBatchedAddress
+    {
+        public override ActorPath Path => actor.Path;
+
+        public override IActorRefProvider Provider => ((IInternalActorRef)actor).Provider;
+
+        public IActorRef Resolve(ref object message, ref IActorRef? sender) => actor;
+    }
+}
