@@ -1,3 +1,4 @@
+using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -39,8 +40,8 @@ internal static class BatchProtocol
         public PartitionId PartitionOf(int index) => Entries[index].Partition;
     }
 
-    /// <summary>The replies to some entries of a batch.</summary>
-    public sealed record EntryReplies(NodeId Node, EntryReply[] Replies) : IWireMessage;
+    /// <summary>The replies to some entries of a batch. Within a node, they may be messages without a wire format.</summary>
+    public sealed record EntryReplies(NodeId Node, EntryReply[] Replies) : IWireMessage, INoSerializationVerificationNeeded;
 
     public readonly record struct ReadEntry(PartitionId Partition, BucketKey Key);
 

@@ -11,6 +11,9 @@ internal abstract class MessageFormat(byte number, Type type)
     /// <summary>The number in decimal, because Akka.NET requires a string.</summary>
     public string Manifest { get; } = number.ToString(System.Globalization.CultureInfo.InvariantCulture);
 
+    /// <summary>Whether a decoded message shares no bytes with its source.</summary>
+    public bool CopiesBytes { get; init; }
+
     public abstract void Write(WireWriter writer, IWireMessage message);
 
     public abstract IWireMessage Read(ref WireReader reader);

@@ -80,6 +80,12 @@ internal static class ReplicaProtocol
 
         /// <summary>The leader's term; none for a write without a term, a repair or a hint.</summary>
         public Term Term { get; init; }
+
+        /// <summary>
+        /// The clocks that the leader read, for the key and each of <see cref="Others"/>; empty if the store has no condition.
+        /// The replica accepts it only if they cover its own. Sent from <see cref="ClusterVersion.V5"/>.
+        /// </summary>
+        public ImmutableArray<VersionVector> ReadClocks { get; init; } = [];
     }
 
     /// <summary>

@@ -26,7 +26,7 @@ internal static class WireCodec
         .. ReplicaFormats.All, .. ClientFormats.All, .. CommandFormats.All, .. ListingFormats.All, .. RegisterFormats.All,
         .. NodeFormats.All, .. BatchFormats.All, .. CountFormats.All, .. ReportFormats.All, .. CellFormats.All,
         .. HealthFormats.All, .. LeaderFormats.All, .. LogFormats.All, .. FormationFormats.All,
-        .. PubSubFormats.All,
+        .. PubSubFormats.All, .. EntryFormats.All,
     ];
 
     private static readonly FrozenDictionary<Type, MessageFormat> ByType = All.ToFrozenDictionary(format => format.Type);
@@ -74,6 +74,13 @@ internal static class WireCodec
     public static IWireMessage DecodeNumbered(ReadOnlyMemory<byte> bytes) =>
         bytes.IsEmpty ? throw WireReader.CutShort() : Decode(bytes.Span[0], bytes[1..]);
 
+    /// <summary>Like <see cref="DecodeNumbered"/>, but the caller may reuse the bytes afterwards.</summary>
+    public static IWireMessage DecodeTransient(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.Span is not [var number, .. var fields]) throw WireReader.CutShort();
+        return Decode(number, ByNumber[number] is { CopiesBytes: true } ? bytes[1..] : fields.ToArray());
+    }
+
     /// <exception cref="WireFormatException">The manifest is unknown, or the bytes are not a valid message.</exception>
     public static IWireMessage Decode(string manifest, ReadOnlyMemory<byte> bytes) =>
         byte.TryParse(manifest, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
@@ -105,6 +112,15 @@ internal static class WireCodec
                 or MessageFormat<ClientProtocol.StrongKeyRequest>)
             ? (ClientProtocol.ILeaderRequest)format.Read(ref reader)
             : throw new WireFormatException("Only writes, commands and requests on strong keys are routed to a leader.");
+
+    /// <summary>Reads a message inside <see cref="BatchProtocol.EntryReplies"/>.</summary>
+    /// <exception cref="WireFormatException">It is not a valid reply to a read or a store.</exception>
+    public static IWireMessage ReadReplicaReply(ref WireReader reader) =>
+        ByNumber[reader.Byte()] is { } format
+            and (MessageFormat<ReplicaProtocol.ReplicaRead> or MessageFormat<ReplicaProtocol.ReplicaRefused>
+                or MessageFormat<ReplicaProtocol.ReplicaStored>)
+            ? format.Read(ref reader)
+            : throw new WireFormatException("Only the reply to a read or a store answers an entry.");
 
     /// <summary>
     /// Returns the id of a client request that cannot be decoded, so that the client can be sent an error. A request starts with

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
 using KvStore.Core.Causality;
@@ -16,7 +18,9 @@ internal delegate T ReadItem<out T>(ref WireReader reader);
 /// </summary>
 internal ref struct WireReader(ReadOnlyMemory<byte> source)
 {
-    private static readonly string DefaultBucket = BucketName.Default.Value;
+    /// <summary>The last name that this thread has decoded. Consecutive messages usually have the same bucket.</summary>
+    [ThreadStatic]
+    private static BucketName _lastBucket;
 
     private readonly ReadOnlyMemory<byte> _source = source;
     private ReadOnlySpan<byte> _rest = source.Span;
@@ -29,8 +33,10 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
     public readonly void PassOverLaterFields()
     {
         if (_rest.Length > WireLimits.MaxLaterFields)
-            throw new WireFormatException(
-                $"{_rest.Length} bytes follow that this release does not know, more than {WireLimits.MaxLaterFields}");
+            throw TooLong(_rest.Length);
+
+        static WireFormatException TooLong(int bytes) =>
+            new($"{bytes} bytes follow that this release does not know, more than {WireLimits.MaxLaterFields}");
     }
 
     /// <summary>Checks the end of a format that allows no trailing fields.</summary>
@@ -41,6 +47,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
             throw new WireFormatException($"{_rest.Length} bytes are left over");
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public byte Byte()
     {
         if (_rest.IsEmpty)
@@ -50,18 +57,21 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
         return value;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Flag() => Byte() switch
     {
         0 => false,
         1 => true,
-        var other => throw new WireFormatException($"{other} is not a boolean"),
+        var other => throw Invalid(other, "boolean"),
     };
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong Number(ulong max = ulong.MaxValue)
     {
-        if (!ClockCodec.TryReadVarint(ref _rest, out var value))
-            throw CutShort();
-        return value <= max ? value : throw new WireFormatException($"{value} is more than {max}");
+        if (_rest is not [< 0x80 and var value, ..] || value > max)
+            return LongNumber(max);
+        _rest = _rest[1..];
+        return value;
     }
 
     public int Count(int max) => (int)Number((ulong)max);
@@ -70,9 +80,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
     public byte Choice(byte last, byte first = 0)
     {
         var value = Byte();
-        return value >= first && value <= last
-            ? value
-            : throw new WireFormatException($"{value} is outside the range {first} to {last}");
+        return value >= first && value <= last ? value : throw OutOfRange(value, first, last);
     }
 
     /// <summary>Reads a one-byte enumeration value.</summary>
@@ -80,18 +88,16 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
         where TEnum : struct, Enum
     {
         var number = Byte();
-        return Choices<TEnum>.ByNumber[number] ?? throw new WireFormatException($"{number} is not a valid {typeof(TEnum).Name}");
+        return Choices<TEnum>.ByNumber[number] ?? throw Invalid(number, typeof(TEnum).Name);
     }
 
     public ReadOnlyMemory<byte> Bytes(int max)
     {
-        var length = Count(max);
-        if (length > _rest.Length)
-            throw CutShort();
-        var value = _source.Slice(_source.Length - _rest.Length, length);
-        _rest = _rest[length..];
-        return value;
+        var length = Take(Count(max)).Length;
+        return _source.Slice(_source.Length - _rest.Length - length, length);
     }
+
+    public byte[] CopyOfBytes(int max) => Take(Count(max)).ToArray();
 
     public string Text(int max = WireLimits.MaxText)
     {
@@ -119,10 +125,10 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
         var count = Items(max, itemSize);
         if (count == 0)
             return [];
-        var items = ImmutableArray.CreateBuilder<T>(count);
+        var items = new T[count];
         for (var i = 0; i < count; i++)
-            items.Add(read(ref this));
-        return items.MoveToImmutable();
+            items[i] = read(ref this);
+        return ImmutableCollectionsMarshal.AsImmutableArray(items);
     }
 
     /// <summary>Reads a length-prefixed value, which may have unknown trailing fields even in the middle of a message.</summary>
@@ -134,14 +140,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
         return value;
     }
 
-    public NodeId Node()
-    {
-        if (_rest.Length < NodeId.Size)
-            throw CutShort();
-        var value = NodeId.Read(_rest);
-        _rest = _rest[NodeId.Size..];
-        return value;
-    }
+    public NodeId Node() => NodeId.Read(Take(NodeId.Size));
 
     public NodeId? NodeOrNone() => Node() is { IsNone: false } value ? value : null;
 
@@ -162,9 +161,17 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
     /// <summary>Reads a key whose bucket is encoded elsewhere.</summary>
     public Key BareKey() => KeyOf(Bytes(Core.Identity.Key.MaxLength));
 
-    public BucketName Bucket() => BucketName.TryCreate(BucketText(Bytes(BucketName.MaxLength).Span), out var name, out var wrong)
-        ? name
-        : throw new WireFormatException(wrong);
+    public BucketName Bucket()
+    {
+        var bytes = Take(Count(BucketName.MaxLength));
+        if (bytes.SequenceEqual("default"u8))
+            return BucketName.Default;
+        if (Ascii.Equals(bytes, _lastBucket.Value))
+            return _lastBucket;
+        return _lastBucket = BucketName.TryCreate(Encoding.Latin1.GetString(bytes), out var name, out var wrong)
+            ? name
+            : throw new WireFormatException(wrong);
+    }
 
     public BucketKey? KeyOrNone() => Flag() ? Key() : null;
 
@@ -172,9 +179,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
         TimeSpan.FromTicks(
             (long)Number((ulong)(WireLimits.MaxBudget.Ticks / TimeSpan.TicksPerMicrosecond)) * TimeSpan.TicksPerMicrosecond);
 
-    public SiblingSet State() => SiblingSetCodec.TryRead(Bytes(WireLimits.MaxState), out var set)
-        ? set
-        : throw new WireFormatException("the state of a key is damaged");
+    public SiblingSet State() => StateOf(Bytes(WireLimits.MaxState));
 
     public VersionVector Vector() =>
         ClockCodec.TryReadVector(ref _rest, out var vector) ? vector : throw new WireFormatException("a clock is damaged");
@@ -187,13 +192,35 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
 
     internal static WireFormatException CutShort() => new("the message is cut short");
 
-    /// <summary>Decodes a bucket name. Avoids allocating a string for the default bucket, which holds most keys.</summary>
-    private static string BucketText(ReadOnlySpan<byte> bytes) =>
-        Ascii.Equals(bytes, DefaultBucket) ? DefaultBucket : Encoding.Latin1.GetString(bytes);
+    internal static SiblingSet StateOf(ReadOnlyMemory<byte> bytes) =>
+        SiblingSetCodec.TryRead(bytes, out var set) ? set : throw new WireFormatException("the state of a key is damaged");
 
-    private static Key KeyOf(ReadOnlyMemory<byte> bytes) => Core.Identity.Key.TryCreate(bytes, out var key, out var wrong)
+    internal static Key KeyOf(ReadOnlyMemory<byte> bytes) => Core.Identity.Key.TryCreate(bytes, out var key, out var wrong)
         ? key
         : throw new WireFormatException(wrong);
+
+    // Formatting a message in place would make every call of a reading method set up the formatter's stack space.
+    private static WireFormatException Invalid(byte value, string type) => new($"{value} is not a valid {type}");
+
+    private static WireFormatException OutOfRange(ulong value, ulong first, ulong last) =>
+        new($"{value} is outside the range {first} to {last}");
+
+    private ulong LongNumber(ulong max)
+    {
+        if (!ClockCodec.TryReadVarint(ref _rest, out var value))
+            throw CutShort();
+        return value <= max ? value : throw OutOfRange(value, 0, max);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private ReadOnlySpan<byte> Take(int length)
+    {
+        if (length > _rest.Length)
+            throw CutShort();
+        var taken = _rest[..length];
+        _rest = _rest[length..];
+        return taken;
+    }
 
     private static class Choices<TEnum>
         where TEnum : struct, Enum

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
@@ -12,6 +13,9 @@ namespace KvStore.Wire;
 /// </summary>
 internal sealed class WireWriter
 {
+    /// <summary>The room left for a length that is not yet known. It fits 128 bytes to 16 KiB exactly.</summary>
+    private const int UsualPrefix = 2;
+
     private byte[] _buffer = new byte[2048];
     private int _length;
 
@@ -21,15 +25,24 @@ internal sealed class WireWriter
 
     public void Clear() => _length = 0;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Byte(byte value)
     {
-        Room(1)[0] = value;
-        _length++;
+        if (_length == _buffer.Length)
+            Grow(1);
+        _buffer[_length++] = value;
     }
 
     public void Flag(bool value) => Byte(value ? (byte)1 : (byte)0);
 
-    public void Number(ulong value) => _length += ClockCodec.WriteVarint(Room(ClockCodec.MaxVarint), value);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Number(ulong value)
+    {
+        if (value < 0x80)
+            Byte((byte)value);
+        else
+            LongNumber(value);
+    }
 
     public void Count(int value) => Number((ulong)value);
 
@@ -55,20 +68,12 @@ internal sealed class WireWriter
             write(this, item);
     }
 
-    /// <summary>
-    /// Writes a length-prefixed value, so that a later release can extend it even though other fields follow. The length is not
-    /// known in advance, so the value is written after room for the longest prefix and then moved down.
-    /// </summary>
+    /// <summary>Writes a length-prefixed value, so that a later release can extend it even though other fields follow.</summary>
     public void Enclosed<T>(T value, Action<WireWriter, T> write)
     {
-        var start = _length;
-        Room(ClockCodec.MaxVarint);
-        _length += ClockCodec.MaxVarint;
+        var start = BeginEnclosed();
         write(this, value);
-        var written = _buffer.AsSpan(start + ClockCodec.MaxVarint, _length - start - ClockCodec.MaxVarint);
-        var prefix = ClockCodec.WriteVarint(_buffer.AsSpan(start), (ulong)written.Length);
-        written.CopyTo(_buffer.AsSpan(start + prefix));
-        _length = start + prefix + written.Length;
+        EndEnclosed(start);
     }
 
     public void Node(NodeId value)
@@ -104,9 +109,12 @@ internal sealed class WireWriter
 
     public void Bucket(BucketName value)
     {
-        Span<byte> bucket = stackalloc byte[BucketName.MaxLength];
-        var length = Encoding.ASCII.GetBytes(value.Value, bucket);
-        Bytes(bucket[..length]);
+        var name = value.Value;
+        Count(name.Length);
+        var target = Room(name.Length);
+        for (var i = 0; i < name.Length; i++)
+            target[i] = (byte)name[i];
+        _length += name.Length;
     }
 
     public void KeyOrNone(BucketKey? value)
@@ -122,17 +130,18 @@ internal sealed class WireWriter
             (ulong)Math.Clamp(
                 value.Ticks / TimeSpan.TicksPerMicrosecond, 0, WireLimits.MaxBudget.Ticks / TimeSpan.TicksPerMicrosecond));
 
-    /// <summary>
-    /// Writes a length-prefixed state. The length is not known in advance, so the state is written after room for the longest
-    /// prefix and then moved down.
-    /// </summary>
+    /// <summary>Writes a length-prefixed state.</summary>
     public void State(SiblingSet value)
     {
-        var span = Room(checked((int)SiblingSetCodec.MaxSize(value)) + ClockCodec.MaxVarint);
-        var length = SiblingSetCodec.Write(span[ClockCodec.MaxVarint..], value);
-        var prefix = ClockCodec.WriteVarint(span, (ulong)length);
-        span.Slice(ClockCodec.MaxVarint, length).CopyTo(span[prefix..]);
-        _length += prefix + length;
+        if (value.Encoded.Bytes is { IsEmpty: false } encoded)
+        {
+            Bytes(encoded.Span);
+            return;
+        }
+
+        var start = BeginEnclosed();
+        _length += SiblingSetCodec.Write(Room(checked((int)SiblingSetCodec.MaxSize(value))), value);
+        EndEnclosed(start);
     }
 
     public void Vector(VersionVector value) =>
@@ -155,10 +164,38 @@ internal sealed class WireWriter
         Count(value.Failed);
     }
 
+    private void LongNumber(ulong value) => _length += ClockCodec.WriteVarint(Room(ClockCodec.MaxVarint), value);
+
+    /// <summary>Leaves room for a length, and returns the position of the value.</summary>
+    private int BeginEnclosed()
+    {
+        Room(UsualPrefix);
+        return _length += UsualPrefix;
+    }
+
+    /// <summary>Writes the length before the value. The value is moved if the length needs more or less room.</summary>
+    private void EndEnclosed(int start)
+    {
+        var length = _length - start;
+        var shift = 1 + int.Log2(length) / 7 - UsualPrefix;
+        if (shift != 0)
+        {
+            Room(shift);
+            _buffer.AsSpan(start, length).CopyTo(_buffer.AsSpan(start + shift));
+            _length += shift;
+        }
+        ClockCodec.WriteVarint(_buffer.AsSpan(start - UsualPrefix, UsualPrefix + shift), (ulong)length);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Span<byte> Room(int size)
     {
         if (_buffer.Length - _length < size)
-            Array.Resize(ref _buffer, Math.Max(checked(_length + size), 2 * _buffer.Length));
+            Grow(size);
         return _buffer.AsSpan(_length);
     }
+
+    /// <summary>Also leaves room for a longer prefix, so that it does not double the buffer of a large value.</summary>
+    private void Grow(int size) =>
+        Array.Resize(ref _buffer, Math.Max(checked(_length + size + ClockCodec.MaxVarint), 2 * _buffer.Length));
 }

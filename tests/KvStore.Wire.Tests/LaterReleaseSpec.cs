@@ -26,7 +26,7 @@ public sealed class LaterReleaseSpec
         // A release that appends a field also writes the empty fields before it, which this release omits.
         var omitted = new byte[message switch
         {
-            ReplicaProtocol.StoreReplica { Term.IsNone: true } => 1 + NodeId.Size,
+            ReplicaProtocol.StoreReplica store => (store.Term.IsNone ? 1 + NodeId.Size : 0) + 1,
             ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 2,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,
             ReplicaProtocol.ReplicaRead => 2,

@@ -3,11 +3,12 @@ using KvStore.Core.Links;
 
 namespace KvStore.Wire.Formats;
 
-/// <summary>The envelope of other messages: numbers 80 to 89 (81 is retired).</summary>
+/// <summary>The envelope of other messages: number 80 (81 is retired).</summary>
 internal static class BatchFormats
 {
     private const int MinItem = 3;
     private const byte PartFlag = 0x80;
+    private const byte EntriesFlag = 0x40;
 
     /// <summary>The maximum time to a message's deadline, in microseconds: one hour.</summary>
     private const ulong MaxLeft = 3_600_000_000;
@@ -26,7 +27,7 @@ internal static class BatchFormats
                 writer.Flag(batch.WantsAck);
                 writer.Number((ulong)batch.SentAt.Ticks);
                 writer.Count(batch.Items.Length);
-                foreach (var item in batch.Items)
+                foreach (ref readonly var item in batch.Items.AsSpan())
                     WriteItem(writer, item, batch.SentAt);
             },
             static (ref WireReader reader) => new(ReadBatch(ref reader))),
@@ -45,32 +46,35 @@ internal static class BatchFormats
     }
 
     /// <summary>Writes an item. The deadline is 1 plus the microseconds left when the batch was sent, or 0 for none.</summary>
-    private static void WriteItem(WireWriter writer, LinkItem item, TimeSpan sentAt)
+    private static void WriteItem(WireWriter writer, in LinkItem item, TimeSpan sentAt)
     {
-        writer.Byte((byte)((byte)item.Kind | (item.PartsOf != 0 || item.Kind == LinkItemKind.Part ? PartFlag : 0)));
+        var isPart = item.PartsOf != 0 || item.Kind == LinkItemKind.Part;
+        writer.Byte((byte)((byte)item.Kind | (isPart ? PartFlag : 0) | (item.Entries > 0 ? EntriesFlag : 0)));
         writer.Number(item.Correlation);
         writer.Number(
             item.Due == TimeSpan.MaxValue ? 0 : 1 + (ulong)Math.Max(0, (item.Due - sentAt).Ticks / TimeSpan.TicksPerMicrosecond));
-        if (item.PartsOf != 0 || item.Kind == LinkItemKind.Part)
+        if (isPart)
         {
             writer.Number(item.PartsOf);
             writer.Count(item.Offset);
         }
 
+        if (item.Entries > 0)
+            writer.Count(item.Entries);
         writer.Bytes(item.Body.Span);
     }
 
     private static LinkItem ReadItem(ref WireReader reader, TimeSpan sentAt)
     {
-        var kind = reader.Byte();
-        var isPart = (kind & PartFlag) != 0;
-        if ((kind & ~PartFlag) > (byte)LinkItemKind.Part)
-            throw new WireFormatException($"{kind} is not a message kind");
+        var flags = reader.Byte();
+        var (kind, isPart) = ((LinkItemKind)(flags & ~(PartFlag | EntriesFlag)), (flags & PartFlag) != 0);
+        if (kind > LinkItemKind.Part)
+            throw new WireFormatException($"{flags} is not a message kind");
         var correlation = reader.Number();
         var left = reader.Number(MaxLeft);
         var due = left == 0 ? TimeSpan.MaxValue : sentAt + TimeSpan.FromTicks((long)(left - 1) * TimeSpan.TicksPerMicrosecond);
         var (partsOf, offset) = isPart ? (reader.Number(), reader.Count(WireLimits.MaxMessage)) : (0, 0);
-        return new LinkItem(
-            (LinkItemKind)(kind & ~PartFlag), correlation, due, partsOf, offset, reader.Bytes(WireLimits.MaxPart));
+        var entries = (ushort)((flags & EntriesFlag) != 0 ? reader.Count(BatchProtocol.MaxEntries) : 0);
+        return new LinkItem(kind, correlation, due, partsOf, offset, reader.Bytes(WireLimits.MaxPart)) { Entries = entries };
     }
 }

@@ -93,8 +93,8 @@ internal static class ClientFormats
                 reader.Tally(),
                 reader.Flag() ? reader.Dot() : null)
             {
-                Context = reader.Bytes(WireLimits.MaxContext),
-            }),
+                Context = reader.CopyOfBytes(WireLimits.MaxContext),
+            }) { CopiesBytes = true },
         new MessageFormat<ClientProtocol.Busy>(
             10,
             static (writer, message) => writer.Request(message.Request),

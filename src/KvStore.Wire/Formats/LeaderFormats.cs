@@ -19,12 +19,7 @@ internal static class LeaderFormats
 
     public static Term Term(this ref WireReader reader) => new(reader.Number(long.MaxValue), reader.Node());
 
-    /// <summary>Writes a trailing field, which is omitted below cluster version 4.</summary>
-    public static void LaterTerm(this WireWriter writer, Term term)
-    {
-        if (!term.IsNone) writer.Term(term);
-    }
-
+    /// <summary>Reads a trailing field, which is omitted below cluster version 4.</summary>
     public static Term LaterTerm(this ref WireReader reader) => reader.HasMore ? reader.Term() : default;
 
     private static IEnumerable<MessageFormat> Routing() =>

@@ -14,22 +14,7 @@ internal static class ReplicaFormats
 
     private static IEnumerable<MessageFormat> Data() =>
     [
-        new MessageFormat<ReplicaProtocol.StoreReplica>(
-            1,
-            static (writer, message) =>
-            {
-                writer.Epoch(message.Epoch);
-                writer.Partition(message.Partition);
-                writer.Key(message.Key);
-                writer.State(message.Set);
-                writer.NodeOrNone(message.FallbackFor);
-                writer.Budget(message.Budget);
-                writer.LaterReplies(message.Answers);
-                writer.KeyStates(message.Others.IsEmpty ? Array.Empty<KeyState>() : message.Others);
-                writer.Flag(message.OnlyRemoves);
-                writer.LaterTerm(message.Term);
-            },
-            ReadStore),
+        new MessageFormat<ReplicaProtocol.StoreReplica>(1, WriteStore, ReadStore),
         new MessageFormat<ReplicaProtocol.ReadReplica>(
             2,
             static (writer, message) =>
@@ -55,7 +40,7 @@ internal static class ReplicaFormats
                 writer.Node(message.Node);
                 writer.Flag(message.Durable);
             },
-            static (ref WireReader reader) => new(reader.Node(), reader.Flag())),
+            static (ref WireReader reader) => new(reader.Node(), reader.Flag())) { CopiesBytes = true },
         new MessageFormat<ReplicaProtocol.ReplicaRead>(4, WriteRead, ReadRead),
         new MessageFormat<ReplicaProtocol.ReplicaRefused>(
             5,
@@ -190,7 +175,22 @@ internal static class ReplicaFormats
         writer.Epoch(epoch);
     }
 
-    private static ReplicaProtocol.StoreReplica ReadStore(ref WireReader reader)
+    public static void WriteStore(WireWriter writer, ReplicaProtocol.StoreReplica message)
+    {
+        writer.Epoch(message.Epoch);
+        writer.Partition(message.Partition);
+        writer.Key(message.Key);
+        writer.State(message.Set);
+        writer.NodeOrNone(message.FallbackFor);
+        writer.Budget(message.Budget);
+        writer.LaterReplies(message.Answers);
+        writer.KeyStates(message.Others.IsEmpty ? Array.Empty<KeyState>() : message.Others);
+        writer.Flag(message.OnlyRemoves);
+        if (!message.Term.IsNone || !message.ReadClocks.IsEmpty) writer.Term(message.Term);
+        if (!message.ReadClocks.IsEmpty) writer.List(message.ReadClocks, static (target, clock) => target.Vector(clock));
+    }
+
+    public static ReplicaProtocol.StoreReplica ReadStore(ref WireReader reader)
     {
         var (epoch, partition, key, state) = (reader.Epoch(), reader.Partition(), reader.Key(), reader.State());
         var (fallbackFor, budget) = (reader.NodeOrNone(), reader.Budget());
@@ -198,9 +198,13 @@ internal static class ReplicaFormats
         var (answers, others, onlyRemoves) = (reader.LaterReplies(), reader.KeyStates(), reader.HasMore && reader.Flag());
         if (!others.IsEmpty && others.Select(static other => other.Key).Append(key).Distinct().Count() <= others.Length)
             throw new WireFormatException("A key is stored twice in one batch.");
+        var term = reader.LaterTerm();
+        var clocks = reader.HasMore ? reader.List(1 + others.Length, 1, static (ref WireReader source) => source.Vector()) : [];
+        if (!clocks.IsEmpty && clocks.Length <= others.Length)
+            throw new WireFormatException("A conditional store needs a clock for each key.");
         return new(epoch, partition, key, state, fallbackFor, budget)
         {
-            Answers = answers, Others = others, OnlyRemoves = onlyRemoves, Term = reader.LaterTerm(),
+            Answers = answers, Others = others, OnlyRemoves = onlyRemoves, Term = term, ReadClocks = clocks,
         };
     }
 

@@ -194,7 +194,7 @@ internal sealed class LinkWorld
                 case LinkEffect<long>.Send send:
                     Sent.Add(send.Batch);
                     world.Traffic = (world.Traffic.Batches + 1, world.Traffic.Items + send.Batch.Items.Length);
-                    Send((peer, now, effects) => peer.OnBatch(send.Batch, now, effects));
+                    Send((peer, now, effects) => Other.Receive(peer, send.Batch, now, effects));
                     break;
                 case LinkEffect<long>.StartLingerTimer gather:
                     world.After(gather.After, () => DoIf(link, (l, now, effects) => l.OnLingerElapsed(now, effects)));
@@ -202,16 +202,8 @@ internal sealed class LinkWorld
                 case LinkEffect<long>.SendSoon:
                     world.After(TimeSpan.Zero, () => DoIf(link, (l, now, effects) => l.OnFlush(now, effects)));
                     break;
-                case LinkEffect<long>.Deliver deliver:
-                    Hear(link, deliver);
-                    break;
                 case LinkEffect<long>.Overload overload:
                     Do((l, _, effects) => l.Answer(overload.Request, Array.Empty<byte>(), must: true, effects));
-                    break;
-                case LinkEffect<long>.Answered answered:
-                    var number = answered.Body.IsEmpty ? -1 : BinaryPrimitives.ReadInt64LittleEndian(answered.Body.Span);
-                    Fates[answered.Ask].Add(
-                        number == answered.Ask ? "answered" : number == -1 ? "overload" : $"answered as {number}");
                     break;
                 case LinkEffect<long>.Failed failed:
                     Fates[failed.Ask].Add(failed.WasSent ? "lost" : "undone");
@@ -228,17 +220,33 @@ internal sealed class LinkWorld
             }
         }
 
-        private void Hear(PeerLink<long> link, LinkEffect<long>.Deliver deliver)
+        private void Receive(PeerLink<long> link, LinkBatch batch, TimeSpan now, List<LinkEffect<long>> effects)
         {
-            var span = deliver.Body.Span;
+            var accepted = new List<LinkItem>();
+            link.OnBatch(batch, now, accepted, effects);
+            foreach (var item in accepted)
+            {
+                if (item.Kind != LinkItemKind.Answer)
+                    Hear(link, new LinkRequestId(batch.Process, item.Correlation), item);
+                else if (link.OnAnswer(item.Correlation, item.Entries, out var ask))
+                {
+                    var number = item.Body.IsEmpty ? -1 : BinaryPrimitives.ReadInt64LittleEndian(item.Body.Span);
+                    Fates[ask].Add(number == ask ? "answered" : number == -1 ? "overload" : $"answered as {number}");
+                }
+            }
+        }
+
+        private void Hear(PeerLink<long> link, LinkRequestId request, LinkItem item)
+        {
+            var span = item.Body.Span;
             Heard.Add((BinaryPrimitives.ReadInt64LittleEndian(span),
                 TimeSpan.FromTicks(BinaryPrimitives.ReadInt64LittleEndian(span[8..])),
                 TimeSpan.FromTicks(BinaryPrimitives.ReadInt64LittleEndian(span[16..]))));
             if (!Answers)
                 return;
-            var answer = deliver.Body[..8].ToArray();
+            var answer = item.Body[..8].ToArray();
             world.After(world.Latency, () => DoIf(
-                link, (l, _, effects) => l.Answer(deliver.Request, answer, must: false, effects)));
+                link, (l, _, effects) => l.Answer(request, answer, must: false, effects)));
         }
 
         private void DoIf(PeerLink<long> link, Action<PeerLink<long>, TimeSpan, List<LinkEffect<long>>> step)

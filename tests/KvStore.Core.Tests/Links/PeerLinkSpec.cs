@@ -289,8 +289,8 @@ public sealed class PeerLinkSpec
         var late = NextBatch(1);
         world.Right.Start();
         world.RunFor(3 * Second);
-        Assert.True(world.Left.Link.OnBatch(NextBatch(2), world.Now, []));
-        Assert.False(world.Left.Link.OnBatch(late, world.Now, []));
+        Assert.True(world.Left.Link.OnBatch(NextBatch(2), world.Now, [], []));
+        Assert.False(world.Left.Link.OnBatch(late, world.Now, [], []));
     }
 
     [Fact]

@@ -15,8 +15,9 @@ public sealed class MessageBodiesSpec
             List<(ReadOnlyMemory<byte> Body, byte[] Expected)> queued = [], held = [];
             for (var step = 0UL; step < 2_000; step++)
             {
+                var large = step % 8 == 0 ? MessageBodies.MaxBuffered : 5_000;
                 var message = new ClientProtocol.CommandDone(
-                    new RequestId(1, step), default, default, new byte[random.Next(20) == 0 ? 5_000 : random.Next(900)]);
+                    new RequestId(1, step), default, default, new byte[random.Next(20) == 0 ? large : random.Next(900)]);
                 queued.Add((bodies.Encode(message), WireCodec.EncodeNumbered(message)));
                 if (random.Next(50) > 0) continue;
                 Assert.All(queued, one => Assert.Equal(one.Expected, one.Body.ToArray()));

@@ -93,7 +93,7 @@ internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, 
         _isPlanned = false;
         if (!IsSilent && !_isOver && _coming.TryDequeue(out var next))
         {
-            if (next.Frame is { } frame) _link.Tell(new ConnectionMessage(WireCodec.DecodeNumbered(frame), pooled: null), this);
+            if (next.Frame is { } frame) _link.Tell(ConnectionMessage.Decode(frame, pooled: null), this);
             else Finish();
         }
         PlanArrival();

@@ -46,25 +46,15 @@ internal abstract record LinkEffect<TAsk>
     }
 
     /// <summary>
-    /// Deliver a message to this node. Reply to a request by calling Answer. <paramref name="Until"/> is the sender's deadline on
-    /// the local clock.
-    /// </summary>
-    public sealed record Deliver(LinkItemKind Kind, LinkRequestId Request, ReadOnlyMemory<byte> Body, TimeSpan Until)
-        : LinkEffect<TAsk>;
-
-    /// <summary>
     /// Reply to this request with a refusal immediately, because too many of the peer's requests are unanswered.
     /// </summary>
-    public sealed record Overload(LinkRequestId Request, ReadOnlyMemory<byte> Body) : LinkEffect<TAsk>;
-
-    /// <summary>A request received its reply.</summary>
-    public sealed record Answered(TAsk Ask, ReadOnlyMemory<byte> Body) : LinkEffect<TAsk>;
+    public sealed record Overload(LinkRequestId Request, LinkItem Item) : LinkEffect<TAsk>;
 
     /// <summary>
-    /// A request will get no reply. If it was sent (<paramref name="WasSent"/>), it may have taken effect; otherwise it certainly
-    /// has not.
+    /// A request will get no reply for its open entries. If it was sent (<paramref name="WasSent"/>), it may have taken effect;
+    /// otherwise it certainly has not.
     /// </summary>
-    public sealed record Failed(TAsk Ask, bool WasSent) : LinkEffect<TAsk>;
+    public sealed record Failed(TAsk Ask, bool WasSent, int OpenEntries) : LinkEffect<TAsk>;
 
     /// <summary>The handshake is complete, and the link is open.</summary>
     public sealed record Opened(PeerIdentity Peer) : LinkEffect<TAsk>;

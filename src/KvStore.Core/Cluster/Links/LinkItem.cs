@@ -30,10 +30,22 @@ internal readonly record struct LinkItem(
     /// <summary>The approximate size of an item without its body, in bytes.</summary>
     public const int Overhead = 24;
 
+    /// <summary>
+    /// The number of entries that a request has, or that a reply answers. It is 0 for a request without entries, and for a reply
+    /// that ends its request.
+    /// </summary>
+    public ushort Entries { get; init; }
+
+    /// <summary>The body in decoded form, if the connection has decoded it. The link only passes it on.</summary>
+    public object? Decoded { get; init; }
+
+    /// <summary>The number of requests or replies that the item stands for, in limits and metrics.</summary>
+    public int Weight => Math.Max(1, (int)Entries);
+
     /// <summary>The size that counts toward the limits, in bytes.</summary>
     public int Size => Body.Length + Overhead;
 
     /// <summary>Returns an item that contains an entire message.</summary>
-    public static LinkItem Of(LinkItemKind kind, ulong correlation, TimeSpan due, ReadOnlyMemory<byte> body) =>
-        new(kind, correlation, due, PartsOf: 0, Offset: 0, body);
+    public static LinkItem Of(LinkItemKind kind, ulong correlation, TimeSpan due, ReadOnlyMemory<byte> body, int entries = 0) =>
+        new(kind, correlation, due, PartsOf: 0, Offset: 0, body) { Entries = (ushort)entries };
 }

@@ -20,7 +20,10 @@ public sealed record LinkOptions
     /// </summary>
     public int MaxInFlight { get; init; } = 4;
 
-    /// <summary>The maximum number of pending requests to one peer. Further requests are refused immediately.</summary>
+    /// <summary>
+    /// The number of pending requests to one peer at which further ones are refused immediately. A request for many keys counts
+    /// once for each.
+    /// </summary>
     public int MaxAsks { get; init; } = 4096;
 
     /// <summary>

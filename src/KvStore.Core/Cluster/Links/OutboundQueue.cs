@@ -7,10 +7,10 @@ namespace KvStore.Core.Links;
 /// The bounded queue of messages to one peer. Messages are sent immediately while the link is idle, and are buffered into batches
 /// while the window is full.
 /// <para>Owned by the <see cref="PeerLink{TAsk}"/>; not thread-safe.</para>
-/// <para>Invariants: (1) at most <see cref="LinkOptions.MaxAsks"/> requests are pending, and at most
+/// <para>Invariants: (1) no request is admitted while <see cref="LinkOptions.MaxAsks"/> entries are pending, and at most
 /// <see cref="LinkOptions.MaxBytes"/> are queued or in flight; (2) nothing is buffered for longer than
 /// <see cref="LinkOptions.MaxGather"/>, so a lost acknowledgment delays the link but does not stall it; (3) a request ends
-/// exactly once, by reply, failure or expiry; (4) a large message delays a small one by at most one part.</para>
+/// exactly once, by its last reply, failure or expiry; (4) a large message delays a small one by at most one part.</para>
 /// </summary>
 /// <param name="options">The limits and timing.</param>
 /// <param name="restarts">The number of times that this process has lost the link's state. It keeps sequence numbers unique
@@ -31,13 +31,16 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     private long _inFlightBytes;
     private TimeSpan? _lingeringSince;
 
-    public int Asks => _asks.Count;
+    /// <summary>The number of entries that await a reply.</summary>
+    public int Asks { get; private set; }
 
     /// <summary>The time at which the oldest pending request was queued; null if there is none.</summary>
     public TimeSpan? OldestAskAt
     {
         get
         {
+            if (Asks == 0)
+                _oldestCorrelation = _lastCorrelation + 1;
             for (; _oldestCorrelation <= _lastCorrelation; _oldestCorrelation++)
             {
                 if (_asks.TryGetValue(_oldestCorrelation, out var oldest))
@@ -52,16 +55,17 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
 
     public bool HasRoom(int bytes) => _queuedBytes + _inFlightBytes + bytes + LinkItem.Overhead <= options.MaxBytes;
 
-    public bool HasRoomForAsk(int bytes) => _asks.Count < options.MaxAsks && HasRoom(bytes);
+    public bool HasRoomForAsk(int bytes) => Asks < options.MaxAsks && HasRoom(bytes);
 
-    public void Ask(TAsk ask, TimeSpan now, TimeSpan due, ReadOnlyMemory<byte> body)
+    public void Ask(TAsk ask, TimeSpan now, TimeSpan due, ReadOnlyMemory<byte> body, int entries)
     {
-        var correlation = ++_lastCorrelation;
-        _asks.Add(correlation, new Waiting { Ask = ask, QueuedAt = now, Due = due });
-        Enqueue(LinkItem.Of(LinkItemKind.Ask, correlation, due, body));
+        var item = LinkItem.Of(LinkItemKind.Ask, ++_lastCorrelation, due, body, entries);
+        _asks.Add(item.Correlation, new Waiting { Ask = ask, QueuedAt = now, Due = due, Open = item.Weight });
+        Asks += item.Weight;
+        Enqueue(item);
     }
 
-    public void Enqueue(LinkItem item)
+    public void Enqueue(in LinkItem item)
     {
         if (item.Body.Length <= options.MaxBatchBytes)
         {
@@ -123,11 +127,18 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
         return _inFlight.Count < before;
     }
 
-    /// <summary>Removes the request that a reply belongs to. Returns false if it is no longer pending.</summary>
-    public bool TryEnd(ulong correlation, out TAsk? ask)
+    /// <summary>Marks some entries of a request as answered, or all for 0. Returns false if it is no longer pending.</summary>
+    public bool TryAnswer(ulong correlation, int entries, out TAsk? ask)
     {
-        var found = _asks.Remove(correlation, out var waiting);
-        ask = found ? waiting.Ask : default;
+        var found = End(correlation, out var waiting);
+        ask = waiting.Ask;
+        if (entries > 0 && entries < waiting.Open)
+        {
+            waiting.Open -= entries;
+            _asks.Add(correlation, waiting);
+            Asks += waiting.Open;
+        }
+
         return found;
     }
 
@@ -135,7 +146,7 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     public int Expire(TimeSpan now)
     {
         var overdue = _asks.Where(ask => ask.Value.Due <= now).Select(ask => ask.Key).ToList();
-        overdue.ForEach(correlation => _asks.Remove(correlation));
+        overdue.ForEach(correlation => End(correlation, out _));
         return overdue.Count;
     }
 
@@ -151,8 +162,8 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
         foreach (var part in _parts)
         {
             _queuedBytes -= part.Size;
-            if (part.Kind == LinkItemKind.Ask && TryEnd(part.Correlation, out var ask))
-                effects.Add(new LinkEffect<TAsk>.Failed(ask!, WasSent: false));
+            if (part.Kind == LinkItemKind.Ask && End(part.Correlation, out var ask))
+                effects.Add(new LinkEffect<TAsk>.Failed(ask.Ask, WasSent: false, ask.Open));
         }
 
         _parts.Clear();
@@ -206,7 +217,7 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
             _unsplitBytes -= item.Size;
             _queuedBytes -= item.Size;
             if (item.Due <= now)
-                expired++;
+                expired += item.Weight;
             else
                 Add(items, item, ref bytes);
             if (item.Kind == LinkItemKind.Ask)
@@ -225,16 +236,23 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
         return items.DrainToImmutable();
     }
 
-    private static void Add(ImmutableArray<LinkItem>.Builder items, LinkItem item, ref int bytes)
+    private static void Add(ImmutableArray<LinkItem>.Builder items, in LinkItem item, ref int bytes)
     {
         items.Add(item);
         bytes += item.Size;
     }
 
+    private bool End(ulong correlation, out Waiting waiting)
+    {
+        var found = _asks.Remove(correlation, out waiting);
+        Asks -= waiting.Open;
+        return found;
+    }
+
     private void MarkSent(ulong correlation, bool isExpired)
     {
         if (isExpired)
-            _asks.Remove(correlation);
+            End(correlation, out _);
         ref var ask = ref CollectionsMarshal.GetValueRefOrNullRef(_asks, correlation);
         if (!System.Runtime.CompilerServices.Unsafe.IsNullRef(ref ask))
             ask.Sent = true;
@@ -244,8 +262,8 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     {
         foreach (var (correlation, ask) in _asks.Where(ask => isLost(ask.Value)).OrderBy(ask => ask.Key).ToList())
         {
-            _asks.Remove(correlation);
-            effects.Add(new LinkEffect<TAsk>.Failed(ask.Ask, ask.Sent));
+            End(correlation, out _);
+            effects.Add(new LinkEffect<TAsk>.Failed(ask.Ask, ask.Sent, ask.Open));
         }
     }
 
@@ -256,6 +274,9 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
         public TimeSpan QueuedAt { get; init; }
 
         public TimeSpan Due { get; init; }
+
+        /// <summary>The number of entries without a reply.</summary>
+        public int Open { get; set; }
 
         public bool Sent { get; set; }
     }

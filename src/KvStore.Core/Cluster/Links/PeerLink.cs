@@ -27,7 +27,6 @@ internal sealed class PeerLink<TAsk>(
 {
     private readonly PeerStarts _starts = starts ?? new PeerStarts();
     private readonly OutboundQueue<TAsk> _outgoing = new(options, restarts);
-    private readonly List<LinkItem> _accepted = [];
     private InboundStream<TAsk> _incoming = new(options);
     private PeerIdentity? _peer;
     private State _state = State.Handshake;
@@ -52,7 +51,7 @@ internal sealed class PeerLink<TAsk>(
     /// <summary>Whether the handshake has failed or timed out, so that messages to the peer fail immediately.</summary>
     public bool IsClosed => _state == State.Closed;
 
-    /// <summary>The number of requests that await the peer's reply.</summary>
+    /// <summary>The number of requests or entries that await the peer's reply.</summary>
     public int Asks => _outgoing.Asks;
 
     /// <inheritdoc cref="OutboundQueue{TAsk}.OldestAskAt"/>
@@ -61,7 +60,7 @@ internal sealed class PeerLink<TAsk>(
     /// <summary>Whether any message is queued. The link keeps no body of a message that it has sent.</summary>
     public bool HasQueued => !_outgoing.IsEmpty;
 
-    /// <summary>The number of the peer's requests that await this node's reply.</summary>
+    /// <summary>The number of the peer's requests or entries that await this node's reply.</summary>
     public int Unanswered => _incoming.Unanswered;
 
     public void Start(TimeSpan now, List<LinkEffect<TAsk>> effects) => SendHello(now, effects);
@@ -72,13 +71,15 @@ internal sealed class PeerLink<TAsk>(
     /// <param name="budget">The time that the requester waits for the reply.</param>
     /// <param name="now">The monotonic clock.</param>
     /// <param name="effects">Receives the effects.</param>
-    public LinkAdmission Ask(TAsk ask, ReadOnlyMemory<byte> body, TimeSpan budget, TimeSpan now, List<LinkEffect<TAsk>> effects)
+    /// <param name="entries">The number of its entries, which may be answered separately; 0 if it has none.</param>
+    public LinkAdmission Ask(
+        TAsk ask, ReadOnlyMemory<byte> body, TimeSpan budget, TimeSpan now, List<LinkEffect<TAsk>> effects, int entries = 0)
     {
         if (_state == State.Closed)
             return LinkAdmission.Unreachable;
         if (!_outgoing.HasRoomForAsk(body.Length))
             return LinkAdmission.Busy;
-        _outgoing.Ask(ask, now, now + (budget < options.MaxWait ? budget : options.MaxWait), body);
+        _outgoing.Ask(ask, now, now + (budget < options.MaxWait ? budget : options.MaxWait), body, entries);
         SendSoon(effects);
         return LinkAdmission.Taken;
     }
@@ -97,18 +98,19 @@ internal sealed class PeerLink<TAsk>(
 
     /// <summary>
     /// Queues the reply to a delivered request, or does nothing if the request has expired. If the result is Busy, reply with a
-    /// refusal instead and set <paramref name="must"/>, which bypasses the size limit.
+    /// small message instead and set <paramref name="must"/>, which bypasses the size limit. A reply to only some of the
+    /// <paramref name="entries"/> leaves the request open.
     /// </summary>
     public LinkAdmission Answer(
-        LinkRequestId request, ReadOnlyMemory<byte> body, bool must, List<LinkEffect<TAsk>> effects)
+        LinkRequestId request, ReadOnlyMemory<byte> body, bool must, List<LinkEffect<TAsk>> effects, int entries = 0)
     {
         if (_state == State.Closed || request.Process != _peer?.Process)
             return LinkAdmission.Unreachable;
         if (!must && !_outgoing.HasRoom(body.Length))
             return LinkAdmission.Busy;
-        if (!_incoming.TryCompleteRequest(request.Correlation) && !must)
+        if (!_incoming.TryAnswer(request.Correlation, entries) && !must)
             return LinkAdmission.Taken;
-        _outgoing.Enqueue(LinkItem.Of(LinkItemKind.Answer, request.Correlation, TimeSpan.MaxValue, body));
+        _outgoing.Enqueue(LinkItem.Of(LinkItemKind.Answer, request.Correlation, TimeSpan.MaxValue, body, entries));
         SendSoon(effects);
         return LinkAdmission.Taken;
     }
@@ -188,8 +190,11 @@ internal sealed class PeerLink<TAsk>(
             SendHello(now, effects);
     }
 
-    /// <summary>Returns false if the batch is discarded, because it is from or for another process.</summary>
-    public bool OnBatch(LinkBatch batch, TimeSpan now, List<LinkEffect<TAsk>> effects)
+    /// <summary>
+    /// Adds the batch's messages to <paramref name="accepted"/>, with deadlines on the local clock. The driver delivers them, and
+    /// passes each reply to <see cref="OnAnswer"/>. Returns false if the batch is from or for another process, and is discarded.
+    /// </summary>
+    public bool OnBatch(LinkBatch batch, TimeSpan now, List<LinkItem> accepted, List<LinkEffect<TAsk>> effects)
     {
         if (_peer is null || batch.Process != _peer.Process || batch.To != self.Process)
         {
@@ -199,10 +204,7 @@ internal sealed class PeerLink<TAsk>(
             return false;
         }
 
-        var expired = _incoming.OnBatch(batch, now, _accepted, effects);
-        foreach (var item in _accepted)
-            Dispatch(item, effects);
-        _accepted.Clear();
+        var expired = _incoming.OnBatch(batch, now, accepted, effects);
         if (expired > 0)
             effects.Add(new LinkEffect<TAsk>.Expired(expired, WereSent: true));
         if (_outgoing.OnAcknowledged(batch.Acknowledged))
@@ -211,6 +213,9 @@ internal sealed class PeerLink<TAsk>(
             SendSoon(effects);
         return true;
     }
+
+    /// <inheritdoc cref="OutboundQueue{TAsk}.TryAnswer"/>
+    public bool OnAnswer(ulong correlation, int entries, out TAsk? ask) => _outgoing.TryAnswer(correlation, entries, out ask);
 
     /// <summary>
     /// Sends the queued messages once the link's actor has processed its pending input. If the peer awaits an acknowledgment and
@@ -299,15 +304,6 @@ internal sealed class PeerLink<TAsk>(
             _outgoing.OnPeerReplaced(effects);
         if (!isFirst && IsOpen)
             Break("the peer has restarted", now, effects);
-    }
-
-    private void Dispatch(LinkItem item, List<LinkEffect<TAsk>> effects)
-    {
-        if (item.Kind != LinkItemKind.Answer)
-            effects.Add(new LinkEffect<TAsk>.Deliver(
-                item.Kind, new LinkRequestId(_peer!.Process, item.Correlation), item.Body, item.Due));
-        else if (_outgoing.TryEnd(item.Correlation, out var ask))
-            effects.Add(new LinkEffect<TAsk>.Answered(ask!, item.Body));
     }
 
     private void SendSoon(List<LinkEffect<TAsk>> effects)

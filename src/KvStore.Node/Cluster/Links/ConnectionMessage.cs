@@ -1,5 +1,7 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 using Akka.Actor;
+using KvStore.Core.Links;
 using KvStore.Wire;
 
 namespace KvStore.Node.Links;
@@ -12,9 +14,34 @@ internal sealed class ConnectionMessage(IWireMessage content, byte[]? pooled) : 
 {
     public IWireMessage Content => content;
 
+    /// <summary>Decodes a frame and the unsplit messages in it, which spares the link's actor that work.</summary>
+    /// <exception cref="WireFormatException">The frame is not a valid message.</exception>
+    public static ConnectionMessage Decode(ReadOnlyMemory<byte> frame, byte[]? pooled)
+    {
+        var decoded = WireCodec.DecodeNumbered(frame);
+        if (decoded is NodeProtocol.Batch batch) DecodeItems(ImmutableCollectionsMarshal.AsArray(batch.Content.Items));
+        return new ConnectionMessage(decoded, pooled);
+    }
+
     /// <summary>Returns the bytes to the pool. Call it once, and do not read the content's bytes afterwards.</summary>
     public void Release()
     {
         if (pooled is not null) ArrayPool<byte>.Shared.Return(pooled);
+    }
+
+    private static void DecodeItems(Span<LinkItem> items)
+    {
+        try
+        {
+            foreach (ref var item in items)
+            {
+                if (item.Kind != LinkItemKind.Part && item.PartsOf == 0)
+                    item = item with { Decoded = WireCodec.DecodeTransient(item.Body) };
+            }
+        }
+        catch (WireFormatException)
+        {
+            // The link decodes the remaining items, and reports this one.
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using KvStore.Core.Links;
 
 namespace KvStore.Node.Links;
 
@@ -29,17 +30,19 @@ public sealed class LinkCounters
     /// <summary>The number of requests that failed because their connection closed.</summary>
     public long Lost => _lost.Value;
 
-    internal void OnSent(int items)
+    internal void OnSent(LinkBatch batch)
     {
+        var items = 0;
+        foreach (ref readonly var item in batch.Items.AsSpan()) items += item.Weight;
         _messages.Add(1);
         _items.Add(items);
     }
 
     internal void OnExpired(int items) => _expired.Add(items);
 
-    internal void OnRefused() => _refused.Add(1);
+    internal void OnRefused(int items) => _refused.Add(items);
 
-    internal void OnLost() => _lost.Add(1);
+    internal void OnLost(int items) => _lost.Add(items);
 
     private sealed class Metric(string name, string description)
     {

@@ -97,7 +97,7 @@ internal sealed class LinkDispatcher
         set => _storage = value;
     }
 
-    /// <summary>Finds a replica directly, bypassing <see cref="Replicas"/>.</summary>
+    /// <summary>Finds a replica directly, bypassing <see cref="Replicas"/>. It also takes the requests with entries.</summary>
     public ReplicaTable? Table
     {
         get => _table;
@@ -113,13 +113,15 @@ internal sealed class LinkDispatcher
     /// <summary>Returns the recipient of a message, or null if there is none.</summary>
     public IActorRef? For(IWireMessage message) => message switch
     {
+        LeaderProtocol.RoutedRequest => Coordinator,
         LogProtocol.IForLog forLog => _logs?.For(forLog.Partition),
         LogProtocol.RelayedRequest => Coordinator,
         ReplicaProtocol.FillReplica or ReplicaProtocol.MoveStrongData or NodeProtocol.HandoffEnvelope => Handoff,
         ReplicaProtocol.StoreReplica { FallbackFor: not null } => Hints,
         ReplicaProtocol.LeadershipRequest => Coordinator,
         ReplicaProtocol.IReplicaRequest request => _table?.Find(request) ?? Replicas,
-        ClientProtocol.IClientRequest or LeaderProtocol.RoutedRequest or LeaderProtocol.FindLeader => Coordinator,
+        ClientProtocol.IClientRequest or LeaderProtocol.FindLeader => Coordinator,
+        BatchProtocol.IReplicaBatch => Replicas,
         GossipProtocol.Gossip => Gossip,
         AnnouncementProtocol.RegisterInterests or AnnouncementProtocol.Announced => Announcements,
         HealthProtocol.Probe or HealthProtocol.ProbeReply => Health,

@@ -22,16 +22,27 @@ internal static class LinkTraffic
     /// messages.
     /// </summary>
     public static bool ExpectsReply(IWireMessage message) => message is not (
-        GossipProtocol.Gossip or ReplicaProtocol.ExchangeStep or ReplicaProtocol.CommitReap or NodeProtocol.RingLogEnvelope
+        LogProtocol.LogEnvelope
+        or GossipProtocol.Gossip or ReplicaProtocol.ExchangeStep or ReplicaProtocol.CommitReap or NodeProtocol.RingLogEnvelope
         or NodeProtocol.HandoffEnvelope or ReplicaProtocol.FillReplica or ReplicaProtocol.ReplicaFilled
         or ReplicaProtocol.MoveStrongData or ReplicaProtocol.StrongDataMoved or HealthProtocol.Probe or HealthProtocol.ProbeReply
         or AnnouncementProtocol.RegisterInterests or AnnouncementProtocol.Announced
-        or PubSubProtocol.PubSubEnvelope or PubSubProtocol.PubSubAck
-        or LogProtocol.LogEnvelope);
+        or PubSubProtocol.PubSubEnvelope or PubSubProtocol.PubSubAck);
+
+    /// <summary>Returns the number of a request's entries, which are answered separately; 0 if it has none.</summary>
+    public static int EntriesOf(IWireMessage request) => request switch
+    {
+        BatchProtocol.ReadKeys reads => reads.Count,
+        BatchProtocol.StoreKeys stores => stores.Count,
+        _ => 0,
+    };
 
     /// <summary>Returns how long a message is worth delivering, or its reply worth waiting for.</summary>
     public static TimeSpan BudgetOf(IWireMessage message) => message switch
     {
+        BatchProtocol.ReadKeys reads => reads.Budget,
+        BatchProtocol.StoreKeys stores => BudgetsOf(stores).Longest,
+        LogProtocol.LogEnvelope => DefaultBudget,
         ReplicaProtocol.ReadReplica read => read.Budget,
         ReplicaProtocol.StoreReplica store => store.Budget,
         ReplicaProtocol.ListReplica list => list.Budget,
@@ -42,11 +53,30 @@ internal static class LinkTraffic
         _ => DefaultBudget,
     };
 
+    public static (TimeSpan Shortest, TimeSpan Longest) BudgetsOf(BatchProtocol.StoreKeys stores)
+    {
+        var (shortest, longest) = (TimeSpan.MaxValue, TimeSpan.Zero);
+        foreach (var store in stores.Entries)
+        {
+            if (store.Budget < shortest) shortest = store.Budget;
+            if (store.Budget > longest) longest = store.Budget;
+        }
+        return (shortest, longest);
+    }
+
     /// <summary>Whether a reply is one that a node with a full disk gives. It arrives promptly, so no delay reveals it.</summary>
-    public static bool SuggestsFullDisk(IWireMessage? reply) => reply
-        is ReplicaProtocol.ReplicaRefused { Refusal: Refusal.Busy }
-        or ClientProtocol.PutDone { Refusal: Refusal.Busy }
-        or ClientProtocol.CommandDone { Failure: CommandFailure.Unreachable };
+    public static bool SuggestsFullDisk(IWireMessage? reply)
+    {
+        if (reply is not BatchProtocol.EntryReplies entries)
+            return reply is ReplicaProtocol.ReplicaRefused { Refusal: Refusal.Busy }
+                or ClientProtocol.PutDone { Refusal: Refusal.Busy }
+                or ClientProtocol.CommandDone { Failure: CommandFailure.Unreachable };
+        foreach (var entry in entries.Replies)
+        {
+            if (entry.Message is ReplicaProtocol.ReplicaRefused { Refusal: Refusal.Busy }) return true;
+        }
+        return false;
+    }
 
     public static Refusal RefusalOf(LinkAdmission admission) =>
         admission == LinkAdmission.Busy ? Refusal.Busy : Refusal.Unreachable;
@@ -57,7 +87,8 @@ internal static class LinkTraffic
     /// </summary>
     public static IWireMessage? Refuse(IWireMessage message, NodeId node, Refusal refusal, bool wasSent) => message switch
     {
-        ReplicaProtocol.IReplicaRequest => new ReplicaProtocol.ReplicaRefused(node, refusal, RingEpoch.None),
+        ReplicaProtocol.IReplicaRequest or BatchProtocol.IReplicaBatch =>
+            new ReplicaProtocol.ReplicaRefused(node, refusal, RingEpoch.None),
         LeaderProtocol.RoutedRequest routed when refusal == Refusal.Busy => new ClientProtocol.Busy(routed.Request.Request),
         LeaderProtocol.RoutedRequest =>
             new LeaderProtocol.NotRouted(wasSent ? AttemptFailure.Interrupted : AttemptFailure.Unavailable),

@@ -11,15 +11,16 @@ internal sealed class MessageBodies
     private const int BufferBytes = 64 << 10;
 
     /// <summary>A larger message gets an array of its own.</summary>
-    private const int MaxBuffered = BufferBytes / 16;
+    public const int MaxBuffered = BufferBytes / 2;
 
     private byte[] _buffer = [];
     private int _used;
     private bool _isShared;
 
-    public ReadOnlyMemory<byte> Encode(IWireMessage message)
+    public ReadOnlyMemory<byte> Encode(IWireMessage message) => Add(WireCodec.EncodeTransient(message));
+
+    public ReadOnlyMemory<byte> Add(ReadOnlySpan<byte> bytes)
     {
-        var bytes = WireCodec.EncodeTransient(message);
         if (bytes.Length > MaxBuffered) return bytes.ToArray();
         if (bytes.Length > _buffer.Length - _used) (_buffer, _used, _isShared) = (new byte[BufferBytes], 0, false);
         var body = _buffer.AsMemory(_used, bytes.Length);

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
-using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Core.Placement;
@@ -31,14 +30,12 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     private readonly LinkDispatcher _dispatcher;
     private readonly LinkCounters _counters;
     private readonly CurrentRing _ring;
-    private readonly HashSet<byte> _undecodableTypes = [];
-    private readonly MessageBodies _bodies = new();
+    private readonly LinkMessages _messages;
     private readonly PeerLink<PendingRequest> _link;
     private readonly IPeerNetwork _network;
     private LinkRouter _router;
-    private bool _isPeerStopping;
     private bool _isBlocked;
-    private readonly List<LinkEffect<PendingRequest>> _effects = [];
+    private readonly List<LinkEffect<PendingRequest>> _effects;
 
     public PeerLinkActor(
         PeerIdentity self, PeerAddress peer, LinkOptions options, LinkDispatcher dispatcher, LinkCounters counters,
@@ -46,6 +43,8 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     {
         (_self, _peer, _options, _dispatcher, _counters, _ring) = (self, peer, options, dispatcher, counters, ring);
         _link = new PeerLink<PendingRequest>(self, peer.Node, options, peer.NextRestart(), peer.Starts);
+        _messages = new LinkMessages(self.Node, peer, _link, dispatcher, counters, Self, _log);
+        _effects = _messages.Effects;
         (_network, _router) = (network, NewRouter(network));
     }
 
@@ -83,19 +82,61 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     protected override void OnReceive(object message)
     {
         StageMeter.CountMessage(Stage.Link);
+        try
+        {
+            if (message is MessageBatch batch) OnBatch(batch);
+            else Handle(message);
+            Perform();
+            (message as ConnectionMessage)?.Release();
+        }
+        finally
+        {
+            _messages.Outbox.Flush();
+        }
+    }
+
+    private void OnBatch(MessageBatch batch)
+    {
+        TimeSpan? now = null;
+        foreach (var entry in batch.Entries)
+        {
+            switch (entry.Message)
+            {
+                case Answer answer:
+                    _messages.Answer(answer.To.Request, answer.Message, answer.Encoded);
+                    break;
+                case EncodedMessage encoded:
+                    _messages.Send(encoded.Message, encoded, entry.Sender, now ??= Now);
+                    break;
+                case IWireMessage other:
+                    _messages.Send(other, encoded: null, entry.Sender, now ??= Now);
+                    break;
+                default:
+                    Handle(entry.Message);
+                    break;
+            }
+        }
+    }
+
+    private void Handle(object message)
+    {
         switch (message)
         {
             case Answer answer:
-                OnAnswer(answer);
-                return;
+                _messages.Answer(answer.To.Request, answer.Message, answer.Encoded);
+                break;
+            case EncodedMessage encoded:
+                _messages.Send(encoded.Message, encoded, Sender, Now);
+                break;
             case ConnectionMessage received:
                 if (!OnPeer(received.Content))
                     _log.Warning("{Message} is not a link protocol message", received.Content.GetType().Name);
-                Perform();
-                received.Release();
-                return;
+                break;
             case Flush:
                 _link.OnFlush(Now, _effects);
+                break;
+            case IWireMessage other:
+                if (!OnPeer(other)) _messages.Send(other, encoded: null, Sender, Now);
                 break;
             case LingerElapsed:
                 _link.OnLingerElapsed(Now, _effects);
@@ -124,14 +165,10 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             case AssociationEvent lost:
                 if (_router.On(lost)) OnConnectionLost();
                 break;
-            case IWireMessage other:
-                if (!OnPeer(other)) OnMessage(other);
-                break;
             default:
                 Unhandled(message);
                 break;
         }
-        Perform();
     }
 
     private void OnConnectionLost()
@@ -164,7 +201,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 return true;
             case NodeProtocol.Batch m:
                 // The end of a crashed process's connection must not disconnect its successor.
-                if (_link.OnBatch(m.Content, Now, _effects)) _router.OnReceived(Sender);
+                if (_messages.Receive(m.Content, Now)) _router.OnReceived(Sender);
                 return true;
             case NodeProtocol.Hello m:
                 if (_link.OnHello(IdentityOf(m), CurrentClusterVersion, Now, _effects)) _router.OnHandshake(Sender);
@@ -187,46 +224,12 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>Sends a local actor's message to the peer.</summary>
-    private void OnMessage(IWireMessage message)
-    {
-        // The connection is about to close, which would leave a command in flight with an unknown outcome.
-        if (_isPeerStopping && message is ClientProtocol.RunCommand)
-        {
-            Fail(new PendingRequest(Sender, message), Refusal.Unreachable, wasSent: false);
-            return;
-        }
-        var body = _bodies.Encode(message);
-        var pending = new PendingRequest(Sender, message);
-        // IsNobody compares paths, which a reply address would have to build first.
-        var expectsReply = LinkTraffic.ExpectsReply(message) && pending.Requester is not (null or Nobody or DeadLetterActorRef);
-        var admission = expectsReply
-            ? _link.Ask(pending, body, LinkTraffic.BudgetOf(message), Now, _effects)
-            : _link.Tell(body, LinkTraffic.BudgetOf(message), Now, _effects);
-        Perform();
-        if (admission == LinkAdmission.Taken) return;
-        _counters.OnRefused();
-        if (expectsReply) Fail(pending, LinkTraffic.RefusalOf(admission), wasSent: false);
-    }
-
-    private void OnAnswer(Answer answer)
-    {
-        // The outcome of a write must not be replaced by a refusal, which would tell the peer that nothing was stored.
-        var must = answer.Message is ReplicaProtocol.ReplicaStored or ReplicaProtocol.ReplicaRefused;
-        var admission = _link.Answer(answer.Request, _bodies.Encode(answer.Message), must, _effects);
-        Perform();
-        if (admission != LinkAdmission.Busy) return;
-        _counters.OnRefused();
-        Refuse(answer.Request, new ReplicaProtocol.ReplicaRefused(_self.Node, Refusal.Busy, RingEpoch.None));
-        Perform();
-    }
-
     private void Perform()
     {
         // An effect may add more effects: this link replies to an overload itself.
         for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
         _effects.Clear();
-        if (!_link.HasQueued) _bodies.OnDrained();
+        if (!_link.HasQueued) _messages.Bodies.OnDrained();
         var oldest = _peer.OldestRequestAt = _link.OldestAskAt;
         if (oldest is not null) _dispatcher.CurrentHealth.Wake();
     }
@@ -236,15 +239,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         switch (effect)
         {
             case LinkEffect<PendingRequest>.Send send:
-                _counters.OnSent(send.Batch.Items.Length);
-                if (!_router.CopiesOnSend) _bodies.OnShared();
+                _counters.OnSent(send.Batch);
+                if (!_router.CopiesOnSend) _messages.Bodies.OnShared();
                 _router.Send(new NodeProtocol.Batch(send.Batch));
-                break;
-            case LinkEffect<PendingRequest>.Deliver deliver:
-                Deliver(deliver);
-                break;
-            case LinkEffect<PendingRequest>.Answered answered:
-                OnAnswered(answered.Ask, Decode(answered.Body));
                 break;
             case LinkEffect<PendingRequest>.SendSoon:
                 _network.TellAfterOthers(Self, Flush.Instance);
@@ -253,14 +250,10 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 Timers.StartSingleTimer(LingerElapsed.Instance, LingerElapsed.Instance, gather.After);
                 break;
             case LinkEffect<PendingRequest>.Failed failed:
-                _counters.OnLost();
-                Fail(failed.Ask, Refusal.Unreachable, failed.WasSent);
+                _messages.OnFailed(failed);
                 break;
             case LinkEffect<PendingRequest>.Overload overload:
-                _counters.OnRefused();
-                if (Decode(overload.Body) is not { } request) Refuse(overload.Request, NotUnderstood(overload.Body));
-                else if (LinkTraffic.Refuse(request, _self.Node, Refusal.Busy, wasSent: false) is { } refused)
-                    Refuse(overload.Request, refused);
+                _messages.OnOverload(overload.Request, overload.Item);
                 break;
             case LinkEffect<PendingRequest>.Expired expired:
                 _counters.OnExpired(expired.Items);
@@ -306,7 +299,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 break;
             case LinkEffect<PendingRequest>.Opened opened:
                 _router.OnOpened(Sender, opened.Peer.Process);
-                _isPeerStopping = false;
+                _messages.IsPeerStopping = false;
                 (_peer.MaxClusterVersion, _peer.Process) = (opened.Peer.MaxClusterVersion, opened.Peer.Process);
                 (_peer.IsOpen, _peer.IsAwaited, _peer.IsUnresponsive) = (true, false, false);
                 _dispatcher.Gossip?.Tell(new GossipActor.Connected(_peer.Node));
@@ -334,87 +327,6 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         _dispatcher.Storage?.Tell(new StorageProtocol.WriteRecord(new StorageProtocol.DataWrite(
             DataKeys.PeerStart(peer.Node), new PeerStartRecord(peer.DataSet, peer.Start, peer.Process).ToBytes())));
 
-    private void Deliver(LinkEffect<PendingRequest>.Deliver deliver)
-    {
-        if (Decode(deliver.Body) is not { } message)
-        {
-            if (deliver.Kind == LinkItemKind.Ask) Refuse(deliver.Request, NotUnderstood(deliver.Body));
-            return;
-        }
-        if (message is ClientProtocol.ILeaderRequest request) request.StartBy = deliver.Until;
-        else if (message is LogProtocol.RelayedRequest relayed) relayed.Request.StartBy = deliver.Until;
-        else if (message is LeaderProtocol.RoutedRequest routed) routed.StartBy = deliver.Until - routed.ExtraTimeToFinish;
-        var target = _dispatcher.For(message);
-        if (target is null) OnNoRecipient(deliver, message);
-        else
-            target.Tell(
-                message,
-                deliver.Kind == LinkItemKind.Ask
-                    ? new ReplyRef(Self, deliver.Request) { Node = _peer.Node }
-                    : ActorRefs.NoSender);
-    }
-
-    /// <summary>
-    /// Refuses a client request that arrives before the node has fully started, so that it does not time out with an unknown
-    /// outcome.
-    /// </summary>
-    private void OnNoRecipient(LinkEffect<PendingRequest>.Deliver deliver, IWireMessage message)
-    {
-        _log.Debug("No local actor handles {Message}", message.GetType().Name);
-        if (deliver.Kind != LinkItemKind.Ask
-            || message is not (ClientProtocol.IClientRequest or LeaderProtocol.RoutedRequest or LogProtocol.RelayedRequest))
-            return;
-        if (LinkTraffic.Refuse(message, _self.Node, Refusal.Unreachable, wasSent: false) is { } refused)
-            Refuse(deliver.Request, refused);
-    }
-
-    /// <summary>
-    /// Forwards a reply. A request that the peer could not decode was not executed; one whose reply cannot be decoded may have
-    /// been.
-    /// </summary>
-    private void OnAnswered(PendingRequest pending, IWireMessage? answer)
-    {
-        var isStopping = answer is ClientProtocol.CommandDone { Failure: CommandFailure.Stopping };
-        _isPeerStopping |= isStopping;
-        if (LinkTraffic.SuggestsFullDisk(answer))
-        {
-            _peer.OnRefused();
-            _dispatcher.CurrentHealth.Wake();
-        }
-        if (isStopping || answer is null or NodeProtocol.NotUnderstood)
-            Fail(pending, Refusal.Unreachable, wasSent: answer is null);
-        else pending.Requester.Tell(answer, ActorRefs.NoSender);
-    }
-
-    private NodeProtocol.NotUnderstood NotUnderstood(ReadOnlyMemory<byte> request) => new(_self.Node, NumberOf(request));
-
-    private static byte NumberOf(ReadOnlyMemory<byte> body) => body.IsEmpty ? (byte)0 : body.Span[0];
-
-    private void Refuse(LinkRequestId request, IWireMessage refusal) =>
-        _link.Answer(request, WireCodec.EncodeNumbered(refusal), must: true, _effects);
-
-    private void Fail(PendingRequest pending, Refusal refusal, bool wasSent)
-    {
-        if (LinkTraffic.Refuse(pending.Message, _peer.Node, refusal, wasSent) is { } refused)
-            pending.Requester.Tell(refused, ActorRefs.NoSender);
-    }
-
-    /// <summary>Decodes a copy of the bytes, so that a message does not keep its whole batch in memory.</summary>
-    private IWireMessage? Decode(ReadOnlyMemory<byte> body)
-    {
-        try
-        {
-            return WireCodec.DecodeNumbered(body.ToArray());
-        }
-        catch (WireFormatException problem)
-        {
-            // Log once per message type: a node of a later release may keep sending it.
-            if (_undecodableTypes.Add(NumberOf(body)))
-                _log.Warning("A message from {Node} was dropped: {Problem}", _peer.Node, problem.Message);
-            return null;
-        }
-    }
-
     private static PeerIdentity IdentityOf(NodeProtocol.Hello m) =>
         new(m.Cluster, m.Node, m.DataSet, m.Start, m.Process, m.MaxClusterVersion, m.Features);
 
@@ -431,9 +343,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     }
 
     /// <summary>This node's reply to a request from the peer.</summary>
-    internal sealed record Answer(LinkRequestId Request, IWireMessage Message) : ILocalMessage;
-
-    private readonly record struct PendingRequest(IActorRef Requester, IWireMessage Message);
+    internal sealed record Answer(ReplyRef To, IWireMessage Message, EncodedMessage? Encoded) : ILocalMessage;
 
     private sealed class Flush : ILocalMessage
     {

@@ -13,8 +13,9 @@ namespace KvStore.Node.Links;
 internal sealed class Peers(string systemName, NodeId self)
 {
     private readonly ConcurrentDictionary<Address, NodeId> _ids = new();
-    private readonly ConcurrentDictionary<NodeId, PeerAddress> _open = new();
-    private readonly ConcurrentDictionary<NodeId, IActorRef> _links = new();
+
+    /// <summary>Sorted by id, and replaced on each change. In a small cluster, a search costs less than a hash.</summary>
+    private volatile Peer[] _peers = [];
 
     public NodeId Self => self;
 
@@ -22,47 +23,47 @@ internal sealed class Peers(string systemName, NodeId self)
     public CurrentHealth Health { get; } = new();
 
     /// <summary>Returns the address and connection state of a peer, or null if it is no member.</summary>
-    public PeerAddress? Find(NodeId node) => _open.GetValueOrDefault(node);
+    public PeerAddress? Find(NodeId node) => Search(node)?.State;
 
     /// <summary>Returns the peer at an address, or null if there is none.</summary>
     public NodeId? NodeAt(Address address) => _ids.TryGetValue(address, out var node) ? node : null;
 
-    public bool Knows(NodeId node) => _links.ContainsKey(node);
+    public bool Knows(NodeId node) => Search(node) is not null;
 
     /// <summary>
     /// Returns the link to a node. The link delivers each message to the remote actor for its type, and routes the reply to the
     /// sender. It never blocks: a request that cannot be sent is refused immediately. Messages to a non-member are dropped.
     /// </summary>
-    public IActorRef Link(NodeId node) => _links.GetValueOrDefault(node, ActorRefs.Nobody);
+    public IActorRef Link(NodeId node) => Search(node)?.Link ?? (IActorRef)ActorRefs.Nobody;
 
     /// <summary>
     /// Returns whether the connection to a node is open. The node may still be slow, or have failed undetected.
     /// </summary>
-    public bool IsLinked(NodeId node) => _open.TryGetValue(node, out var address) && address.IsOpen;
+    public bool IsLinked(NodeId node) => Find(node) is { } address && address.IsOpen;
 
     /// <summary>
     /// Returns whether a message sent now may reach a node: its connection is open, or the first one is still being established.
     /// The latter is needed because requests go to a new member as soon as it is in the ring, possibly before it is connected.
     /// </summary>
-    public bool IsLinkUsable(NodeId node) => _open.TryGetValue(node, out var address) && (address.IsOpen || address.IsAwaited);
+    public bool IsLinkUsable(NodeId node) => Find(node) is { } address && (address.IsOpen || address.IsAwaited);
 
     /// <summary>
     /// Returns how often the connection to a node has opened or closed. Information from before the last change may be stale.
     /// </summary>
-    public int ChangesOf(NodeId node) => _open.TryGetValue(node, out var address) ? address.Changes : 0;
+    public int ChangesOf(NodeId node) => Find(node) is { } address ? address.Changes : 0;
 
     /// <summary>
     /// Whether some peers are running but none of them replies to this node. Stopped peers do not count, because the first node
     /// of a cluster to restart has no running peer.
     /// </summary>
-    public bool IsUnheard => _open.Values.Any(peer => peer.IsUnresponsive) && !_open.Values.Any(peer => peer.IsOpen);
+    public bool IsUnheard => _peers.Any(peer => peer.State.IsUnresponsive) && !_peers.Any(peer => peer.State.IsOpen);
 
     /// <summary>The address scheme of this actor system, and so of the whole cluster. It shows whether TLS is used.</summary>
     public string Protocol { get; init; } = "akka.tcp";
 
     /// <summary>Returns the highest cluster version that the connected peer supports, or 0 if it is not connected.</summary>
     internal int ClusterVersionOf(NodeId node) =>
-        _open.TryGetValue(node, out var address) && address.IsOpen ? address.MaxClusterVersion : 0;
+        Find(node) is { } address && address.IsOpen ? address.MaxClusterVersion : 0;
 
     internal PeerAddress AddressOf(RingMember member) => new(member.Id, At(member.Address));
 
@@ -72,8 +73,8 @@ internal sealed class Peers(string systemName, NodeId self)
     internal void OnLinkOpened(PeerAddress peer, IActorRef link)
     {
         _ids[peer.Address] = peer.Node;
-        _open[peer.Node] = peer;
-        _links[peer.Node] = link;
+        var others = _peers.Where(other => other.Id != peer.Node);
+        _peers = [.. others.Append(new Peer(peer.Node, peer, new LinkAddress(link))).OrderBy(one => one.Id)];
     }
 
     /// <summary>Adopts the members' addresses from a ring, and returns the links to the members whose address changed.</summary>
@@ -82,7 +83,7 @@ internal sealed class Peers(string systemName, NodeId self)
         var moved = new List<IActorRef>();
         foreach (var member in ring.Members)
         {
-            if (!_open.TryGetValue(member.Id, out var peer) || At(member.Address) is not { } now || now.Equals(peer.Address))
+            if (Find(member.Id) is not { } peer || At(member.Address) is not { } now || now.Equals(peer.Address))
                 continue;
             if (NodeAt(peer.Address) == member.Id) _ids.TryRemove(peer.Address, out _);
             (peer.Address, _ids[now]) = (now, member.Id);
@@ -94,14 +95,28 @@ internal sealed class Peers(string systemName, NodeId self)
     /// <summary>Removes the peers that are no longer in the ring, and returns their links.</summary>
     internal IReadOnlyList<IActorRef> Retain(Ring ring)
     {
-        var gone = new List<IActorRef>();
+        List<IActorRef> gone = [.. _peers.Where(peer => !ring.Contains(peer.Id)).Select(peer => peer.Link.Actor)];
+        _peers = Array.FindAll(_peers, peer => ring.Contains(peer.Id));
         foreach (var (address, node) in _ids)
         {
-            if (ring.Contains(node)) continue;
-            _ids.TryRemove(address, out _);
-            _open.TryRemove(node, out _);
-            if (_links.TryRemove(node, out var link)) gone.Add(link);
+            if (!ring.Contains(node)) _ids.TryRemove(address, out _);
         }
         return gone;
     }
+
+    private Peer? Search(NodeId node)
+    {
+        var peers = _peers;
+        for (int low = 0, high = peers.Length; low < high;)
+        {
+            var middle = (low + high) >> 1;
+            var peer = peers[middle];
+            if (peer.Id == node) return peer;
+            if (peer.Id < node) low = middle + 1;
+            else high = middle;
+        }
+        return null;
+    }
+
+    private sealed record Peer(NodeId Id, PeerAddress State, LinkAddress Link);
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
+using KvStore.Node.Actors;
 using KvStore.Wire;
 
 namespace KvStore.Node.Links;
@@ -9,7 +10,7 @@ namespace KvStore.Node.Links;
 /// The sender of a request from a peer. A message told to it returns over the link with the request's id. It represents a remote
 /// actor, cannot be watched, and never leaves this node. Immutable and thread-safe.
 /// </summary>
-internal sealed class ReplyRef(IActorRef link, LinkRequestId request) : MinimalActorRef
+internal sealed class ReplyRef(IActorRef link, LinkRequestId request) : MinimalActorRef, IBatchedAddress
 {
     /// <summary>The node that sent the request.</summary>
     public NodeId Node { get; init; }
@@ -18,8 +19,15 @@ internal sealed class ReplyRef(IActorRef link, LinkRequestId request) : MinimalA
 
     public override IActorRefProvider Provider => ((IInternalActorRef)link).Provider;
 
-    protected override void TellInternal(object message, IActorRef? sender)
+    public LinkRequestId Request => request;
+
+    public IActorRef? Resolve(ref object message, ref IActorRef? sender)
     {
-        if (message is IWireMessage reply) link.Tell(new PeerLinkActor.Answer(request, reply));
+        if (message is not IWireMessage reply) return null;
+        (message, sender) = (new PeerLinkActor.Answer(this, reply, EncodedMessage.Of(reply)), null);
+        return link;
     }
+
+    protected override void TellInternal(object message, IActorRef? sender) =>
+        Resolve(ref message, ref sender)?.Tell(message, sender);
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Transport.Connections;
@@ -40,7 +39,7 @@ internal sealed class SocketConnection : PeerConnection
     {
         try
         {
-            _link.Tell(new ConnectionMessage(WireCodec.DecodeNumbered(frame), frame.Array), this);
+            _link.Tell(ConnectionMessage.Decode(frame, frame.Array), this);
         }
         catch (WireFormatException problem)
         {

@@ -1,0 +1,239 @@
+using System.Runtime.InteropServices;
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Links;
+using KvStore.Node.Actors;
+using KvStore.Wire;
+
+namespace KvStore.Node.Links;
+
+/// <summary>A request that awaits the peer's reply.</summary>
+internal readonly record struct PendingRequest(IActorRef Requester, IWireMessage Message);
+
+/// <summary>
+/// Passes messages between local actors and a <see cref="PeerLink{TAsk}"/>: encodes requests and replies, delivers the peer's
+/// messages, and refuses what cannot be sent. Owned by the link's actor, which performs the effects; not thread-safe.
+/// <para>Invariant: a request that fails gets one refusal, and no reply after it.</para>
+/// </summary>
+internal sealed class LinkMessages(
+    NodeId self, PeerAddress peer, PeerLink<PendingRequest> link, LinkDispatcher dispatcher, LinkCounters counters,
+    IActorRef actor, ILoggingAdapter log)
+{
+    private readonly HashSet<byte> _undecodableTypes = [];
+    private readonly List<LinkItem> _received = [];
+
+    public List<LinkEffect<PendingRequest>> Effects { get; } = [];
+
+    public MessageBodies Bodies { get; } = new();
+
+    /// <summary>The messages for local actors. The link's actor flushes it after each of its messages.</summary>
+    public MessageBatcher Outbox { get; } = new();
+
+    /// <summary>Whether the peer has refused a command because it is about to stop.</summary>
+    public bool IsPeerStopping { get; set; }
+
+    /// <summary>Sends a local actor's message to the peer.</summary>
+    public void Send(IWireMessage message, EncodedMessage? encoded, IActorRef? sender, TimeSpan now)
+    {
+        var pending = new PendingRequest(sender ?? ActorRefs.Nobody, message);
+        // The connection is about to close, which would leave a command in flight with an unknown outcome.
+        if (IsPeerStopping && message is ClientProtocol.RunCommand)
+        {
+            Fail(pending, Refusal.Unreachable, wasSent: false);
+            return;
+        }
+        var body = encoded is null ? Bodies.Encode(message) : encoded.MoveTo(Bodies);
+        var (budget, entries) = (LinkTraffic.BudgetOf(message), LinkTraffic.EntriesOf(message));
+        // IsNobody compares paths, which a reply address would have to build first.
+        var expectsReply = LinkTraffic.ExpectsReply(message) && pending.Requester is not (Nobody or DeadLetterActorRef);
+        var admission = expectsReply
+            ? link.Ask(pending, body, budget, now, Effects, entries)
+            : link.Tell(body, budget, now, Effects);
+        if (admission == LinkAdmission.Taken) return;
+        counters.OnRefused(Math.Max(1, entries));
+        if (expectsReply) Fail(pending, LinkTraffic.RefusalOf(admission), wasSent: false);
+    }
+
+    /// <summary>Sends a local actor's reply to the peer.</summary>
+    public void Answer(LinkRequestId request, IWireMessage reply, EncodedMessage? encoded = null)
+    {
+        var entries = 0;
+        if (reply is BatchProtocol.EntryReplies some)
+        {
+            entries = some.Replies.Length;
+            if (entries == 0) return;
+            if (encoded is null && LinkReplies.MustSplit(some))
+            {
+                Answer(request, some with { Replies = some.Replies[..(entries / 2)] });
+                Answer(request, some with { Replies = some.Replies[(entries / 2)..] });
+                return;
+            }
+        }
+        var body = encoded is null ? Bodies.Encode(reply) : encoded.MoveTo(Bodies);
+        if (link.Answer(request, body, must: false, Effects, entries) != LinkAdmission.Busy) return;
+        var substitute = LinkReplies.ForFullLink(reply, body.Length, self);
+        if (!ReferenceEquals(substitute, reply)) counters.OnRefused(Math.Max(1, entries));
+        link.Answer(request, WireCodec.EncodeNumbered(substitute), must: true, Effects, entries);
+    }
+
+    /// <summary>Delivers the messages of a batch. Returns false if it is from or for another process.</summary>
+    public bool Receive(LinkBatch batch, TimeSpan now)
+    {
+        if (!link.OnBatch(batch, now, _received, Effects)) return false;
+        foreach (ref readonly var item in CollectionsMarshal.AsSpan(_received))
+        {
+            if (item.Kind == LinkItemKind.Answer) OnAnswered(item);
+            else Deliver(item, new LinkRequestId(batch.Process, item.Correlation), now);
+        }
+        _received.Clear();
+        return true;
+    }
+
+    /// <summary>Refuses a request of the peer that was not delivered, because too many are unanswered.</summary>
+    public void OnOverload(LinkRequestId request, in LinkItem item)
+    {
+        counters.OnRefused(item.Weight);
+        if (Decode(item) is { } message) Refuse(request, message, Refusal.Busy);
+        else RefuseUndecodable(request, item);
+    }
+
+    public void OnFailed(LinkEffect<PendingRequest>.Failed failed)
+    {
+        counters.OnLost(failed.OpenEntries);
+        Fail(failed.Ask, Refusal.Unreachable, failed.WasSent);
+    }
+
+    private void Fail(PendingRequest pending, Refusal refusal, bool wasSent)
+    {
+        if (LinkTraffic.Refuse(pending.Message, peer.Node, refusal, wasSent) is { } refused)
+            Outbox.Tell(pending.Requester, refused, ActorRefs.NoSender);
+    }
+
+    private void Deliver(in LinkItem item, LinkRequestId request, TimeSpan now)
+    {
+        var replyTo = item.Kind == LinkItemKind.Ask ? new ReplyRef(actor, request) { Node = peer.Node } : null;
+        if (Decode(item) is not { } message)
+        {
+            if (replyTo is not null) RefuseUndecodable(request, item);
+            return;
+        }
+        switch (message)
+        {
+            case BatchProtocol.ReadKeys reads:
+                DeliverEntries(reads, replyTo ?? (IActorRef)ActorRefs.Nobody);
+                return;
+            case BatchProtocol.StoreKeys stores:
+                DeliverStores(stores, item.Due - now, replyTo ?? (IActorRef)ActorRefs.Nobody);
+                return;
+            case LeaderProtocol.RoutedRequest routed:
+                routed.StartBy = item.Due - routed.ExtraTimeToFinish;
+                break;
+            case LogProtocol.RelayedRequest relayed:
+                relayed.Request.StartBy = item.Due;
+                break;
+            case ClientProtocol.ILeaderRequest forwarded:
+                forwarded.StartBy = item.Due;
+                break;
+        }
+        if (dispatcher.For(message) is not { } target)
+        {
+            OnNoRecipient(message, replyTo);
+            return;
+        }
+        TellInOrder(target, message, replyTo);
+    }
+
+    /// <summary>A message that reaches a replica through its parent must not overtake those that wait in the outbox.</summary>
+    private void TellInOrder(IActorRef target, object message, IActorRef? replyTo)
+    {
+        if (target is not IBatchedAddress) Outbox.Flush();
+        Outbox.Tell(target, message, replyTo);
+    }
+
+    /// <summary>The message has the longest budget of its entries, so others may have expired on the way.</summary>
+    private void DeliverStores(BatchProtocol.StoreKeys stores, TimeSpan timeLeft, IActorRef replyTo)
+    {
+        var (shortest, longest) = LinkTraffic.BudgetsOf(stores);
+        var age = longest - timeLeft;
+        if (age < shortest)
+        {
+            DeliverEntries(stores, replyTo);
+            return;
+        }
+        var timely = new TimelyStores(stores, age, self, replyTo);
+        counters.OnExpired(timely.Refusals.Replies.Length);
+        replyTo.Tell(timely.Refusals, ActorRefs.NoSender);
+        DeliverEntries(timely.Batch, timely);
+    }
+
+    private void DeliverEntries(BatchProtocol.IReplicaBatch batch, IActorRef replyTo)
+    {
+        if (dispatcher.Table?.Send(batch, replyTo, Outbox) == true) return;
+        if (dispatcher.For((IWireMessage)batch) is { } parent) TellInOrder(parent, batch, replyTo);
+        else replyTo.Tell(new ReplicaProtocol.ReplicaRefused(self, Refusal.NotReady, RingEpoch.None), ActorRefs.NoSender);
+    }
+
+    /// <summary>
+    /// Refuses a client request that arrives before the node has fully started, so that it does not time out with an unknown
+    /// outcome.
+    /// </summary>
+    private void OnNoRecipient(IWireMessage message, ReplyRef? replyTo)
+    {
+        log.Debug("No local actor handles {Message}", message.GetType().Name);
+        if (replyTo is not null
+            && message is ClientProtocol.IClientRequest or LeaderProtocol.RoutedRequest or LogProtocol.RelayedRequest)
+            Refuse(replyTo.Request, message, Refusal.Unreachable);
+    }
+
+    /// <summary>
+    /// Forwards a reply. A request that the peer could not decode was not executed; one whose reply cannot be decoded may have
+    /// been.
+    /// </summary>
+    private void OnAnswered(in LinkItem item)
+    {
+        if (!link.OnAnswer(item.Correlation, item.Entries, out var pending)) return;
+        var answer = Decode(item);
+        if (answer is BatchProtocol.EntryReplies some && !LinkReplies.BelongTo(some, pending.Message)) answer = null;
+        var isStopping = answer is ClientProtocol.CommandDone { Failure: CommandFailure.Stopping };
+        IsPeerStopping |= isStopping;
+        if (LinkTraffic.SuggestsFullDisk(answer))
+        {
+            peer.OnRefused();
+            dispatcher.CurrentHealth.Wake();
+        }
+        if (isStopping || answer is null or NodeProtocol.NotUnderstood)
+        {
+            link.OnAnswer(item.Correlation, entries: 0, out _);
+            Fail(pending, Refusal.Unreachable, wasSent: answer is null);
+        }
+        else Outbox.Tell(pending.Requester, answer, ActorRefs.NoSender);
+    }
+
+    private void Refuse(LinkRequestId request, IWireMessage message, Refusal refusal)
+    {
+        if (LinkTraffic.Refuse(message, self, refusal, wasSent: false) is { } refused)
+            link.Answer(request, WireCodec.EncodeNumbered(refused), must: true, Effects);
+    }
+
+    private void RefuseUndecodable(LinkRequestId request, in LinkItem item) =>
+        link.Answer(request, WireCodec.EncodeNumbered(new NodeProtocol.NotUnderstood(self, NumberOf(item))), must: true, Effects);
+
+    private static byte NumberOf(in LinkItem item) => item.Body.IsEmpty ? (byte)0 : item.Body.Span[0];
+
+    private IWireMessage? Decode(in LinkItem item)
+    {
+        try
+        {
+            return (IWireMessage?)item.Decoded ?? WireCodec.DecodeTransient(item.Body);
+        }
+        catch (WireFormatException problem)
+        {
+            // Log once per message type: a node of a later release may keep sending it.
+            if (_undecodableTypes.Add(NumberOf(item)))
+                log.Warning("A message from {Node} was dropped: {Problem}", peer.Node, problem.Message);
+            return null;
+        }
+    }
+}

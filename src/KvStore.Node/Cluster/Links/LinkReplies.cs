@@ -1,0 +1,62 @@
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.StrongCalls;
+using KvStore.Wire;
+using static KvStore.Wire.BatchProtocol;
+
+namespace KvStore.Node.Links;
+
+/// <summary>Fits replies to the limits of a link, and checks those that it receives. Pure.</summary>
+internal static class LinkReplies
+{
+    /// <summary>A reply of this size is sent even if the link is full, because a refusal would save little.</summary>
+    private const int SmallBytes = 256;
+
+    /// <summary>Whether the replies are too large to share a message. A large value must not delay or fail the others.</summary>
+    public static bool MustSplit(EntryReplies message)
+    {
+        if (message.Replies.Length == 1) return false;
+        var bytes = 0L;
+        foreach (var (_, reply, stored) in message.Replies)
+            bytes += reply is ReplicaProtocol.ReplicaRead read ? SiblingSetCodec.MaxSize(read.Answer.Set) : stored.Length;
+        return bytes > MessageBodies.MaxBuffered;
+    }
+
+    /// <summary>
+    /// Returns what a full link sends for a reply of the given size. The outcome of a write is never replaced by a refusal, which
+    /// would tell the peer that nothing was stored.
+    /// </summary>
+    public static IWireMessage ForFullLink(IWireMessage reply, int bytes, NodeId self)
+    {
+        if (bytes <= SmallBytes) return reply;
+        var busy = new ReplicaProtocol.ReplicaRefused(self, Refusal.Busy, RingEpoch.None);
+        return reply switch
+        {
+            ClientProtocol.PutDone or ClientProtocol.BadRequest => reply,
+            ClientProtocol.CommandDone command =>
+                new ClientProtocol.CommandDone(command.Request, RequestResult.Unknown, CommandFailure.Unreachable, default),
+            ClientProtocol.StrongKeyDone strong =>
+                strong with { Outcome = new RegisterOutcome.Unknown(RegisterFailure.NoMajority) },
+            ClientProtocol.GetDone get => new ClientProtocol.Busy(get.Request),
+            EntryReplies entries => entries with
+            {
+                Replies = Array.ConvertAll(
+                    entries.Replies,
+                    one => one.Message is null or ReplicaProtocol.ReplicaRead ? new EntryReply(one.Index, busy) : one),
+            },
+            _ => busy,
+        };
+    }
+
+    /// <summary>Whether each reply names an entry of the request.</summary>
+    public static bool BelongTo(EntryReplies message, IWireMessage request)
+    {
+        var count = LinkTraffic.EntriesOf(request);
+        foreach (var reply in message.Replies)
+        {
+            if (reply.Index >= count) return false;
+        }
+        return true;
+    }
+}
