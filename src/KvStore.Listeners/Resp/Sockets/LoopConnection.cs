@@ -22,7 +22,7 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
     {
         (Socket, LocalEndPoint, RemoteEndPoint) = (socket, socket.LocalEndPoint, socket.RemoteEndPoint);
         _stream = new LoopStream(socket, loop, Stage.Port);
-        Transport = new Pipes(PipeReader.Create(_stream), new SocketOutput(_stream));
+        Transport = new Pipes(new SocketInput(_stream), new SocketOutput(_stream));
         ConnectionClosed = _closed.Token;
         Features.Set<IConnectionSocketFeature>(this);
     }
