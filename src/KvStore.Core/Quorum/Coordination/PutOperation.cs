@@ -101,18 +101,16 @@ internal sealed class PutOperation
     /// </summary>
     public static NodeId? ChooseCoordinator(PreferenceList list, Func<NodeId, bool> isReachable)
     {
-        foreach (var node in list.WriteTargets.Concat(list.Fallbacks))
+        foreach (var node in list.AllPrimaries)
         {
             if (isReachable(node))
                 return node;
         }
 
-        return null;
+        return list.Fallbacks.FirstOrDefault(isReachable) is { IsNone: false } fallback ? fallback : null;
     }
 
-    /// <summary>
-    /// Asks the local replica to assign the dot, or replies immediately if the quorum cannot be met.
-    /// </summary>
+    /// <summary>Asks the local replica to assign the dot, or replies immediately if the quorum cannot be met.</summary>
     public void Start(List<PutEffect> effects)
     {
         if (!CanStart())
@@ -124,6 +122,25 @@ internal sealed class PutOperation
 
         effects.Add(new PutEffect.StartTimer(_deadline));
         Mint(effects);
+    }
+
+    /// <summary>Continues a counted write, in place of <see cref="Start"/>. The set is null if it is not minted yet.</summary>
+    public void Resume(in WriteCount count, Dot? dot, SiblingSet? set, TimeSpan sinceMinted, List<PutEffect> effects)
+    {
+        effects.Add(new PutEffect.StartTimer(_deadline));
+        (_minting, _dot, _set, _replied) = (true, dot, set, count.HasReplied);
+        if (set is null)
+            return;
+        if (Hedges)
+            effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter - sinceMinted));
+        if (count.Acks > 0)
+            _proposal = null;
+        foreach (var slot in _slots)
+        {
+            count.CopyTo(slot);
+            if (slot.Primary != _self)
+                _proposal?.OnSent(slot.Primary);
+        }
     }
 
     /// <summary>
@@ -144,7 +161,7 @@ internal sealed class PutOperation
 
         foreach (var slot in _slots)
             Replicate(slot, effects);
-        if (_hedgeAfter > TimeSpan.Zero && (_quorum.Sloppy || _proposal is not null))
+        if (Hedges)
             effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter));
         CheckQuorum(effects);
     }
@@ -289,6 +306,8 @@ internal sealed class PutOperation
 
         Finish(effects);
     }
+
+    private bool Hedges => _hedgeAfter > TimeSpan.Zero && (_quorum.Sloppy || _proposal is not null);
 
     private void BuildSlots()
     {
@@ -536,10 +555,7 @@ internal sealed class PutOperation
         return _preferenceList.IsMoving ? Math.Min(old, @new) : old;
     }
 
-    /// <summary>
-    /// Counts the matching slots among the old and the new primaries. It runs several times per reply, so predicates are static
-    /// to avoid allocations.
-    /// </summary>
+    /// <summary>Counts the matching slots among the old and the new primaries. Static predicates avoid allocations.</summary>
     private (int Old, int New) CountPerSet(Func<PutOperation, WriteSlot, bool> counts)
     {
         var (old, @new) = (0, 0);
@@ -554,13 +570,7 @@ internal sealed class PutOperation
         return (old, @new);
     }
 
-    private int Count(Predicate<WriteSlot> counts)
-    {
-        var count = 0;
-        foreach (var slot in _slots)
-            count += counts(slot) ? 1 : 0;
-        return count;
-    }
+    private int Count(Func<WriteSlot, bool> counts) => _slots.Count(counts);
 
     private void Reply(RequestResult result, PutReason reason, Refusal refusal, List<PutEffect> effects)
     {

@@ -47,7 +47,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         : [.. calls.Where(call => call.IsRepeat && !call.Function.OnlyReads).Select(call => call.Request)];
 
     /// <inheritdoc cref="IKeyFunction.ReadsAllPrimaries"/>
-    public bool ReadsAllPrimaries => Calls.Any(static call => call.Function.ReadsAllPrimaries);
+    public bool ReadsAllPrimaries => Any(static call => call.Function.ReadsAllPrimaries);
 
     /// <summary>The replies that are replicated with the change.</summary>
     public ImmutableArray<CachedReply> Answers => ImmutableCollectionsMarshal.AsImmutableArray(_replies);
@@ -61,7 +61,10 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public bool IsVoid { get; private set; }
 
     /// <summary>Whether the batch may store a value. Other batches still run when the disk is full.</summary>
-    public bool MayStoreValue => Calls.Any(static call => call.Function.MayStoreValue);
+    public bool MayStoreValue => Any(static call => call.Function.MayStoreValue);
+
+    /// <inheritdoc cref="IKeyFunction.MayRunLong"/>
+    public bool MayRunLong => Any(static call => call.Function.MayRunLong);
 
     /// <summary>
     /// Returns a call's failure when its batch fails. If other calls' keys may have put the batch over a size limit, it returns
@@ -88,13 +91,24 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         }
     }
 
+    /// <summary>Tests the calls without allocating an enumerator.</summary>
+    private bool Any(Predicate<BatchCall> matches)
+    {
+        for (var i = 0; i < Calls.Count; i++)
+        {
+            if (matches(Calls[i])) return true;
+        }
+        return false;
+    }
+
     private void RunCalls(ReplyCache replyCache, ReplicaTime time)
     {
         (_replies, _before, _after, _writtenBytes) =
             (new CachedReply[Calls.Count], new KeyContent[Keys.Length], new KeyContent?[Keys.Length], 0);
         var ran = 0;
-        foreach (var call in Calls)
+        for (var i = 0; i < Calls.Count; i++)
         {
+            var call = Calls[i];
             call.Postponement = null;
             replyCache.Settle(call.Request.Session, call.Settled);
             if (call.Function.OnlyReads) TryRun(call, time);

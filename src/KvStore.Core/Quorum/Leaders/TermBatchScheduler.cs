@@ -7,7 +7,7 @@ namespace KvStore.Core.Leaders;
 
 /// <summary>
 /// Forms the batches of one partition whose commands run in a term. Unlike <see cref="TermlessBatchScheduler"/>, it never waits
-/// for another node, because the replicas refuse the batches of a superseded term. Owned by the leader actor; not thread-safe.
+/// for another node, because the replicas refuse the batches of a superseded term. Owned by one leader; not thread-safe.
 /// <para>Invariants: (1) a key is in at most one batch at a time; (2) all calls of a batch have the same mandate; (3) a batch
 /// skips the quorum read only if a majority answered for its keys in the same term and within
 /// <see cref="TermlessBatchScheduler.Freshness"/>.</para>

@@ -40,6 +40,9 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
     /// <summary>A committed part must run even if the disk is full, or its keys would stay reserved.</summary>
     public bool MayStoreValue => step.HasPart && Part!.MayStoreValue;
 
+    /// <summary>The commands of a commit are known only once it has read its reservation.</summary>
+    public bool MayRunLong => Part?.MayRunLong ?? step.Kind == StepKind.Commit;
+
     public bool OnlyReads => step.Kind is StepKind.AwaitRead or StepKind.AwaitWrite;
 
     /// <summary>Recovery must not repeat a commit, or contradict a decision, that has reached only one primary.</summary>

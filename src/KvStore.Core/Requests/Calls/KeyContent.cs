@@ -73,6 +73,9 @@ internal interface IKeyFunction
     /// <summary>Whether it is read-only. Its reply is then not cached, and a retry runs again.</summary>
     bool OnlyReads => false;
 
+    /// <summary>Whether it may take milliseconds even on small keys, as a script does.</summary>
+    bool MayRunLong => false;
+
     /// <summary>
     /// Whether its keys are read from every healthy primary, so that it also sees a change that no quorum has acknowledged.
     /// </summary>

@@ -2,12 +2,12 @@ using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
-using KvStore.Node.Calls;
 using KvStore.Node.Hints;
 using KvStore.Node.Leaders;
 using KvStore.Node.Replication;
@@ -25,7 +25,6 @@ internal sealed class QuorumBatch : WriteDriver
 {
     private readonly CommandBatch _batch;
     private readonly IActorRef _leader;
-    private readonly TimeSpan _startedAt;
     private readonly bool _reads;
     private BatchRead? _read;
     private TimeSpan? _confirmedAt;
@@ -34,10 +33,16 @@ internal sealed class QuorumBatch : WriteDriver
     private bool _changesNothing;
     private bool _isReplicaDone;
 
-    public QuorumBatch(RequestContext context, PreferenceList preferenceList, CommandBatch batch, bool reads, IActorRef leader)
-        : base(
-            context, preferenceList, QuorumOf(batch, context.Alarms.Now - context.StartedAt), batch.Bucket.Name, batch.Mandate) =>
-        (_batch, _reads, _leader, _startedAt) = (batch, reads, leader, Now);
+    public QuorumBatch(PreferenceList preferenceList, CommandBatch batch, bool reads, TimeSpan uptime, IActorRef leader)
+        : base(preferenceList, QuorumOf(batch, uptime)) => (_batch, _reads, _leader) = (batch, reads, leader);
+
+    protected override Mandate? Mandate => _batch.Mandate;
+
+    protected override BucketName Bucket => _batch.Bucket.Name;
+
+    protected override TimeSpan Deadline => Now + Remaining;
+
+    protected override bool PrimariesFirst => true;
 
     private TimeSpan Remaining =>
         _batch.Deadline - Now is var left && left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
@@ -88,16 +93,16 @@ internal sealed class QuorumBatch : WriteDriver
         }
     }
 
-    protected override void Mint(PutEffect.Mint mint) => Node.ReplicaOf(Node.Self, PreferenceList.Partition, mint.Epoch)
-        .Tell(new ReplicaMessages.RunBatch(mint.Epoch, PreferenceList.Partition, _batch), Self);
+    protected override object MintOf(RingEpoch epoch, NodeId? fallbackFor) =>
+        new ReplicaMessages.RunBatch(epoch, PreferenceList.Partition, _batch);
 
-    protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
-        new(send.Epoch, PreferenceList.Partition, _batch.States[0].Key, _batch.States[0].Set, send.FallbackFor, Remaining)
+    protected override ReplicaProtocol.StoreReplica StoreOf(RingEpoch epoch, SiblingSet written, NodeId? fallbackFor) =>
+        new(epoch, PreferenceList.Partition, _batch.States[0].Key, _batch.States[0].Set, fallbackFor, Remaining)
         {
             Answers = _batch.Answers,
             Others = _batch.States[1..],
             OnlyRemoves = !_batch.MayStoreValue,
-            Term = TermOf(send),
+            Term = TermOf(fallbackFor),
         };
 
     protected override void KeepHint(NodeId primary, SiblingSet written)
@@ -162,7 +167,7 @@ internal sealed class QuorumBatch : WriteDriver
             return;
         }
         _sentAt = Now;
-        StartWrite(Remaining, primariesFirst: true, origin: Node.Self);
+        StartWrite();
     }
 
     private CommandFailure FailureOf(PutOutcome outcome) => outcome.Refusal switch
@@ -185,11 +190,11 @@ internal sealed class QuorumBatch : WriteDriver
     private void Succeed(TimeSpan? confirmedAt)
     {
         if (_hasReplied) return;
-        foreach (var queued in _batch.Calls)
+        for (var i = 0; i < _batch.Calls.Count; i++)
         {
-            if (queued is not LeaderCall { Postponement: null } call) continue;
+            if (_batch.Calls[i] is not LeaderCall { Postponement: null } call) continue;
             if (call.Effects is { } effects) Node.OnAcknowledged(_batch.Bucket.Name, effects);
-            call.Tell();
+            Owner.Messages.Tell(call.Client, call.Reply(), Owner.Self.Aggregate);
         }
 
         OnReplied(RequestResult.Done, confirmedAt);
@@ -206,8 +211,8 @@ internal sealed class QuorumBatch : WriteDriver
     private void OnReplied(RequestResult result, TimeSpan? confirmedAt)
     {
         _hasReplied = true;
-        Node.Requests.OnBatch(result, Now - _startedAt);
-        _leader.Tell(new Ended(_batch, result == RequestResult.Done, confirmedAt));
+        Owner.OnCommandsReplied(result);
+        Owner.Messages.Tell(_leader, new Ended(_batch, result == RequestResult.Done, confirmedAt), sender: null);
     }
 
     /// <summary>To the leader: the callers have their replies, and the next batch on these keys may start.</summary>
@@ -217,6 +222,3 @@ internal sealed class QuorumBatch : WriteDriver
     /// null. The local replica was current then, so the leader may skip the quorum read of these keys for a short time.</param>
     internal sealed record Ended(CommandBatch Batch, bool IsDone, TimeSpan? ConfirmedAt) : ILocalMessage;
 }
-
-/// <summary>From a leader to the coordinator: runs a batch in the present aggregate actor.</summary>
-internal sealed record StartBatch(QuorumBatch Batch) : ILocalMessage;

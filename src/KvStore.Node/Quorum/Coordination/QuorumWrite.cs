@@ -18,24 +18,31 @@ using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
 
-/// <summary>Coordinates one plain write. It holds a slot of the coordinator until it ends.</summary>
+/// <summary>Coordinates one plain write of a <see cref="WriteBatch"/>.</summary>
 internal sealed class QuorumWrite(
-    RequestContext context, PreferenceList preferenceList, Quorum quorum, QuorumWrite.Write write, IActorRef client,
-    RequestCapacity slots)
-    : WriteDriver(context, preferenceList, quorum, write.Put.Key.Bucket, write.Mandate)
+    PreferenceList preferenceList, Quorum quorum, QuorumWrite.Write write, IActorRef client, TimeSpan deadline)
+    : WriteDriver(preferenceList, quorum)
 {
-    private readonly ClientProtocol.Put _put = write.Put;
-    private readonly TimeSpan _began = context.Alarms.Now;
     private RepeatedWriteRead? _read;
+
+    protected override Mandate? Mandate => write.Mandate;
+
+    protected override BucketName Bucket => Put.Key.Bucket;
+
+    protected override TimeSpan Deadline => deadline;
+
+    protected override NodeId Origin => (client as Links.ReplyRef)?.Node ?? Node.Self;
+
+    private ClientProtocol.Put Put => write.Put;
 
     public override void OnStart()
     {
         if (write is not { EarlierAttempts: { } earlier, Mandate: { } mandate })
         {
-            Start(_put.Budget);
+            StartWrite();
             return;
         }
-        _read = new RepeatedWriteRead(Node, PreferenceList, _put, mandate, new TaggedRef(Self, tag: 0));
+        _read = new RepeatedWriteRead(Node, PreferenceList, Put, mandate, new TaggedRef(Self, tag: 0));
         _read.Start(earlier);
         WriteIfRead(_read);
     }
@@ -54,19 +61,16 @@ internal sealed class QuorumWrite(
     {
         _read?.Stop();
         base.OnEnded();
-        slots.Release();
     }
 
-    /// <summary>If this node is a fallback, the hint actor records a hint before the write is stored.</summary>
-    protected override void Mint(PutEffect.Mint mint) =>
-        (mint.FallbackFor is null ? Node.ReplicaOf(Node.Self, PreferenceList.Partition, mint.Epoch) : Node.Hints).Tell(
-            new ReplicaMessages.MintReplica(mint.Epoch, PreferenceList.Partition, _put.Key, Request(), mint.FallbackFor), Self);
+    protected override object MintOf(RingEpoch epoch, NodeId? fallbackFor) =>
+        new ReplicaMessages.MintReplica(epoch, PreferenceList.Partition, Put.Key, Request(), fallbackFor);
 
-    protected override ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send) =>
-        new(send.Epoch, PreferenceList.Partition, _put.Key, send.Set, send.FallbackFor, _put.Budget) { Term = TermOf(send) };
+    protected override ReplicaProtocol.StoreReplica StoreOf(RingEpoch epoch, SiblingSet written, NodeId? fallbackFor) =>
+        new(epoch, PreferenceList.Partition, Put.Key, written, fallbackFor, Put.Budget) { Term = TermOf(fallbackFor) };
 
     protected override void KeepHint(NodeId primary, SiblingSet written) =>
-        Node.Hints.Tell(new HintActor.KeepHint(primary, PreferenceList.Partition, _put.Key, written.ValueBytes()));
+        Node.Hints.Tell(new HintActor.KeepHint(primary, PreferenceList.Partition, Put.Key, written.ValueBytes()));
 
     protected override void Reply(PutOutcome outcome)
     {
@@ -77,21 +81,18 @@ internal sealed class QuorumWrite(
                 Mandate = write.Mandate,
                 EarlierAttempts = write.EarlierAttempts,
             };
-            Node.Transactions().Tell(new TransactionsActor.AwaitRelease(_put, arrival, _began + _put.Budget));
+            Node.Transactions().Tell(new TransactionsActor.AwaitRelease(Put, arrival, Deadline));
             return;
         }
 
-        Node.Announcements.OnWrite(_put, outcome, write.Bucket, PreferenceList);
-        Node.Requests.OnWritten(outcome.Result, Now - _began);
-        client.Tell(ReplyOf(outcome), Self.Aggregate);
+        Node.Announcements.OnWrite(Put, outcome, write.Bucket, PreferenceList);
+        Owner.OnPutReplied(outcome.Result);
+        Owner.Messages.Tell(client, ReplyOf(outcome), Owner.Self.Aggregate);
     }
-
-    private void Start(TimeSpan timeout) =>
-        StartWrite(timeout, primariesFirst: false, origin: (client as Links.ReplyRef)?.Node ?? Node.Self);
 
     private void WriteIfRead(RepeatedWriteRead read)
     {
-        if (read.MayWrite == true) Start(TimeSpan.FromTicks(Math.Max(0, (_began + _put.Budget - Now).Ticks)));
+        if (read.MayWrite == true) StartWrite();
         else if (read.MayWrite == false)
         {
             Reply(new PutOutcome(RequestResult.NotDone, PutReason.Refused, Refusal.Unreachable, default, Dot: null, State: null));
@@ -101,26 +102,26 @@ internal sealed class QuorumWrite(
 
     private WriteRequest Request() => new()
     {
-        Request = _put.Request,
+        Request = Put.Request,
         EarlierDot = _read?.EarlierDot,
         Term = Term,
-        Deadline = _began + _put.Budget,
-        Value = _put.Value ?? default,
-        IsDelete = _put.Value is null,
-        Mode = _put.Mode,
-        RefusesObjects = !_put.ReplacesObjects,
+        Deadline = Deadline,
+        Value = Put.Value ?? default,
+        IsDelete = Put.Value is null,
+        Mode = Put.Mode,
+        RefusesObjects = !Put.ReplacesObjects,
         Context = write.Context,
         Policy = write.Bucket.Conflicts,
-        StartBy = _put.StartBy ?? _began + _put.Budget,
-        ExpiresAt = write.Bucket.ExpiryOf(_put.ExpiresAt, Node.Clock.Now),
+        StartBy = Put.StartBy ?? Deadline,
+        ExpiresAt = write.Bucket.DefaultTtl is null ? Put.ExpiresAt : write.Bucket.ExpiryOf(Put.ExpiresAt, Node.Clock.Now),
     };
 
     private IWireMessage ReplyOf(PutOutcome outcome) => outcome.Refusal == Refusal.WrongType
-        ? ClientProtocol.BadRequest.WrongType(_put.Request, type: null)
-        : new ClientProtocol.PutDone(_put.Request, outcome.Result, outcome.Reason, outcome.Refusal, outcome.Tally, outcome.Dot)
+        ? ClientProtocol.BadRequest.WrongType(Put.Request, type: null)
+        : new ClientProtocol.PutDone(Put.Request, outcome.Result, outcome.Reason, outcome.Refusal, outcome.Tally, outcome.Dot)
         {
-            Context = _put.WantsContext && outcome.State is { } state
-                ? Node.Contexts.Seal(_put.Key, CausalContext.Of(state))
+            Context = Put.WantsContext && outcome.State is { } state
+                ? Node.Contexts.Seal(Put.Key, CausalContext.Of(state))
                 : default,
         };
 

@@ -18,58 +18,104 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// The base of the requests that run a quorum write. It passes replica replies, ring changes and timeouts to a
-/// <see cref="PutOperation"/>, performs the resulting effects in order, and finishes with the operation. A subclass
-/// supplies the data to write and replies to the clients.
+/// An entry of a <see cref="WriteBatch"/> that runs a quorum write. While all goes well, it only counts acknowledgments
+/// (<see cref="WriteCount"/>). Otherwise it passes replica replies, ring changes and timeouts to a <see cref="PutOperation"/>,
+/// and performs the resulting effects in order. A subclass supplies the data to write and replies to the clients.
 /// </summary>
-internal abstract class WriteDriver(
-    RequestContext context, PreferenceList preferenceList, Quorum quorum, BucketName bucket, Mandate? mandate)
-    : QuorumRequest
+internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum)
 {
     /// <summary>The correlation tag of the replies to a term check. Subclasses use non-negative tags.</summary>
     private const long CheckTag = -1;
 
-    private readonly List<PutEffect> _effects = [];
-    private PutOperation _operation = null!;
-    private NodeId _refusedBy;
-    private ReplicaProtocol.StoreReplica? _toPrimaries;
-    private (IActorRef Replica, Proposal? Proposal) _minted;
+    private WriteCount _count;
+    private bool _isCounted;
+    private ReplicaMessages.ReplicaMinted? _minted;
+    private TimeSpan _mintedAt;
+    private Tracking? _tracking;
     private (TermCheckDriver Driver, Action<bool> Done)? _check;
-    private RequestTimers _timers = new();
 
-    protected TimeSpan Now => context.Alarms.Now;
+    /// <summary>Its place in its batch.</summary>
+    public int Index { get; private set; }
 
-    protected RequestContext Node => context;
+    /// <summary>The address of its own replies and timeouts. A counted write usually needs none.</summary>
+    public IActorRef Self => field ??= new TaggedRef(Owner.Self, Index);
+
+    /// <summary>Whether it needs no more messages. The batch then calls <see cref="OnEnded"/>.</summary>
+    public bool IsFinished { get; protected set; }
+
+    /// <summary>The preference list with which the write starts.</summary>
+    public PreferenceList PreferenceList { get; protected set; } = preferenceList;
+
+    protected WriteBatch Owner { get; private set; } = null!;
+
+    protected TimeSpan Now => Owner.Now;
+
+    protected RequestContext Node => Owner.Node;
 
     protected Quorum Quorum => quorum;
 
+    protected Term Term => Mandate?.Term ?? Term.None;
+
     /// <summary>The term in which the write runs; null if it runs without one.</summary>
-    protected Mandate? Mandate => mandate;
+    protected abstract Mandate? Mandate { get; }
 
-    protected Term Term => mandate?.Term ?? Term.None;
+    protected abstract BucketName Bucket { get; }
 
-    /// <summary>The preference list with which the write starts.</summary>
-    protected PreferenceList PreferenceList { get; set; } = preferenceList;
+    protected abstract TimeSpan Deadline { get; }
 
-    protected void StartWrite(TimeSpan timeout, bool primariesFirst, NodeId origin)
+    /// <inheritdoc cref="PutOperation.PrimariesFirst"/>
+    protected virtual bool PrimariesFirst => false;
+
+    /// <inheritdoc cref="PutOperation.Origin"/>
+    protected virtual NodeId Origin => Node.Self;
+
+    public void Join(WriteBatch owner, int index) => (Owner, Index) = (owner, index);
+
+    public abstract void OnStart();
+
+    public virtual void OnMessage(object message)
     {
-        _operation = new PutOperation(context.Self, PreferenceList, quorum, context.Reaches, timeout, context.Timeouts.Replica)
+        if (_isCounted)
         {
-            PrimariesFirst = primariesFirst,
-            HasTerm = mandate is not null,
-            IsSlow = context.IsSlow,
-            IsOverdue = context.IsOverdue,
-            Origin = origin,
-        };
-        _operation.Start(_effects);
-        Perform();
+            if (TryCount(message)) return;
+            HandOver();
+        }
+        if (_tracking is not { } tracking) return;
+        Track(tracking, message);
+        Perform(tracking);
     }
 
-    /// <summary>Asks the local replica to assign the write's dot, and to store or propose the write.</summary>
-    protected abstract void Mint(PutEffect.Mint mint);
+    /// <summary>Cancels its timeouts. Called once, even if it has thrown or has not started.</summary>
+    public virtual void OnEnded()
+    {
+        _check?.Driver.Stop();
+        if (_check is not null && _minted is { Proposal: { } unsent })
+            _minted.Replica.Tell(new ReplicaMessages.Verdict(unsent, ProposalVerdict.Rejected));
+        _tracking?.Timers.Stop(Node.Alarms);
+    }
+
+    protected void StartWrite()
+    {
+        _isCounted =
+            Owner.Level >= ClusterVersion.V5 && WriteCount.Supports(PreferenceList, Node.Self) && Owner.IsHealthy(PreferenceList);
+        if (_isCounted)
+        {
+            _count = new WriteCount(PreferenceList, quorum, hasTerm: Mandate is not null);
+            Owner.ReviewBy(Deadline);
+            Owner.ReviewBy(Now + Node.Timeouts.Replica);
+            Owner.Messages.Mint(this, MintOf(PreferenceList.Epoch, fallbackFor: null));
+            return;
+        }
+        var tracking = BeginTracking();
+        tracking.Operation.Start(tracking.Effects);
+        Perform(tracking);
+    }
+
+    /// <summary>Returns the message that has the local replica assign the write's dot, and store or propose the write.</summary>
+    protected abstract object MintOf(RingEpoch epoch, NodeId? fallbackFor);
 
     /// <summary>Returns the message that carries the write to another replica.</summary>
-    protected abstract ReplicaProtocol.StoreReplica MessageOf(PutEffect.Send send);
+    protected abstract ReplicaProtocol.StoreReplica StoreOf(RingEpoch epoch, SiblingSet written, NodeId? fallbackFor);
 
     /// <summary>Records on this node that a primary has missed the write.</summary>
     protected abstract void KeepHint(NodeId primary, SiblingSet written);
@@ -78,33 +124,68 @@ internal abstract class WriteDriver(
     protected abstract void Reply(PutOutcome outcome);
 
     /// <summary>Returns the term for a message to another replica. Fallbacks take no part in terms.</summary>
-    protected Term TermOf(PutEffect.Send send) => send.FallbackFor is null ? Term : Term.None;
+    protected Term TermOf(NodeId? fallbackFor) => fallbackFor is null ? Term : Term.None;
 
     /// <summary>Asks a majority whether the term is still current, and passes the result to the callback.</summary>
     protected void CheckTerm(Action<bool> done)
     {
-        var driver = new TermCheckDriver(context, PreferenceList, mandate!, new TaggedRef(Self, CheckTag));
+        var driver = new TermCheckDriver(Node, PreferenceList, Mandate!, new TaggedRef(Self, CheckTag));
         _check = (driver, done);
         driver.Start();
         EndCheck(driver.Result);
     }
 
-    public override void OnEnded()
+    private bool TryCount(object message)
     {
-        _check?.Driver.Stop();
-        if (_check is not null && _minted.Proposal is { } unsent)
-            _minted.Replica.Tell(new ReplicaMessages.Verdict(unsent, ProposalVerdict.Rejected));
-        _timers.Stop(context.Alarms);
+        if (_minted is null)
+        {
+            if (message is not ReplicaMessages.ReplicaMinted minted || !Owner.IsHealthy(PreferenceList)) return false;
+            (_minted, _mintedAt) = (minted, Now);
+            if (PreferenceList.Primaries.Length > 1)
+                Owner.Messages.Replicate(this, StoreOf(PreferenceList.Epoch, minted.Set, fallbackFor: null));
+            return true;
+        }
+        if (message is not ReplicaProtocol.ReplicaStored ack) return false;
+        var steps = _count.OnAck(ack.Node, ack.Durable);
+        if ((steps & WriteSteps.Accept) != 0) SendVerdict(ProposalVerdict.Accepted);
+        if ((steps & WriteSteps.Reply) != 0)
+            Reply(new PutOutcome(RequestResult.Done, PutReason.None, Refusal.None, _count.Tally, _minted.Dot, _minted.Set));
+        IsFinished = (steps & WriteSteps.Finish) != 0;
+        return steps != WriteSteps.HandOver;
     }
 
-    public override void OnMessage(object message)
+    private void HandOver()
     {
+        _isCounted = false;
+        var tracking = BeginTracking();
+        tracking.Operation.Resume(_count, _minted?.Dot, _minted?.Set, Now - _mintedAt, tracking.Effects);
+    }
+
+    private Tracking BeginTracking() => _tracking = new Tracking(
+        new PutOperation(Node.Self, PreferenceList, quorum, Node.Reaches, Deadline - Now, Node.Timeouts.Replica)
+        {
+            PrimariesFirst = PrimariesFirst,
+            HasTerm = Mandate is not null,
+            IsSlow = Node.IsSlow,
+            IsOverdue = Node.IsOverdue,
+            Origin = Origin,
+        });
+
+    private void SendVerdict(ProposalVerdict verdict)
+    {
+        if (_minted is { Proposal: { } proposal })
+            Owner.Messages.Tell(_minted.Replica, new ReplicaMessages.Verdict(proposal, verdict), sender: null);
+    }
+
+    private void Track(Tracking tracking, object message)
+    {
+        var (operation, effects) = (tracking.Operation, tracking.Effects);
         switch (message)
         {
             case ReplicaMessages.ReplicaMinted m:
-                _minted = (m.Replica, m.Proposal);
-                if (m.Proposal is null || !_operation.NeedsTermCheck) _operation.OnMinted(m.Dot, m.Set, _effects);
-                else CheckTermOf(m);
+                _minted = m;
+                if (m.Proposal is null || !operation.NeedsTermCheck) operation.OnMinted(m.Dot, m.Set, effects);
+                else CheckTermOf(tracking, m);
                 break;
             case Tagged { Tag: CheckTag } reply:
                 _check?.Driver.OnMessage(reply.Answer);
@@ -114,35 +195,30 @@ internal abstract class WriteDriver(
                 // Concurrent writes of a key can share a proposal. An acknowledgment during the term check means that another of
                 // them got the proposal accepted, so the check is no longer needed.
                 EndCheck(isCurrent: true);
-                _operation.OnAck(m.Node, m.Durable, _effects);
+                operation.OnAck(m.Node, m.Durable, effects);
                 break;
             case ReplicaProtocol.ReplicaRefused m:
-                _refusedBy = m.Node;
-                if (m.Refusal == Refusal.StaleTerm) mandate?.Revoke();
-                _operation.OnRefused(m.Node, m.Refusal, m.Epoch, _effects);
+                tracking.RefusedBy = m.Node;
+                if (m.Refusal == Refusal.StaleTerm) Mandate?.Revoke();
+                operation.OnRefused(m.Node, m.Refusal, m.Epoch, effects);
                 break;
-            case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(bucket, PreferenceList.Epoch):
-                _operation.OnPreferenceList(m.Ring.PreferenceList(PreferenceList.Partition, quorum.N), _effects);
+            case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(Bucket, PreferenceList.Epoch):
+                operation.OnPreferenceList(m.Ring.PreferenceList(PreferenceList.Partition, quorum.N), effects);
                 break;
             case CurrentRing.RingChanged:
                 // The bucket was dropped or emptied meanwhile, and this write must not appear in its new contents.
-                _operation.OnTimeout(_effects);
+                operation.OnTimeout(effects);
                 break;
             case Alarm alarm:
-                var expired = _timers.OnAlarm(alarm);
-                if (expired == RequestTimers.Timer.Hedge) _operation.OnHedge(_effects);
-                else if (expired == RequestTimers.Timer.Deadline) _operation.OnTimeout(_effects);
+                var expired = tracking.Timers.OnAlarm(alarm);
+                if (expired == RequestTimers.Timer.Hedge) operation.OnHedge(effects);
+                else if (expired == RequestTimers.Timer.Deadline) operation.OnTimeout(effects);
                 break;
         }
-        Perform();
     }
 
-    private ReplicaProtocol.StoreReplica SharedMessageOf(PutEffect.Send send) => send.FallbackFor is not null ? MessageOf(send)
-        : _toPrimaries?.Epoch == send.Epoch ? _toPrimaries
-        : _toPrimaries = MessageOf(send);
-
-    private void CheckTermOf(ReplicaMessages.ReplicaMinted minted) =>
-        CheckTerm(isCurrent => _operation.OnMinted(minted.Dot, minted.Set, _effects, isOutdated: !isCurrent));
+    private void CheckTermOf(Tracking tracking, ReplicaMessages.ReplicaMinted minted) =>
+        CheckTerm(isCurrent => tracking.Operation.OnMinted(minted.Dot, minted.Set, tracking.Effects, isOutdated: !isCurrent));
 
     private void EndCheck(bool? isCurrent)
     {
@@ -152,32 +228,35 @@ internal abstract class WriteDriver(
         done(isCurrent.Value);
     }
 
-    private void Perform()
+    private void Perform(Tracking tracking)
     {
-        for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
-        _effects.Clear();
-        if (!IsFinished) _timers.Arm(context.Alarms, Self);
+        for (var i = 0; i < tracking.Effects.Count; i++) Perform(tracking, tracking.Effects[i]);
+        tracking.Effects.Clear();
+        if (!IsFinished) tracking.Timers.Arm(Node.Alarms, Self);
     }
 
-    private void Perform(PutEffect effect)
+    private void Perform(Tracking tracking, PutEffect effect)
     {
         switch (effect)
         {
             case PutEffect.Mint mint:
-                Mint(mint);
+                var request = MintOf(mint.Epoch, mint.FallbackFor);
+                // If this node is a fallback, the hint actor records a hint before a plain write is stored.
+                if (request is ReplicaMessages.MintReplica { FallbackFor: not null }) Node.Hints.Tell(request, Self);
+                else Owner.Messages.Tell(Node.ReplicaOf(Node.Self, PreferenceList.Partition, mint.Epoch), request, Self);
                 break;
             case PutEffect.Send send:
-                context.ReplicaOf(send.Node, PreferenceList.Partition, send.Epoch).Tell(SharedMessageOf(send), Self);
+                var replica = Node.ReplicaOf(send.Node, PreferenceList.Partition, send.Epoch);
+                Owner.Messages.Tell(replica, StoreOf(send.Epoch, send.Set, send.FallbackFor), Self);
                 break;
             case PutEffect.SendVerdict verdict:
-                if (_minted.Proposal is { } proposal)
-                    _minted.Replica.Tell(new ReplicaMessages.Verdict(proposal, verdict.Verdict));
+                SendVerdict(verdict.Verdict);
                 break;
             case PutEffect.StartTimer timer:
-                _timers.StartDeadline(Now + timer.After);
+                tracking.Timers.StartDeadline(Now + timer.After);
                 break;
             case PutEffect.StartHedgeTimer timer:
-                _timers.StartHedge(Now + timer.After);
+                tracking.Timers.StartHedge(Now + timer.After);
                 break;
             case PutEffect.Reply { Outcome: { Refusal: Refusal.StaleTerm } outcome }:
                 // Report a deposed leader as unreachable, so that the origin retries the request.
@@ -187,13 +266,13 @@ internal abstract class WriteDriver(
                 Reply(reply.Outcome);
                 break;
             case PutEffect.RefreshRing refresh:
-                context.RingOwner.Tell(new RingCommands.AwaitEpoch(_refusedBy, refresh.AtLeast), Self);
+                Node.RingOwner.Tell(new RingCommands.AwaitEpoch(tracking.RefusedBy, refresh.AtLeast), Self);
                 break;
             case PutEffect.LeaveHint hint:
                 KeepHint(hint.Primary, hint.Set);
                 break;
             case PutEffect.MarkDirty dirty:
-                context.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(PreferenceList.Partition, dirty.Primary));
+                Node.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(PreferenceList.Partition, dirty.Primary));
                 break;
             case PutEffect.Finish:
                 IsFinished = true;
@@ -201,5 +280,19 @@ internal abstract class WriteDriver(
             default:
                 throw new UnreachableException();
         }
+    }
+
+    /// <summary>The state that a counted write does not need.</summary>
+    private sealed class Tracking(PutOperation operation)
+    {
+        private RequestTimers _timers = new();
+
+        public PutOperation Operation => operation;
+
+        public List<PutEffect> Effects { get; } = [];
+
+        public ref RequestTimers Timers => ref _timers;
+
+        public NodeId RefusedBy { get; set; }
     }
 }

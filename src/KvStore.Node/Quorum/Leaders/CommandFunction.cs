@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using KvStore.Commands;
+using KvStore.Commands.Accounts;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
@@ -18,6 +19,8 @@ namespace KvStore.Node.Leaders;
 /// <param name="inputs">The command's context, except for the time.</param>
 internal sealed class CommandFunction(ReceivedCommand command, CommandContext inputs) : IPartFunction
 {
+    private const int MaxShortKeys = 64;
+
     private int _evaluations;
 
     /// <summary>The time of the first run that missed keys. Later runs keep it, because key names may derive from it.</summary>
@@ -28,6 +31,8 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
     public bool MayStoreValue => command.Command.MayStoreValue;
 
     public bool OnlyReads => command.Command.IsRead;
+
+    public bool MayRunLong { get; } = IsLong(command.Command, command.Name);
 
     public ImmutableArray<BucketKey> MissingKeys { get; private set; } = [];
 
@@ -63,6 +68,15 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
 
         return result.Answer;
     }
+
+    /// <summary>Whether a command is or contains a script, a SORT or an LCS, or is a long transaction.</summary>
+    private static bool IsLong(Command parsed, string name) => parsed switch
+    {
+        Transaction all => all.Keys.Count > MaxShortKeys
+            || all.Commands.Any(static step => IsLong(step.Command, step.Invocation.Name)),
+        MultiKeyCommand => name is RestrictedCommand.Name or "LCS" || RestrictedCommand.AppliesTo(name),
+        _ => false,
+    };
 
     private static KeyValue ToKeyValue(in KeyContent found) => new(found.Exists, found.Bytes, found.ExpiresAt)
     {

@@ -17,7 +17,9 @@ internal sealed class LeaderCall(ClientProtocol.RunCommand request, IKeyFunction
             ? command.Effects
             : null;
 
-    public void Tell() => client.Tell(new ClientProtocol.CommandDone(Request, Result, Failure, Answer));
+    public IActorRef Client => client;
+
+    public ClientProtocol.CommandDone Reply() => new(Request, Result, Failure, Answer);
 
     public void Tell(RequestResult result, CommandFailure failure) =>
         client.Tell(new ClientProtocol.CommandDone(Request, result, failure, default));

@@ -15,13 +15,13 @@ internal sealed class LatencyBuckets
     private readonly long[] _counts = new long[Steps];
     private long _failed;
 
-    public void OnAnswered(TimeSpan took)
+    public void OnAnswered(TimeSpan took, int count = 1)
     {
         var microseconds = (ulong)Math.Clamp(took.Ticks / TimeSpan.TicksPerMicrosecond, 1, uint.MaxValue);
-        Interlocked.Increment(ref _counts[Math.Min(BitOperations.Log2(microseconds * microseconds), Steps - 1)]);
+        Interlocked.Add(ref _counts[Math.Min(BitOperations.Log2(microseconds * microseconds), Steps - 1)], count);
     }
 
-    public void OnFailed() => Interlocked.Increment(ref _failed);
+    public void OnFailed(int count = 1) => Interlocked.Add(ref _failed, count);
 
     public ReportProtocol.RequestFigures Read() => new(Interlocked.Read(ref _failed), [.. _counts]);
 }

@@ -20,6 +20,8 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
 
     public Command Command => command;
 
+    public string Name => invocation.Name;
+
     /// <summary>The command's distinct declared keys. The first is the key by which it was routed.</summary>
     public BucketKey[] Keys => keys;
 

@@ -92,7 +92,7 @@ public sealed class RequestCounters
         Size.Record(outcome.State.ValueBytes());
     }
 
-    internal void OnWritten(RequestResult result, TimeSpan took) => OnReplied("put", LabelOf(result), took);
+    internal void OnWritten(RequestResult result, TimeSpan took, int count = 1) => OnReplied("put", LabelOf(result), took, count);
 
     /// <summary>Records the rewrite of a strong key during a move, which is itself background work.</summary>
     internal static void OnRewrite(RequestResult result, TimeSpan took) => Record("register", LabelOf(result), took);
@@ -101,7 +101,7 @@ public sealed class RequestCounters
         OnReplied("register", answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result), took);
 
     /// <summary>Records that a batch has replied to all its commands.</summary>
-    internal void OnBatch(RequestResult result, TimeSpan took) => OnReplied("turn", LabelOf(result), took);
+    internal void OnBatch(RequestResult result, TimeSpan took, int count = 1) => OnReplied("turn", LabelOf(result), took, count);
 
     internal static void OnRepair() => Repairs.Add(1);
 
@@ -112,17 +112,17 @@ public sealed class RequestCounters
         _ => "unknown",
     };
 
-    private void OnReplied(string kind, string outcome, TimeSpan took)
+    private void OnReplied(string kind, string outcome, TimeSpan took, int count = 1)
     {
-        Pace?.OnRequest(took);
-        Record(kind, outcome, took);
+        Pace?.OnRequest(took, count);
+        Record(kind, outcome, took, count);
     }
 
-    private static void Record(string kind, string outcome, TimeSpan took)
+    private static void Record(string kind, string outcome, TimeSpan took, int count = 1)
     {
-        Times.OnAnswered(took);
-        if (outcome is not ("done" or "mismatch")) Times.OnFailed();
-        if (Duration.Enabled)
+        Times.OnAnswered(took, count);
+        if (outcome is not ("done" or "mismatch")) Times.OnFailed(count);
+        for (var i = 0; i < count && Duration.Enabled; i++)
             Duration.Record(
                 took.TotalSeconds, new KeyValuePair<string, object?>("kind", kind),
                 new KeyValuePair<string, object?>("outcome", outcome));

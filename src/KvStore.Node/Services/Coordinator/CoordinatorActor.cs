@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Akka.Remote;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
@@ -29,7 +30,7 @@ namespace KvStore.Node.Coordinator;
 /// /user/kv/coordinator: routes the client requests of its share of the partitions (<see cref="Coordinators"/>).
 /// The plain reads and writes (Get and Put messages) of one loop iteration run as batches in a short-lived
 /// <see cref="AggregateActor"/>. A command (a Redis command that is evaluated at the leader) goes to a
-/// <see cref="LeaderActor"/>, and a request on strong keys to the partition's <see cref="LogDriver"/>.
+/// <see cref="PartitionLeader"/>, and a request on strong keys to the partition's <see cref="LogDriver"/>.
 /// <para>Writes and commands run at the leader of their partition, so that only replicas assign write IDs (dots), a hot key does
 /// not accumulate siblings, and proposers of a strong key do not compete. The <see cref="RequestRouter"/> takes them to an
 /// elected leader. If the bucket does not use terms (elections), or no majority of the primaries is reachable, they are forwarded
@@ -54,11 +55,9 @@ internal sealed class CoordinatorActor : UntypedActor
     private readonly Coordinators _all;
     private readonly int _number;
     private readonly MessageBatcher _outbox = new();
-    private readonly LeaderTable _leaders = new();
-    private readonly HashSet<IActorRef> _closingLeaders = [];
-    private IActorRef? _closeRequester;
+    private readonly PartitionLeaders _leaders;
+    private bool _isClosing;
     private bool _isIterationOpen;
-    private long _started;
 
     public CoordinatorActor(RequestContext context, RequestCapacity capacity, Coordinators all, int number)
     {
@@ -67,6 +66,7 @@ internal sealed class CoordinatorActor : UntypedActor
         _router = new RequestRouter(context, Self, _views, _outbox, OnRouted, RunWithoutTerm);
         _aggregates = new Aggregates(Context, context.Alarms, _outbox);
         _batches = new OpenBatches(context, capacity, _aggregates, _views);
+        _leaders = new PartitionLeaders(context, Self, Context.GetLogger(), _batches.AddCommands);
         _admission = new Admission(context, capacity, Context);
         _buckets = new BucketRequests(context, capacity, _admission);
     }
@@ -103,6 +103,7 @@ internal sealed class CoordinatorActor : UntypedActor
     {
         Context.System.EventStream.Unsubscribe(Self);
         _router.Stop();
+        _leaders.Stop();
         _batches.Stop();
         _aggregates.Stop();
     }
@@ -161,7 +162,7 @@ internal sealed class CoordinatorActor : UntypedActor
                 _isIterationOpen = false;
                 _batches.Start();
                 break;
-            case StartBatch start: _aggregates.Start(start.Batch); break;
+            case LeaderMessage led: _leaders.OnMessage(led, Now); break;
             case ClientProtocol.StrongKeyRequest request: OnRegister(request, ArrivalOf(request, sender)); break;
             case LogProtocol.RelayedRequest relayed: RunStrong(relayed.Request, sender, relayed); break;
             case InternalCommand own: OnCommand(own.Command, new Arrival(sender)); break;
@@ -183,11 +184,9 @@ internal sealed class CoordinatorActor : UntypedActor
             case LeaderProtocol.TermPromised promised: _candidacies.OnPromised(promised); break;
             case ReplicaProtocol.ReplicaRefused: break; // a voter is asked again at the next lookup
             case ReplicaProtocol.LeadershipRequest ask when ask.Partition.Value < _context.Ring.PartitionCount:
-                Leader(ask.Partition).Actor.Tell(ask, sender);
+                _leaders.OnAsked(ask, sender);
                 break;
-            case CloseLeaders: OnClose(); break;
-            case LeaderActor.LeaderClosed: OnLeaderClosed(sender); break;
-            case Terminated ended: OnTerminated(ended.ActorRef); break;
+            case CloseLeaders: OnClose(sender); break;
             default: Unhandled(message); break;
         }
     }
@@ -196,12 +195,6 @@ internal sealed class CoordinatorActor : UntypedActor
     {
         _router.OnAlarm(alarm);
         _aggregates.OnAlarm(alarm);
-    }
-
-    private void OnTerminated(IActorRef leader)
-    {
-        _leaders.Remove(leader);
-        OnLeaderClosed(leader);
     }
 
     private Arrival ArrivalOf(ClientProtocol.ILeaderRequest request, IActorRef sender) =>
@@ -361,7 +354,7 @@ internal sealed class CoordinatorActor : UntypedActor
         else if (node != _context.Self)
             _context.Peers.Link(node)
                 .Tell(request with { ForwardedAtEpoch = preferenceList.Epoch, Budget = TimeToStart(request) }, client);
-        else if (_closeRequester is not null)
+        else if (_isClosing)
             client.Tell(NotRun(request, client is Links.ReplyRef ? CommandFailure.Stopping : CommandFailure.Unreachable));
         // A restarted node receives requests shortly before it can reach its peers. The command would fail with too few
         // primaries, so reply Unreachable, which the sender retries.
@@ -370,15 +363,11 @@ internal sealed class CoordinatorActor : UntypedActor
         else if (isStrong) RunStrong(arrival.EarlierAttempts is null ? request : request with { IsRepeat = true }, client);
         else if (arrival.Mandate is null && !MayRunWithoutTerm(preferenceList, quorum))
             client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
-        else if (!Leader(preferenceList.Partition).Slots.TryTake()) RefuseAsBusy(request, client);
         else
-            Leader(preferenceList.Partition).Actor.Tell(
-                new LeaderActor.Run(request, bucket, Now + request.Budget)
-                {
-                    Mandate = arrival.Mandate,
-                    EarlierAttempts = arrival.EarlierAttempts,
-                },
-                client);
+        {
+            var run = new LeaderRun(request, bucket, client, Now, arrival.Mandate, arrival.EarlierAttempts);
+            if (!_leaders.TryRun(preferenceList.Partition, run)) RefuseAsBusy(request, client);
+        }
     }
 
     /// <summary>
@@ -415,28 +404,13 @@ internal sealed class CoordinatorActor : UntypedActor
         return null;
     }
 
-    private LeaderTable.Entry Leader(PartitionId partition)
-    {
-        if (_leaders.Find(partition) is { } known) return known;
-        var slots = _context.LeaderCapacity.NewShare();
-        var actor = Context.ActorOf(LeaderActor.Props(_context, partition, slots), $"leader-{partition.Value}-{++_started}");
-        return _leaders.Add(partition, new(Context.Watch(actor), slots));
-    }
-
     private static ClientProtocol.CommandDone NotRun(ClientProtocol.RunCommand request, CommandFailure reason) =>
         new(request.Request, RequestResult.NotDone, reason, default);
 
-    private void OnClose()
+    private void OnClose(IActorRef requester)
     {
-        _closeRequester = Sender;
-        _closingLeaders.UnionWith(_leaders.All);
-        foreach (var leader in _closingLeaders) leader.Tell(LeaderActor.CloseLeader.Instance);
-        if (_closingLeaders.Count == 0) _closeRequester.Tell(new LeadersClosed());
-    }
-
-    private void OnLeaderClosed(IActorRef leader)
-    {
-        if (_closingLeaders.Remove(leader) && _closingLeaders.Count == 0) _closeRequester.Tell(new LeadersClosed());
+        _isClosing = true;
+        _leaders.Close(() => requester.Tell(new LeadersClosed()));
     }
 
     private void OnResumed(ClientProtocol.IClientRequest request, TimeSpan budget, IActorRef sender)

@@ -9,14 +9,13 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordinator;
 
 /// <summary>
-/// Collects the plain reads and writes that a coordinator admits during one loop iteration, and starts them as batches. Each
-/// takes a request slot here. Owned by the coordinator actor.
+/// Collects the reads, writes and commands that a coordinator begins during one loop iteration, and starts them as batches. Each
+/// plain read or write takes a request slot here. Owned by the coordinator actor.
 /// </summary>
 internal sealed class OpenBatches(RequestContext context, RequestCapacity slots, Aggregates aggregates, PartitionViews views)
 {
     private ReadBatch? _reads;
     private WriteBatch? _writes;
-    private int _writeCount;
 
     public bool IsEmpty => _reads is null && _writes is null;
 
@@ -31,9 +30,14 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
 
     public void AddWrite(PreferenceList preferenceList, Quorum quorum, in QuorumWrite.Write write, IActorRef client)
     {
-        (_writes ??= new WriteBatch(context, slots)).Add(preferenceList, quorum, write, client);
+        (_writes ??= new WriteBatch(context, slots)).Add(preferenceList, quorum, write, client, views.Now);
         slots.Take();
-        _writeCount++;
+        if (_writes.IsFull) StartWrites();
+    }
+
+    public void AddCommands(QuorumBatch commands)
+    {
+        (_writes ??= new WriteBatch(context, slots)).Add(commands, views.Now);
         if (_writes.IsFull) StartWrites();
     }
 
@@ -62,19 +66,17 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
 
     private void StartReads()
     {
-        if (_reads is { Count: > 0 }) Start(_reads, "get", _reads.Count);
+        if (_reads is { Count: > 0 })
+        {
+            context.Requests.OnStarted("get", _reads.Count);
+            aggregates.Start(_reads);
+        }
         _reads = null;
     }
 
     private void StartWrites()
     {
-        if (_writes is not null) Start(_writes, "put", _writeCount);
-        (_writes, _writeCount) = (null, 0);
-    }
-
-    private void Start(QuorumRequest batch, string kind, int count)
-    {
-        context.Requests.OnStarted(kind, count);
-        aggregates.Start(batch);
+        if (_writes is not null) aggregates.Start(_writes);
+        _writes = null;
     }
 }

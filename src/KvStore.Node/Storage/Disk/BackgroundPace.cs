@@ -47,10 +47,10 @@ internal sealed class BackgroundPace(ITimeProvider clock)
         _ => 512 << 20,
     };
 
-    public void OnRequest(TimeSpan latency)
+    public void OnRequest(TimeSpan latency, int count = 1)
     {
-        Interlocked.Add(ref _latencyTicks, latency.Ticks);
-        Interlocked.Increment(ref _requests);
+        Interlocked.Add(ref _latencyTicks, latency.Ticks * count);
+        Interlocked.Add(ref _requests, count);
     }
 
     /// <summary>Limits the size of a step, so that a low rate means short steps instead of rare long ones.</summary>

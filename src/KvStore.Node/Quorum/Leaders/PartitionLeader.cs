@@ -7,25 +7,23 @@ using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
-using KvStore.Core.Routing;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Coordination;
-using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node.Leaders;
 
 /// <summary>
-/// /user/kv/coordinator/leader-N: forms batches from the commands of one partition that this node leads.
+/// Forms batches from the commands of one partition that this node leads.
 /// Commands that are bound to a term go to its <see cref="TermBatchScheduler"/>, and all others to its
 /// <see cref="TermlessBatchScheduler"/>.
-/// <para>A child of the coordinator. If it fails, its commands time out at their senders, and the next command starts a new
-/// actor.</para>
+/// <para>Owned by the <see cref="PartitionLeaders"/> of a coordinator.</para>
 /// </summary>
-internal sealed class LeaderActor : UntypedActor
+internal sealed class PartitionLeader
 {
+    private readonly Action<QuorumBatch> _start;
     private readonly RequestContext _context;
     private readonly PartitionId _partition;
     private readonly LeaderCapacity.Share _slots;
@@ -41,37 +39,48 @@ internal sealed class LeaderActor : UntypedActor
     private ulong _seedCounter;
     private int _closed;
 
-    public LeaderActor(RequestContext context, PartitionId partition, LeaderCapacity.Share slots)
+    public PartitionLeader(RequestContext context, LeaderAddress self, Action<QuorumBatch> start)
     {
-        (_context, _partition, _slots, _isReachable) = (context, partition, slots, context.Reaches);
+        (_context, Self, _partition, _start) = (context, self, self.Partition, start);
+        (_slots, _isReachable) = (context.LeaderCapacity.NewShare(), context.Reaches);
         _clock = () => context.Alarms.Now;
         _termless = new TermlessBatchScheduler(context.Self);
     }
 
-    private TimeSpan Now => _context.Alarms.Now;
+    public LeaderAddress Self { get; }
 
-    public static Props Props(RequestContext context, PartitionId partition, LeaderCapacity.Share slots) =>
-        LocalProps.Of(() => new LeaderActor(context, partition, slots));
+    /// <summary>Whether both schedulers have finished their batches after <see cref="Close"/>.</summary>
+    public bool IsClosed => _closed >= 2;
 
-    protected override void PostStop()
+    /// <summary>The time of the present event.</summary>
+    private TimeSpan Now { get; set; }
+
+    public void Stop()
     {
         _context.Alarms.Cancel(_alarm);
         _slots.Close();
     }
 
-    protected override void OnReceive(object message)
+    /// <inheritdoc cref="PartitionLeaders.TryRun"/>
+    public bool TryRun(in LeaderRun run)
     {
-        StageMeter.CountMessage(Stage.Coordinator);
+        if (!_slots.TryTake()) return false;
+        Now = run.Now;
+        OnRun(run);
+        Perform();
+        return true;
+    }
+
+    public void OnMessage(object message, IActorRef sender, TimeSpan now)
+    {
+        Now = now;
         switch (message)
         {
-            case Run run:
-                OnRun(run);
-                break;
             case QuorumBatch.Ended m:
                 OnBatchEnded(m.Batch, m.IsDone, m.ConfirmedAt);
                 break;
             case ReplicaProtocol.LeadershipRequest m:
-                _requesters[(m.From, m.For)] = Sender;
+                _requesters[(m.From, m.For)] = sender;
                 _termless.OnAsked(m.From, m.For, m.Number, m.Unreachable, View(), _effects);
                 break;
             case ReplicaProtocol.LeadershipYielded m:
@@ -85,25 +94,20 @@ internal sealed class LeaderActor : UntypedActor
                 _termless.OnTick(View(), _effects);
                 _inTerm.OnTick(View(), _effects);
                 break;
-            case CloseLeader:
+            case Close:
                 _termless.OnClose(View(), _effects);
                 _inTerm.OnClose(_effects);
                 break;
-            default:
-                Unhandled(message);
-                break;
         }
-        for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
-        _effects.Clear();
+        Perform();
     }
 
-    private void OnRun(Run run)
+    private void OnRun(in LeaderRun run)
     {
         var request = run.Request;
         if (request.Kind == InvocationKind.Restore && RestoreCodec.TryRead(request.Invocation, out var batch))
         {
-            if (ReceivedRestoreBatch.Refusal(batch, request, _context) is { } refusal) Refuse(request, refusal);
-            else Call(run, [.. batch.Keys.Select(key => request.Key with { Key = key.Key })], batch);
+            OnRestore(run, batch);
         }
         else if (request.Kind == InvocationKind.TransactionStep)
         {
@@ -111,11 +115,11 @@ internal sealed class LeaderActor : UntypedActor
         }
         else if (!ReceivedCommand.TryRead(request, Now, out var command, out var error))
         {
-            Refuse(request, error);
+            Refuse(run, error);
         }
         else if (!AreLocal(command, run.Bucket))
         {
-            Refuse(request, "The keys of the command are not stored together. Nothing was done.");
+            Refuse(run, "The keys of the command are not stored together. Nothing was done.");
         }
         else
         {
@@ -123,18 +127,25 @@ internal sealed class LeaderActor : UntypedActor
         }
     }
 
-    private void OnStep(Run run)
+    private void OnRestore(in LeaderRun run, RestoreBatch batch)
+    {
+        var request = run.Request;
+        if (ReceivedRestoreBatch.Refusal(batch, request, _context) is { } refusal) Refuse(run, refusal);
+        else Call(run, [.. batch.Keys.Select(key => request.Key with { Key = key.Key })], batch);
+    }
+
+    private void OnStep(LeaderRun run)
     {
         var request = run.Request;
         if (TransactionStep.Decode(request.Invocation) is { } step
             && new StepFunction(step, request.Key, run.Bucket, (commands, committed) => PartOf(run, step, commands, committed)) is
                 { Keys: { IsEmpty: false } keys } function)
             Call(run, [.. keys], function);
-        else Refuse(request, "The transaction is damaged, or its bucket has just changed. Nothing was done.");
+        else Refuse(run, "The transaction is damaged, or its bucket has just changed. Nothing was done.");
     }
 
     /// <summary>Runs on the replica's thread if the transaction is committed. Such a part has no deadline.</summary>
-    private CommandFunction? PartOf(Run run, TransactionStep step, ReadOnlyMemory<byte> commands, Reservation? committed)
+    private CommandFunction? PartOf(LeaderRun run, TransactionStep step, ReadOnlyMemory<byte> commands, Reservation? committed)
     {
         var deadline = committed is null ? run.Deadline : TimeSpan.MaxValue;
         if (!ReceivedCommand.TryRead(run.Request.Key, commands, deadline, out var command, out _)
@@ -148,12 +159,18 @@ internal sealed class LeaderActor : UntypedActor
     }
 
     /// <summary>Whether all keys of a command are in this partition.</summary>
-    private bool AreLocal(ReceivedCommand command, BucketDefinition bucket) => command.Keys.Length == 1 || Array.TrueForAll(
-        command.Keys,
-        key => bucket.KeepsTogether(command.Keys[0].Key, key.Key)
-            || _context.Ring.PartitionOf(bucket.TokenOf(key.Key)) == _partition);
+    private bool AreLocal(ReceivedCommand command, BucketDefinition bucket)
+    {
+        foreach (var key in command.Keys.AsSpan(1))
+        {
+            if (!bucket.KeepsTogether(command.Keys[0].Key, key.Key)
+                && _context.Ring.PartitionOf(bucket.TokenOf(key.Key)) != _partition)
+                return false;
+        }
+        return true;
+    }
 
-    private CommandContext InputsOf(Run run, ulong seed) => new(Now: 0, seed, _context.MaxValueBytes, _clock)
+    private CommandContext InputsOf(in LeaderRun run, ulong seed) => new(Now: 0, seed, _context.MaxValueBytes, _clock)
     {
         Level = _context.Ring.Level,
         Cursors = _context.Cursors,
@@ -163,10 +180,10 @@ internal sealed class LeaderActor : UntypedActor
         IsolatedWriter = run.Mandate is null ? IsolatedWriters.NumberOf(_context.Self, _context.Ring, run.Bucket.Quorum) : 0,
     };
 
-    private void Call(Run run, BucketKey[] keys, IKeyFunction function)
+    private void Call(in LeaderRun run, BucketKey[] keys, IKeyFunction function)
     {
         var request = run.Request;
-        var call = new LeaderCall(request, function, run.Deadline, Sender)
+        var call = new LeaderCall(request, function, run.Deadline, run.Client)
         {
             IsRepeat = request.IsRepeat || run.EarlierAttempts is not null,
             // EarlierAttempts lists only the router's attempts. If the client has also retried, its earlier attempts are not
@@ -182,15 +199,17 @@ internal sealed class LeaderActor : UntypedActor
 
     private void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? confirmedAt)
     {
-        _slots.Release(isDone ? batch.Calls.Count(static call => call.Postponement is null) : batch.Calls.Count);
+        var ended = 0;
+        for (var i = 0; i < batch.Calls.Count; i++) ended += isDone && batch.Calls[i].Postponement is not null ? 0 : 1;
+        _slots.Release(ended);
         if (batch.Mandate is null) _termless.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
         else _inTerm.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
     }
 
-    private void Refuse(ClientProtocol.RunCommand request, string error)
+    private void Refuse(in LeaderRun run, string error)
     {
         _slots.Release(1);
-        Sender.Tell(new ClientProtocol.BadRequest(request.Request, error));
+        run.Client.Tell(new ClientProtocol.BadRequest(run.Request.Request, error));
     }
 
     private LeaderView View()
@@ -212,14 +231,18 @@ internal sealed class LeaderActor : UntypedActor
             && new PartitionView(_preferenceList, _isReachable, _context.IsSlow, Now).ReachesMajority;
         if (!needsTerm && _ring!.Buckets.Find(commandBatch.Bucket.Name)?.CreatedAt == commandBatch.Bucket.CreatedAt)
         {
-            // Batches are counted under the label "turn", which is kept for compatibility.
-            _context.Requests.OnStarted("turn");
             var preferenceList = _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N);
-            Context.Parent.Tell(new StartBatch(new QuorumBatch(_context, preferenceList, commandBatch, reads, Self)));
+            _start(new QuorumBatch(preferenceList, commandBatch, reads, Now - _context.StartedAt, Self));
             return;
         }
         foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(RequestResult.NotDone, CommandFailure.StaleRing);
         OnBatchEnded(commandBatch, isDone: false, confirmedAt: null);
+    }
+
+    private void Perform()
+    {
+        for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
+        _effects.Clear();
     }
 
     private void Perform(LeaderEffect effect)
@@ -236,7 +259,8 @@ internal sealed class LeaderActor : UntypedActor
             case LeaderEffect.RequestYield ask:
                 _context.Peers.Link(ask.Node).Tell(
                     new ReplicaProtocol.LeadershipRequest(
-                        _preferenceList.Epoch, _partition, _context.Self, ask.For, ask.Number, ask.Unreachable));
+                        _preferenceList.Epoch, _partition, _context.Self, ask.For, ask.Number, ask.Unreachable),
+                    Self);
                 break;
             case LeaderEffect.Yield yield:
                 if (_requesters.Remove((yield.Node, yield.For), out var requester))
@@ -246,34 +270,16 @@ internal sealed class LeaderActor : UntypedActor
                 _context.Alarms.Set(ref _alarm, timer.After, Self);
                 break;
             case LeaderEffect.Closed:
-                // Both _termless and _inTerm report this.
-                if (++_closed == 2) Context.Parent.Tell(LeaderClosed.Instance);
+                _closed++;
                 break;
             default:
                 throw new UnreachableException();
         }
     }
 
-    /// <summary>
-    /// From the coordinator: runs the command here. The sender receives <see cref="ClientProtocol.CommandDone"/>.
-    /// </summary>
-    public sealed record Run(ClientProtocol.RunCommand Request, BucketDefinition Bucket, TimeSpan Deadline) : ILocalMessage
+    /// <summary>Makes the leader refuse its waiting commands, and finish the batches in flight.</summary>
+    public sealed class Close
     {
-        /// <inheritdoc cref="Arrival.Mandate"/>
-        public Mandate? Mandate { get; init; }
-
-        /// <inheritdoc cref="Arrival.EarlierAttempts"/>
-        public EarlierAttempts? EarlierAttempts { get; init; }
-    }
-
-    /// <summary>From the coordinator: finishes the batches in flight. The reply is <see cref="LeaderClosed"/>.</summary>
-    public sealed class CloseLeader : ILocalMessage
-    {
-        public static readonly CloseLeader Instance = new();
-    }
-
-    public sealed class LeaderClosed : ILocalMessage
-    {
-        public static readonly LeaderClosed Instance = new();
+        public static readonly Close Instance = new();
     }
 }
