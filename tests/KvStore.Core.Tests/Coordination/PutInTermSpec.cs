@@ -201,6 +201,41 @@ public sealed class PutInTermSpec
         Assert.Contains(D, Recipients());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void One_acceptance_decides_and_the_primary_that_refused_the_condition_gets_the_write_again(bool refusesFirst)
+    {
+        var put = Proposed(Quorum.Create(3, 2, 3), primariesFirst: true);
+        if (refusesFirst) put.OnRefused(C, Refusal.ConditionFailed, Epoch, _effects);
+        Assert.Equal([B, C], Recipients());
+        put.OnAck(B, durable: true, _effects);
+        if (!refusesFirst) put.OnRefused(C, Refusal.ConditionFailed, Epoch, _effects);
+        Assert.Equal(new PutEffect.SendVerdict(ProposalVerdict.Accepted), _effects[^2]);
+        Assert.Equal([B, C, C], Recipients());
+        put.OnAck(A, durable: true, _effects);
+        put.OnAck(C, durable: true, _effects);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_conditional_write_is_rejected_only_if_the_second_primary_refuses_it_too(bool refuses)
+    {
+        var put = Proposed(primariesFirst: true);
+        put.OnRefused(C, Refusal.ConditionFailed, Epoch, _effects);
+        put.OnHedge(_effects);
+        Assert.Empty(Verdicts());
+        _slow.Add(B);
+        if (refuses) put.OnRefused(B, Refusal.ConditionFailed, Epoch, _effects);
+        else put.OnHedge(_effects);
+        Assert.Equal([refuses ? ProposalVerdict.Rejected : ProposalVerdict.Unanswered], Verdicts());
+        put.OnRefused(A, refuses ? Refusal.NotReady : Refusal.OutcomeUnknown, Epoch, _effects);
+        Assert.Equal(refuses ? RequestResult.NotDone : RequestResult.Unknown, Assert.Single(Replies()).Result);
+        AssertEndedWithoutSpreading();
+    }
+
     private void AssertEndedWithoutSpreading()
     {
         Assert.Equal([B, C], Recipients());

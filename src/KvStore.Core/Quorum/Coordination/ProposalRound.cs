@@ -38,6 +38,12 @@ internal sealed class ProposalRound
         _mayHaveSpread |= refusal is Refusal.Unreachable or Refusal.OutcomeUnknown;
     }
 
+    /// <summary>
+    /// Whether to stop waiting. Once a primary has refused the condition, a slow one would delay the partition's later writes.
+    /// </summary>
+    public bool IsHopeless(Func<NodeId, bool> isReachable, Func<NodeId, bool> isSlow) =>
+        IsOutdated || !_awaited.Any(isReachable) || (Refusal == Refusal.ConditionFailed && _awaited.All(isSlow));
+
     public void Withdraw(List<PutEffect> effects)
     {
         if (IsWithdrawn)

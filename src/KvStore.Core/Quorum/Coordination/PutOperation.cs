@@ -92,8 +92,8 @@ internal sealed class PutOperation
 
     /// <summary>The counts of the acknowledgments so far.</summary>
     public OperationTally Tally => new(
-        MinAcrossSets(static (_, slot) => slot.PrimaryAcked), Count(static slot => !slot.PrimaryAcked && slot.FallbackAcked),
-        MinAcrossSets(static (_, slot) => slot.Durable), Count(static slot => slot.Hinted), _failed.Count);
+        MinAcrossSets(static (_, slot) => slot.PrimaryAcked), _slots.Count(slot => !slot.PrimaryAcked && slot.FallbackAcked),
+        MinAcrossSets(static (_, slot) => slot.Durable), _slots.Count(slot => slot.Hinted), _failed.Count);
 
     /// <summary>
     /// Returns the first reachable node, primaries before fallbacks, or null. Every other node forwards its writes there,
@@ -212,10 +212,19 @@ internal sealed class PutOperation
             return;
         }
 
+        var primary = _slots.Find(slot => slot.Primary == from);
+        if (refusal == Refusal.ConditionFailed && primary is { PrimaryPending: true })
+        {
+            (primary.PrimaryPending, primary.FailedCondition) = (false, true);
+            if (_proposal is null)
+                Replicate(primary, effects);
+            CheckQuorum(effects);
+            return;
+        }
+
         _failed.Add(from);
         _lastRefusal = refusal;
-        if (refusal != Refusal.Unreachable && _slots.Find(slot => slot.Primary == from) is { } primary)
-            primary.PrimaryRefused = true;
+        primary?.PrimaryRefused |= refusal != Refusal.Unreachable;
         foreach (var slot in _slots)
             Fail(slot, from, effects);
         CheckQuorum(effects);
@@ -373,7 +382,9 @@ internal sealed class PutOperation
         effects.Add(new PutEffect.SendVerdict(ProposalVerdict.Accepted));
         foreach (var slot in _slots)
         {
-            if (!slot.Pending && !slot.Filled)
+            if (slot.FailedCondition)
+                Replicate(slot, effects);
+            else if (!slot.Pending && !slot.Filled)
                 ReplacePrimary(slot, effects);
         }
 
@@ -390,7 +401,7 @@ internal sealed class PutOperation
             return;
         if (MayStoreWithFallbacks(proposal))
             Accept(effects);
-        else if (proposal.IsOutdated || !proposal.Awaited.Any(_isReachable))
+        else if (proposal.IsHopeless(_isReachable, IsSlow))
             proposal.Withdraw(effects);
         else
             effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter));
@@ -569,8 +580,6 @@ internal sealed class PutOperation
 
         return (old, @new);
     }
-
-    private int Count(Func<WriteSlot, bool> counts) => _slots.Count(counts);
 
     private void Reply(RequestResult result, PutReason reason, Refusal refusal, List<PutEffect> effects)
     {

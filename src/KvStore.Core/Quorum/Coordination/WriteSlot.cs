@@ -29,6 +29,9 @@ internal sealed class WriteSlot(NodeId primary)
     /// <summary>Whether the primary is reachable but has refused.</summary>
     public bool PrimaryRefused { get; set; }
 
+    /// <summary>Whether the primary has refused the write's condition. It gets the write again once that is accepted.</summary>
+    public bool FailedCondition { get; set; }
+
     /// <summary>Whether a reply from the fallback is pending.</summary>
     public bool FallbackPending { get; set; }
 

@@ -16,7 +16,7 @@ internal sealed class BatchKey(BucketKey name)
     public BucketKey Name { get; } = name;
 
     /// <summary>Whether the key must be read from R primaries before the commands run.</summary>
-    public bool NeedsQuorumRead { get; init; }
+    public bool NeedsQuorumRead { get; set; }
 
     /// <summary>
     /// The states of other primaries, which the replica merges before the commands run. Small states are already merged into
@@ -25,7 +25,7 @@ internal sealed class BatchKey(BucketKey name)
     public ImmutableArray<SiblingSet> PeerStates { get; set; } = [];
 
     /// <summary>The replies that those primaries have cached for the batch's retried commands.</summary>
-    public List<CachedReply> PeerReplies { get; } = [];
+    public List<CachedReply> PeerReplies => field ??= [];
 
     /// <summary>
     /// The repeated commands that the read of this key has proved to have had no effect. See <see cref="EarlierAttempts"/>.
@@ -40,6 +40,9 @@ internal sealed class BatchKey(BucketKey name)
 
     /// <summary>The reservations that this record holds after the calls that have run so far.</summary>
     internal IReadOnlyList<Reservation> Reservations { get; set; } = [];
+
+    /// <summary>The clock of the state on which the commands ran.</summary>
+    internal VersionVector ReadClock { get; set; } = VersionVector.Empty;
 
     internal KeyContent Content { get; set; }
 

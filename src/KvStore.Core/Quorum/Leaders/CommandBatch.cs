@@ -60,6 +60,12 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// <summary>Whether its results were discarded, because a command needs further keys.</summary>
     public bool IsVoid { get; private set; }
 
+    /// <summary>Whether it skips its quorum read, and replicates a <see cref="ConditionalChange"/>.</summary>
+    public bool IsConditional { get; private set; }
+
+    /// <summary>Whether the last run has changed a key.</summary>
+    public bool HasChanges => Keys.Any(static key => key.IsChanged);
+
     /// <summary>Whether the batch may store a value. Other batches still run when the disk is full.</summary>
     public bool MayStoreValue => Any(static call => call.Function.MayStoreValue);
 
@@ -73,12 +79,25 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public CommandFailure FailureOf(BatchCall call, CommandFailure ofBatch) =>
         ofBatch == CommandFailure.OverBudget && call.KeyIndexes.Length < Keys.Length ? CommandFailure.Unreachable : ofBatch;
 
+    public void SkipRead() => IsConditional = true;
+
+    /// <summary>
+    /// Forgets a conditional run that no node has stored. Even the keys that were read recently must be read, because the replica
+    /// may have refused the run for having lost one of them.
+    /// </summary>
+    public void RequireRead()
+    {
+        (IsConditional, States, _replies) = (false, [], []);
+        foreach (var key in Keys) key.NeedsQuorumRead = true;
+        foreach (var call in Calls) (call.Result, call.Failure, call.Answer) = (RequestResult.Unknown, default, default);
+    }
+
     /// <summary>Runs the commands on the replica's stored states, which are given in the order of <see cref="Keys"/>.</summary>
     internal void Run(ReadOnlySpan<SiblingSet> stored, ReplyCache replyCache, ReplicaTime time, ReservedKeys? reserved = null)
     {
         for (var i = 0; i < Keys.Length; i++)
-            (Keys[i].Content, Keys[i].Cells, Keys[i].IsChanged) =
-                (KeyContent.Of(stored[i], Keys[i].PolicyIn(Bucket), time.ExpiryTime), stored[i].Cells, false);
+            (Keys[i].Content, Keys[i].Cells, Keys[i].ReadClock, Keys[i].IsChanged) =
+                (KeyContent.Of(stored[i], Keys[i].PolicyIn(Bucket), time.ExpiryTime), stored[i].Cells, stored[i].Context, false);
         (_readBudget, _reservations, IsVoid) = (null, ReservationCheck.Of(this, reserved), false);
         foreach (var key in Keys) key.Cells.Pages?.ReadBudget = _readBudget ??= new PageReadBudget(BatchLimits.MaxRead);
         try

@@ -76,6 +76,9 @@ internal interface IKeyFunction
     /// <summary>Whether it may take milliseconds even on small keys, as a script does.</summary>
     bool MayRunLong => false;
 
+    /// <summary>Whether a run on stale content is cheap and leaves no trace, so that it may precede the quorum read.</summary>
+    bool MayRunBeforeRead => false;
+
     /// <summary>
     /// Whether its keys are read from every healthy primary, so that it also sees a change that no quorum has acknowledged.
     /// </summary>

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
@@ -18,6 +19,8 @@ namespace KvStore.Node.Coordination;
 /// <summary>
 /// Runs one batch: reads from R primaries if necessary (<see cref="BatchRead"/>), has the local replica run the commands,
 /// replicates the change, and replies to all callers after W acknowledgments.
+/// <para>Where it may, it skips the read and sends a <see cref="ConditionalChange"/>. It reads and runs the commands again only
+/// if that write ends as not done, which means that no node stores it.</para>
 /// <para>It notifies its leader when the callers have their replies, and finishes when every primary has the change or a
 /// hint.</para>
 /// </summary>
@@ -30,6 +33,7 @@ internal sealed class QuorumBatch : WriteDriver
     private TimeSpan? _confirmedAt;
     private TimeSpan _sentAt;
     private bool _hasReplied;
+    private bool _runsAgain;
     private bool _changesNothing;
     private bool _isReplicaDone;
 
@@ -49,16 +53,10 @@ internal sealed class QuorumBatch : WriteDriver
 
     public override void OnStart()
     {
-        if (_reads)
-        {
-            _confirmedAt = Now;
-            _read = new BatchRead(Node, PreferenceList, Quorum, _batch, Self);
-            ContinueRead(_read);
-        }
-        else
-        {
-            Write();
-        }
+        if (_reads && ConditionalChange.MaySkipRead(_batch, PreferenceList, Owner.Level, Owner.IsHealthy(PreferenceList)))
+            _batch.SkipRead();
+        if (_reads && !_batch.IsConditional) Read();
+        else Write();
     }
 
     public override void OnEnded()
@@ -79,6 +77,11 @@ internal sealed class QuorumBatch : WriteDriver
                 _read.OnMessage(tagged);
                 ContinueRead(_read);
                 break;
+            case ReplicaProtocol.ReplicaRefused { Refusal: Refusal.ConditionFailed } refused when refused.Node == Node.Self:
+                RunAgain();
+                break;
+            case ReplicaMessages.ReplicaMinted { Proposal: null } when _batch.IsConditional:
+                throw new InvariantViolationException("A conditional change was stored before another primary accepted it.");
             case ReplicaMessages.ReplicaMinted when _batch.States.IsEmpty:
                 OnUnchanged();
                 break;
@@ -96,14 +99,20 @@ internal sealed class QuorumBatch : WriteDriver
     protected override object MintOf(RingEpoch epoch, NodeId? fallbackFor) =>
         new ReplicaMessages.RunBatch(epoch, PreferenceList.Partition, _batch);
 
-    protected override ReplicaProtocol.StoreReplica StoreOf(RingEpoch epoch, SiblingSet written, NodeId? fallbackFor) =>
-        new(epoch, PreferenceList.Partition, _batch.States[0].Key, _batch.States[0].Set, fallbackFor, Remaining)
+    protected override ReplicaProtocol.StoreReplica StoreOf(RingEpoch epoch, SiblingSet written, NodeId? fallbackFor)
+    {
+        // One acceptance decides. After it, every node gets an ordinary merge.
+        var (states, clocks) =
+            _batch.IsConditional && !IsAccepted ? ConditionalChange.Of(_batch) : new ConditionalChange(_batch.States, []);
+        return new(epoch, PreferenceList.Partition, states[0].Key, states[0].Set, fallbackFor, Remaining)
         {
             Answers = _batch.Answers,
-            Others = _batch.States[1..],
+            Others = states[1..],
+            ReadClocks = clocks,
             OnlyRemoves = !_batch.MayStoreValue,
             Term = TermOf(fallbackFor),
         };
+    }
 
     protected override void KeepHint(NodeId primary, SiblingSet written)
     {
@@ -113,9 +122,17 @@ internal sealed class QuorumBatch : WriteDriver
 
     protected override void Reply(PutOutcome outcome)
     {
+        _runsAgain = _batch.IsConditional && outcome.Result == RequestResult.NotDone;
+        if (_runsAgain) return;
         Node.Announcements.OnBatch(_batch, outcome, PreferenceList);
         if (outcome.Result != RequestResult.Done) Fail(outcome.Result, FailureOf(outcome));
         else Succeed(outcome.Tally.Primaries >= Quorum.Among(PreferenceList.Primaries.Length).R ? _sentAt : null);
+    }
+
+    protected override void OnWriteEnded()
+    {
+        if (_runsAgain) RunAgain();
+        else IsFinished = true;
     }
 
     /// <summary>
@@ -140,6 +157,21 @@ internal sealed class QuorumBatch : WriteDriver
         if (isCurrent) Succeed(confirmedAt: null);
         else Fail(RequestResult.NotDone, CommandFailure.Unreachable);
         if (_isReplicaDone) IsFinished = true;
+    }
+
+    private void RunAgain()
+    {
+        _runsAgain = false;
+        ResetWrite();
+        _batch.RequireRead();
+        Read();
+    }
+
+    private void Read()
+    {
+        _confirmedAt = Now;
+        _read = new BatchRead(Node, PreferenceList, Quorum, _batch, Self);
+        ContinueRead(_read);
     }
 
     private void ContinueRead(BatchRead read)

@@ -54,6 +54,9 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
 
     protected Quorum Quorum => quorum;
 
+    /// <summary>Whether another primary has stored the proposed write.</summary>
+    protected bool IsAccepted { get; private set; }
+
     protected Term Term => Mandate?.Term ?? Term.None;
 
     /// <summary>The term in which the write runs; null if it runs without one.</summary>
@@ -123,6 +126,15 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     /// <summary>Replies to the clients. Replication to the remaining primaries may continue afterwards.</summary>
     protected abstract void Reply(PutOutcome outcome);
 
+    protected virtual void OnWriteEnded() => IsFinished = true;
+
+    /// <summary>Forgets a write that has ended as not done, so that another can start.</summary>
+    protected void ResetWrite()
+    {
+        _tracking?.Timers.Stop(Node.Alarms);
+        (_tracking, _minted, _isCounted) = (null, null, false);
+    }
+
     /// <summary>Returns the term for a message to another replica. Fallbacks take no part in terms.</summary>
     protected Term TermOf(NodeId? fallbackFor) => fallbackFor is null ? Term : Term.None;
 
@@ -173,6 +185,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
 
     private void SendVerdict(ProposalVerdict verdict)
     {
+        IsAccepted |= verdict == ProposalVerdict.Accepted;
         if (_minted is { Proposal: { } proposal })
             Owner.Messages.Tell(_minted.Replica, new ReplicaMessages.Verdict(proposal, verdict), sender: null);
     }
@@ -275,7 +288,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
                 Node.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(PreferenceList.Partition, dirty.Primary));
                 break;
             case PutEffect.Finish:
-                IsFinished = true;
+                OnWriteEnded();
                 break;
             default:
                 throw new UnreachableException();

@@ -34,6 +34,8 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
 
     public bool MayRunLong { get; } = IsLong(command.Command, command.Name);
 
+    public bool MayRunBeforeRead => !MayRunLong;
+
     public ImmutableArray<BucketKey> MissingKeys { get; private set; } = [];
 
     /// <summary>A transaction that has run replies with a list.</summary>
