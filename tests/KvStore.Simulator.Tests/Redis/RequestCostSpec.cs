@@ -11,7 +11,7 @@ namespace KvStore.Simulator.Tests.Redis;
 /// </summary>
 public sealed class RequestCostSpec(ITestOutputHelper output)
 {
-    private const int Requests = 500, Keys = 50;
+    private const int Requests = 500, Keys = 50, Depth = 32;
 
     private static readonly string Value = new('v', 100);
     private static readonly Stage[] Stages = [.. Enum.GetValues<Stage>().Except([Stage.Other, Stage.Loop])];
@@ -47,6 +47,39 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
             Assert.InRange(cost["remote messages"], 2, 2 * remote);
             Assert.InRange(cost["bytes"], 1_000, bytes);
         });
+
+    [Fact]
+    public void A_pipelined_operation_takes_at_most_three_messages_and_5000_bytes() => Run(async (world, cluster) =>
+    {
+        var connections = new RedisConnection[16];
+        for (var i = 0; i < connections.Length; i++) connections[i] = await cluster.Connect(i % cluster.Nodes.Count);
+        await Task.WhenAll(connections.Select((connection, i) => Pipeline(connection, i, rounds: 2, hasReads: false)));
+        await world.Delay(Second);
+        using var meter = StageMeter.Start();
+        var before = TotalsOf(cluster);
+
+        await Task.WhenAll(connections.Select((connection, i) => Pipeline(connection, i, rounds: 8, hasReads: true)));
+
+        var operations = connections.Length * 8 * Depth;
+        var cost = TotalsOf(cluster).ToDictionary(total => total.Key, total => (total.Value - before[total.Key]) / operations);
+        output.WriteLine(string.Join(' ', cost));
+        Assert.Equal(1, cost["operations"]);
+        Assert.InRange(Stages.Sum(stage => cost[$"{stage}"]), 0.1, 3);
+        Assert.InRange(cost["bytes"], 1_000, 5_000);
+    });
+
+    /// <summary>Each connection has the keys of two pipelines.</summary>
+    private static async Task Pipeline(RedisConnection connection, int number, int rounds, bool hasReads)
+    {
+        for (var round = 0; round < rounds; round++)
+        {
+            var keys = Enumerable.Range(((2 * number) + (round % 2)) * Depth, Depth).ToList();
+            connection.Send(keys.Select(key => IsRead(key) ? $"GET k{key}" : $"SET k{key} {Value}"));
+            foreach (var key in keys) Assert.Equal(IsRead(key) ? $"${Value}" : "+OK", await connection.Next());
+        }
+
+        bool IsRead(int key) => hasReads && key % 2 == 0;
+    }
 
     private static async Task Send(RedisConnection connection, string command, int count)
     {

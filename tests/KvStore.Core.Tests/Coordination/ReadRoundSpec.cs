@@ -1,0 +1,79 @@
+using KvStore.Core.Calls;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using static KvStore.Core.Tests.Nodes;
+
+namespace KvStore.Core.Tests.Coordination;
+
+public sealed class ReadRoundSpec
+{
+    private static readonly byte[] One = [1], Two = [2];
+
+    [Fact]
+    public void A_lone_read_asks_the_same_nodes_and_ends_with_the_same_tally_as_its_own_operation()
+    {
+        var cases =
+            from self in new[] { A, B, C, D }
+            from down in new[] { A, B, C, E }
+            from r in Enumerable.Range(1, 3)
+            from pr in Enumerable.Range(0, 4)
+            where self != down
+            select (Self: self, Down: down, Quorum: Quorum.Create(3, r, 2, pr));
+        foreach (var (self, down, quorum) in cases)
+        {
+            var round = new ReadRound(self);
+            var isAdded = round.TryAdd(Settled(), quorum, Without(down));
+            Assert.Equal(down == E || Math.Max(quorum.R, quorum.PR) < 3, isAdded);
+            if (isAdded) AssertEqualsOperation(round, self, down, quorum);
+            else Assert.Empty(round.Targets);
+        }
+    }
+
+    [Fact]
+    public void A_read_prefers_the_peer_that_an_earlier_read_asks()
+    {
+        var round = new ReadRound(A);
+        Assert.True(round.TryAdd(Settled(), Quorum.Default, Without(B)));
+        Assert.True(round.TryAdd(Settled(), Quorum.Default, AllReachable));
+
+        Assert.Equal([A, C], round.Targets.Select(target => target.Node));
+        Assert.Equal([0, 1], round.ReadsAt(C));
+    }
+
+    [Fact]
+    public void A_different_reply_is_not_counted()
+    {
+        var round = new ReadRound(A);
+        Assert.True(round.TryAdd(Settled(), Quorum.Default, AllReachable));
+
+        Assert.Equal(ReadRound.Progress.Waiting, round.OnState(0, B, One));
+        Assert.Equal(ReadRound.Progress.Differs, round.OnState(0, A, Two));
+        Assert.Equal(ReadRound.Progress.Differs, round.OnState(0, A, stored: default));
+        Assert.Equal([B], round.AgreeingOf(0));
+    }
+
+    [Fact]
+    public void Only_the_first_reply_of_an_asked_node_is_awaited()
+    {
+        var round = new ReadRound(A);
+        Assert.True(round.TryAdd(Settled(), Quorum.Default, AllReachable));
+
+        Assert.True(round.OnReplied(0, B));
+        Assert.All(new[] { B, C, D }, node => Assert.False(round.OnReplied(0, node)));
+    }
+
+    private static void AssertEqualsOperation(ReadRound round, NodeId self, NodeId down, Quorum quorum)
+    {
+        var effects = new List<GetEffect>();
+        var options = new ReadOptions { Deadline = TimeSpan.FromSeconds(5), InitialFanout = quorum.R, Nearest = self };
+        var get = new GetOperation(Settled(), quorum, Without(down), options);
+        get.Start(effects);
+        Assert.Equal(effects.OfType<GetEffect.SendRead>().Select(read => read.Node).Order(), round.AskedOf(0).Order());
+        foreach (var node in round.AskedOf(0))
+        {
+            get.OnAnswer(node, ReadReply.NotFound, effects);
+            Assert.Equal(effects[^1] is GetEffect.Finish, round.OnState(0, node, stored: default) == ReadRound.Progress.Agreed);
+        }
+        Assert.Equal(Assert.Single(effects.OfType<GetEffect.Reply>()).Outcome.Tally, round.TallyOf(0));
+    }
+}
