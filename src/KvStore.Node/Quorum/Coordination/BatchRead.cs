@@ -13,7 +13,8 @@ namespace KvStore.Node.Coordination;
 /// batch's actor, which passes it the <see cref="Tagged"/> messages until it has an outcome.
 /// </summary>
 internal sealed class BatchRead(
-    RequestContext context, PreferenceList preferenceList, Quorum quorum, CommandBatch batch, IActorRef self)
+    RequestContext context, PreferenceList preferenceList, Quorum quorum, CommandBatch batch, IActorRef self,
+    MessageBatcher outbox)
 {
     /// <summary>The number of concurrent reads. A link can buffer this many values of the usual maximum size.</summary>
     private const int MaxConcurrent = 16;
@@ -33,7 +34,7 @@ internal sealed class BatchRead(
         for (; Outcome is null && _open.Count < MaxConcurrent && _next < batch.Keys.Length; _next++)
         {
             if (!batch.Keys[_next].NeedsQuorumRead) continue;
-            var read = new KeyRead(context, PreferenceList, quorum, batch, batch.Keys[_next], timeout);
+            var read = new KeyRead(context, PreferenceList, quorum, batch, batch.Keys[_next], timeout) { ReadOutbox = outbox };
             _open.Add(_next, read);
             read.Start(new TaggedRef(self, _next));
             Collect(_next, read);

@@ -170,7 +170,7 @@ internal sealed class QuorumBatch : WriteDriver
     private void Read()
     {
         _confirmedAt = Now;
-        _read = new BatchRead(Node, PreferenceList, Quorum, _batch, Self);
+        _read = new BatchRead(Node, PreferenceList, Quorum, _batch, Self, Owner.Outbox);
         ContinueRead(_read);
     }
 
@@ -226,7 +226,7 @@ internal sealed class QuorumBatch : WriteDriver
         {
             if (_batch.Calls[i] is not LeaderCall { Postponement: null } call) continue;
             if (call.Effects is { } effects) Node.OnAcknowledged(_batch.Bucket.Name, effects);
-            Owner.Messages.Tell(call.Client, call.Reply(), Owner.Self.Aggregate);
+            Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Aggregate);
         }
 
         OnReplied(RequestResult.Done, confirmedAt);
@@ -244,7 +244,7 @@ internal sealed class QuorumBatch : WriteDriver
     {
         _hasReplied = true;
         Owner.OnCommandsReplied(result);
-        Owner.Messages.Tell(_leader, new Ended(_batch, result == RequestResult.Done, confirmedAt), sender: null);
+        Owner.Outbox.Tell(_leader, new Ended(_batch, result == RequestResult.Done, confirmedAt), sender: null);
     }
 
     /// <summary>To the leader: the callers have their replies, and the next batch on these keys may start.</summary>

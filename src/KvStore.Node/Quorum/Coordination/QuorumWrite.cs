@@ -87,7 +87,7 @@ internal sealed class QuorumWrite(
 
         Node.Announcements.OnWrite(Put, outcome, write.Bucket, PreferenceList);
         Owner.OnPutReplied(outcome.Result);
-        Owner.Messages.Tell(client, ReplyOf(outcome), Owner.Self.Aggregate);
+        Owner.Outbox.Tell(client, ReplyOf(outcome), Owner.Self.Aggregate);
     }
 
     private void WriteIfRead(RepeatedWriteRead read)

@@ -30,6 +30,9 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
     /// <summary>The preference list under the newest ring that this read has seen.</summary>
     public PreferenceList PreferenceList { get; private set; } = preferenceList;
 
+    /// <summary>Combines its queries with the other messages of a pass; null to send them at once.</summary>
+    public MessageBatcher? ReadOutbox { get; init; }
+
     protected RequestContext Node => context;
 
     /// <summary>The address to which replies and timeouts are sent. The owner passes them to <see cref="OnMessage"/>.</summary>
@@ -161,10 +164,14 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
         {
             case GetEffect.SendRead read:
                 var term = Mandate is { } mandate && PreferenceList.IsPrimary(read.Node) ? mandate.Term : Term.None;
-                context.ReplicaOf(read.Node, PreferenceList.Partition, read.Epoch).Tell(
-                    new ReplicaProtocol.ReadReplica(
-                        read.Epoch, PreferenceList.Partition, key, timeout) { Repeats = Repeats, Term = term },
-                    Self);
+                var replica = context.ReplicaOf(read.Node, PreferenceList.Partition, read.Epoch);
+                var request = new ReplicaProtocol.ReadReplica(read.Epoch, PreferenceList.Partition, key, timeout)
+                {
+                    Repeats = Repeats,
+                    Term = term,
+                };
+                if (ReadOutbox is null) replica.Tell(request, Self);
+                else ReadOutbox.Tell(replica, request, Self);
                 break;
             case GetEffect.Repair repair:
                 RequestCounters.OnRepair();

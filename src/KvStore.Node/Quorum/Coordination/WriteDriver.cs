@@ -187,7 +187,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     {
         IsAccepted |= verdict == ProposalVerdict.Accepted;
         if (_minted is { Proposal: { } proposal })
-            Owner.Messages.Tell(_minted.Replica, new ReplicaMessages.Verdict(proposal, verdict), sender: null);
+            Owner.Outbox.Tell(_minted.Replica, new ReplicaMessages.Verdict(proposal, verdict), sender: null);
     }
 
     private void Track(Tracking tracking, object message)
@@ -256,11 +256,11 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
                 var request = MintOf(mint.Epoch, mint.FallbackFor);
                 // If this node is a fallback, the hint actor records a hint before a plain write is stored.
                 if (request is ReplicaMessages.MintReplica { FallbackFor: not null }) Node.Hints.Tell(request, Self);
-                else Owner.Messages.Tell(Node.ReplicaOf(Node.Self, PreferenceList.Partition, mint.Epoch), request, Self);
+                else Owner.Outbox.Tell(Node.ReplicaOf(Node.Self, PreferenceList.Partition, mint.Epoch), request, Self);
                 break;
             case PutEffect.Send send:
                 var replica = Node.ReplicaOf(send.Node, PreferenceList.Partition, send.Epoch);
-                Owner.Messages.Tell(replica, StoreOf(send.Epoch, send.Set, send.FallbackFor), Self);
+                Owner.Outbox.Tell(replica, StoreOf(send.Epoch, send.Set, send.FallbackFor), Self);
                 break;
             case PutEffect.SendVerdict verdict:
                 SendVerdict(verdict.Verdict);

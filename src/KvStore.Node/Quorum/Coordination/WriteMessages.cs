@@ -30,8 +30,6 @@ internal sealed class WriteMessages(RequestContext context, IActorRef self, Mess
     /// <summary>Returns the entries of the message whose replies have this tag.</summary>
     public SentEntry[] EntriesOf(long tag) => _sent[(int)~tag];
 
-    public void Tell(IActorRef to, object message, IActorRef? sender) => outbox.Tell(to, message, sender);
-
     /// <summary>Sends a MintReplica or a RunBatch to the local replica.</summary>
     public void Mint(WriteDriver entry, object message)
     {
