@@ -10,11 +10,13 @@ public sealed class KilledUnderLoadSpec(ITestOutputHelper output)
     private static readonly int Rate = TestLength.Of(300, 1_000);
     private static readonly int Between = TestLength.Of(600, 20_000);
 
-    [Fact]
-    public async Task Clients_keep_working_with_a_node_killed_and_miss_no_acknowledged_write()
+    [Theory]
+    [InlineData("")]
+    [InlineData("kv-store { node.shards = 3, process.loop-threads = 3 }")]
+    public async Task Clients_keep_working_with_a_node_killed_and_miss_no_acknowledged_write(string settings)
     {
         await using var group = await NodeGroup.Up(
-            nodes: 3, TestPorts.OffsetOf(nameof(KilledUnderLoadSpec)), "kv-store.quorum.sloppy = off");
+            nodes: 3, TestPorts.OffsetOf(nameof(KilledUnderLoadSpec)), $"kv-store.quorum.sloppy = off\n{settings}");
         using var traffic = Traffic.Start([.. group.Nodes.Select(node => node.Ports.Resp)], Rate, keys: 400);
         await traffic.Goes(Between);
         output.WriteLine($"before: {traffic.Report()}");
