@@ -51,11 +51,12 @@ internal sealed class JournalBenchmark(Options options, string directory)
     private void RunAll()
     {
         Console.WriteLine(MachineFacts.Collect().ToJsonString());
-        Report.Row(
+        var columns = options.Flag("writes-only") ? 3 : 7;
+        Row(
             "journal", "untagged events/s", "tagged events/s", "recovered events/s",
             "to a live query at 1,000 events/s: p50, p99 (ms)",
             "the same at full load", "events/s with that query");
-        Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|");
+        Console.WriteLine($"|---|{string.Concat(Enumerable.Repeat("---:|", columns - 1))}");
         Result? first = null;
         foreach (var subject in options.Text("subjects").Split(','))
         {
@@ -67,11 +68,13 @@ internal sealed class JournalBenchmark(Options options, string directory)
                 _ => throw new UsageException($"There is no subject '{subject}'."),
             };
             first ??= result;
-            Report.Row(
+            Row(
                 result.Name, Beside(result.Untagged, first.Untagged), Beside(result.Tagged, first.Tagged),
                 Beside(result.Recovery, first.Recovery), $"{result.Paced[1]:F0}, {result.Paced[2]:F0}",
                 $"{result.Loaded[1]:F0}, {result.Loaded[2]:F0}", $"{result.Loaded[0]:N0}");
         }
+
+        void Row(params string[] cells) => Report.Row(cells[..columns]);
     }
 
     private Result OnPostgres()

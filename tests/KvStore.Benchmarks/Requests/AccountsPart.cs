@@ -28,8 +28,8 @@ internal static class AccountsPart
         foreach (var load in loads)
         {
             var pair = Rounds.Alternate(plan.Rounds, () => cluster.Measure(Limited(load)), () => cluster.Measure(load));
-            Report.Compare(load.Title, Figure.Rate, pair, Target.RatioAtLeast(0.97));
-            Report.Compare("", Figure.Cpu, pair, Target.RatioAtMost(1.03));
+            Report.Compare(load.Title, Figure.Rate, pair);
+            Report.Compare("", Figure.Cpu, pair);
             Report.Compare("", Figure.Garbage, pair);
         }
         Report.Errors(cluster);

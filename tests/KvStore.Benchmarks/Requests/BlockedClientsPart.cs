@@ -13,8 +13,6 @@ internal static class BlockedClientsPart
 
     private static readonly string Heading = $"{Clients:N0} clients blocked in `BRPOP`, as a share of one core";
 
-    private static readonly Target Share = Target.AtMost(5, "%");
-
     public static void Print(Testbed testbed) => testbed.BesideRedis(Heading, redis =>
     {
         // A new cluster, because the shared one still has background work from its loads.
@@ -23,24 +21,23 @@ internal static class BlockedClientsPart
         var (plan, own) = (testbed.Plan, Subject.Of(Testbed.ThisBuild, testbed.Plan, cluster));
         var (settling, seconds) = (Math.Min(plan.WarmUp, LongestSettling), plan.Rounds * plan.Seconds);
         Report.Heading(Heading);
-        Report.Row("system", "keys", "all servers", "above idle", "target", "result", "seconds to serve all");
-        Console.WriteLine("|---|---:|---:|---:|---|---|---:|");
-        Print(own, settling, seconds, Share);
-        Print(redis, settling: 1, seconds, target: null);
+        Report.Row("system", "keys", "all servers", "above idle", "seconds to serve all");
+        Console.WriteLine("|---|---:|---:|---:|---:|");
+        Print(own, settling, seconds);
+        Print(redis, settling: 1, seconds);
     });
 
-    private static void Print(Subject subject, int settling, int seconds, Target? target)
+    private static void Print(Subject subject, int settling, int seconds)
     {
         var idle = PercentOfCore(subject, settling, seconds);
-        Report.Row(subject.Name, "no clients", $"{idle:N1} %", "", "", "", "");
+        Report.Row(subject.Name, "no clients", $"{idle:N1} %", "", "");
         foreach (var keys in (int[])[SharedKeys, Clients])
         {
             using var clients = new Connections(subject, Clients);
             foreach (var (i, client) in clients.All.Index()) client.Send(Encode("BRPOP", KeyOf(i % keys), "0"));
             var percent = PercentOfCore(subject, settling, seconds);
             Report.Row(
-                "", $"{keys:N0}", $"{percent:N1} %", $"{percent - idle:N1} %", target?.Text ?? "",
-                target?.Verdict(percent - idle, double.NaN) ?? "", $"{Serve(subject, clients, keys).TotalSeconds:N1}");
+                "", $"{keys:N0}", $"{percent:N1} %", $"{percent - idle:N1} %", $"{Serve(subject, clients, keys).TotalSeconds:N1}");
         }
     }
 

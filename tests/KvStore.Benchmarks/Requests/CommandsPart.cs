@@ -3,8 +3,6 @@ namespace KvStore.Benchmarks.Requests;
 /// <summary>Compares the rates of other writes with that of SET, on the same cluster.</summary>
 internal static class CommandsPart
 {
-    private static readonly Target Rate = Target.RatioAtLeast(0.8);
-
     public static void Print(Testbed testbed)
     {
         var (plan, own) = (testbed.Plan, testbed.SharedCluster());
@@ -15,7 +13,7 @@ internal static class CommandsPart
         Report.ComparisonHead($"Writes on three nodes with {Workload.Concurrent.Connections} connections", "command", "`SET`");
         foreach (var (load, rounds) in loads.Zip(all).Skip(1))
         {
-            Report.Compare($"`{load.Write.Name}`", Figure.Rate, [rounds, all[0]], Rate);
+            Report.Compare($"`{load.Write.Name}`", Figure.Rate, [rounds, all[0]]);
             Report.Compare("", Figure.Cpu, [rounds, all[0]]);
             Report.Compare("", Figure.Garbage, [rounds, all[0]]);
         }

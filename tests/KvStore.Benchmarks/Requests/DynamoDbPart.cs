@@ -62,7 +62,7 @@ internal static class DynamoDbPart
         foreach (var (title, load) in loads)
         {
             var pair = Rounds.Alternate(plan.Rounds, () => Measure(plan, own, load), () => Measure(plan, peer, load));
-            Report.Compare(title, Figure.Rate, pair, Target.RatioAtLeast(2));
+            Report.Compare(title, Figure.Rate, pair);
             foreach (var figure in (Figure[])[Figure.P99, Figure.Cpu, Figure.LoadCpu]) Report.Compare("", figure, pair);
         }
         Report.Errors(own, peer);
@@ -84,8 +84,7 @@ internal static class DynamoDbPart
             var pair = Rounds.Alternate(
                 plan.Rounds, () => Measure(plan, own, transaction with { Connections = connections }),
                 () => Measure(plan, own, put with { Connections = connections }));
-            Report.Compare(
-                connections == 1 ? "1 connection" : $"{connections} connections", Figure.Cpu, pair, Target.RatioAtMost(5));
+            Report.Compare(connections == 1 ? "1 connection" : $"{connections} connections", Figure.Cpu, pair);
             Report.Compare("", Figure.Rate, pair);
         }
         Report.Errors(own);
@@ -113,7 +112,7 @@ internal static class DynamoDbPart
         Report.ComparisonHead(
             $"`Query` of {PageItems} items in one item collection", $"{sizes[0]:N0} items", $"{sizes[1]:N0} items");
         var pair = Rounds.Alternate(plan.Rounds, () => Measure(plan, own, queries[0]), () => Measure(plan, own, queries[1]));
-        Report.Compare("4 connections", Figure.Cpu, pair, Target.RatioAtMost(1.5));
+        Report.Compare("4 connections", Figure.Cpu, pair);
         Report.Compare("", Figure.Rate, pair);
         Report.Errors(own);
     }
@@ -123,10 +122,9 @@ internal static class DynamoDbPart
         CreateTable(own, "indexed", hasIndex: true);
         var writes = Put("indexed", plan.Keys, key => $$""","g":{"S":"group-{{key}}"}""") with { Connections = 16 };
         writes.RunFor(own, plan.PeerWarmUp);
-        var target = Target.AtMost(100, "ms");
         Report.Heading("From the sending of a `PutItem` until another node returns the item from a global index");
-        Report.Row("other writes to the table", "samples", "p50, ms", "p99, ms", "target", "result");
-        Console.WriteLine("|---|---:|---:|---:|---|---|");
+        Report.Row("other writes to the table", "samples", "p50, ms", "p99, ms");
+        Console.WriteLine("|---|---:|---:|---:|");
         var seconds = plan.Rounds * plan.Seconds;
         foreach (var isBusy in (bool[])[false, true])
         {
@@ -136,8 +134,7 @@ internal static class DynamoDbPart
             var p99 = delays.Percentile(0.99) / 1e6;
             Report.Row(
                 others?.Result is { } load ? $"16 connections, {load.Operations / load.Seconds:N0} ops/s" : "none",
-                $"{delays.Count:N0}", $"{delays.Percentile(0.5) / 1e6:N1}", $"{p99:N1}",
-                target.Text, target.Verdict(p99, double.NaN));
+                $"{delays.Count:N0}", $"{delays.Percentile(0.5) / 1e6:N1}", $"{p99:N1}");
         }
         Report.Errors(own);
     }

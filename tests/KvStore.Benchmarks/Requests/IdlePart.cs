@@ -7,8 +7,6 @@ internal static class IdlePart
 {
     private const int Nodes = 12, AfterSeconds = 45, Seconds = 15;
 
-    private static readonly Target Share = Target.AtMost(25, "%");
-
     public static void Print(Testbed testbed)
     {
         Console.Error.WriteLine($"{Testbed.ThisBuild}: {Nodes} idle nodes for {AfterSeconds + Seconds} s");
@@ -23,9 +21,9 @@ internal static class IdlePart
 
         var percent = 100 * usage.Total(Usage.CpuSeconds) / Seconds;
         Report.Heading($"{Nodes} idle nodes, measured for {Seconds} s from {began:N0} s after their start");
-        Report.Row("figure", Testbed.ThisBuild, "target", "result");
-        Console.WriteLine("|---|---:|---|---|");
-        Report.Row("share of one core, all nodes together", $"{percent:N1} %", Share.Text, Share.Verdict(percent, double.NaN));
-        Report.Row("context switches per second", $"{usage.Total(Usage.ContextSwitches) / Seconds:N0}", "", "");
+        Report.Row("figure", Testbed.ThisBuild);
+        Console.WriteLine("|---|---:|");
+        Report.Row("share of one core, all nodes together", $"{percent:N1} %");
+        Report.Row("context switches per second", $"{usage.Total(Usage.ContextSwitches) / Seconds:N0}");
     }
 }

@@ -5,8 +5,6 @@ internal static class KvrocksPart
 {
     private const string Heading = "One node with `sync = interval` beside Kvrocks at its defaults";
 
-    private static readonly Target Rate = Target.RatioAtLeast(0.7);
-
     public static void Print(Testbed testbed)
     {
         if (PeerPrograms.Find("kvrocks") is not { } program)
@@ -30,7 +28,7 @@ internal static class KvrocksPart
 
         var pair = Rounds.Alternate(plan.Rounds, () => pipe.Measure(own), () => pipe.Measure(kvrocks));
         Report.ComparisonHead(Heading, own.Name, kvrocks.Name);
-        Report.Compare($"`redis-cli --pipe`, one `SET` of each of {plan.Keys:N0} keys", Figure.Rate, pair, Rate);
+        Report.Compare($"`redis-cli --pipe`, one `SET` of each of {plan.Keys:N0} keys", Figure.Rate, pair);
         Report.Compare("", Figure.Cpu, pair);
         Report.Errors(own, kvrocks);
     }

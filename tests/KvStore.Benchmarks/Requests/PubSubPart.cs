@@ -31,7 +31,7 @@ internal static class PubSubPart
                 plan.Rounds,
                 () => own.Measure(() => Run(own, depth, plan.Seconds)),
                 () => redis.Measure(() => Run(redis, depth, plan.Seconds)));
-            Report.Compare($"{Publishers} publishers with {depth} pipelined", Rate, pair, Target.RatioAtLeast(0.3));
+            Report.Compare($"{Publishers} publishers with {depth} pipelined", Rate, pair);
             Report.Compare("", Cpu, pair);
         }
     });

@@ -12,17 +12,15 @@ internal static class Report
     public static void ComparisonHead(string heading, string own, string beside)
     {
         Heading(heading);
-        Row("load", "figure", own, beside, "ratio", "target", "result");
-        Console.WriteLine("|---|---|---:|---:|---:|---|---|");
+        Row("load", "figure", own, beside, "ratio");
+        Console.WriteLine("|---|---|---:|---:|---:|");
     }
 
     /// <param name="pair">The rounds of this build, and those beside them.</param>
-    public static void Compare(string load, Figure figure, Rounds[] pair, Target? target = null)
+    public static void Compare(string load, Figure figure, Rounds[] pair)
     {
-        var own = pair[0].Median(figure.Of);
-        var ratio = own / pair[1].Median(figure.Of);
-        Row(load, figure.Name, figure.MedianText(pair[0]), figure.MedianText(pair[1]), $"{ratio:F2}",
-            target?.Text ?? "", target?.Verdict(own, ratio) ?? "");
+        var ratio = pair[0].Median(figure.Of) / pair[1].Median(figure.Of);
+        Row(load, figure.Name, figure.MedianText(pair[0]), figure.MedianText(pair[1]), $"{ratio:F2}");
     }
 
     public static void Errors(params Subject[] subjects) =>

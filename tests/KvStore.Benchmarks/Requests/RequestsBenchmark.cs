@@ -3,7 +3,7 @@ using KvStore.Benchmarks.Faults;
 namespace KvStore.Benchmarks.Requests;
 
 /// <summary>
-/// `./kv bench requests`: the rate and the cost of requests, compared with their targets. Each part prints its Markdown table as
+/// `./kv bench requests`: the rate and the cost of requests, compared with other systems. Each part prints its Markdown table as
 /// soon as it has been measured. Progress goes to the standard error.
 /// </summary>
 internal static class RequestsBenchmark

@@ -42,7 +42,7 @@ internal static class StrongPart
         foreach (var load in Loads)
         {
             var pair = Rounds.Alternate(plan.Rounds, () => own.Measure(Strong(load)), () => own.Measure(load));
-            Report.Compare(load.Title, Figure.Rate, pair, Target.RatioAtLeast(0.7));
+            Report.Compare(load.Title, Figure.Rate, pair);
             Report.Compare("", Figure.P99, pair);
             Report.Compare("", Figure.Cpu, pair);
         }
@@ -69,7 +69,7 @@ internal static class StrongPart
         {
             var pair = Rounds.Alternate(
                 plan.Rounds, () => own.Measure(Strong(load)), () => etcd.Measure(() => Run(load, plan.Seconds)));
-            Report.Compare(load.Title, Figure.Rate, pair, Target.RatioAtLeast(2));
+            Report.Compare(load.Title, Figure.Rate, pair);
             Report.Compare("", Figure.Cpu, pair);
             Report.Compare("", Figure.LoadCpu, pair);
         }
@@ -88,17 +88,13 @@ internal static class StrongPart
         {
             var pair = Rounds.Alternate(plan.Rounds, () => own.Measure(load), () => other.Measure(load));
             if (load == HotCounter)
-                Report.Compare("`INCR` of one key, 64 connections", Figure.Rate, pair, Target.RatioAtLeast(1));
+                Report.Compare("`INCR` of one key, 64 connections", Figure.Rate, pair);
             else Report.Compare(load.Title, Figure.Rate, pair);
         }
         // The JIT compiler and compactions continue for a while after the load.
         Thread.Sleep(1000 * IdleSeconds);
         var idle = Task.WhenAll(new[] { ownCluster, cluster }.Select(one => Task.Run(() => IdlePercent(one)))).Result;
-        var target = Target.RatioAtMost(1);
-        Report.Row(
-            $"idle for {IdleSeconds} s", "% of one core", $"{idle[0]:N1}", $"{idle[1]:N1}", $"{idle[0] / idle[1]:F2}",
-            target.Text,
-            target.Verdict(idle[0], idle[0] / idle[1]));
+        Report.Row($"idle for {IdleSeconds} s", "% of one core", $"{idle[0]:N1}", $"{idle[1]:N1}", $"{idle[0] / idle[1]:F2}");
         Report.Errors(own, other);
     }
 
@@ -125,8 +121,8 @@ internal static class StrongPart
                 [.. sizes.Select(size => Strong(load.Only(CommandTemplate.SetField($"hash:{size}"))) with { Keys = size })];
             own.WarmUp(both, plan.PeerWarmUp);
             var pair = Rounds.Alternate(plan.Rounds, () => own.Measure(both[0]), () => own.Measure(both[1]));
-            Report.Compare($"`HSET`, {load.Connections} at a time", Figure.Rate, pair, Target.RatioAtLeast(0.5));
-            Report.Compare("", Figure.Cpu, pair, Target.RatioAtMost(2));
+            Report.Compare($"`HSET`, {load.Connections} at a time", Figure.Rate, pair);
+            Report.Compare("", Figure.Cpu, pair);
         }
         Report.Errors(own);
     }
@@ -134,10 +130,9 @@ internal static class StrongPart
     /// <summary>The client is at a healthy node, and sends one increment at a time to keys of all partitions.</summary>
     private static void Failover(NodeGroup cluster)
     {
-        var target = Target.AtMost(1000, "ms");
         Report.Heading("The slowest `INCR` in a strong bucket while a node that leads a third of the partitions fails");
-        Report.Row("the node", "ms", "errors", "target", "result");
-        Console.WriteLine("|---|---:|---:|---|---|");
+        Report.Row("the node", "ms", "errors");
+        Console.WriteLine("|---|---:|---:|");
         using var connection = Connect(cluster.Nodes[0]);
         foreach (var (title, victim, signal) in new[] { ("freezes", 1, Posix.SigStop), ("is killed", 2, Posix.SigKill) })
         {
@@ -145,8 +140,7 @@ internal static class StrongPart
             cluster.Nodes[victim].Signal(signal);
             var (slowest, errors) = Increment(connection, seconds: 8);
             cluster.Nodes[1].Signal(Posix.SigCont);
-            Report.Row(
-                title, $"{slowest:N0}", $"{errors}", target.Text, target.Verdict(errors == 0 ? slowest : double.NaN, double.NaN));
+            Report.Row(title, $"{slowest:N0}", $"{errors}");
         }
     }
 

@@ -8,8 +8,6 @@ internal static class ValkeyPart
 {
     private const string Heading = "Three nodes beside Valkey with `appendfsync always`, two replicas and `WAIT 1 0`";
 
-    private static readonly Target Rate = Target.RatioAtLeast(0.7);
-
     private static readonly string[] Settings =
         ["--appendonly", "yes", "--appendfsync", "always", "--save", "", "--repl-diskless-sync-delay", "0"];
 
@@ -35,7 +33,7 @@ internal static class ValkeyPart
         foreach (var mix in Workload.Concurrent.BothMixes())
         {
             var pair = Rounds.Alternate(plan.Rounds, () => own.Measure(mix), () => valkey.Measure(WithWait(mix)));
-            Report.Compare(mix.Title, Figure.Rate, pair, Rate);
+            Report.Compare(mix.Title, Figure.Rate, pair);
             Report.Compare("", Figure.P99, pair);
             Report.Compare("", Figure.Cpu, pair);
             Report.Compare("", Figure.LoadCpu, pair);

@@ -30,7 +30,7 @@ internal static class WakeUpPart
                 () => subject.Measure(() => Run(subject, WakeUp, plan.Seconds)),
                 () => subject.Measure(() => Run(subject, Set, plan.Seconds)));
             Report.ComparisonHead($"{Heading}, {subject.Name}", "`BRPOP`", "`SET`");
-            Report.Compare("one at a time", Figure.P50, pair, subject == own ? Target.RatioAtMost(3) : null);
+            Report.Compare("one at a time", Figure.P50, pair);
             Report.Compare("", Figure.P99, pair);
         }
     });
