@@ -28,14 +28,15 @@ internal static class DynamoDbPart
 
     public static void PrintTransactions(Testbed testbed) => OnNewCluster(testbed, own => Transactions(testbed.Plan, own));
 
+    public static Subject SubjectOf(string name, RequestsPlan plan, NodeGroup cluster) => new(
+        name, plan, [.. cluster.Nodes.Select(node => new IPEndPoint(IPAddress.Loopback, node.Ports.DynamoDb))],
+        [.. cluster.Nodes.Select(node => node.Pid)], cluster.Nodes);
+
     private static void OnNewCluster(Testbed testbed, Action<Subject> measure)
     {
         using var cluster = testbed.StartCluster(testbed.Plan.App, 3, servesDynamoDb: true);
         Testbed.WaitUntilServing(cluster);
-        measure(new Subject(
-            Testbed.ThisBuild, testbed.Plan,
-            [.. cluster.Nodes.Select(node => new IPEndPoint(IPAddress.Loopback, node.Ports.DynamoDb))],
-            [.. cluster.Nodes.Select(node => node.Pid)], cluster.Nodes));
+        measure(SubjectOf(Testbed.ThisBuild, testbed.Plan, cluster));
     }
 
     private static void Items(Testbed testbed, Subject own)
@@ -164,7 +165,7 @@ internal static class DynamoDbPart
     private static Sample Measure(RequestsPlan plan, Subject subject, DynamoDbLoad load) =>
         subject.Measure(() => load.RunFor(subject, plan.Seconds));
 
-    private static void CreateTable(Subject subject, string name, bool hasIndex = false)
+    public static void CreateTable(Subject subject, string name, bool hasIndex = false)
     {
         using var connection = new DynamoDbConnection(subject.EndpointOf(0));
         var indexKey = hasIndex ? """,{"AttributeName":"g","AttributeType":"S"}""" : "";
@@ -182,7 +183,7 @@ internal static class DynamoDbPart
         }
     }
 
-    private static DynamoDbLoad Put(string table, int keys, Func<int, string> moreAttributes) => new(
+    public static DynamoDbLoad Put(string table, int keys, Func<int, string> moreAttributes) => new(
         "PutItem",
         key => $$"""{"TableName":"{{table}}","Item":{ {{KeyOf(key, 0)}},"v":{{Value(1000)}}{{moreAttributes(key)}} } }""",
         keys, "{}");

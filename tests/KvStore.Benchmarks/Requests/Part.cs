@@ -7,6 +7,8 @@ internal sealed record Part(string Name, Action<Testbed> Print, bool UsesSharedC
 
     public static Part Strong { get; } = new("strong", StrongPart.Print);
 
+    public static Part Clients { get; } = new("clients", ClientsPart.Print);
+
     /// <summary>In the order in which they run. The parts that add keys to the shared cluster use it last.</summary>
     public static IReadOnlyList<Part> All { get; } =
     [
@@ -20,6 +22,7 @@ internal sealed record Part(string Name, Action<Testbed> Print, bool UsesSharedC
         new("blocked", BlockedClientsPart.Print),
         new("kvrocks", KvrocksPart.Print),
         Strong,
+        Clients,
         new("dynamodb", DynamoDbPart.Print),
         new("transactions", DynamoDbPart.PrintTransactions),
         new("idle", IdlePart.Print),

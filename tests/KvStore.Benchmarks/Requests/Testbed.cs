@@ -42,7 +42,8 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
         new NodeSetup(app) { Settings = settings, ServesDynamoDb = servesDynamoDb }, size, plan.PortOffset + PortDistance);
 
     /// <summary>Starts three nodes on the ports of the shared cluster, for a part that does not use that one.</summary>
-    public NodeGroup StartSecondCluster(string app) => Start(new NodeSetup(app), 3, plan.PortOffset);
+    public NodeGroup StartSecondCluster(string app, bool servesDynamoDb = false) =>
+        Start(new NodeSetup(app) { ServesDynamoDb = servesDynamoDb }, 3, plan.PortOffset);
 
     public EtcdCluster StartEtcd(string program)
     {
