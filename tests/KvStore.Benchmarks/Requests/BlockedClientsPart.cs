@@ -37,7 +37,8 @@ internal static class BlockedClientsPart
             foreach (var (i, client) in clients.All.Index()) client.Send(Encode("BRPOP", KeyOf(i % keys), "0"));
             var percent = PercentOfCore(subject, settling, seconds);
             Report.Row(
-                "", $"{keys:N0}", $"{percent:N1} %", $"{percent - idle:N1} %", $"{Serve(subject, clients, keys).TotalSeconds:N1}");
+                "", $"{keys:N0}", $"{percent:N1} %", $"{percent - idle:N1} %",
+                $"{Serve(subject, clients, keys).TotalSeconds:N1}");
         }
     }
 

@@ -13,7 +13,7 @@ internal static class RequestsBenchmark
     internal static int Run(string[] arguments) => WithPlan(arguments, plan =>
     {
         if (!OperatingSystem.IsLinux()) throw new UsageException("This benchmark needs Linux.");
-        if (plan.Beside is null && plan.Parts.Intersect([Part.Release, Part.Strong, Part.Clients]).Any()) LastRelease.Build();
+        if (plan.Beside is null && plan.Parts.Any(part => part.UsesLastRelease)) LastRelease.Build();
         return Sandbox.Run(ChildCommand, arguments, isolate: false);
     });
 

@@ -20,7 +20,9 @@ internal static class StrongPart
         own.WarmUp([.. Loads, .. Loads.Select(Strong), HotCounter], testbed.Plan.WarmUp);
         BesideAvailable(testbed.Plan, own);
         BesideEtcd(testbed, own);
-        BesideRelease(testbed, own, cluster);
+        var counter = Rounds.Alternate(testbed.Plan.Rounds, () => own.Measure(HotCounter))[0];
+        Console.WriteLine($"\n`INCR` of one key from 64 connections: {Figure.Rate.MedianText(counter)} ops/s.");
+        Report.Errors(own);
         LargeHash(testbed.Plan, own, cluster);
         Failover(cluster);
     }
@@ -76,12 +78,15 @@ internal static class StrongPart
         Report.Errors(own, etcd);
     }
 
-    private static void BesideRelease(Testbed testbed, Subject own, NodeGroup ownCluster)
+    public static void PrintBesideRelease(Testbed testbed)
     {
         var plan = testbed.Plan;
+        using var ownCluster = testbed.StartCluster(plan.App, 3);
+        var own = Warm(testbed, Testbed.ThisBuild, ownCluster);
         using var cluster = testbed.StartSecondCluster(plan.Beside ?? LastRelease.App);
         var other = Warm(testbed, LastRelease.Name, cluster);
         Workload[] loads = [HotCounter, .. Loads.Select(Strong)];
+        own.WarmUp(loads, plan.WarmUp);
         other.WarmUp(loads, plan.WarmUp);
         Report.ComparisonHead($"A strong bucket, beside release {other.Name}", own.Name, other.Name);
         foreach (var load in loads)
