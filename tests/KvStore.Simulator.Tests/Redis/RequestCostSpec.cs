@@ -7,7 +7,8 @@ namespace KvStore.Simulator.Tests.Redis;
 
 /// <summary>
 /// Limits the messages and allocations of a request on three nodes. Timers also allocate, and only on virtual time is their share
-/// the same on every machine. One request at a time is the most expensive load, because no cost of a batch is shared.
+/// the same on every machine. One request at a time is the most expensive load, because no cost of a batch is shared. The
+/// bytes exclude the copies that the simulated network and disks make.
 /// </summary>
 public sealed class RequestCostSpec(ITestOutputHelper output)
 {
@@ -16,9 +17,8 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
     private static readonly string Value = new('v', 100);
     private static readonly Stage[] Stages = [.. Enum.GetValues<Stage>().Except([Stage.Other, Stage.Loop])];
 
-    /// <summary>The bytes include the copies that the simulated network and disks make.</summary>
     [Theory]
-    [InlineData("GET", 1, 3, 2, 0, 2, 9_000)]
+    [InlineData("GET", 2, 3, 2, 0, 2, 9_000)]
     [InlineData("SET", 2, 5, 7, 6, 5, 19_000)]
     public void A_request_stays_within_its_budget(
         string command, int coordinator, int quorum, int replica, int storage, int remote, int bytes) =>
@@ -90,9 +90,11 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
     private static Dictionary<string, double> TotalsOf(RedisCluster cluster)
     {
         var nodes = Enumerable.Range(0, cluster.Nodes.Count).Select(index => cluster.Nodes.Node(index)!).ToList();
-        return new(Stages.ToDictionary(stage => $"{stage}", stage => (double)StageMeter.TotalsOf(stage).Messages))
+        var messages = Stages.ToDictionary(stage => $"{stage}", stage => (double)StageMeter.TotalsOf(stage).Messages);
+        var bytes = Stages.ToDictionary(stage => $"{stage} bytes", stage => (double)StageMeter.TotalsOf(stage).Bytes);
+        return new(messages.Concat(bytes))
         {
-            ["bytes"] = Stages.Sum(stage => StageMeter.TotalsOf(stage).Bytes),
+            ["bytes"] = bytes.Values.Sum(),
             ["operations"] = nodes.Sum(node => node.Requests.Started),
             ["remote items"] = nodes.Sum(node => node.Links.Items),
             ["remote messages"] = nodes.Sum(node => node.Links.Messages),

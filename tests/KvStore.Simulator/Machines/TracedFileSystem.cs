@@ -45,21 +45,35 @@ internal sealed class TracedFileSystem(IFileSystem files, World world, int machi
 
         public void Append(ReadOnlySpan<byte> bytes)
         {
+            using var unmetered = Unmetered.Begin();
             world.TraceWrite(machine, Path, bytes);
             file.Append(bytes);
         }
 
         public void WriteAt(long offset, ReadOnlySpan<byte> bytes)
         {
+            using var unmetered = Unmetered.Begin();
             world.TraceWrite(machine, Path, bytes);
             file.WriteAt(offset, bytes);
         }
 
-        public void Sync() => file.Sync();
+        public void Sync()
+        {
+            using var unmetered = Unmetered.Begin();
+            file.Sync();
+        }
 
-        public void SetLength(long length) => file.SetLength(length);
+        public void SetLength(long length)
+        {
+            using var unmetered = Unmetered.Begin();
+            file.SetLength(length);
+        }
 
-        public void Allocate(long length) => file.Allocate(length);
+        public void Allocate(long length)
+        {
+            using var unmetered = Unmetered.Begin();
+            file.Allocate(length);
+        }
 
         public void Dispose() => file.Dispose();
     }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Node.Links;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Simulator.Network;
@@ -64,7 +65,10 @@ internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, 
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (!_isShut && message is IWireMessage reply) Other.Enqueue(WireCodec.EncodeNumbered(reply));
+        if (_isShut || message is not IWireMessage reply) return;
+        var frame = WireCodec.EncodeTransient(reply);
+        using var unmetered = Unmetered.Begin();
+        Other.Enqueue(frame.ToArray());
     }
 
     /// <summary>The last messages may be delayed and arrive after those of a newer connection.</summary>
@@ -93,8 +97,10 @@ internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, 
         _isPlanned = false;
         if (!IsSilent && !_isOver && _coming.TryDequeue(out var next))
         {
+            StageMeter.Enter(Stage.Link);
             if (next.Frame is { } frame) _link.Tell(ConnectionMessage.Decode(frame, pooled: null), this);
             else Finish();
+            StageMeter.Enter(Stage.Other);
         }
         PlanArrival();
     }

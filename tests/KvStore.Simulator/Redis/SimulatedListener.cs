@@ -75,7 +75,11 @@ internal sealed class SimulatedListener : PipeScheduler, IWorkQueue
 
     public override void Schedule(Action<object?> action, object? state) => Soon(() => action(state));
 
-    public void Post(IThreadPoolWorkItem work) => Soon(work.Execute);
+    public void Post(IThreadPoolWorkItem work)
+    {
+        using var unmetered = Unmetered.Begin();
+        Soon(work.Execute);
+    }
 
     public void Defer(IThreadPoolWorkItem work) => Post(work);
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Runtime.ExceptionServices;
+using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -89,7 +90,9 @@ internal sealed class SimulatedSocket : DefaultConnectionContext, IDuplexPipe, I
         var count = Listener.Random.Chance(0.7) ? _unsent.Count : Listener.Random.Next(_unsent.Count + 1);
         _input.Writer.Write([.. _unsent[..count]]);
         _unsent.RemoveRange(0, count);
+        StageMeter.Enter(Stage.Port); // the handler reads inline
         await _input.Writer.FlushAsync();
+        StageMeter.Enter(Stage.Other);
         _isDelivering = _unsent.Count > 0;
         if (_isDelivering) Listener.Soon(() => _ = Deliver());
         else if (_isShutDown) await _input.Writer.CompleteAsync();

@@ -2,7 +2,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using KvStore.Node.Settings;
 using KvStore.Simulator.Machines;
-using KvStore.Transport.Loop;
+using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Runtime;
 
@@ -17,13 +17,11 @@ internal sealed class SimulatedExecutors(Config config, IDispatcherPrerequisites
         public override void Execute(IRunnable run)
         {
             // A step allocates, unlike an item of the event loop, so it is not charged to the sender.
-            var sender = StageMeter.Current;
-            StageMeter.Enter(Stage.Other);
+            using var unmetered = Unmetered.Begin();
             var reads = Id is StorageSettings.ReaderDispatcher or StorageSettings.ScanDispatcher;
             if (reads && process.Machine.ReadDelay > TimeSpan.Zero) process.After(process.Machine.ReadDelay, run.Run);
             else if (run is Mailbox { MessageQueue: SimulatedQueue queue }) process.Soon(queue.Path, queue.DrawNext(), run.Run);
             else process.Soon(Id, drawn: 0, run.Run);
-            StageMeter.Enter(sender);
         }
 
         public override void Shutdown()
