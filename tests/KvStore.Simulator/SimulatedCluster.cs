@@ -338,9 +338,9 @@ internal sealed class SimulatedCluster
         kv-store.cluster.members = [{{(node.IsFounder ? _members : "")}}]
         kv-store.cluster.seeds = ["{{_nodes[0].Machine.Host}}:{{Port}}"]
         kv-store.cluster { partitions = 64, insecure = on }
+        kv-store.storage { directory = "/data", memtable-bytes = 64 KiB, cache-bytes = 256 KiB, reserve-bytes = 0 b }
         {{_settings}}
         {{node.Settings}}
-        kv-store.storage { directory = "/data", memtable-bytes = 64 KiB, cache-bytes = 256 KiB, reserve-bytes = 0 b }
         """).WithFallback(ConfigurationFiles.Reference).WithFallback(ConfigurationFactory.Default());
 
     private sealed class Member(SimulatedMachine machine, string id)

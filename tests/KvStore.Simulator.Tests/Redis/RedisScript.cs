@@ -10,10 +10,11 @@ internal static class RedisScript
 
     public static void Run(Func<World, RedisCluster, Task> script, ulong seed = 1) => Run(nodes: 3, script, seed);
 
-    public static void Run(int nodes, Func<World, RedisCluster, Task> script, ulong seed = 1)
+    public static void Run(int nodes, Func<World, RedisCluster, Task> script, ulong seed = 1, string settings = "")
     {
         using var world = new World(new SimulationOptions { Seed = seed, MaxSteps = 1_000_000 });
         var cluster = new RedisCluster(world, nodes);
+        for (var i = 0; i < nodes; i++) cluster.Nodes.Set(i, settings);
         world.Run(async () =>
         {
             await cluster.Start();

@@ -1,4 +1,5 @@
 using KvStore.Simulator.Redis;
+using KvStore.Simulator.Worlds;
 using KvStore.Transport.Loop;
 using Xunit.Abstractions;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
@@ -49,11 +50,13 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
         });
 
     [Fact]
-    public void A_pipelined_operation_takes_at_most_three_messages_and_5000_bytes() => Run(async (world, cluster) =>
+    public void A_pipelined_operation_takes_at_most_3_messages_and_5000_bytes() => RunWithDefaultMemory(async (world, cluster) =>
     {
         var connections = new RedisConnection[16];
         for (var i = 0; i < connections.Length; i++) connections[i] = await cluster.Connect(i % cluster.Nodes.Count);
-        await Task.WhenAll(connections.Select((connection, i) => Pipeline(connection, i, rounds: 2, hasReads: false)));
+        // The table of recent requests grows in steps up to its limit. After these writes, it has room for the measured ones.
+        await Task.WhenAll(connections.Select((connection, i) => Pipeline(connection, i, rounds: 8, hasReads: false)));
+        await Task.WhenAll(connections.Select((connection, i) => Pipeline(connection, i, rounds: 1, hasReads: true)));
         await world.Delay(Second);
         using var meter = StageMeter.Start();
         var before = TotalsOf(cluster);
@@ -67,6 +70,10 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
         Assert.InRange(Stages.Sum(stage => cost[$"{stage}"]), 0.1, 3);
         Assert.InRange(cost["bytes"], 1_000, 5_000);
     });
+
+    /// <summary>The simulator's tiny memtables would be flushed all the time, and make reads miss the cache.</summary>
+    private static void RunWithDefaultMemory(Func<World, RedisCluster, Task> script) =>
+        Run(nodes: 3, script, settings: "kv-store.storage { memtable-bytes = auto, cache-bytes = auto }");
 
     /// <summary>Each connection has the keys of two pipelines.</summary>
     private static async Task Pipeline(RedisConnection connection, int number, int rounds, bool hasReads)

@@ -26,7 +26,12 @@ internal sealed class SimulatedQueue : IMessageQueue, IUnboundedDequeBasedMessag
 
     public int Count => _messages.Count;
 
-    public void Enqueue(IActorRef receiver, Envelope envelope) => _messages.AddLast(envelope);
+    public void Enqueue(IActorRef receiver, Envelope envelope)
+    {
+        // A real mailbox reuses its memory.
+        using var unmetered = Unmetered.Begin();
+        _messages.AddLast(envelope);
+    }
 
     public void EnqueueFirst(Envelope envelope) => _messages.AddFirst(envelope);
 
