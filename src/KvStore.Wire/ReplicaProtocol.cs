@@ -65,6 +65,11 @@ internal static class ReplicaProtocol
         RingEpoch Epoch, PartitionId Partition, BucketKey Key, SiblingSet Set, NodeId? FallbackFor, TimeSpan Budget)
         : IReplicaRequest
     {
+        /// <summary>Boxed, because it is rarely set and would take 24 bytes in every store.</summary>
+        private readonly object? _fallbackFor = FallbackFor is { } primary ? (object)primary : null;
+
+        public NodeId? FallbackFor { get => _fallbackFor is NodeId node ? node : null; init => _fallbackFor = value; }
+
         /// <summary>The replies of the commands that produced the state, to be remembered with it.</summary>
         public ImmutableArray<CachedReply> Answers { get; init; } = [];
 

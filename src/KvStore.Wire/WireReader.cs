@@ -99,6 +99,15 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
 
     public byte[] CopyOfBytes(int max) => Take(Count(max)).ToArray();
 
+    /// <summary>Copies the next length-prefixed fields into one array, and returns a reader of the copy.</summary>
+    public WireReader CopyOfFields(int count)
+    {
+        var start = _rest;
+        for (var i = 0; i < count; i++)
+            Take(Count(WireLimits.MaxState));
+        return new WireReader(start[..^_rest.Length].ToArray());
+    }
+
     public string Text(int max = WireLimits.MaxText)
     {
         var bytes = Bytes(max).Span;
@@ -179,7 +188,9 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
         TimeSpan.FromTicks(
             (long)Number((ulong)(WireLimits.MaxBudget.Ticks / TimeSpan.TicksPerMicrosecond)) * TimeSpan.TicksPerMicrosecond);
 
-    public SiblingSet State() => StateOf(Bytes(WireLimits.MaxState));
+    public SiblingSet State() => SiblingSetCodec.TryRead(Bytes(WireLimits.MaxState), out var set)
+        ? set
+        : throw new WireFormatException("the state of a key is damaged");
 
     public VersionVector Vector() =>
         ClockCodec.TryReadVector(ref _rest, out var vector) ? vector : throw new WireFormatException("a clock is damaged");
@@ -192,10 +203,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
 
     internal static WireFormatException CutShort() => new("the message is cut short");
 
-    internal static SiblingSet StateOf(ReadOnlyMemory<byte> bytes) =>
-        SiblingSetCodec.TryRead(bytes, out var set) ? set : throw new WireFormatException("the state of a key is damaged");
-
-    internal static Key KeyOf(ReadOnlyMemory<byte> bytes) => Core.Identity.Key.TryCreate(bytes, out var key, out var wrong)
+    private static Key KeyOf(ReadOnlyMemory<byte> bytes) => Core.Identity.Key.TryCreate(bytes, out var key, out var wrong)
         ? key
         : throw new WireFormatException(wrong);
 

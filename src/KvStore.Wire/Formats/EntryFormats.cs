@@ -97,8 +97,8 @@ internal static class EntryFormats
             if ((flags & NewBucket) != 0) bucket = reader.Bucket();
             if ((flags & NewLeader) != 0) leader = reader.Node();
             var (term, partition) = (new Term(reader.Number(long.MaxValue), leader), reader.Partition());
-            var key = new BucketKey(bucket, WireReader.KeyOf(reader.CopyOfBytes(Key.MaxLength)));
-            var state = WireReader.StateOf(reader.CopyOfBytes(WireLimits.MaxState));
+            var own = reader.CopyOfFields(2);
+            var (key, state) = (new BucketKey(bucket, own.BareKey()), own.State());
             entries[i] = new StoreReplica(epoch, partition, key, state, FallbackFor: null, budget) { Term = term };
         }
         return new StoreKeys(entries);

@@ -63,7 +63,7 @@ internal sealed class LinkRouter
     }
 
     /// <summary>Whether <see cref="Send"/> has copied its message when it returns.</summary>
-    public bool CopiesOnSend => _routes.Active is SocketConnection;
+    public bool CopiesOnSend => _routes.Active is PeerConnection;
 
     /// <summary>Sends a message on the link's active route.</summary>
     public void Send(IWireMessage message) => (_routes.Active ?? _remote).Tell(message, _link);

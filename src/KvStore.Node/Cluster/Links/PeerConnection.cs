@@ -5,6 +5,7 @@ namespace KvStore.Node.Links;
 /// <summary>
 /// The local end of a link's direct connection. Messages told to it reach the remote link in order or not at all. Incoming
 /// messages reach the local link as <see cref="ConnectionMessage"/>, with this ref as the sender. Owned by the link.
+/// <para>Invariant: a message has been copied when Tell returns, so the link may reuse its bytes.</para>
 /// </summary>
 internal abstract class PeerConnection(IActorRef link) : MinimalActorRef
 {
