@@ -26,5 +26,5 @@ internal enum PutReason : byte
 /// <param name="Tally">The counts of the acknowledgments so far.</param>
 /// <param name="Dot">The write's dot; null if none was minted.</param>
 /// <param name="State">The coordinating replica's new state, for the context and sibling count; null if not done.</param>
-internal sealed record PutOutcome(
+internal readonly record struct PutOutcome(
     RequestResult Result, PutReason Reason, Refusal Refusal, OperationTally Tally, Dot? Dot, SiblingSet? State);

@@ -120,7 +120,7 @@ internal sealed class QuorumBatch : WriteDriver
             Node.Hints.Tell(new HintActor.KeepHint(primary, PreferenceList.Partition, key, set.ValueBytes()));
     }
 
-    protected override void Reply(PutOutcome outcome)
+    protected override void Reply(in PutOutcome outcome)
     {
         _runsAgain = _batch.IsConditional && outcome.Result == RequestResult.NotDone;
         if (_runsAgain) return;
@@ -202,7 +202,7 @@ internal sealed class QuorumBatch : WriteDriver
         StartWrite();
     }
 
-    private CommandFailure FailureOf(PutOutcome outcome) => outcome.Refusal switch
+    private CommandFailure FailureOf(in PutOutcome outcome) => outcome.Refusal switch
     {
         Refusal.TooLarge => CommandFailure.TooLarge,
         Refusal.StaleEpoch => CommandFailure.StaleRing,

@@ -72,7 +72,7 @@ internal sealed class QuorumWrite(
     protected override void KeepHint(NodeId primary, SiblingSet written) =>
         Node.Hints.Tell(new HintActor.KeepHint(primary, PreferenceList.Partition, Put.Key, written.ValueBytes()));
 
-    protected override void Reply(PutOutcome outcome)
+    protected override void Reply(in PutOutcome outcome)
     {
         if (outcome.Refusal == Refusal.Reserved)
         {
@@ -116,7 +116,7 @@ internal sealed class QuorumWrite(
         ExpiresAt = write.Bucket.DefaultTtl is null ? Put.ExpiresAt : write.Bucket.ExpiryOf(Put.ExpiresAt, Node.Clock.Now),
     };
 
-    private IWireMessage ReplyOf(PutOutcome outcome) => outcome.Refusal == Refusal.WrongType
+    private IWireMessage ReplyOf(in PutOutcome outcome) => outcome.Refusal == Refusal.WrongType
         ? ClientProtocol.BadRequest.WrongType(Put.Request, type: null)
         : new ClientProtocol.PutDone(Put.Request, outcome.Result, outcome.Reason, outcome.Refusal, outcome.Tally, outcome.Dot)
         {

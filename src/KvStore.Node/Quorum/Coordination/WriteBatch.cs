@@ -59,7 +59,8 @@ internal sealed class WriteBatch(RequestContext context, RequestCapacity slots) 
 
     public override void OnStart()
     {
-        (Now, Level, Messages) = (context.Alarms.Now, context.Ring.Level, new WriteMessages(context, Self, Outbox));
+        (Now, Level) = (context.Alarms.Now, context.Ring.Level);
+        Messages = new WriteMessages(context, Self, Outbox, _entries.Count);
         if (_puts > 0) context.Requests.OnStarted("put", _puts);
         // Batches of commands are counted under the label "turn", which is kept for compatibility.
         if (_puts < _entries.Count) context.Requests.OnStarted("turn", _entries.Count - _puts);

@@ -124,7 +124,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     protected abstract void KeepHint(NodeId primary, SiblingSet written);
 
     /// <summary>Replies to the clients. Replication to the remaining primaries may continue afterwards.</summary>
-    protected abstract void Reply(PutOutcome outcome);
+    protected abstract void Reply(in PutOutcome outcome);
 
     protected virtual void OnWriteEnded() => IsFinished = true;
 

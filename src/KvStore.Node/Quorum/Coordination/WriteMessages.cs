@@ -12,7 +12,7 @@ namespace KvStore.Node.Coordination;
 /// Combines what the counted entries of a <see cref="WriteBatch"/> send in one pass: one message for each kind of write to the
 /// local replicas, and one to each peer. Their replies have negative tags. Owned by the batch.
 /// </summary>
-internal sealed class WriteMessages(RequestContext context, IActorRef self, MessageBatcher outbox)
+internal sealed class WriteMessages(RequestContext context, IActorRef self, MessageBatcher outbox, int entries)
 {
     /// <summary>The approximate limit on one message to a peer. A larger state is sent alone.</summary>
     public const int MaxBytes = 32 * 1024;
@@ -20,9 +20,9 @@ internal sealed class WriteMessages(RequestContext context, IActorRef self, Mess
     /// <summary>The estimated size of a dot with its clock entry, or of a cached reply's id.</summary>
     private const int Overhead = 64;
 
-    private readonly List<(WriteDriver Entry, object Message)> _pending = [];
+    private readonly List<(WriteDriver Entry, object Message)> _pending = new(entries);
     private readonly List<SentEntry[]> _sent = [];
-    private readonly List<NodeId> _peers = [];
+    private readonly List<NodeId> _peers = new(capacity: 2);
     private int _mints;
     private int _runs;
     private long _bytes;

@@ -17,7 +17,7 @@ internal static class LeaderReports
 {
     /// <summary>Reports a plain write.</summary>
     public static void OnWrite(
-        this NodeAnnouncements announcements, ClientProtocol.Put put, PutOutcome outcome, BucketDefinition bucket,
+        this NodeAnnouncements announcements, ClientProtocol.Put put, in PutOutcome outcome, BucketDefinition bucket,
         PreferenceList preferenceList)
     {
         if (outcome is not { Result: RequestResult.Done, State: { } state }) return;
@@ -31,7 +31,7 @@ internal static class LeaderReports
 
     /// <summary>Reports a batch of commands, with one announcement for each key.</summary>
     public static void OnBatch(
-        this NodeAnnouncements announcements, CommandBatch batch, PutOutcome outcome, PreferenceList preferenceList)
+        this NodeAnnouncements announcements, CommandBatch batch, in PutOutcome outcome, PreferenceList preferenceList)
     {
         if (!announcements.IsInUse || outcome.Result != RequestResult.Done) return;
         var (authors, isFinal) = (AuthorsOf(batch), ReachesAllReads(outcome, batch.Bucket, preferenceList));
@@ -67,7 +67,7 @@ internal static class LeaderReports
     }
 
     /// <summary>Whether every read with the bucket's quorum now includes a primary that has the change.</summary>
-    private static bool ReachesAllReads(PutOutcome outcome, BucketDefinition bucket, PreferenceList preferenceList) =>
+    private static bool ReachesAllReads(in PutOutcome outcome, BucketDefinition bucket, PreferenceList preferenceList) =>
         outcome.Tally.Primaries + bucket.Quorum.R > Math.Min(preferenceList.N, preferenceList.Primaries.Length);
 
     /// <summary>Returns for each key the only request that may have changed it, or none if there are several.</summary>
