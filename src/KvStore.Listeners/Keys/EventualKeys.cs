@@ -16,6 +16,9 @@ namespace KvStore.Listeners.Keys;
 /// </summary>
 internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy policy, ListenerMetrics metrics) : IKeySpace
 {
+    /// <summary>Every write is then a command, because only a command knows whether it has created its key.</summary>
+    private bool AnnouncesNewKeys => gateway.Announcements.Events.Includes(EventClasses.NewKeys);
+
     public Task<Outcome<KeyValue>> Read(BucketKey key, CancellationToken cancelled) => Read(gateway.Get(key), cancelled);
 
     public Task<Outcome<KeyValue>> ReadMonotonic(BucketKey key, CancellationToken cancelled) =>
@@ -29,15 +32,19 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
     public void Start(BucketKey key, KeyCommand command, Invocation invocation, IKeyCaller caller, CancellationToken cancelled)
     {
         var access = command.Access;
-        // Only a command knows whether it has created its key.
-        if (access == AccessMode.Updates || command.ReadsMembers
-            || (access == AccessMode.Writes && gateway.Announcements.Events.Includes(EventClasses.NewKeys)))
+        if (access == AccessMode.Updates || command.ReadsMembers || (access == AccessMode.Writes && AnnouncesNewKeys))
             gateway.Send(key, invocation, new LeaderRequest(caller, command.IsRead), cancelled);
         else if (access == AccessMode.Reads)
             gateway.Send(gateway.Get(key), new ReadRequest(caller, this, command), cancelled);
-        else if (command is Set { Expiry: null } set && set.Value.Length <= gateway.MaxValueBytes)
-            gateway.Send(gateway.Put(key, set.Value), new WriteRequest(caller, Reply.Ok), cancelled);
         else Write(key, command.Run(KeyValue.Nothing, gateway.CurrentContext()), caller, cancelled);
+    }
+
+    /// <summary>Starts a SET without options, which needs no parsing. Returns false if it needs <see cref="Start"/>.</summary>
+    public bool TryStartSet(BucketKey key, ReadOnlyMemory<byte> value, IKeyCaller caller, CancellationToken cancelled)
+    {
+        if (value.Length > gateway.MaxValueBytes || AnnouncesNewKeys) return false;
+        gateway.Send(gateway.Put(key, value), new WriteRequest(caller, Reply.Ok), cancelled);
+        return true;
     }
 
     private void Write(BucketKey key, Decision decision, IKeyCaller caller, CancellationToken cancelled)

@@ -176,7 +176,7 @@ internal static class RespWriter
 }
 
 /// <summary>The protocol version that a connection has negotiated with HELLO. The default is RESP2.</summary>
-internal enum RespVersion
+internal enum RespVersion : byte
 {
     Resp2 = 2,
     Resp3 = 3,

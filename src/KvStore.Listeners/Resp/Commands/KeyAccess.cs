@@ -45,12 +45,16 @@ internal sealed class KeyAccess(KeySpaces spaces)
     /// <summary>The result starts a valid command on one key. For any other, it does nothing and returns false.</summary>
     private Func<RespRequest, IKeyCaller, bool> StarterOf(CommandDefinition definition) => (request, caller) =>
     {
-        var invocation = new Invocation(request.Name, request.Arguments);
-        if (!CommandTable.TryParseAs(definition, invocation, out var command, out _) || command is not KeyCommand one
-            || !spaces.Of(request.Bucket).TryGet(out var space, out _)
-            || !Key.TryCreate(request.Arguments[0], out var key, out _))
+        var arguments = request.Arguments;
+        if (!spaces.Of(request.Bucket).TryGet(out var space, out _) || !Key.TryCreate(arguments[0], out var name, out _))
             return false;
-        space.Start(new BucketKey(request.Bucket, key), one, invocation, caller, request.Cancelled);
+        var (key, invocation) = (new BucketKey(request.Bucket, name), new Invocation(request.Name, arguments));
+        if (request.Name == "SET" && arguments.Count == 2 && space is EventualKeys eventual
+            && eventual.TryStartSet(key, arguments[1], caller, request.Cancelled))
+            return true;
+        if (!CommandTable.TryParseAs(definition, invocation, out var command, out _) || command is not KeyCommand one)
+            return false;
+        space.Start(key, one, invocation, caller, request.Cancelled);
         return true;
     };
 
