@@ -74,6 +74,16 @@ public sealed class StoredBytesSpec
     }
 
     [Fact]
+    public void A_reused_call_inherits_neither_a_condition_nor_a_hint()
+    {
+        var unread = new Replicated(First, []) { ReadClocks = [VersionVector.Empty] };
+        _node.Step(call => _node.Replica.OnMerge(call, Epoch, KeyOf(0), Single(B, 1), D, _node.Now, _node.Effects, unread));
+        _node.CompleteStores();
+        _node.Step(call => _node.Replica.OnMerge(call, Epoch, KeyOf(0), Single(C, 1), null, _node.Now, _node.Effects));
+        Assert.Equal([1, 0], _node.Of<ReplicaEffect.Store>().Select(store => store.FallbackFor.Count));
+    }
+
+    [Fact]
     public void Cached_keys_have_the_same_effects_as_loaded_ones() => Seeds.Run(0, 30, 3000, seed =>
         Assert.Equal(EffectsOf(seed, isCached: false), EffectsOf(seed, isCached: true)));
 

@@ -10,11 +10,14 @@ namespace KvStore.Core.Causality;
 /// </summary>
 public sealed class Sibling
 {
+    private RareFields? _rare;
+
     /// <summary>A tombstone's value must be empty.</summary>
     internal Sibling(Dot dot, ReadOnlyMemory<byte> value, bool isTombstone)
     {
         Invariant.Check(dot.Counter > 0);
-        (Dot, Value, IsTombstone) = (dot, value, isTombstone);
+        (Dot, Value) = (dot, value);
+        if (isTombstone) Rare.IsTombstone = true;
     }
 
     private Sibling(Sibling source)
@@ -29,7 +32,7 @@ public sealed class Sibling
     public ReadOnlyMemory<byte> Value { get; }
 
     /// <summary>Whether it records a delete.</summary>
-    public bool IsTombstone { get; }
+    public bool IsTombstone => _rare is { IsTombstone: true };
 
     /// <summary>The client operation that made it: two dots with one id are shown as one sibling.</summary>
     public RequestId Request { get; init; }
@@ -41,7 +44,11 @@ public sealed class Sibling
     public HybridTimestamp Timestamp { get; init; }
 
     /// <summary>The expiry, in milliseconds since 1970 (UTC); 0 for never.</summary>
-    public long ExpiresAt { get; init; }
+    public long ExpiresAt
+    {
+        get => _rare?.ExpiresAt ?? 0;
+        init => (value == 0 ? _rare : Rare)?.ExpiresAt = value;
+    }
 
     /// <summary>The type of the object that it is the head of. Only the head of a string has a value.</summary>
     public ObjectType Type => Part?.Type ?? ObjectType.Bytes;
@@ -53,7 +60,11 @@ public sealed class Sibling
     public Int128 Added => IsTotal ? Part!.Tallies[0].Sum : 0;
 
     /// <summary>Null in a plain string or delete.</summary>
-    internal ObjectPart? Part { get; init; }
+    internal ObjectPart? Part
+    {
+        get => _rare?.Part;
+        init => (value is null ? _rare : Rare)?.Part = value;
+    }
 
     /// <summary>
     /// The time from which readers no longer see it; 0 for never. For a hash it precedes the expiry if all fields expire earlier.
@@ -61,16 +72,26 @@ public sealed class Sibling
     internal long EndsAt => ExpiryTimes.Earlier(ExpiresAt, FieldsEndAt);
 
     /// <summary>Derived from the cells, and set only in the head that <see cref="ObjectView"/> shows.</summary>
-    private long FieldsEndAt { get; init; }
+    private long FieldsEndAt
+    {
+        get => _rare?.FieldsEndAt ?? 0;
+        init => (value == 0 ? _rare : Rare)?.FieldsEndAt = value;
+    }
 
     /// <summary>The time at which its type was chosen, and its expiry unless it has been touched.</summary>
     internal HybridTimestamp DecidedAt => Type == ObjectType.Bytes ? Timestamp : Part!.DecidedAt;
 
     /// <summary>The time of its latest <see cref="Touches">touch</see>, if any.</summary>
-    internal HybridTimestamp TouchedAt { get; init; }
+    internal HybridTimestamp TouchedAt
+    {
+        get => _rare?.TouchedAt ?? default;
+        init => (value == default ? _rare : Rare)?.TouchedAt = value;
+    }
 
     /// <summary>The time that orders its expiry among concurrent ones. An increment chooses no expiry.</summary>
     internal HybridTimestamp ExpirySetAt => IsTotal || TouchedAt > DecidedAt ? TouchedAt : DecidedAt;
+
+    private RareFields Rare => _rare ??= new RareFields();
 
     /// <summary>A version with a value.</summary>
     public static Sibling OfValue(Dot dot, ReadOnlyMemory<byte> value) => new(dot, value, isTombstone: false);
@@ -111,4 +132,18 @@ public sealed class Sibling
     public override string ToString() =>
         $"{Dot}="
         + (IsTombstone ? "tombstone" : IsTotal ? $"total {Added}" : Type == ObjectType.Bytes ? $"{Value.Length} B" : Type.Name());
+
+    /// <summary>What a string without an expiry does not need. Never shared, and changed only by initializers.</summary>
+    private sealed class RareFields
+    {
+        public bool IsTombstone { get; set; }
+
+        public long ExpiresAt { get; set; }
+
+        public long FieldsEndAt { get; set; }
+
+        public HybridTimestamp TouchedAt { get; set; }
+
+        public ObjectPart? Part { get; set; }
+    }
 }

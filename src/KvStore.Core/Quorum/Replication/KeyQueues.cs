@@ -12,11 +12,12 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCalls)
 {
-    /// <summary>The limit on the empty queues that are kept for reuse, and on the capacity of each.</summary>
-    private const int MaxSpare = 4;
+    /// <summary>The limit on the queues and the calls that are kept for reuse, and on the capacity of such a queue.</summary>
+    private const int MaxSpare = 8;
 
     private readonly Dictionary<BucketKey, PendingKey> _keys = [];
     private readonly Stack<PendingKey> _spare = new();
+    private readonly Stack<ReplicaCall> _spareCalls = new();
 
     /// <summary>The number of calls that have entered and not ended.</summary>
     public int Calls { get; private set; }
@@ -37,6 +38,14 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
         if (refusal != Refusal.None)
             effects.Add(new ReplicaEffect.Refused(call, refusal, fence.Epoch));
         return refusal == Refusal.None;
+    }
+
+    public ReplicaCall NewCall(CallId id, CallKind kind, RingEpoch epoch)
+    {
+        if (!_spareCalls.TryPop(out var call))
+            return new ReplicaCall(id, kind, epoch);
+        (call.Id, call.Kind, call.Epoch) = (id, kind, epoch);
+        return call;
     }
 
     public void Enter(ReplicaCall call)
@@ -95,6 +104,15 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
         pending.Key = default;
         pending.StoredState = null;
         _spare.Push(pending);
+    }
+
+    /// <summary>Keeps an ended call, which will not be used again, for <see cref="NewCall"/>.</summary>
+    public void Recycle(ReplicaCall call)
+    {
+        if (_spareCalls.Count == MaxSpare)
+            return;
+        call.Clear();
+        _spareCalls.Push(call);
     }
 
     public void Clear() => _keys.Clear();

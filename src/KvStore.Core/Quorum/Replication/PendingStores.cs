@@ -135,7 +135,11 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
 
         TrackReservations(pending);
         foreach (var call in pending.InFlight)
+        {
             Acknowledge(call, stored, time, effects);
+            queues.Recycle(call);
+        }
+
         pending.InFlight.Clear();
         return (pending, others);
     }

@@ -29,5 +29,19 @@ internal sealed class RecentRequests(RequestTable table)
     public void Remember(SiblingSet set, TimeSpan now) => table.Add(_owner, [set], now);
 
     /// <summary>The same for a state and its successor.</summary>
-    public void Remember(SiblingSet held, SiblingSet next, TimeSpan now) => table.Add(_owner, [held, next], now);
+    public void Remember(SiblingSet held, SiblingSet next, TimeSpan now)
+    {
+        // The writes of commands have no request ids, and need not take the table's lock.
+        if (HasRequest(next) || HasRequest(held)) table.Add(_owner, [held, next], now);
+    }
+
+    private static bool HasRequest(SiblingSet state)
+    {
+        foreach (var sibling in state.Siblings)
+        {
+            if (!sibling.Request.IsNone) return true;
+        }
+
+        return false;
+    }
 }

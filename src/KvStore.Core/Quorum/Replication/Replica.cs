@@ -142,8 +142,8 @@ internal sealed class Replica
         CallId call, RingEpoch epoch, BucketKey key, WriteRequest write, NodeId? fallbackFor, ReplicaTime time,
         List<ReplicaEffect> effects)
     {
-        var pending =
-            new ReplicaCall(call, CallKind.Coordinate, epoch) { Write = write, FallbackFor = fallbackFor, Term = write.Term };
+        var pending = _queues.NewCall(call, CallKind.Coordinate, epoch);
+        (pending.Write, pending.FallbackFor, pending.Term) = (write, fallbackFor, write.Term);
         if (AdmitTerm(pending, effects))
             _scheduler.Submit(key, pending, time, effects);
     }
@@ -154,11 +154,8 @@ internal sealed class Replica
     /// </summary>
     public void OnBatch(CallId call, RingEpoch epoch, CommandBatch batch, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        var pending = new ReplicaCall(call, CallKind.Coordinate, epoch)
-        {
-            Batch = batch,
-            Term = batch.Mandate?.Term ?? Term.None,
-        };
+        var pending = _queues.NewCall(call, CallKind.Coordinate, epoch);
+        (pending.Batch, pending.Term) = (batch, batch.Mandate?.Term ?? Term.None);
         if (!AdmitTerm(pending, effects))
             return;
         if (batch.Keys is [var only])
@@ -172,11 +169,11 @@ internal sealed class Replica
         CallId call, RingEpoch epoch, BucketKey key, SiblingSet set, NodeId? fallbackFor, ReplicaTime time,
         List<ReplicaEffect> effects, Replicated? from = null)
     {
-        var merge = new ReplicaCall(call, CallKind.Merge, epoch)
-        {
-            Set = set, FallbackFor = fallbackFor, Replies = from?.Replies ?? [], Term = from?.Term ?? Term.None,
-            ReadClocks = from?.ReadClocks ?? default,
-        };
+        var merge = _queues.NewCall(call, CallKind.Merge, epoch);
+        (merge.Set, merge.FallbackFor) = (set, fallbackFor);
+        merge.Term = from?.Term ?? Term.None;
+        if (from is { } leader)
+            (merge.Replies, merge.ReadClocks) = (leader.Replies, leader.ReadClocks);
         if (AdmitTerm(merge, effects))
             _scheduler.Submit(key, merge, time, effects);
     }

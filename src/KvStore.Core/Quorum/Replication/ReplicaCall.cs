@@ -24,14 +24,14 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     private int _headOfQueues;
     private RareFields? _rare;
 
-    public CallId Id { get; } = id;
+    public CallId Id { get; set; } = id;
 
-    public CallKind Kind { get; } = kind;
+    public CallKind Kind { get; set; } = kind;
 
-    public RingEpoch Epoch { get; } = epoch;
+    public RingEpoch Epoch { get; set; } = epoch;
 
     /// <summary>The term of the leader that sent the call; none if it has no term.</summary>
-    public Term Term { get; init; }
+    public Term Term { get; set; }
 
     /// <summary>Whether its change is stored only after another primary has stored it.</summary>
     public bool IsProposal => Kind == CallKind.Coordinate && !Term.IsNone;
@@ -40,21 +40,21 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     public TimeSpan Deadline => Write?.Deadline ?? Write?.StartBy ?? Batch?.Deadline ?? TimeSpan.MaxValue;
 
     /// <summary>The write to coordinate.</summary>
-    public WriteRequest? Write { get; init; }
+    public WriteRequest? Write { get; set; }
 
     /// <summary>The commands to coordinate in one write.</summary>
-    public CommandBatch? Batch { get; init; }
+    public CommandBatch? Batch { get; set; }
 
     /// <summary>The replies of the commands whose changes are in the state to merge.</summary>
-    public ImmutableArray<CachedReply> Replies { get; init; } = [];
+    public ImmutableArray<CachedReply> Replies { get; set; } = [];
 
     /// <inheritdoc cref="Replicated.ReadClocks"/>
-    public ImmutableArray<VersionVector> ReadClocks { get; init; }
+    public ImmutableArray<VersionVector> ReadClocks { get; set; }
 
     public bool IsConditionalMerge => !ReadClocks.IsDefaultOrEmpty;
 
     /// <summary>The state to merge.</summary>
-    public SiblingSet? Set { get; init; }
+    public SiblingSet? Set { get; set; }
 
     /// <summary>The events that the sender had seen, if the state is all that it held for the key.</summary>
     public SeenEvents SeenBySender
@@ -67,7 +67,7 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     public NodeId? FallbackFor
     {
         get => _rare?.FallbackFor;
-        init => (value is null ? _rare : Rare)?.FallbackFor = value;
+        set => (value is null ? _rare : Rare)?.FallbackFor = value;
     }
 
     /// <summary>Drop and reap only if the state has this hash.</summary>
@@ -78,7 +78,7 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     }
 
     /// <summary>Whether to drop only if <see cref="Replica.IsRetired"/>.</summary>
-    public bool IfRetired { get; init; }
+    public bool IfRetired { get; set; }
 
     /// <summary>The dot of a coordinated write, minted by this call or by an earlier attempt.</summary>
     public Dot Result { get; set; }
@@ -97,6 +97,14 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     public bool HasWaited { get; set; }
 
     private RareFields Rare => _rare ??= new RareFields();
+
+    /// <summary>Resets everything but the id, kind and epoch, so that an ended call can be reused.</summary>
+    public void Clear()
+    {
+        (_rare, Write, Batch, Set, Keys) = (null, null, null, null, null);
+        (Term, Result, Replies, ReadClocks) = (default, default, [], default);
+        (_headOfQueues, IfRetired, HasWaited) = (0, false, false);
+    }
 
     /// <summary>Returns the call's incoming state with this number for one of its keys; null past the last.</summary>
     public SiblingSet? StateAt(int keyIndex, int number) =>
@@ -136,7 +144,7 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
         return _headOfQueues == Keys.Length;
     }
 
-    /// <summary>What a client's write to a primary does not need. Every replica allocates a call for each write.</summary>
+    /// <summary>What a client's write to a primary does not need.</summary>
     private sealed class RareFields
     {
         public SeenEvents SeenBySender { get; set; } = SeenEvents.None;

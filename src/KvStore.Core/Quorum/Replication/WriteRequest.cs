@@ -18,11 +18,19 @@ internal enum WriteMode : byte
 /// <summary>A client's write to one key: a value, or a delete.</summary>
 internal sealed record WriteRequest
 {
+    // Boxed, because they are large and a plain write has neither.
+    private readonly object? _earlierDot;
+    private readonly object? _history;
+
     /// <summary>The client operation; a repeated one is applied once.</summary>
     public RequestId Request { get; init; }
 
     /// <summary>The dot of an earlier attempt that a primary has reported. The write then gets no new one.</summary>
-    public Dot? EarlierDot { get; init; }
+    public Dot? EarlierDot
+    {
+        get => _earlierDot is Dot dot ? dot : null;
+        init => _earlierDot = value;
+    }
 
     /// <summary>The value; ignored for a delete.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
@@ -74,7 +82,11 @@ internal sealed record WriteRequest
     internal RequestId RestoreMark { get; init; }
 
     /// <summary>For a batch: whether the commands replaced the value, and by how much they incremented it.</summary>
-    internal ValueHistory History { get; init; } = ValueHistory.Replaced;
+    internal ValueHistory History
+    {
+        get => _history is ValueHistory history ? history : ValueHistory.Replaced;
+        init => _history = value == ValueHistory.Replaced ? null : (object)value;
+    }
 
     /// <summary>Whether the cluster version allows <see cref="Touches"/>.</summary>
     internal bool MayTouch { get; init; }
