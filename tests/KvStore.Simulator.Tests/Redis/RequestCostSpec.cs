@@ -19,8 +19,8 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
     private static readonly Stage[] Stages = [.. Enum.GetValues<Stage>().Except([Stage.Other, Stage.Loop])];
 
     [Theory]
-    [InlineData("GET", 2, 3, 2, 0, 2, 9_000)]
-    [InlineData("SET", 2, 5, 7, 6, 5, 19_000)]
+    [InlineData("GET", 2, 3, 2, 0, 2, 5_200)]
+    [InlineData("SET", 2, 5, 7, 6, 5, 14_500)]
     public void A_request_stays_within_its_budget(
         string command, int coordinator, int quorum, int replica, int storage, int remote, int bytes) =>
         Run(async (world, cluster) =>
