@@ -77,7 +77,15 @@ public sealed class HttpLoginSpec(AccountsFixture node) : IClassFixture<Accounts
         while ((count = await CountOf(byBucket)).Length == 0) patience.Token.ThrowIfCancellationRequested();
         Assert.Equal("2", count);
         Assert.Equal("", await CountOf(byKey));
-        Assert.Equal("[\"6f776e\"]", (await byKey.Json("GET /page/api/keys?bucket=own&from=0")).GetProperty("keys").GetRawText());
+        // A search returns a cursor after one second.
+        var found = new List<string?>();
+        for (var next = "0"; next is not null;)
+        {
+            var page = await byKey.Json($"GET /page/api/keys?bucket=own&from={next}");
+            found.AddRange(page.GetProperty("keys").EnumerateArray().Select(key => key.GetString()));
+            next = page.GetProperty("next").GetString();
+        }
+        Assert.Equal("6f776e", Assert.Single(found));
         // A refusal must not tell whether the bucket exists.
         Assert.Equal(403, await byBucket.Status("GET /v1/buckets/nowhere/keys/a"));
         Assert.Equal(403, await byBucket.Status("GET /v1/locate?bucket=nowhere&key=a"));
