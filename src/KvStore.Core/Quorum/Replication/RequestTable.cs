@@ -1,3 +1,4 @@
+using System.Numerics;
 using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
@@ -5,10 +6,11 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Replication;
 
 /// <summary>
-/// Holds the <see cref="RecentRequests"/> of all replicas of a node, and evicts the oldest first. A limit for each partition
-/// would be either too low for a busy one or too high for all together. Thread-safe.
+/// Holds the <see cref="RecentRequests"/> of all replicas of a shard, and evicts the oldest first. A limit for each partition
+/// would be either too low for a busy one or too high for all together. Thread-safe, because of the shard's workers.
 /// <para>Entries are numbered, and lie in a ring buffer. Each hash chain leads from newer to older entries, and ends at the first
-/// number that has been evicted, so an eviction needs no lookup.</para>
+/// number that has been evicted, so an eviction needs no lookup. The buffer has chunks, which are allocated as it fills and
+/// released as they expire.</para>
 /// </summary>
 /// <param name="maxBytes">The limit on its memory.</param>
 internal sealed class RequestTable(long maxBytes)
@@ -20,12 +22,18 @@ internal sealed class RequestTable(long maxBytes)
 
     private const long NoOwner = 0;
 
+    /// <summary>A chunk is small, because most tables of a quiet node have only one.</summary>
+    private const int ChunkBits = 8, ChunkSize = 1 << ChunkBits;
+
     private readonly int _capacity = (int)Math.Max(1, maxBytes / EntryBytes);
     private readonly Lock _gate = new();
-    private Entry[] _entries = new Entry[1];
+
+    /// <summary>The length is a power of two.</summary>
+    private Entry[]?[] _chunks = new Entry[]?[2];
+    private Entry[]? _spareChunk;
 
     /// <summary>The number of each chain's newest entry.</summary>
-    private long[] _chains = new long[1];
+    private long[] _chains = new long[2];
 
     private long _oldest = 1;
     private long _next = 1;
@@ -74,11 +82,12 @@ internal sealed class RequestTable(long maxBytes)
 
     private void Insert(long owner, RequestId request, Dot dot, TimeSpan now)
     {
-        while (_oldest < _next && now.Ticks - At(_oldest).AddedAt.Ticks > KeepFor.Ticks) _oldest++;
-        if (_next - _oldest == _entries.Length && _entries.Length < _capacity) Grow();
+        while (_oldest < _next && now.Ticks - At(_oldest).AddedAt.Ticks > KeepFor.Ticks) EvictOldest();
+        if (2 * (_next - _oldest) > _chains.Length) Grow();
         ref var chain = ref ChainOf(owner, request);
         if (Find(chain, owner, request) != 0) return;
-        if (_next - _oldest == _entries.Length) _oldest++;
+        if (_next - _oldest == _capacity) EvictOldest();
+        if (ChunkOf(_next) is null) (ChunkOf(_next), _spareChunk) = (_spareChunk ?? new Entry[ChunkSize], null);
         At(_next) = new Entry(owner, request, dot, now, chain);
         chain = _next++;
     }
@@ -96,25 +105,35 @@ internal sealed class RequestTable(long maxBytes)
         return 0;
     }
 
+    private void EvictOldest()
+    {
+        ref var chunk = ref ChunkOf(_oldest++);
+        if (_oldest % ChunkSize == 0) (_spareChunk, chunk) = (chunk, null);
+    }
+
+    /// <summary>Doubles the chains, and makes room for the chunks of as many entries as they serve. No entry moves.</summary>
     private void Grow()
     {
-        var (outgrown, size) = (_entries, (int)Math.Min(_capacity, 4L * _entries.Length));
-        (_entries, _chains) = (new Entry[size], new long[2 * size]);
+        var (outgrown, size) = (_chunks, (int)Math.Min(2L * _capacity, 2L * _chains.Length));
+        var chunks = BitOperations.RoundUpToPowerOf2((uint)(size / 2 / ChunkSize + 2));
+        (_chains, _chunks) = (new long[size], new Entry[]?[chunks]);
         for (var number = _oldest; number < _next; number++)
         {
-            var entry = outgrown[number % outgrown.Length];
+            ChunkOf(number) ??= outgrown[(number >> ChunkBits) & (outgrown.Length - 1)];
+            ref var entry = ref At(number);
             ref var chain = ref ChainOf(entry.Owner, entry.Request);
-            At(number) = entry with { Older = chain };
-            chain = number;
+            (entry.Older, chain) = (chain, number);
         }
     }
 
-    private ref Entry At(long number) => ref _entries[number % _entries.Length];
+    private ref Entry[]? ChunkOf(long number) => ref _chunks[(number >> ChunkBits) & (_chunks.Length - 1)];
+
+    private ref Entry At(long number) => ref _chunks[(number >> ChunkBits) & (_chunks.Length - 1)]![number & (ChunkSize - 1)];
 
     private ref long ChainOf(long owner, RequestId request)
     {
         var hash = Mix64.Fold(Mix64.Fold((ulong)(ProcessHash.Seed + owner), request.Session), request.Sequence);
-        return ref _chains[(uint)hash % (uint)_chains.Length];
+        return ref _chains[((hash >> 32) * (uint)_chains.Length) >> 32];
     }
 
     private record struct Entry(long Owner, RequestId Request, Dot Dot, TimeSpan AddedAt, long Older);
