@@ -55,17 +55,33 @@ public sealed class WriteBatch
         OnlyDeletes = true;
     }
 
+    /// <summary>Adds all operations of another batch.</summary>
+    internal void Append(WriteBatch other)
+    {
+        Reserve(other._length);
+        other.Operations.CopyTo(_buffer.AsSpan(_length));
+        _length += other._length;
+        Count += other.Count;
+        LongestKey = Math.Max(LongestKey, other.LongestKey);
+        LongestValue = Math.Max(LongestValue, other.LongestValue);
+        OnlyDeletes &= other.OnlyDeletes;
+    }
+
     private WriteBatch Add(ValueKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (key.IsEmpty)
             throw new InvalidKeyException("A key must have at least one byte. Nothing was changed.");
         LongestKey = Math.Max(LongestKey, key.Length);
-        int most = CommitLog.Operations.MaxSize(key.Length, value.Length);
-        if (_buffer.Length - _length < most)
-            Array.Resize(ref _buffer,
-                checked(Math.Max(_length + most, Math.Max(256, (int)Math.Min(2L * _buffer.Length, Array.MaxLength)))));
+        Reserve(CommitLog.Operations.MaxSize(key.Length, value.Length));
         _length += CommitLog.Operations.Write(_buffer.AsSpan(_length), kind, key, value);
         Count++;
         return this;
+    }
+
+    private void Reserve(int bytes)
+    {
+        if (_buffer.Length - _length < bytes)
+            Array.Resize(ref _buffer,
+                checked(Math.Max(_length + bytes, Math.Max(256, (int)Math.Min(2L * _buffer.Length, Array.MaxLength)))));
     }
 }

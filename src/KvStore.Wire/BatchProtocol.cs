@@ -50,5 +50,9 @@ internal static class BatchProtocol
     /// <param name="Stored">
     /// The undecoded state of an unreserved key at a complete primary, or no bytes if it does not exist. Never a large object.
     /// </param>
-    public readonly record struct EntryReply(int Index, object? Message, ReadOnlyMemory<byte> Stored = default);
+    public readonly record struct EntryReply(int Index, object? Message, ReadOnlyMemory<byte> Stored = default)
+    {
+        /// <summary>Whether the replica has a write in progress that replaces <see cref="Stored"/>.</summary>
+        public bool IsChanging { get; init; }
+    }
 }

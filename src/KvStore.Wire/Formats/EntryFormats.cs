@@ -15,7 +15,7 @@ internal static class EntryFormats
     private const byte NewEpoch = 1, NewBudget = 2, NewBucket = 4, NewLeader = 8, WholeStore = 16;
 
     /// <summary>The kinds of reply, in the low bits of its index.</summary>
-    private const int Acknowledged = 0, Durable = 1, StoredBytes = 2, WholeReply = 3, KindBits = 2;
+    private const int Acknowledged = 0, Durable = 1, StoredBytes = 2, WholeReply = 3, ChangingBytes = 4, KindBits = 3;
 
     public static readonly MessageFormat[] All =
     [
@@ -116,17 +116,18 @@ internal static class EntryFormats
     {
         writer.Node(message.Node);
         writer.Count(message.Replies.Length);
-        foreach (var (index, reply, stored) in message.Replies)
+        foreach (var entry in message.Replies)
         {
+            var (index, reply, stored) = entry;
             var kind = reply switch
             {
-                null => StoredBytes,
+                null => entry.IsChanging ? ChangingBytes : StoredBytes,
                 ReplicaStored done when done.Node == message.Node => done.Durable ? Durable : Acknowledged,
                 _ => WholeReply,
             };
             writer.Count((index << KindBits) | kind);
-            if (kind == StoredBytes) writer.Bytes(stored.Span);
-            else if (kind == WholeReply) writer.Enclosed((IWireMessage)reply!, WireCodec.WriteNumbered);
+            if (reply is null) writer.Bytes(stored.Span);
+            else if (kind == WholeReply) writer.Enclosed((IWireMessage)reply, WireCodec.WriteNumbered);
         }
     }
 
@@ -144,7 +145,9 @@ internal static class EntryFormats
                 Acknowledged => new EntryReply(index, acknowledged ??= new ReplicaStored(node, Durable: false)),
                 Durable => new EntryReply(index, durable ??= new ReplicaStored(node, Durable: true)),
                 StoredBytes => new EntryReply(index, Message: null, reader.Bytes(WireLimits.MaxState)),
-                _ => new EntryReply(index, reader.Enclosed(WireCodec.ReadReplicaReply)),
+                ChangingBytes => new EntryReply(index, Message: null, reader.Bytes(WireLimits.MaxState)) { IsChanging = true },
+                WholeReply => new EntryReply(index, reader.Enclosed(WireCodec.ReadReplicaReply)),
+                _ => throw new WireFormatException("A reply has an unknown kind."),
             };
         }
         return new EntryReplies(node, replies);

@@ -1,5 +1,6 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
+using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -7,8 +8,9 @@ namespace KvStore.Core.Coordination;
 
 /// <summary>
 /// The state machine for a batch of quorum reads, across partitions. It handles only the common case: each read asks as many
-/// healthy primaries as its quorum needs, and they return the same bytes. Any other read continues in a
-/// <see cref="GetOperation"/>, which takes over <see cref="AskedOf"/> and <see cref="AgreeingOf"/>. Not thread-safe.
+/// healthy primaries as its quorum needs, and they return the same bytes or differ only by a write in progress. Any other
+/// read continues in a <see cref="GetOperation"/>, which takes over <see cref="AskedOf"/> and <see cref="AgreeingOf"/>. Not
+/// thread-safe.
 /// </summary>
 /// <param name="self">The coordinating node, which is asked first if it is a primary.</param>
 internal sealed class ReadRound(NodeId self)
@@ -76,11 +78,13 @@ internal sealed class ReadRound(NodeId self)
     }
 
     /// <summary>Counts the stored bytes of a complete primary, which are empty for an absent key.</summary>
-    public Progress OnState(int number, NodeId from, ReadOnlyMemory<byte> stored)
+    public Progress OnState(int number, NodeId from, ReadOnlyMemory<byte> stored, bool isChanging = false)
     {
         ref var read = ref At(number);
         if (read.Agreeing == 0) read.State = stored;
-        else if (!read.State.Span.SequenceEqual(stored.Span)) return Progress.Differs;
+        else if (!read.State.Span.SequenceEqual(stored.Span) && !TakeNewer(ref read, from, stored, isChanging))
+            return Progress.Differs;
+        read.HasIdleReplica |= !isChanging;
         read.Agreeing |= read.BitOf(from);
         return read.Agreeing == read.Asked ? Progress.Agreed : Progress.Waiting;
     }
@@ -98,6 +102,25 @@ internal sealed class ReadRound(NodeId self)
 
     /// <summary>Drops the state of a read that has ended, so that a slow read does not keep the others' values alive.</summary>
     public void OnEnded(int number) => At(number).State = default;
+
+    /// <summary>Returns null for a damaged record.</summary>
+    public static SiblingSet? Decode(ReadOnlyMemory<byte> stored) =>
+        stored.IsEmpty ? SiblingSet.Empty : SiblingSetCodec.TryRead(stored, out var state) ? state : null;
+
+    /// <summary>
+    /// Resolves a difference in the last reply, if only replicas that are writing the key are behind. That is normal for a hot
+    /// key, and a repair would only repeat the write. If a replica stays behind, a later read repairs it.
+    /// </summary>
+    private static bool TakeNewer(ref Read read, NodeId from, ReadOnlyMemory<byte> stored, bool isChanging)
+    {
+        if ((read.Agreeing | read.BitOf(from)) != read.Asked || (read.HasIdleReplica && !isChanging)
+            || Decode(read.State) is not { } earlier || Decode(stored) is not { } last)
+            return false;
+        if (earlier.Dominates(last)) return isChanging;
+        if (read.HasIdleReplica || !last.Dominates(earlier)) return false;
+        read.State = stored;
+        return true;
+    }
 
     /// <summary>Adds the first candidates to a set until it has the size.</summary>
     private static uint Fill(uint set, uint candidates, int size)
@@ -120,6 +143,7 @@ internal sealed class ReadRound(NodeId self)
         public uint Asked;
         public uint Replied;
         public uint Agreeing;
+        public bool HasIdleReplica;
 
         public readonly uint BitOf(NodeId node)
         {

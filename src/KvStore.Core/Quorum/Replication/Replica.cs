@@ -212,6 +212,17 @@ internal sealed class Replica
     public bool CanReplyWithBytes(RingEpoch epoch, BucketKey key) =>
         Meta.IsCompletePrimary && CanReadDirectly(epoch, key) && Reserved.RecordsOf(key).IsEmpty;
 
+    /// <summary>Like <see cref="CanReplyWithBytes"/> for a key that is being written, whose record is in memory.</summary>
+    public bool TryReadChanging(RingEpoch epoch, BucketKey key, out ReadOnlyMemory<byte> stored)
+    {
+        stored = default;
+        if (_queues.Find(key) is not { StoredState: { } held, Storing: not null })
+            return false;
+        stored = held.Encoded.Bytes;
+        return (held.IsEmpty || !stored.IsEmpty) && Meta.IsCompletePrimary && _queues.RefusalAt(epoch) == Refusal.None
+            && Reserved.RecordsOf(key).IsEmpty;
+    }
+
     /// <summary>Returns this replica's reply to a read.</summary>
     public ReadReply ReadReplyOf(BucketKey key, SiblingSet held) => _state.ReplyTo(key, held);
 

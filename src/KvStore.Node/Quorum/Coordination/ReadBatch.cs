@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Akka.Actor;
 using KvStore.Core.Calls;
-using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -99,14 +98,10 @@ internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, R
         ReleaseSlots(Count);
     }
 
-    /// <summary>Returns null for a damaged record.</summary>
-    private static SiblingSet? Decode(ReadOnlyMemory<byte> stored) =>
-        stored.IsEmpty ? SiblingSet.Empty : SiblingSetCodec.TryRead(stored, out var state) ? state : null;
-
     private static void PassState(ClientRead read, NodeId from, ReadOnlyMemory<byte> stored)
     {
         // The replica has not decoded the record either. A separate read makes it find the damage.
-        if (Decode(stored) is not { } state) read.ReadAgain(from);
+        if (ReadRound.Decode(stored) is not { } state) read.ReadAgain(from);
         else
             read.OnMessage(new ReplicaProtocol.ReplicaRead(
                 from, state.IsEmpty ? ReadReply.NotFound : ReadReply.Found(state, provisional: false)));
@@ -119,10 +114,10 @@ internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, R
         ref var entry = ref At(number);
         if (entry.Get is not { } get || !_round.OnReplied(number, from)) return;
         var isCounted = entry.Alone is null && reply.Message is null;
-        var progress = isCounted ? _round.OnState(number, from, reply.Stored) : ReadRound.Progress.Differs;
+        var progress = isCounted ? _round.OnState(number, from, reply.Stored, reply.IsChanging) : ReadRound.Progress.Differs;
         if (progress == ReadRound.Progress.Waiting) return;
         if (progress == ReadRound.Progress.Differs) Continue(number, reply.Message ?? new StoredAt(from, reply.Stored));
-        else if (Decode(_round.StateOf(number)) is not { } state) Continue(number, message: null);
+        else if (ReadRound.Decode(_round.StateOf(number)) is not { } state) Continue(number, message: null);
         else Conclude(number, get, new GetOutcome(GetResult.Done, state, _round.TallyOf(number)), took);
     }
 

@@ -20,6 +20,12 @@ namespace KvStore.Node.Replication;
 internal sealed record ReplicaContext(
     NodeSettings Settings, CurrentRing Current, NodeStart Start, NodeDisk Disk, IActorRef Storage)
 {
+    private readonly RetryMemory[] _retries =
+    [
+        .. Enumerable.Repeat(Settings.Memory.RetryBytes / Settings.Shards, Settings.Shards)
+            .Select(static bytes => new RetryMemory(bytes)),
+    ];
+
     public NodeId Self => Settings.Id;
 
     /// <summary>The current ring.</summary>
@@ -45,5 +51,6 @@ internal sealed record ReplicaContext(
 
     public ReplicaOptions Options { get; init; } = new();
 
-    public RetryMemory Retries { get; } = new(Settings.Memory.RetryBytes);
+    /// <summary>Each shard has an equal share, so that shards never wait for each other's locks.</summary>
+    public RetryMemory RetriesOf(PartitionId partition) => _retries[partition.Value % _retries.Length];
 }

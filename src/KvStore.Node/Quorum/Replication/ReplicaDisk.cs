@@ -122,8 +122,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         var (wasDue, due) = (DueKey.Of(store.Key, store.Before ?? SiblingSet.Empty), DueKey.Of(store.Key, store.Set));
         if (wasDue == due && _batch.Count == 0 && IsOneSmallRecord(store))
         {
-            var ticket = TicketOf(store.Ticket.Value, store.AwaitsLogged);
-            Send(new StorageProtocol.CommitState(ticket, partition, store.Key, store.Set) { Derived = derived });
+            Span<byte> key = stackalloc byte[DataKeys.StateSize(store.Key)];
+            DataKeys.WriteState(key, partition, store.Key);
+            slot.Pass.Storage.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), key, store.Set, derived);
         }
         else StoreRecords(store, derived, wasDue, due);
     }
@@ -286,10 +287,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         return context.Disk.TryLoad(key, out result);
     }
 
-    /// <summary>A large object does not qualify, because only the replica may read its pages.</summary>
     private static bool IsOneSmallRecord(ReplicaEffect.Store store) =>
         store is { Pages: null, HasMoreInBatch: false, FallbackFor.Count: 0, Set: { IsEmpty: false, Cells.IsLarge: false } }
-        && SiblingSetCodec.MaxSize(store.Set) <= StorageProtocol.CommitState.MaxBytes;
+        && SiblingSetCodec.MaxSize(store.Set) <= StorageOutbox.MaxStateBytes;
 
     private IEnumerable<StorageProtocol.DataWrite> WritesOf(BucketKey name, PageBatch pages)
     {

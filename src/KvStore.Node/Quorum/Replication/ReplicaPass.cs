@@ -45,6 +45,8 @@ internal sealed class ReplicaPass(NodeId self, IActorRef storage, NodeClock cloc
         }
     }
 
+    public StorageOutbox Storage => _storage;
+
     public void DiscardTime() => _hasTime = false;
 
     public void TellStorage(object message) => _storage.Tell(message, ActorRefs.NoSender);
@@ -52,11 +54,15 @@ internal sealed class ReplicaPass(NodeId self, IActorRef storage, NodeClock cloc
     public void Reply(Requester to, object reply)
     {
         if (!to.IsEntry) _loneReplies.Add((to.ReplyTo, reply));
-        else Add(to, reply, default, reply is ReplicaProtocol.ReplicaRead read ? SiblingSetCodec.MaxSize(read.Answer.Set) : 0);
+        else
+            Add(
+                to.ReplyTo, new EntryReply(to.Index, reply),
+                reply is ReplicaProtocol.ReplicaRead read ? SiblingSetCodec.MaxSize(read.Answer.Set) : 0);
     }
 
     /// <summary>Replies to an entry of <see cref="ReadKeys"/> with an undecoded state.</summary>
-    public void ReplyWithBytes(Requester to, ReadOnlyMemory<byte> stored) => Add(to, null, stored, stored.Length);
+    public void ReplyWithBytes(Requester to, ReadOnlyMemory<byte> stored, bool isChanging) =>
+        Add(to.ReplyTo, new EntryReply(to.Index, Message: null, stored) { IsChanging = isChanging }, stored.Length);
 
     /// <summary>Sends what has been collected, and discards the reading of the clock.</summary>
     public void Flush()
@@ -89,15 +95,15 @@ internal sealed class ReplicaPass(NodeId self, IActorRef storage, NodeClock cloc
         }
     }
 
-    private void Add(Requester to, object? reply, ReadOnlyMemory<byte> stored, long bytes)
+    private void Add(IActorRef to, in EntryReply reply, long bytes)
     {
-        var batch = BatchOf(to.ReplyTo);
+        var batch = BatchOf(to);
         if (batch.Replies.Count == MaxEntries || (batch.Bytes + bytes > MaxReplyBytes && batch.Replies.Count > 0))
         {
             Flush();
-            batch = BatchOf(to.ReplyTo);
+            batch = BatchOf(to);
         }
-        batch.Replies.Add(new EntryReply(to.Index, reply, stored));
+        batch.Replies.Add(reply);
         batch.Bytes += bytes;
     }
 

@@ -114,10 +114,14 @@ internal sealed class ReplicaServer
             or StorageProtocol.Loaded { Result.Set.Cells.IsLarge: true };
 
     /// <summary>Reads a key for <see cref="BatchProtocol.EntryReply.Stored"/>, under the current ring's epoch.</summary>
-    public bool TryReadBytes(RingEpoch epoch, BucketKey key, out byte[]? stored)
+    public bool TryReadBytes(RingEpoch epoch, BucketKey key, out ReadOnlyMemory<byte> stored, out bool isChanging)
     {
-        stored = null;
-        return _lifecycle.IsOpen && Replica.CanReplyWithBytes(epoch, key) && _disk.TryReadBytes(key, out stored);
+        (stored, isChanging) = (default, false);
+        if (!_lifecycle.IsOpen) return false;
+        if (!Replica.CanReplyWithBytes(epoch, key)) return isChanging = Replica.TryReadChanging(epoch, key, out stored);
+        var isRead = _disk.TryReadBytes(key, out var record);
+        stored = record;
+        return isRead;
     }
 
     public void Handle(object message, Requester from)
@@ -207,7 +211,7 @@ internal sealed class ReplicaServer
         {
             BeforeDiskRead = EventLoop.BeforeBlocking,
         };
-        var replica = new Replica(_partition, meta, stoppedCleanly, tree, _context.Options, _context.Retries)
+        var replica = new Replica(_partition, meta, stoppedCleanly, tree, _context.Options, _context.RetriesOf(_partition))
         {
             Pages = pages,
             ReadCached = _disk.TryReadSmall,

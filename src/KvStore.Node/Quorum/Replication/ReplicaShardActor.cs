@@ -103,6 +103,8 @@ internal sealed class ReplicaShardActor : UntypedActor
         {
             case BatchProtocol.ReadKeys reads: OnReads(reads, sender); break;
             case BatchProtocol.StoreKeys stores: OnStores(stores.Entries, sender); break;
+            case CommitGroup.AllCommitted committed: OnCommitted(committed.Members); break;
+            case CommitGroup.AllLogged logged: OnLogged(logged.Members); break;
             case MintKeys mints: OnWrites(mints, mints.Entries, sender); break;
             case RunBatches runs: OnWrites(runs, runs.Entries, sender); break;
             default: Deliver(address.Partition, message, Requester.Of(sender)); break;
@@ -159,6 +161,22 @@ internal sealed class ReplicaShardActor : UntypedActor
             if (IsOwn(partition)) Deliver(partition, entries[i], new Requester(replyTo, i));
         }
     }
+
+    private void OnLogged(CommitGroup.Member[] commits)
+    {
+        foreach (var commit in commits)
+        {
+            if (commit.WantsLogged) Deliver(commit.Writer, new StorageProtocol.Logged(commit.WriterId, commit.Tag));
+        }
+    }
+
+    private void OnCommitted(CommitGroup.Member[] commits)
+    {
+        foreach (var commit in commits) Deliver(commit.Writer, new StorageProtocol.Committed(commit.WriterId, commit.Tag));
+    }
+
+    private void Deliver(IActorRef writer, object reply) =>
+        Deliver(((PartitionAddress)writer).Partition, reply, new Requester(ActorRefs.Nobody, Index: -1));
 
     private bool IsOwn(PartitionId partition) => partition.Value % _shards == _number;
 

@@ -55,8 +55,8 @@ internal sealed class ReplicaSlot
     {
         try
         {
-            if (!_server.TryReadBytes(epoch, key, out var stored)) return false;
-            Pass.ReplyWithBytes(from, stored);
+            if (!_server.TryReadBytes(epoch, key, out var stored, out var isChanging)) return false;
+            Pass.ReplyWithBytes(from, stored, isChanging);
             return true;
         }
         catch (Exception failure) when (Restarts(failure))

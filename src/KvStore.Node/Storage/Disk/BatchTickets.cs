@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Akka.Actor;
 using KvStore.Node.Actors;
 
@@ -10,26 +9,34 @@ namespace KvStore.Node.Disk;
 /// </summary>
 internal sealed class BatchTickets
 {
-    private readonly List<StorageProtocol.WriteTicket> _tickets = [];
+    private readonly List<(StorageProtocol.WriteTicket Ticket, CommitGroup.Member[]? Group)> _tickets = [];
 
-    public void Add(StorageProtocol.WriteTicket ticket) => _tickets.Add(ticket);
+    public void Add(StorageProtocol.WriteTicket ticket, CommitGroup.Member[]? group = null) => _tickets.Add((ticket, group));
 
     public void Clear() => _tickets.Clear();
 
     public void ReplyLogged(MessageBatcher replies)
     {
-        foreach (ref readonly var ticket in CollectionsMarshal.AsSpan(_tickets))
+        foreach (var (ticket, members) in _tickets)
         {
-            if (ticket.WantsLogged)
-                replies.Tell(ticket.ReplyTo, new StorageProtocol.Logged(ticket.WriterId, ticket.Tag), ActorRefs.NoSender);
+            if (!ticket.WantsLogged) continue;
+            object reply = members is null
+                ? new StorageProtocol.Logged(ticket.WriterId, ticket.Tag)
+                : new CommitGroup.AllLogged(members);
+            replies.Tell(ticket.ReplyTo, reply, ActorRefs.NoSender);
         }
         replies.Flush();
     }
 
     public void ReplyCommitted(MessageBatcher replies)
     {
-        foreach (ref readonly var ticket in CollectionsMarshal.AsSpan(_tickets))
-            replies.Tell(ticket.ReplyTo, new StorageProtocol.Committed(ticket.WriterId, ticket.Tag), ActorRefs.NoSender);
+        foreach (var (ticket, members) in _tickets)
+        {
+            object reply = members is null
+                ? new StorageProtocol.Committed(ticket.WriterId, ticket.Tag)
+                : new CommitGroup.AllCommitted(members);
+            replies.Tell(ticket.ReplyTo, reply, ActorRefs.NoSender);
+        }
         replies.Flush();
     }
 }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using KvStore.Core.Causality;
 using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.Counting;
@@ -39,7 +38,6 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private readonly long _generation;
     private readonly Progress _progress = new(new OperationTimer(Context.System.Scheduler));
     private readonly WriteBatch _gathered = new();
-    private readonly byte[] _stateBuffer = new byte[StorageProtocol.CommitState.MaxBytes];
     private readonly MessageBatcher _loggedReplies = new();
     private readonly Queue<BatchTickets> _submittedTickets = new();
     private readonly Queue<Settling> _settling = new();
@@ -93,7 +91,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case StorageProtocol.TicketedWrite commit: OnCommit(commit); break;
+            case CommitGroup group: OnCommit(group); break;
+            case StorageProtocol.Commit commit: OnCommit(commit); break;
             case SubmitGathered: Submit(); break;
             case StorageProtocol.Load load: ReadKey(load.Partition.Value, load); break;
             case StorageProtocol.ReadRecord read: ReadKey(read.Partition.Value, read); break;
@@ -162,42 +161,36 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         ReaderOf(partition).Tell(read);
     }
 
-    private void OnCommit(StorageProtocol.TicketedWrite commit)
+    private void OnCommit(StorageProtocol.Commit commit)
     {
         if (commit.Ticket.Generation != _generation || _isClosed) return;
         if (_held.Count > 0 && _held.TryGetValue(commit.Ticket.ReplyTo, out var held)) held.Enqueue(commit);
         else Gather(commit);
     }
 
-    private void Gather(StorageProtocol.TicketedWrite write)
+    private void OnCommit(CommitGroup group)
     {
-        _tickets.Add(write.Ticket);
-        if (write is StorageProtocol.Commit commit)
+        if (group.Ticket.Generation != _generation || _isClosed) return;
+        if (_held.Count > 0 && Array.Exists(group.Members, member => _held.ContainsKey(member.Writer)))
         {
-            _synced |= commit.Synced;
-            Gather(commit.Writes);
+            foreach (var commit in group.Split()) OnCommit(commit);
+            return;
         }
-        else Gather((StorageProtocol.CommitState)write);
+        _tickets.Add(group.Ticket, group.Members);
+        group.MoveTo(_gathered);
+        SubmitSoon();
     }
 
-    private void Gather(StorageProtocol.CommitState commit)
+    private void Gather(StorageProtocol.Commit commit)
     {
-        Span<byte> key = stackalloc byte[DataKeys.StateSize(commit.Name)];
-        DataKeys.WriteState(key, commit.Partition, commit.Name);
-        _gathered.Put(key, _stateBuffer.AsSpan(0, SiblingSetCodec.Write(_stateBuffer, commit.State)));
-        if (commit.Derived.Length > 0) Gather(commit.Derived);
-        else SubmitSoon();
+        _tickets.Add(commit.Ticket);
+        _synced |= commit.Synced;
+        Gather(commit.Writes);
     }
 
     private void Gather(IReadOnlyList<StorageProtocol.DataWrite> writes)
     {
-        for (var i = 0; i < writes.Count; i++)
-        {
-            var write = writes[i];
-            if (write.End is { } end) _gathered.DeleteRange(write.Key, end);
-            else if (write.Value is { } value) _gathered.Put(write.Key, value.Span);
-            else _gathered.Delete(write.Key);
-        }
+        for (var i = 0; i < writes.Count; i++) writes[i].AddTo(_gathered);
         SubmitSoon();
     }
 
@@ -330,7 +323,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         var held = _held[writer];
         while (held.TryDequeue(out var next))
         {
-            if (next is StorageProtocol.TicketedWrite commit)
+            if (next is StorageProtocol.Commit commit)
             {
                 Gather(commit);
                 continue;

@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
+using KvStore.Storage;
 using KvStore.Wire;
 
 namespace KvStore.Node.Disk;
@@ -22,7 +23,15 @@ internal static class StorageProtocol
     /// <summary>
     /// A put, or a delete if the value is null. With an end, it deletes the range from the key to the end (exclusive).
     /// </summary>
-    public readonly record struct DataWrite(byte[] Key, ReadOnlyMemory<byte>? Value, byte[]? End = null);
+    public readonly record struct DataWrite(byte[] Key, ReadOnlyMemory<byte>? Value, byte[]? End = null)
+    {
+        public void AddTo(WriteBatch batch)
+        {
+            if (End is { } end) batch.DeleteRange(Key, end);
+            else if (Value is { } value) batch.Put(Key, value.Span);
+            else batch.Delete(Key);
+        }
+    }
 
     /// <summary>Identifies a writer and its request, so that replies can be matched.</summary>
     /// <param name="ReplyTo">Receives the replies; <c>ActorRefs.Nobody</c> if none are needed.</param>
@@ -35,23 +44,7 @@ internal static class StorageProtocol
     /// acknowledgment waits for a sync, and <see cref="Committed"/>.
     /// </summary>
     /// <param name="Synced">Whether to sync before the acknowledgment, regardless of the sync setting.</param>
-    public sealed record Commit(WriteTicket Ticket, IReadOnlyList<DataWrite> Writes, bool Synced) : TicketedWrite(Ticket);
-
-    /// <summary>
-    /// Like an unsynced <see cref="Commit"/> of one small state, which the storage actor encodes directly into its batch.
-    /// </summary>
-    public sealed record CommitState(WriteTicket Ticket, PartitionId Partition, BucketKey Name, SiblingSet State)
-        : TicketedWrite(Ticket)
-    {
-        /// <summary>The limit on <see cref="SiblingSetCodec.MaxSize"/>.</summary>
-        public const int MaxBytes = 32 << 10;
-
-        /// <summary>The counts and index entries that change with the state.</summary>
-        public DataWrite[] Derived { get; init; } = [];
-    }
-
-    /// <summary>A write that is acknowledged.</summary>
-    public abstract record TicketedWrite(WriteTicket Ticket) : ILocalMessage;
+    public sealed record Commit(WriteTicket Ticket, IReadOnlyList<DataWrite> Writes, bool Synced) : ILocalMessage;
 
     /// <summary>Writes a record with the next batch. There is no reply.</summary>
     public sealed record WriteRecord(DataWrite Write) : ILocalMessage;

@@ -1,0 +1,65 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using KvStore.Storage;
+using KvStore.Storage.CommitLog;
+using KvStore.Storage.Format;
+using KvStore.Wire;
+using static KvStore.Node.Disk.StorageProtocol;
+
+namespace KvStore.Node.Disk;
+
+/// <summary>
+/// Consecutive unsynced commits of one shard's partitions, which the shard has encoded in the engine's format. The storage actor
+/// copies them as one block, and acknowledges them with one message. It owns the records once it has received the group.
+/// </summary>
+/// <param name="ticket">The address of any partition of the shard, and the generation of all members.</param>
+/// <param name="members">The commits, in order.</param>
+/// <param name="records">Their records.</param>
+/// <param name="spare">Takes the records back for reuse.</param>
+internal sealed class CommitGroup(
+    WriteTicket ticket, CommitGroup.Member[] members, WriteBatch records, ConcurrentQueue<WriteBatch> spare) : ILocalMessage
+{
+    private const int MaxSpare = 8;
+
+    public WriteTicket Ticket => ticket;
+
+    public Member[] Members => members;
+
+    /// <summary>Appends the records to a batch. The group has none afterwards.</summary>
+    public void MoveTo(WriteBatch batch)
+    {
+        batch.Append(records);
+        records.Clear();
+        if (spare.Count < MaxSpare) spare.Enqueue(records);
+    }
+
+    /// <summary>Returns the members as separate commits, so that some of them can wait.</summary>
+    public List<Commit> Split()
+    {
+        var writes = new DataWrite[records.Count];
+        var rest = records.Operations;
+        for (var i = 0; Operations.TryRead(ref rest, out var kind, out var key, out var value); i++)
+        {
+            writes[i] = kind == ValueKind.Put
+                ? new DataWrite(key.ToArray(), value.ToArray())
+                : new DataWrite(key.ToArray(), Value: null, kind == ValueKind.RangeDelete ? value.ToArray() : null);
+        }
+        var (commits, start) = (new List<Commit>(members.Length), 0);
+        foreach (var member in members)
+        {
+            var own = new WriteTicket(member.Writer, member.WriterId, ticket.Generation, member.Tag, member.WantsLogged);
+            commits.Add(new Commit(own, writes[start..member.End], Synced: false));
+            start = member.End;
+        }
+        return commits;
+    }
+
+    /// <summary>One commit. <c>End</c> is the number of the group's records up to its last one.</summary>
+    public readonly record struct Member(IActorRef Writer, long WriterId, long Tag, int End, bool WantsLogged);
+
+    /// <summary>Stands for a <see cref="Logged"/> to each member that wants one.</summary>
+    public sealed record AllLogged(Member[] Members) : ILocalMessage;
+
+    /// <summary>Stands for a <see cref="Committed"/> to each member.</summary>
+    public sealed record AllCommitted(Member[] Members) : ILocalMessage;
+}
