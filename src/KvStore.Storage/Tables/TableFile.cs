@@ -10,6 +10,9 @@ namespace KvStore.Storage.Tables;
 /// </summary>
 internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number, BlockCache? cache) : IDisposable
 {
+    /// <summary>Decompressing a larger block would delay a caller that must not block.</summary>
+    private const int MaxPromptBytes = 64 * 1024;
+
     private readonly ulong _number = number.Value;
 
     public string Path => file.Path;
@@ -45,11 +48,11 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
         return pin;
     }
 
-    /// <summary>Pins a block if it is cached; otherwise returns false.</summary>
+    /// <summary>Pins a block if it is in the block cache or the kernel's page cache; otherwise returns false.</summary>
     public bool TryPinCached(BlockLocation location, out BlockPin pin)
     {
         pin = default;
-        return cache is not null && cache.TryPin(_number, location.Offset, out pin);
+        return cache is not null && (cache.TryPin(_number, location.Offset, out pin) || TryLoad(location, cache, out pin));
     }
 
     /// <summary>
@@ -153,9 +156,39 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
     public void Dispose() => file.Dispose();
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private BlockPin Read(BlockLocation location, BlockCache? keeper)
+    private BlockPin Read(BlockLocation location, BlockCache? keeper) => Admit(location, ReadRaw(location), keeper);
+
+    /// <summary>Loads a block from the page cache. A damaged one is left to the blocking read, which reports it.</summary>
+    private bool TryLoad(BlockLocation location, BlockCache keeper, out BlockPin pin)
     {
-        BlockPin block = ReadRaw(location);
+        pin = default;
+        if (file is not PosixFile posix || location.Size > MaxPromptBytes)
+            return false;
+        byte* memory = BlockMemory.Allocate(location.Size);
+        try
+        {
+            if (!posix.TryReadCached(location.Offset, new Span<byte>(memory, location.Size + TableFormat.BlockTrailerSize)))
+                return false;
+            BlockPin block = Unpack(location, memory);
+            memory = null;
+            pin = Admit(location, block, keeper);
+            keeper.NoteMiss();
+            return true;
+        }
+        catch (StorageException)
+        {
+            return false;
+        }
+        finally
+        {
+            if (memory != null)
+                BlockMemory.Free(memory);
+        }
+    }
+
+    // Takes ownership of the block, even if it throws.
+    private BlockPin Admit(BlockLocation location, BlockPin block, BlockCache? keeper)
+    {
         try
         {
             CheckStructure(location, block.Start, block.Length);

@@ -32,6 +32,9 @@ internal static partial class PosixCalls
     internal const int AdviseSequential = 2;
     internal const int AdviseNormal = 0;
 
+    /// <summary>RWF_NOWAIT: a read returns only what the page cache has.</summary>
+    internal const int NoWait = 8;
+
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int Open(string path, int flags, uint mode);
 
@@ -40,6 +43,10 @@ internal static partial class PosixCalls
 
     [LibraryImport("libc", EntryPoint = "pread", SetLastError = true)]
     internal static unsafe partial nint Read(int descriptor, byte* buffer, nint count, long offset);
+
+    /// <summary>Each vector is an address and a length.</summary>
+    [LibraryImport("libc", EntryPoint = "preadv2")]
+    internal static unsafe partial nint ReadVectors(int descriptor, nint* vectors, int count, long offset, int flags);
 
     [LibraryImport("libc", EntryPoint = "pwrite", SetLastError = true)]
     internal static unsafe partial nint Write(int descriptor, byte* buffer, nint count, long offset);

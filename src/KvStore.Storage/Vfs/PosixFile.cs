@@ -13,6 +13,7 @@ internal sealed class PosixFile : IWritableFile, IRandomAccessFile
     /// </summary>
     private readonly int _descriptor = -1;
     private int _closed;
+    private bool _lacksCachedReads;
 
     internal PosixFile(string path, int flags)
     {
@@ -74,6 +75,25 @@ internal sealed class PosixFile : IWritableFile, IRandomAccessFile
             }
 
             return done;
+        }
+    }
+
+    /// <summary>Fills the span from the page cache. Returns false if that needs the disk, fails or is not supported.</summary>
+    public unsafe bool TryReadCached(long offset, Span<byte> destination)
+    {
+        fixed (byte* start = destination)
+        {
+            nint* vector = stackalloc nint[] { (nint)start, destination.Length };
+            try
+            {
+                return !_lacksCachedReads
+                    && PosixCalls.ReadVectors(_descriptor, vector, 1, offset, PosixCalls.NoWait) == destination.Length;
+            }
+            catch (EntryPointNotFoundException)
+            {
+                _lacksCachedReads = true;
+                return false;
+            }
         }
     }
 
