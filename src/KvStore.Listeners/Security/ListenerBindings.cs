@@ -60,6 +60,7 @@ internal static class ListenerBindings
         void Http(ListenOptions listen)
         {
             listen.Protocols = HttpProtocols.Http1;
+            listen.Use(LoopConnection.ForHttp);
             if (tls is not null) Secure(listen, tls, HttpConnections);
         }
 
@@ -81,7 +82,9 @@ internal static class ListenerBindings
             provider.GetRequiredService<ILogger<DescriptorLimitedListeners>>()));
 
         IConnectionListenerFactory Sockets(SocketTransportFactory kestrel) =>
-            loop is null ? kestrel : new LoopListeners(loop, IsRedis, kestrel);
+            loop is null ? kestrel : new LoopListeners(loop, UsesLoop, kestrel);
+
+        bool UsesLoop(EndPoint endpoint) => IsRedis(endpoint) || ReferenceEquals(endpoint, listeners.DynamoDb?.Endpoint);
 
         // By reference, because the ports of several listeners may be 0.
         bool IsRedis(EndPoint endpoint) =>

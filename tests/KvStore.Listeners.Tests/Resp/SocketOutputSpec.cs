@@ -7,6 +7,17 @@ namespace KvStore.Listeners.Tests.Resp;
 /// <summary>Tests a connection's output, with a pipe for its socket.</summary>
 public sealed class SocketOutputSpec
 {
+    [Fact]
+    public async Task For_HTTP_a_failed_flush_closes_the_connection_instead_of_throwing()
+    {
+        var (socket, isClosed) = (new MemoryStream(), false);
+        await socket.DisposeAsync();
+        var output = new HttpOutput(new SocketOutput(socket), () => Task.FromResult(isClosed = true));
+
+        Assert.True((await output.WriteAsync(new byte[1])).IsCompleted);
+        Assert.True(isClosed);
+    }
+
     [Theory]
     [InlineData(100, true)]
     [InlineData(40_000, true)]

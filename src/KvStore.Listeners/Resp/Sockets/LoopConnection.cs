@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using KvStore.Transport.Loop;
@@ -28,6 +29,17 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
     }
 
     public Socket Socket { get; }
+
+    /// <summary>A middleware that prepares the loop's connections for HTTP. It must precede TLS.</summary>
+    public static ConnectionDelegate ForHttp(ConnectionDelegate next) => connection =>
+    {
+        if (connection is LoopConnection { Transport: var pipes } own)
+        {
+            own.Transport = new Pipes(pipes.Input, new HttpOutput(pipes.Output, own._closed.CancelAsync));
+            own.Features.Set<IMemoryPoolFeature>(Blocks.Instance);
+        }
+        return next(connection);
+    };
 
     public override void Abort(ConnectionAbortedException abortReason)
     {
@@ -65,4 +77,21 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
     }
 
     private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+
+    /// <summary>Kestrel rents 0 bytes when any size will do, for which the shared pool returns an empty buffer.</summary>
+    private sealed class Blocks : MemoryPool<byte>, IMemoryPoolFeature
+    {
+        public static readonly Blocks Instance = new();
+
+        public MemoryPool<byte> MemoryPool => this;
+
+        public override int MaxBufferSize => 4096;
+
+        public override IMemoryOwner<byte> Rent(int minBufferSize = -1) => Shared.Rent(Math.Max(minBufferSize, MaxBufferSize));
+
+        protected override void Dispose(bool disposing)
+        {
+            // The buffers belong to the shared pool.
+        }
+    }
 }

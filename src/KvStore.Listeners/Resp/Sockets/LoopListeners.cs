@@ -8,8 +8,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 namespace KvStore.Listeners.Resp.Sockets;
 
 /// <summary>
-/// A Kestrel transport whose connections run on the node's event loop. Only the Redis ports use it: HTTP handlers may block, and
-/// Kestrel moves them to the thread pool.
+/// A Kestrel transport whose connections run on the node's event loop. The Redis and DynamoDB ports use it. The HTTP port
+/// does not, because its handlers may block.
 /// </summary>
 /// <param name="loop">The node's loop.</param>
 /// <param name="usesLoop">Selects the endpoints that use the loop.</param>

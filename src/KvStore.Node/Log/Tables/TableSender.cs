@@ -7,6 +7,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Routing;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
+using KvStore.Node.Clients;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Routing;
 using KvStore.Tables.Calls;
@@ -22,7 +23,7 @@ namespace KvStore.Node.Tables;
 /// <param name="context">The coordinator's context.</param>
 /// <param name="coordinator">The coordinator.</param>
 /// <param name="process">A number that no other process has.</param>
-internal sealed class TableSender(RequestContext context, IActorRef coordinator, ulong process) : ITableSender
+internal sealed class TableSender(RequestContext context, RequestBatcher coordinator, ulong process) : ITableSender
 {
     /// <summary>For callers that start over with a new call, such as after a change of the table.</summary>
     private static readonly RetrySchedule Retries = new(MaxAttempts: int.MaxValue, ImmediateRetries: 2, MaxDoublings: 4);
@@ -87,7 +88,7 @@ internal sealed class TableSender(RequestContext context, IActorRef coordinator,
 
     private Task<object> Ask(IActorRef recipient, object request, TimeSpan timeout)
     {
-        var pending = new PendingReply(context.Alarms, recipient, timeout);
+        var pending = new PendingReply(context.Alarms, coordinator, timeout);
         recipient.Tell(request, pending);
         return pending.Reply;
     }
@@ -110,30 +111,37 @@ internal sealed class TableSender(RequestContext context, IActorRef coordinator,
         }
     }
 
-    /// <summary>A reply address that completes a task with the first message, or with an alarm after the timeout.</summary>
-    private sealed class PendingReply : MinimalActorRef
+    /// <summary>
+    /// A reply address that completes a task with the first message, or with an alarm after the timeout. The task continues in a
+    /// work item of its own: outside the replying actor, but without leaving the event loop.
+    /// </summary>
+    private sealed class PendingReply : MinimalActorRef, IThreadPoolWorkItem
     {
-        private readonly TaskCompletionSource<object> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<object> _reply = new();
         private readonly Alarms _alarms;
-        private readonly IActorRef _recipient;
+        private readonly RequestBatcher _coordinator;
         private readonly Alarm? _timeout;
+        private object? _message;
 
-        public PendingReply(Alarms alarms, IActorRef recipient, TimeSpan timeout)
+        public PendingReply(Alarms alarms, RequestBatcher coordinator, TimeSpan timeout)
         {
-            (_alarms, _recipient) = (alarms, recipient);
+            (_alarms, _coordinator) = (alarms, coordinator);
             alarms.Set(ref _timeout, timeout, this);
         }
 
         public Task<object> Reply => _reply.Task;
 
-        public override ActorPath Path => _recipient.Path / "table-call";
+        public override ActorPath Path => _coordinator.Path / "table-call";
 
-        public override IActorRefProvider Provider => ((IInternalActorRef)_recipient).Provider;
+        public override IActorRefProvider Provider => _coordinator.Provider;
+
+        void IThreadPoolWorkItem.Execute() => _reply.SetResult(_message!);
 
         protected override void TellInternal(object message, IActorRef? sender)
         {
+            if (Interlocked.CompareExchange(ref _message, message, null) is not null) return;
             _alarms.Cancel(_timeout);
-            _reply.TrySetResult(message);
+            _coordinator.Queue.Post(this);
         }
     }
 }

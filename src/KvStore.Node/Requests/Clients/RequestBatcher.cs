@@ -19,6 +19,9 @@ internal sealed class RequestBatcher(IActorRef coordinator, IWorkQueue queue) : 
 
     public override IActorRefProvider Provider => ((IInternalActorRef)coordinator).Provider;
 
+    /// <summary>The queue on which the callers run.</summary>
+    public IWorkQueue Queue => queue;
+
     public static RequestBatcher For(ActorSystem system, IActorRef coordinator) =>
         new(coordinator, (IWorkQueue?)EventLoop.Of(system) ?? ThreadPoolQueue.Instance);
 
