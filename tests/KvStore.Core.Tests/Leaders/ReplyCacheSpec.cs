@@ -8,6 +8,17 @@ public sealed class ReplyCacheSpec
     private readonly ReplyCache _memory = new(new ReplyBudget(long.MaxValue));
 
     [Fact]
+    public void Short_and_long_replies_keep_their_bytes_when_older_ones_are_evicted()
+    {
+        for (ulong i = 1; i <= 60; i++) _memory.Remember([new CachedReply(new RequestId(1, i), BytesOf(i))], TimeSpan.Zero);
+        _memory.Settle(1, upTo: 20);
+        for (ulong i = 1; i <= 60; i++)
+            Assert.Equal(i > 20 ? BytesOf(i) : null, _memory.TryFind(new RequestId(1, i), out var kept) ? kept.ToArray() : null);
+
+        static byte[] BytesOf(ulong number) => [.. Enumerable.Repeat((byte)number, (int)(number * 7 % 30))];
+    }
+
+    [Fact]
     public void Beyond_the_nodes_budget_the_oldest_replies_of_all_partitions_are_evicted_and_reported_as_lost()
     {
         const int limit = 100_000, replies = 5000;

@@ -85,6 +85,8 @@ internal sealed class LeaderQueues
             var known = _keys[key.Name];
             // The local replica may not know of a reservation that another primary has reported.
             known.FreshUntil = key.ReservedBy.IsEmpty ? freshUntil ?? known.FreshUntil : TimeSpan.Zero;
+            // The next change can skip its read too, so remembering an idle key would only cost memory.
+            if (batch.IsConditional && known.Waiting.Count == 0) known.FreshUntil = TimeSpan.Zero;
             known.IsInBatch = false;
             if (key.IsRecord && !batch.IsVoid)
                 SetHold(key.Name, isDone ? key.Reservations.SelectMany(static held => held.BucketKeys) : [], now + HoldFor);

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Leaders;
 
 /// <summary>
-/// Limits the memory of a node's <see cref="ReplyCache"/>s together. Beyond the limit it evicts the oldest replies of all of
+/// Limits the memory of a shard's <see cref="ReplyCache"/>s together. Beyond the limit it evicts the oldest replies of all of
 /// them, so that a busy partition keeps its recent replies and an idle one releases its memory. Callers hold <see cref="Gate"/>.
 /// </summary>
 /// <param name="maxBytes">The limit.</param>
@@ -14,10 +14,12 @@ internal sealed class ReplyBudget(long maxBytes)
 
     public long Used { get; set; }
 
-    /// <summary>Records that a cache has grown, and enforces the limit.</summary>
-    public void OnAdded(ReplyCache cache, TimeSpan now)
+    /// <summary>Includes a cache in the evictions, until one of them finds it empty.</summary>
+    public void Track(ReplyCache cache) => _caches.Add(cache);
+
+    /// <summary>Enforces the limit, after a cache has grown.</summary>
+    public void Enforce(TimeSpan now)
     {
-        _caches.Add(cache);
         if (Used <= maxBytes) return;
         // Evicting more than necessary makes these passes rare.
         for (var maxAge = ReplyCache.KeepFor; Used > maxBytes * 3 / 4; maxAge /= 2)

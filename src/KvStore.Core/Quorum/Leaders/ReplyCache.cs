@@ -5,7 +5,7 @@ namespace KvStore.Core.Leaders;
 
 /// <summary>
 /// Caches the replies of a partition's commands at each replica that stored their changes, so that a retry is answered without
-/// running again. In memory only. Owned by one replica, but the node's budget may evict from any thread.
+/// running again. In memory only. Owned by one replica, but the shard's budget may evict from any thread.
 /// <para>A session reports the sequence number up to which it has received its replies. Those settled replies are evicted first,
 /// so that a fast sender does not displace replies that a slow one may still need.</para>
 /// <para>Invariants: (1) an unsettled reply stays for <see cref="KeepFor"/>, unless the cache exceeds <see cref="MaxReplies"/> or
@@ -27,7 +27,7 @@ internal sealed class ReplyCache(ReplyBudget budget)
     /// <summary>The interval between sweeps, which clean up idle sessions.</summary>
     private static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(10);
 
-    private readonly Dictionary<ulong, Session> _sessions = [];
+    private readonly Dictionary<ulong, ReplyQueue> _sessions = [];
     private TimeSpan _sweptAt;
     private long _bytes;
 
@@ -48,14 +48,7 @@ internal sealed class ReplyCache(ReplyBudget budget)
     {
         using var locked = budget.Gate.EnterScope();
         answer = default;
-        if (!_sessions.TryGetValue(request.Session, out var session)) return false;
-        foreach (var known in session.Answers)
-        {
-            if (known.Sequence != request.Sequence) continue;
-            answer = known.Answer;
-            return true;
-        }
-        return false;
+        return _sessions.TryGetValue(request.Session, out var session) && session.TryFind(request.Sequence, out answer);
     }
 
     public ImmutableArray<CachedReply> FindAll(ImmutableArray<RequestId> requests)
@@ -73,35 +66,31 @@ internal sealed class ReplyCache(ReplyBudget budget)
     {
         using var locked = budget.Gate.EnterScope();
         if (upTo == 0 || !_sessions.TryGetValue(session, out var known)) return;
-        while (known.Answers.TryPeek(out var first) && first.Sequence <= upTo) EvictOldest(known);
+        while (known.TryPeek(out var first) && first.Sequence <= upTo) EvictOldest(known);
     }
 
     /// <summary>Caches copies of the replies, because a slice would keep its whole message in memory.</summary>
     public void Remember(ImmutableArray<CachedReply> answers, TimeSpan now)
     {
         if (answers.IsEmpty) return;
-        var size = 0;
-        foreach (var known in answers) size += Cacheable(known.Answer).Length;
-        Memory<byte> buffer = new byte[size];
         using var locked = budget.Gate.EnterScope();
         _lostUpTo ??= now;
+        if (Count == 0) budget.Track(this);
         foreach (var (request, answer) in answers)
         {
-            var kept = buffer[..Cacheable(answer).Length];
-            Cacheable(answer).CopyTo(kept);
-            buffer = buffer[kept.Length..];
+            var kept = Cacheable(answer).Span;
             if (!_sessions.TryGetValue(request.Session, out var session))
             {
-                _sessions.Add(request.Session, session = new Session());
+                _sessions.Add(request.Session, session = new ReplyQueue());
                 budget.Used += SessionBytes;
             }
-            session.Answers.Enqueue((request.Sequence, kept, now));
+            session.Enqueue(request.Sequence, kept, now);
             Count++;
             _bytes += kept.Length;
             budget.Used += kept.Length + ReplyBytes;
         }
         if (now - _sweptAt >= SweepEvery || Count > MaxReplies || _bytes > MaxBytes) Sweep(now);
-        budget.OnAdded(this, now);
+        budget.Enforce(now);
     }
 
     /// <summary>Clears the cache, because the changes may not have been stored.</summary>
@@ -129,13 +118,13 @@ internal sealed class ReplyCache(ReplyBudget budget)
     {
         foreach (var (id, session) in _sessions)
         {
-            while (session.Answers.TryPeek(out var first) && first.At <= upTo)
+            while (session.TryPeek(out var first) && first.At <= upTo)
             {
                 if (first.At > _lostUpTo) _lostUpTo = first.At;
                 EvictOldest(session);
             }
-            if (session.Answers.Count == 0 && _sessions.Remove(id)) budget.Used -= SessionBytes;
-            else if (session.Answers.Count < session.Answers.Capacity / 4) session.Answers.TrimExcess();
+            if (session.Count == 0 && _sessions.Remove(id)) budget.Used -= SessionBytes;
+            else session.Shrink();
         }
     }
 
@@ -151,17 +140,11 @@ internal sealed class ReplyCache(ReplyBudget budget)
         while (Count > MaxReplies || _bytes > MaxBytes);
     }
 
-    private void EvictOldest(Session session)
+    private void EvictOldest(ReplyQueue session)
     {
-        var length = session.Answers.Dequeue().Answer.Length;
+        var length = session.Dequeue();
         _bytes -= length;
         budget.Used -= length + ReplyBytes;
         Count--;
-    }
-
-    /// <summary>One session's replies in arrival order, which is nearly sequence order.</summary>
-    private sealed class Session
-    {
-        public Queue<(ulong Sequence, ReadOnlyMemory<byte> Answer, TimeSpan At)> Answers { get; } = new();
     }
 }
