@@ -47,6 +47,12 @@ internal sealed class ConnectionWriter(SocketChannel channel, int highWaterMark,
         return isTaken;
     }
 
+    /// <summary>Like <see cref="Write"/>, but leaves it to the caller to call <see cref="Flush"/> once, if necessary.</summary>
+    public bool Gather(ReadOnlySpan<byte> frame, out bool needsFlush) => _queue.Add(frame, out needsFlush);
+
+    /// <summary>Sends the gathered frames on the calling thread.</summary>
+    public void Flush() => _ = Send();
+
     /// <summary>Flushes the queue, shuts down the sending side, and lets the peer do the same.</summary>
     public void End()
     {

@@ -95,6 +95,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _nodeRoutes = new ClientRoutes(Context, contacts, local, options.AttemptTimeout, login);
         local?.Ready.PipeTo(Self, success: _ => LookForRing.Instance);
         Receive<ClientCall>(call => OnCall(call, Sender));
+        Receive<NodeRoute.Gathered>(gathered => gathered.Route.Flush());
         Receive<NodeRoute.Changed>(OnRouteChanged);
         Receive<NodeRoute.NotLoggedIn>(OnNotLoggedIn);
         Receive<ClientProtocol.RingReply>(m => OnRing(m.Ring));
@@ -125,10 +126,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         .Create<ClientActor>(options, contacts, local, ring ?? new StrongBox<Ring?>(), login)
         .WithDeploy(Deploy.Local);
 
-    protected override void PreStart()
-    {
+    protected override void PreStart() =>
         Timers.StartPeriodicTimer(LookForRing.Instance, LookForRing.Instance, TimeSpan.Zero, LookEvery);
-    }
 
     /// <summary>Ends all pending calls, also on a restart, because this client will never receive their replies.</summary>
     protected override void PostStop()

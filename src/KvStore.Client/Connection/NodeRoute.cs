@@ -35,12 +35,17 @@ internal sealed class NodeRoute(
     /// <summary>The maximum number of messages that wait for a connection or a pong. Further ones are dropped.</summary>
     private const int MaxWaiting = 4096;
 
+    /// <summary>Gathered frames are sent at once from this size on.</summary>
+    private const int GatherBytes = 32 << 10;
+
     private static readonly TimeSpan LongestRequest = TimeSpan.FromMinutes(1);
     private static readonly ClientProtocol.GetRing AnyRing = new(RingEpoch.None);
 
     private readonly Queue<object> _waiting = new();
     private DirectConnection? _connection;
     private (DirectConnection Connection, TimeSpan Until)? _replaced;
+    private DirectConnection? _unflushed;
+    private long _gatheredBytes;
     private RemoteClock _nodeClock = new();
     private bool _hasEnded;
 
@@ -58,8 +63,16 @@ internal sealed class NodeRoute(
     public void End()
     {
         _hasEnded = true;
+        Flush();
         _connection?.End();
         KeepForLateReplies(null);
+    }
+
+    /// <summary>Sends the frames that have been gathered.</summary>
+    public void Flush()
+    {
+        _unflushed?.Flush();
+        (_unflushed, _gatheredBytes) = (null, 0);
     }
 
     /// <summary>Records that the node has replied.</summary>
@@ -188,7 +201,19 @@ internal sealed class NodeRoute(
     private static IWireMessage Leaving(object message) =>
         message is RevocableRequest revocable ? revocable.Take()! : (IWireMessage)message;
 
-    private void Write(IWireMessage message) => _connection!.Send(WireCodec.EncodeTransient(message));
+    /// <summary>The calls that are already in the client's mailbox share one system call, and one batch at the node.</summary>
+    private void Write(IWireMessage message)
+    {
+        var frame = WireCodec.EncodeTransient(message);
+        if (_connection!.Gather(frame))
+        {
+            // A connection that was just replaced may still have frames.
+            Flush();
+            _unflushed = _connection;
+            client.Tell(new Gathered(this), ActorRefs.NoSender);
+        }
+        if ((_gatheredBytes += frame.Length) >= GatherBytes || message is ClientConnectionProtocol.Ping) Flush();
+    }
 
     private async Task OpenConnection(Connector connector)
     {
@@ -226,6 +251,9 @@ internal sealed class NodeRoute(
             // A message of a later release. The request times out and is retried on another node.
         }
     }
+
+    /// <summary>Asks the client's actor to call <see cref="Flush"/>.</summary>
+    internal sealed record Gathered(NodeRoute Route) : ILocalMessage, Akka.Event.IDeadLetterSuppression;
 
     /// <summary>A request was not sent, because the node has refused the login.</summary>
     internal sealed record NotLoggedIn(RequestId Request, string Reason) : ILocalMessage;

@@ -45,6 +45,16 @@ internal sealed class DirectConnection(SocketChannel channel, TransportSettings 
     public void SendSoon(ReadOnlySpan<byte> frame) =>
         Write(frame, isQueued: channel.Loop is not null || ThreadPool.PendingWorkItemCount > 0);
 
+    /// <summary>Queues a frame. If it returns true, nothing is sent until the caller calls <see cref="Flush"/> once.</summary>
+    public bool Gather(ReadOnlySpan<byte> frame)
+    {
+        if (!_outlet.Gather(frame, out var needsFlush)) OnRefused();
+        return needsFlush;
+    }
+
+    /// <inheritdoc cref="ConnectionWriter.Flush"/>
+    public void Flush() => _outlet.Flush();
+
     /// <summary>Flushes the queue and closes the connection.</summary>
     public void End() => _outlet.End();
 
@@ -120,8 +130,12 @@ internal sealed class DirectConnection(SocketChannel channel, TransportSettings 
 
     private void Write(ReadOnlySpan<byte> frame, bool isQueued)
     {
-        if (!(isQueued ? _outlet.Write(frame) : _outlet.WriteHere(frame)) && !_outlet.IsEnding)
-            Cut($"the peer is not reading, and more than {_outlet.HighWaterMark:N0} bytes are queued for it");
+        if (!(isQueued ? _outlet.Write(frame) : _outlet.WriteHere(frame))) OnRefused();
+    }
+
+    private void OnRefused()
+    {
+        if (!_outlet.IsEnding) Cut($"the peer is not reading, and more than {_outlet.HighWaterMark:N0} bytes are queued for it");
     }
 
     private void Cut(string why)
