@@ -22,7 +22,8 @@ internal sealed class OpenJournal
     {
         (Store, Layout, _bucketEpoch) = (store, layout, bucketEpoch);
         _slices = [.. Enumerable.Range(0, layout.Slices).Select(slice => new BucketKey(store.Bucket, JournalKeys.Slice(slice)))];
-        _queues = Array.ConvertAll(_slices, slice => new SliceQueue(this, slice));
+        var waves = new AppendWaves(store.Client.Timers);
+        _queues = Array.ConvertAll(_slices, slice => new SliceQueue(this, slice, waves));
     }
 
     public JournalStore Store { get; }

@@ -9,18 +9,13 @@ namespace KvStore.Persistence.Storage;
 /// and so one round of the log. Thread-safe.
 /// <para>Invariant: writes run in the order of their submission, which is also the order of their ids.</para>
 /// </summary>
-internal sealed class SliceQueue(OpenJournal journal, BucketKey slice)
+internal sealed class SliceQueue(OpenJournal journal, BucketKey slice, AppendWaves waves)
 {
     /// <summary>A request takes no further write once it has this cost.</summary>
     private const int RequestCost = 1 << 20;
 
-    private static readonly TimeSpan MaxGathering = TimeSpan.FromMilliseconds(5), TimerResolution = TimeSpan.FromMilliseconds(1);
-
     private readonly Queue<Pending> _waiting = new();
     private bool _isSending;
-
-    /// <summary>Completes when the queue has the expected length.</summary>
-    private (int Length, TaskCompletionSource Reached)? _gathering;
 
     public Task<(AppendOutcome Outcome, long Highest)> Submit(JournalWrite write)
     {
@@ -29,7 +24,7 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice)
         {
             var store = journal.Store;
             _waiting.Enqueue(new Pending(write with { WriteId = store.NextId() }, store.Client.Now + store.Timeout, result));
-            if (_gathering is var (length, reached) && _waiting.Count >= length) reached.TrySetResult();
+            waves.OnQueued();
             if (_isSending) return result.Task;
             _isSending = true;
         }
@@ -41,37 +36,28 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice)
     {
         while (Take() is { Count: > 0 } batch)
         {
+            var sentAt = journal.Client.Now;
+            Task? nextWave = null;
+            waves.OnSent();
             try
             {
                 var request = new AppendEvents(slice, journal.Layout.IndexesAll, batch.ConvertAll(pending => pending.Write));
-                var sentAt = journal.Client.Now;
                 var outcomes = AppendEvents.ReadReply(await journal.Send(request, batch[0].Deadline));
-                var gathered = Gather(batch.Count, (journal.Client.Now - sentAt) / 2);
+                nextWave = waves.OnEnded(IsBusy(batch.Count) ? batch.Count : 0, journal.Client.Now - sentAt);
                 for (var i = 0; i < batch.Count; i++) batch[i].Result.SetResult(outcomes[i]);
-                await gathered;
             }
             catch (Exception problem)
             {
                 foreach (var pending in batch) pending.Result.TrySetException(problem);
             }
+            await (nextWave ?? waves.OnEnded(expected: 0, TimeSpan.Zero));
         }
     }
 
-    /// <summary>
-    /// Waits briefly for the next writes of the actors that are about to be confirmed. Otherwise busy actors form two groups that
-    /// alternate, which doubles both their latency and the number of batches.
-    /// </summary>
-    private async Task Gather(int confirmed, TimeSpan atMost)
+    /// <summary>An actor that has its slice to itself does not wait for others.</summary>
+    private bool IsBusy(int confirmed)
     {
-        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_waiting)
-        {
-            if (_waiting.Count + confirmed < 2 || atMost < TimerResolution) return;
-            _gathering = (_waiting.Count + confirmed, reached);
-        }
-        using var timer = journal.Client.Timers.CreateTimer(
-            _ => reached.TrySetResult(), state: null, atMost < MaxGathering ? atMost : MaxGathering, Timeout.InfiniteTimeSpan);
-        await reached.Task;
+        lock (_waiting) return _waiting.Count + confirmed > 1;
     }
 
     private List<Pending> Take()
@@ -84,7 +70,7 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice)
                 batch.Add(next);
                 cost += next.Write.Cost;
             }
-            (_isSending, _gathering) = (batch.Count > 0, null);
+            _isSending = batch.Count > 0;
         }
         return batch;
     }
