@@ -1,11 +1,13 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.Tests.Replication;
@@ -78,6 +80,8 @@ public sealed class ConditionalChangeSpec
     [InlineData("reserved", false)]
     [InlineData("incomplete", true)]
     [InlineData("incomplete", false)]
+    [InlineData("large object", true)]
+    [InlineData("large object", false)]
     [InlineData("fallback", false)]
     [InlineData("unconfirmed term", false)]
     public void A_replica_that_a_read_could_not_rely_on_refuses(string reason, bool leads)
@@ -95,6 +99,14 @@ public sealed class ConditionalChangeSpec
             var record = Sibling.OfValue(Dot(B, 1), Reservation.ContentOf([held]).Bytes);
             Store(replica, TransactionKeys.ReservationOf(KeyOf(0)), SiblingSet.Empty.Update(VersionVector.Empty, record));
         }
+        if (reason == "large object")
+        {
+            // The leader's clock covers the object, so only its size can be the reason.
+            Store(_leader, KeyOf(0), Single(B, 2));
+            Cell[] fields = [new(new byte[1], new byte[1], new CellWrite(Dot(B, 1), new HybridTimestamp(1)))];
+            var cells = CellMap.Of(type => type == ObjectType.Hash ? fields : []);
+            replica.Plant(KeyOf(0), Single(B, 1).With(new PageBatch().ToStoredForm(CellMap.None, cells, smallBytes: 0, A)));
+        }
         AssertRefuses(replica, () => leads ? Run(replica, Batch()) : Offer(replica));
     }
 
@@ -106,6 +118,20 @@ public sealed class ConditionalChangeSpec
         batch.RequireRead();
         Assert.All(batch.Keys, key => Assert.True(key.NeedsQuorumRead));
         Assert.True(_leader.IsAcknowledged(Run(_leader, batch)));
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void A_leader_remembers_an_idle_key_only_if_it_had_to_read_it(bool skipsRead, int remembered)
+    {
+        var queues = new LeaderQueues();
+        queues.Add([SomeKey], BucketDefinition.Default(3), new BatchCall(Request, new WriteLast(), TimeSpan.MaxValue));
+        var batch = queues.Next(generation: 1, TimeSpan.Zero, [])!;
+        if (skipsRead) batch.SkipRead();
+        queues.End(batch, freshUntil: TimeSpan.MaxValue);
+        queues.EvictIdle(generation: 1, TimeSpan.Zero);
+        Assert.Equal(remembered, queues.Count);
     }
 
     private static void AssertRefuses(ReplicaInTerm replica, Func<CallId> call)

@@ -44,6 +44,9 @@ internal sealed class ReplicaInTerm
 
     public static BucketKey KeyOf(int key) => new(BucketName.Default, Key.Of($"k{key}"));
 
+    /// <summary>Puts a state on the disk, without the replica's knowledge.</summary>
+    public void Plant(BucketKey key, SiblingSet state) => _disk[key] = state;
+
     /// <summary>Starts a plain write with a timeout of five seconds.</summary>
     public CallId Put(int key, Term term, RequestId request = default)
     {

@@ -1,0 +1,83 @@
+using Akka.Event;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Core;
+using KvStore.Core.Elections;
+using KvStore.Core.Identity;
+using KvStore.Core.Paxos;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
+using KvStore.Node.Clocks;
+using KvStore.Node.Coordination;
+using KvStore.Node.Leaders;
+using KvStore.Node.Links;
+using KvStore.Node.Membership;
+using KvStore.Node.Settings;
+using KvStore.Wire;
+
+namespace KvStore.Node.Tests.Coordination;
+
+/// <summary>Tests the leaders of one coordinator, with room for three commands. Their batches never end.</summary>
+public sealed class PartitionLeadersSpec : ActorSpec
+{
+    private readonly RequestContext _context;
+    private readonly PartitionLeaders _leaders;
+    private readonly List<QuorumBatch> _started = [];
+    private Exception? _failure;
+    private ulong _requests;
+
+    public PartitionLeadersSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
+    {
+        var settings = NodeSettings.Read(Sys.Settings.Config);
+        var (ring, current) = (StaticRing.Of(settings), new CurrentRing());
+        current.Publish(ring);
+        _context = new RequestContext(
+            current, TestActor, new Peers("kv", settings.Id), TestActor, new CurrentReachability(), settings.Timeouts,
+            ContextSigner.Of(settings.Cluster, ring), new BallotSource(settings.Id, 1))
+        {
+            Hints = TestActor,
+            AntiEntropy = TestActor,
+            Requests = new RequestCounters(),
+            Alarms = new Alarms(Sys.Scheduler),
+            Clock = NodeClock.Get(Sys),
+            LeaderCapacity = new LeaderCapacity(3),
+        };
+        _leaders = new PartitionLeaders(
+            _context, TestActor, NoLogger.Instance, batch => _started.Add(_failure is null ? batch : throw _failure));
+    }
+
+    [Fact]
+    public void A_leader_that_throws_is_replaced_alone_and_frees_its_slots()
+    {
+        Assert.True(Increment(partition: 0));
+        _failure = new InvalidOperationException("planted");
+        Assert.True(Increment(partition: 1));
+        _failure = null;
+
+        Assert.True(Increment(partition: 1));
+        Assert.Equal(2, _started.Count);
+        // The other leader still knows that its key is in a batch.
+        Assert.True(Increment(partition: 0));
+        Assert.Equal(2, _started.Count);
+        Assert.False(Increment(partition: 1));
+    }
+
+    [Fact]
+    public void A_violated_invariant_reaches_the_coordinator()
+    {
+        _failure = new InvariantViolationException("planted");
+        Assert.Throws<InvariantViolationException>(() => Increment(partition: 0));
+    }
+
+    private bool Increment(int partition)
+    {
+        var (ring, key) = (_context.Ring, new BucketKey(BucketName.Default, Key.Of("k")));
+        var list = ring.PreferenceList(new PartitionId(partition), ring.Replicas);
+        var command = new ClientProtocol.RunCommand(
+            new RequestId(1, ++_requests), key, InvocationCodec.Encode(new Invocation("INCR", [key.Key.Memory])),
+            TimeSpan.FromSeconds(30));
+        var bucket = ring.Buckets.Find(key.Bucket)!;
+        var mandate = new Mandate(new Term(1, _context.Self), list);
+        return _leaders.TryRun(list.Partition, new LeaderRun(command, bucket, TestActor, TimeSpan.Zero, mandate, null));
+    }
+}
