@@ -80,12 +80,7 @@ internal sealed class JournalBenchmark(Options options, string directory)
     private Result OnPostgres()
     {
         using var server = new PostgresServer(5432 + PortOffset);
-        var database = $$"""{ connection-string = "{{server.ConnectionString}}", provider-name = "PostgreSQL.15" }""";
-        using var worker = new WorkerProcess("sql", $$"""
-            akka.persistence.journal { plugin = "akka.persistence.journal.sql", sql {{database}} }
-            akka.persistence.snapshot-store { plugin = "akka.persistence.snapshot-store.sql", sql {{database}} }
-            akka.persistence.query.journal.sql {{database}}
-            """);
+        using var worker = WorkerProcess.On(server);
         worker.Read();
         return Measure(PostgresServer.Version, worker);
     }
@@ -103,13 +98,7 @@ internal sealed class JournalBenchmark(Options options, string directory)
 
     private Result OnEmbeddedNodes(string allocation)
     {
-        var firstPort = 4053 + PortOffset;
-        List<WorkerProcess> workers = [.. Enumerable.Range(0, Nodes).Select(node => new WorkerProcess(allocation, $$"""
-            akka.remote.dot-netty.tcp.port = {{firstPort + node}}
-            akka.cluster.seed-nodes = ["akka.tcp://app@127.0.0.1:{{firstPort}}"]
-            kv-store { cluster.initial-nodes = {{Nodes}}, storage.directory = "{{directory}}/{{allocation}}-{{node}}" }
-            {{Layout}}
-            """))];
+        var workers = WorkerProcess.Embedded(allocation, directory, PortOffset, Layout);
         try
         {
             workers.ForEach(worker => worker.Read());

@@ -75,6 +75,7 @@ internal sealed class JournalWorker(ActorSystem system, string readJournal, Func
     {
         "tagged" or "untagged" => [await Load(new EventWriter.Load(numbers[0], 0, IsTagged: step == "tagged"))],
         "follow" => await Follow(numbers[0], numbers[1]),
+        "jit" => [System.Runtime.JitInfo.GetCompilationTime().TotalSeconds],
         "fill" => [await Fill()],
         _ => [await Recover()],
     };

@@ -6,12 +6,35 @@ namespace KvStore.Benchmarks.Journals;
 /// <summary>A <see cref="JournalWorker"/> in a child process, which ends when this one does.</summary>
 internal sealed class WorkerProcess(string kind, string settings) : IDisposable
 {
+    private const int Nodes = 3;
+
     private readonly Process _process = Process.Start(
         new ProcessStartInfo("dotnet", [typeof(WorkerProcess).Assembly.Location, JournalWorker.Command, kind, settings])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
+            // Otherwise three workers on a small machine compile for minutes.
+            Environment = { ["DOTNET_TieredPGO"] = "0", ["DOTNET_EnableWriteXorExecute"] = "0" },
         })!;
+
+    public static WorkerProcess On(PostgresServer server)
+    {
+        var database = $$"""{ connection-string = "{{server.ConnectionString}}", provider-name = "PostgreSQL.15" }""";
+        return new WorkerProcess("sql", $$"""
+            akka.persistence.journal { plugin = "akka.persistence.journal.sql", sql {{database}} }
+            akka.persistence.snapshot-store { plugin = "akka.persistence.snapshot-store.sql", sql {{database}} }
+            akka.persistence.query.journal.sql {{database}}
+            """);
+    }
+
+    /// <summary>Starts a cluster of applications, each with an embedded node.</summary>
+    public static List<WorkerProcess> Embedded(string allocation, string directory, int portOffset, string layout = "") =>
+        [.. Enumerable.Range(0, Nodes).Select(node => new WorkerProcess(allocation, $$"""
+            akka.remote.dot-netty.tcp.port = {{4053 + portOffset + node}}
+            akka.cluster.seed-nodes = ["akka.tcp://app@127.0.0.1:{{4053 + portOffset}}"]
+            kv-store { cluster.initial-nodes = {{Nodes}}, storage.directory = "{{directory}}/{{allocation}}-{{node}}" }
+            {{layout}}
+            """))];
 
     /// <summary>Returns the next answer, which is at first that the worker is ready. Other output is its log.</summary>
     public double[] Read()

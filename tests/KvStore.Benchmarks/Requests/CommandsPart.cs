@@ -3,12 +3,13 @@ namespace KvStore.Benchmarks.Requests;
 /// <summary>Compares the rates of other writes with that of SET, on the same cluster.</summary>
 internal static class CommandsPart
 {
-    public static void Print(Testbed testbed)
+    public static void Print(Testbed testbed) => Print(testbed.Plan, testbed.SharedCluster(), testbed.Plan.WarmUp);
+
+    public static void Print(RequestsPlan plan, Subject own, int warmUp)
     {
-        var (plan, own) = (testbed.Plan, testbed.SharedCluster());
         Workload[] loads = [.. CommandTemplate.OtherWrites.Prepend(CommandTemplate.Set).Select(Workload.Concurrent.Only)];
         foreach (var write in CommandTemplate.OtherWrites) own.WriteEachKey(write);
-        own.WarmUp(loads, plan.WarmUp);
+        own.WarmUp(loads, warmUp);
         var all = Rounds.Alternate(plan.Rounds, [.. loads.Select<Workload, Func<Sample>>(load => () => own.Measure(load))]);
         Report.ComparisonHead($"Writes on three nodes with {Workload.Concurrent.Connections} connections", "command", "`SET`");
         foreach (var (load, rounds) in loads.Zip(all).Skip(1))

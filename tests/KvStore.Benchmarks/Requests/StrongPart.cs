@@ -27,9 +27,9 @@ internal static class StrongPart
         Failover(cluster);
     }
 
-    private static Workload Strong(Workload load) => load with { Bucket = Bucket };
+    public static Workload Strong(Workload load) => load with { Bucket = Bucket };
 
-    private static Subject Warm(Testbed testbed, string name, NodeGroup cluster)
+    public static Subject Warm(Testbed testbed, string name, NodeGroup cluster)
     {
         Testbed.WaitUntilServing(cluster);
         StrongKeysBucket.CreateIn(cluster);

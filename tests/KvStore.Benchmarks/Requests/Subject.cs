@@ -47,6 +47,17 @@ internal sealed class Subject(
         }
     }
 
+    /// <summary>Runs a load until the nodes have compiled its code, for at most the plan's warm-up.</summary>
+    public void WarmUp(string title, Action<int> runFor) => JitWarmUp.Run(
+        $"{name}, {title}", plan.WarmUp,
+        () => Usage.During(() => runFor(JitWarmUp.TurnSeconds), processIds, nodes).Total(Usage.JitSeconds));
+
+    public LoadResult RunFor(Workload workload, int seconds)
+    {
+        using var loop = Connect(workload);
+        return loop.RunFor(seconds);
+    }
+
     public Sample Measure(Workload workload)
     {
         using var loop = Connect(workload);

@@ -10,6 +10,7 @@ internal sealed partial class Usage
 {
     public const string CpuSeconds = "cpu", ContextSwitches = "switches", LoadCpuSeconds = "load cpu";
     public const string AllocatedBytes = "dotnet_gc_heap_total_allocated_bytes_total";
+    public const string JitSeconds = "dotnet_jit_compilation_time_seconds_total";
     public const string StageSeconds = "kv_stage_time_seconds_total", StageBytes = "kv_stage_allocated_bytes_total";
     public const string StageMessages = "kv_stage_messages_total", StageSystemCalls = "kv_stage_system_calls_total";
     public const string MemoryReads = "kv_storage_reads_memory_total", DiskReads = "kv_storage_reads_disk_total";
@@ -42,7 +43,7 @@ internal sealed partial class Usage
     {
         var all = node.Metrics(
             AllocatedBytes, StageSeconds, StageBytes, StageMessages, StageSystemCalls, MemoryReads, DiskReads, Syncs, Collections,
-            Exchanges, ReadRepairs);
+            JitSeconds, Exchanges, ReadRepairs);
         if (!all.Any(series => series.Name == AllocatedBytes))
             throw new IOException($"Node {node.Number} did not report {AllocatedBytes} in /metrics at port {node.Ports.Http}.");
         return all.Select(series => new Counter(

@@ -11,14 +11,16 @@ internal static class ValkeyPart
     private static readonly string[] Settings =
         ["--appendonly", "yes", "--appendfsync", "always", "--save", "", "--repl-diskless-sync-delay", "0"];
 
-    public static void Print(Testbed testbed)
+    public static void Print(Testbed testbed) => Print(testbed, testbed.SharedCluster());
+
+    public static void Print(Testbed testbed, Subject own)
     {
         if (PeerPrograms.Find("valkey-server") is not { } program)
         {
             Report.NotRun(Heading, "valkey-server", "valkey-server");
             return;
         }
-        var (plan, own) = (testbed.Plan, testbed.SharedCluster());
+        var plan = testbed.Plan;
         using var primary = testbed.StartPeer(program, 1, Settings);
         string[] replicaSettings = [.. Settings, "--replicaof", $"{primary.Endpoint.Address}", $"{primary.Endpoint.Port}"];
         using var second = testbed.StartPeer(program, 2, replicaSettings);
