@@ -41,6 +41,6 @@ internal sealed class Proposal(PendingKey key, StoreTicket ticket, Incarnation? 
     /// <summary>Whether another primary may have the change, although none has acknowledged it.</summary>
     public bool MayHaveSpread { get; set; }
 
-    /// <summary>Its place in the queue.</summary>
-    public LinkedListNode<Proposal>? Node { get; set; }
+    /// <summary>The queue that holds it back; null once it has left.</summary>
+    public ProposalQueue? Holder { get; set; }
 }

@@ -9,37 +9,54 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal sealed class ProposalQueue
 {
-    private readonly LinkedList<Proposal> _queue = [];
+    /// <summary>A discarded proposal stays until those before it have left. The first is never a discarded one.</summary>
+    private readonly Queue<Proposal> _queue = new();
 
     public bool IsEmpty => _queue.Count == 0;
 
-    public void Add(Proposal proposal) => proposal.Node = _queue.AddLast(proposal);
+    public void Add(Proposal proposal)
+    {
+        proposal.Holder = this;
+        _queue.Enqueue(proposal);
+    }
 
     /// <summary>Records a verdict. Returns true if the proposal has thereby left the queue, and must be discarded.</summary>
     public bool Decide(Proposal proposal, ProposalVerdict verdict)
     {
-        if (proposal.Node?.List != _queue || proposal.IsAccepted)
+        if (proposal.Holder != this || proposal.IsAccepted)
             return false;
         proposal.IsAccepted = verdict == ProposalVerdict.Accepted;
         proposal.MayHaveSpread |= verdict == ProposalVerdict.Unanswered;
         if (proposal.IsAccepted || --proposal.Undecided > 0)
             return false;
-        _queue.Remove(proposal.Node);
+        Remove(proposal);
         return true;
     }
 
     /// <summary>Removes and returns the first proposal if it is accepted; otherwise returns null.</summary>
     public Proposal? TakeAccepted()
     {
-        if (_queue.First?.Value is not { IsAccepted: true } first)
+        if (!_queue.TryPeek(out var first) || !first.IsAccepted)
             return null;
-        _queue.RemoveFirst();
+        Remove(first);
         return first;
     }
 
     /// <summary>Returns the undecided proposals whose coordinators have all passed their deadlines.</summary>
     public Proposal[] Overdue(TimeSpan now) =>
-        [.. _queue.Where(proposal => !proposal.IsAccepted && proposal.Key.InFlight.TrueForAll(call => call.Deadline < now))];
+        [.. _queue.Where(proposal => proposal is { Holder: not null, IsAccepted: false }
+            && proposal.Key.InFlight.TrueForAll(call => call.Deadline < now))];
 
-    public void Clear() => _queue.Clear();
+    public void Clear()
+    {
+        while (_queue.TryDequeue(out var proposal))
+            proposal.Holder = null;
+    }
+
+    private void Remove(Proposal proposal)
+    {
+        proposal.Holder = null;
+        while (_queue.TryPeek(out var first) && first.Holder is null)
+            _queue.Dequeue();
+    }
 }

@@ -46,7 +46,7 @@ internal sealed class RequestTable(long maxBytes)
     {
         lock (_gate)
         {
-            var number = Find(ChainOf(owner, request), owner, request);
+            var number = Find(ChainOf(request), owner, request);
             dot = number == 0 ? default : At(number).Dot;
             return number != 0;
         }
@@ -56,7 +56,7 @@ internal sealed class RequestTable(long maxBytes)
     {
         lock (_gate)
         {
-            if (Find(ChainOf(owner, request), owner, request) is not 0 and var number) At(number).Owner = NoOwner;
+            if (Find(ChainOf(request), owner, request) is not 0 and var number) At(number).Owner = NoOwner;
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed class RequestTable(long maxBytes)
     {
         while (_oldest < _next && now.Ticks - At(_oldest).AddedAt.Ticks > KeepFor.Ticks) EvictOldest();
         if (2 * (_next - _oldest) > _chains.Length) Grow();
-        ref var chain = ref ChainOf(owner, request);
+        ref var chain = ref ChainOf(request);
         if (Find(chain, owner, request) != 0) return;
         if (_next - _oldest == _capacity) EvictOldest();
         if (ChunkOf(_next) is null) (ChunkOf(_next), _spareChunk) = (_spareChunk ?? new Entry[ChunkSize], null);
@@ -121,7 +121,7 @@ internal sealed class RequestTable(long maxBytes)
         {
             ChunkOf(number) ??= outgrown[(number >> ChunkBits) & (outgrown.Length - 1)];
             ref var entry = ref At(number);
-            ref var chain = ref ChainOf(entry.Owner, entry.Request);
+            ref var chain = ref ChainOf(entry.Request);
             (entry.Older, chain) = (chain, number);
         }
     }
@@ -130,10 +130,12 @@ internal sealed class RequestTable(long maxBytes)
 
     private ref Entry At(long number) => ref _chunks[(number >> ChunkBits) & (_chunks.Length - 1)]![number & (ChunkSize - 1)];
 
-    private ref long ChainOf(long owner, RequestId request)
+    /// <summary>Consecutive requests of a session get adjacent chains, which saves cache misses.</summary>
+    private ref long ChainOf(RequestId request)
     {
-        var hash = Mix64.Fold(Mix64.Fold((ulong)(ProcessHash.Seed + owner), request.Session), request.Sequence);
-        return ref _chains[((hash >> 32) * (uint)_chains.Length) >> 32];
+        var (run, offset) = Math.DivRem(request.Sequence, 64UL);
+        var hash = Mix64.Fold(Mix64.Fold((ulong)ProcessHash.Seed, request.Session), run);
+        return ref _chains[(uint)(hash + offset) % (uint)_chains.Length];
     }
 
     private record struct Entry(long Owner, RequestId Request, Dot Dot, TimeSpan AddedAt, long Older);
