@@ -67,6 +67,9 @@ internal static class ClientProtocol
     /// </summary>
     public sealed record Put(RequestId Request, BucketKey Key, ReadOnlyMemory<byte>? Value, TimeSpan Budget) : ILeaderRequest
     {
+        /// <summary>The node that has decoded the request may shorten it.</summary>
+        public TimeSpan Budget { get; set; } = Budget;
+
         /// <summary>The quorum for this write; null uses the bucket's.</summary>
         public Quorum? Quorum { get; init; }
 

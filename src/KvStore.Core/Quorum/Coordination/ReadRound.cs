@@ -13,9 +13,10 @@ namespace KvStore.Core.Coordination;
 /// thread-safe.
 /// </summary>
 /// <param name="self">The coordinating node, which is asked first if it is a primary.</param>
-internal sealed class ReadRound(NodeId self)
+/// <param name="capacity">The expected number of reads.</param>
+internal sealed class ReadRound(NodeId self, int capacity = 1)
 {
-    private readonly List<Read> _reads = [];
+    private readonly List<Read> _reads = new(capacity);
 
     public enum Progress
     {
@@ -29,7 +30,7 @@ internal sealed class ReadRound(NodeId self)
     }
 
     /// <summary>The nodes to ask, each with the numbers of its reads in the order of its message.</summary>
-    public List<(NodeId Node, List<int> Reads)> Targets { get; } = [];
+    public List<(NodeId Node, List<int> Reads)> Targets { get; } = new(capacity: 2);
 
     /// <summary>Adds a read under the next number. Returns false, and adds nothing, if too few primaries are healthy.</summary>
     public bool TryAdd(PreferenceList preferenceList, Quorum quorum, Func<NodeId, bool> isHealthy)
@@ -52,7 +53,7 @@ internal sealed class ReadRound(NodeId self)
         {
             var node = primaries[BitOperations.TrailingZeroCount(rest)];
             if (ReadsAt(node) is { } reads) reads.Add(_reads.Count);
-            else Targets.Add((node, [_reads.Count]));
+            else Targets.Add((node, new List<int>(_reads.Capacity) { _reads.Count }));
         }
         _reads.Add(new Read { PreferenceList = preferenceList, Asked = asked });
         return true;

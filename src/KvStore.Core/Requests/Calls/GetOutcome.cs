@@ -20,4 +20,4 @@ internal enum GetResult : byte
 /// <param name="Result">Whether the quorum was met.</param>
 /// <param name="State">The merged replies; <see cref="SiblingSet.Empty"/> if the key is absent or the read failed.</param>
 /// <param name="Tally">The counts of the replies so far.</param>
-internal sealed record GetOutcome(GetResult Result, SiblingSet State, OperationTally Tally);
+internal readonly record struct GetOutcome(GetResult Result, SiblingSet State, OperationTally Tally);

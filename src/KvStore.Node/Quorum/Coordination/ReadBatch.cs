@@ -15,12 +15,12 @@ namespace KvStore.Node.Coordination;
 /// that meets a refusal, a difference, a reservation or the timer continues as a <see cref="ClientRead"/>, with the replies that
 /// it has. Each read holds a request slot until it ends.
 /// </summary>
-internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, RingEpoch epoch) : QuorumRequest
+internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, RingEpoch epoch, int capacity) : QuorumRequest
 {
     private const int MaxKeyBytes = 32 << 10;
 
-    private readonly ReadRound _round = new(context.Self);
-    private readonly List<Entry> _entries = [];
+    private readonly ReadRound _round = new(context.Self, capacity);
+    private readonly List<Entry> _entries = new(capacity);
     private TimeSpan _shortestBudget = TimeSpan.MaxValue;
     private TimeSpan _longestBudget;
     private TimeSpan _began;

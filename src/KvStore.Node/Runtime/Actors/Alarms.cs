@@ -128,7 +128,7 @@ internal sealed class Alarms(IScheduler scheduler)
     private TimeSpan NextAfter(TimeSpan now)
     {
         var first = now + (Slots * Slot);
-        for (var slot = NumberOf(now); slot * Slot < first; slot++)
+        for (var slot = NumberOf(now); slot * Slot.Ticks < first.Ticks; slot++)
         {
             for (var alarm = FirstOf(slot); alarm is not null; alarm = alarm.Next)
             {

@@ -129,6 +129,7 @@ internal sealed class CoordinatorActor : UntypedActor
     private void HandleAll(Envelope[] entries)
     {
         var next = 0;
+        foreach (var entry in entries) _batches.ExpectedReads += entry.Message is ClientProtocol.Get ? 1 : 0;
         try
         {
             while (next < entries.Length)
@@ -139,6 +140,7 @@ internal sealed class CoordinatorActor : UntypedActor
         }
         finally
         {
+            _batches.ExpectedReads = 0;
             // After a failure, the restarted actor handles the rest.
             if (next < entries.Length) Self.Tell(new MessageBatch(entries[next..]));
         }
@@ -241,7 +243,13 @@ internal sealed class CoordinatorActor : UntypedActor
     /// <summary>Handles a request that must start by the given time, and finish within the budget.</summary>
     private void Dispatch(ClientProtocol.ILeaderRequest request, TimeSpan startBy, TimeSpan budget, in Arrival arrival)
     {
-        if (request is ClientProtocol.Put put) OnPut(put with { Budget = budget, StartBy = startBy }, arrival);
+        if (request is ClientProtocol.Put put)
+        {
+            // A request from a link was decoded for this attempt. Any other may be sent again as it was.
+            var own = arrival.ReplyTo is Links.ReplyRef ? put : put with { };
+            (own.Budget, own.StartBy) = (budget, startBy);
+            OnPut(own, arrival);
+        }
         else if (request is ClientProtocol.RunCommand run) OnCommand(run with { Budget = budget, StartBy = startBy }, arrival);
         else OnRegister((ClientProtocol.StrongKeyRequest)request with { Budget = budget, StartBy = startBy }, arrival);
     }

@@ -19,6 +19,9 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
 
     public bool IsEmpty => _reads is null && _writes is null;
 
+    /// <summary>The number of reads in the present message, for which a new batch makes room.</summary>
+    public int ExpectedReads { get; set; }
+
     public void AddRead(PreferenceList preferenceList, Quorum quorum, ClientProtocol.Get get, IActorRef client, bool hasWaited)
     {
         slots.Take();
@@ -61,7 +64,7 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
             || (context.Table.Find(list.Partition, list.Epoch) is null && list.IsPrimary(context.Self)))
             return null;
         if (_reads is { } open && (open.IsFull || open.Epoch != list.Epoch)) StartReads();
-        return _reads ??= new ReadBatch(context, slots, list.Epoch);
+        return _reads ??= new ReadBatch(context, slots, list.Epoch, Math.Clamp(ExpectedReads, 1, BatchProtocol.MaxEntries));
     }
 
     private void StartReads()
