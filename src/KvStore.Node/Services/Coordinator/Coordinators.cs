@@ -52,10 +52,22 @@ internal sealed class Coordinators : MinimalActorRef, IBatchedAddress
         _ => null,
     };
 
-    public IActorRef Resolve(ref object message, ref IActorRef? sender) => _actors[NumberFor(message) ?? 0];
+    public IActorRef Resolve(ref object message, ref IActorRef? sender) => ActorFor(message);
 
-    protected override void TellInternal(object message, IActorRef? sender) =>
-        _actors[NumberFor(message) ?? 0].Tell(message, sender);
+    protected override void TellInternal(object message, IActorRef? sender) => ActorFor(message).Tell(message, sender);
+
+    private IActorRef ActorFor(object message)
+    {
+        try
+        {
+            return _actors[NumberFor(message) ?? 0];
+        }
+        catch (Exception)
+        {
+            // The sender may have no supervisor. The first coordinator repeats the lookup, and fails under its own.
+            return _actors[0];
+        }
+    }
 
     private int NumberOf(BucketKey key) => NumberOf(_context.Ring.PartitionOf(key));
 }
