@@ -32,7 +32,7 @@ internal static class EntrySamples
         ("entry-replies", new EntryReplies(Node,
         [
             new(0, new ReplicaStored(Node, Durable: false)), new(255, new ReplicaStored(Node, Durable: true)), new(2, null, Data),
-            new(3, null), new(4, new ReplicaRefused(Node, Refusal.StaleEpoch, Epoch)),
+            new(3, null) { IsChanging = true }, new(4, new ReplicaRefused(Node, Refusal.StaleEpoch, Epoch)),
         ])),
         ("batch-with-entries", new NodeProtocol.Batch(new LinkBatch(
             1, 2, 3, 4, WantsAck: false, TimeSpan.Zero, [LinkItem.Of(LinkItemKind.Answer, 5, TimeSpan.MaxValue, Data, 256)]))),

@@ -1,4 +1,5 @@
 using KvStore.Core.Calls;
+using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using static KvStore.Core.Tests.Nodes;
@@ -52,6 +53,27 @@ public sealed class ReadRoundSpec
         Assert.Equal([B], round.AgreeingOf(0));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_older_reply_needs_no_repair_only_if_its_replica_is_writing_the_key(bool isOlderFirst)
+    {
+        var older = Single(B, 1);
+        var newer = older.Update(older.Context, Value(B, 2));
+        Assert.Equal(BytesOf(newer), Read(newer, isOlderChanging: true));
+        Assert.Null(Read(newer, isOlderChanging: false));
+        Assert.Null(Read(Single(C, 1), isOlderChanging: true));
+
+        byte[]? Read(SiblingSet other, bool isOlderChanging)
+        {
+            var round = new ReadRound(A);
+            Assert.True(round.TryAdd(Settled(), Quorum.Default, AllReachable));
+            round.OnState(0, A, BytesOf(isOlderFirst ? older : other), !isOlderFirst || isOlderChanging);
+            var progress = round.OnState(0, B, BytesOf(isOlderFirst ? other : older), isOlderFirst || isOlderChanging);
+            return progress == ReadRound.Progress.Agreed ? round.StateOf(0).ToArray() : null;
+        }
+    }
+
     [Fact]
     public void Only_the_first_reply_of_an_asked_node_is_awaited()
     {
@@ -60,6 +82,12 @@ public sealed class ReadRoundSpec
 
         Assert.True(round.OnReplied(0, B));
         Assert.All(new[] { B, C, D }, node => Assert.False(round.OnReplied(0, node)));
+    }
+
+    private static byte[] BytesOf(SiblingSet state)
+    {
+        var buffer = new byte[SiblingSetCodec.MaxSize(state)];
+        return buffer[..SiblingSetCodec.Write(buffer, state)];
     }
 
     private static void AssertEqualsOperation(ReadRound round, NodeId self, NodeId down, Quorum quorum)

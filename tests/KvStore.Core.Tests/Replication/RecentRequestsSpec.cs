@@ -21,8 +21,8 @@ public sealed class RecentRequestsSpec
         var before = GC.GetAllocatedBytesForCurrentThread();
         for (var number = 0; number < requests; number++)
             _table.Add(owners[number % partitions], IdOf(number), Written, TimeSpan.Zero);
-        // This includes the smaller arrays that the table has outgrown.
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 2 * Capacity * RequestTable.EntryBytes);
+        // This includes the smaller chains that the table has outgrown.
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Capacity * RequestTable.EntryBytes);
         Assert.Equal(
             Enumerable.Range(requests - Capacity, Capacity),
             Enumerable.Range(0, requests).Where(number => _table.TryFind(owners[number % partitions], IdOf(number), out _)));

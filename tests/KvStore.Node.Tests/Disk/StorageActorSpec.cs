@@ -93,6 +93,42 @@ public sealed class StorageActorSpec : ActorSpec
     }
 
     [Fact]
+    public void A_group_is_acknowledged_as_a_whole_and_omits_the_commits_of_an_earlier_generation()
+    {
+        var outbox = new StorageOutbox(_storage);
+        outbox.Commit(new(TestActor, 1, _generation - 1, Tag: 1), KeyOf("plum"), SetOf(1), []);
+        outbox.Commit(new(TestActor, 1, _generation, Tag: 2, WantsLogged: true), KeyOf("apple"), SetOf(2), []);
+        outbox.Commit(new(TestActor, 1, _generation, Tag: 3), KeyOf("pear"), SetOf(3), []);
+        outbox.Flush();
+        ExpectMsg<CommitGroup.AllLogged>();
+        _engine.RunAll();
+        Assert.Equal([2, 3], ExpectMsg<CommitGroup.AllCommitted>().Members.Select(member => member.Tag));
+        Assert.Equal(BytesOf(3), _disk.Store.Get(KeyOf("pear")));
+        Assert.Null(_disk.Store.Get(KeyOf("plum")));
+    }
+
+    [Fact]
+    public void A_member_of_a_group_waits_behind_its_own_scan_and_delays_no_other()
+    {
+        var (outbox, other) = (new StorageOutbox(_storage), CreateTestProbe());
+        outbox.Commit(new(TestActor, 1, _generation, Tag: 1), KeyOf("apple"), SetOf(1), []);
+        outbox.Tell(new StorageProtocol.Scan(TestActor, WriterId: 1, Tag: -1, Partition, Tenure));
+        outbox.Commit(new(TestActor, 1, _generation, Tag: 2), KeyOf("pear"), SetOf(9), [new(KeyOf("apple"), Value: null)]);
+        outbox.Commit(new(other.Ref, 1, _generation, Tag: 3, WantsLogged: true), KeyOf("plum"), SetOf(3), []);
+        outbox.Flush();
+        other.ExpectMsg<StorageProtocol.Logged>();
+        _engine.RunAll();
+        var scanned = FishForMessage<StorageProtocol.Scanned>(_ => true);
+        Assert.Equal((2, 3UL), (scanned.Entries.Count, scanned.Highest));
+        Until(() =>
+        {
+            _engine.RunAll();
+            return _disk.Store.Get(KeyOf("apple")) is null;
+        });
+        Assert.Equal(BytesOf(9), _disk.Store.Get(KeyOf("pear")));
+    }
+
+    [Fact]
     public void The_bytes_of_a_state_are_read_only_once_it_is_committed()
     {
         Commit(TestActor, 1, "fruit", 1);

@@ -123,6 +123,42 @@ public sealed class ReplicaShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.
     }
 
     [Fact]
+    public async Task A_shard_closes_cleanly_only_after_its_worker_has_stored_its_write()
+    {
+        _node = await TestNodes.Start(Sys);
+        using var mayEnd = new ManualResetEventSlim();
+        Send(Run(0, isScript: true, body: () =>
+        {
+            TestActor.Tell("running");
+            mayEnd.Wait(HangGuard.Timeout);
+            return new KeyContent(true, new byte[1], 0);
+        }));
+        ExpectMsg("running");
+        var otherShard = await Sys.ActorSelection("/user/kv/replicas/shard-1").ResolveOne(HangGuard.Timeout);
+        await WatchAsync(otherShard);
+        Send(ReplicasActor.CloseReplicas.Instance);
+        await ExpectTerminatedAsync(otherShard);
+
+        mayEnd.Set();
+        ExpectMsg<ReplicaMinted>();
+        ExpectMsg<ReplicaStored>();
+        Assert.True(ExpectMsg<ReplicasActor.ReplicasClosed>().IsClean);
+    }
+
+    [Fact]
+    public async Task A_key_that_is_being_written_is_read_as_the_bytes_from_before_the_write()
+    {
+        _node = await TestNodes.Start(Sys);
+        var before = Write(Mint(0));
+        Send(Mint(0, term: new Term(1, _node.Settings.Id)));
+        var proposed = ExpectMsg<ReplicaMinted>();
+        Send(Reads(0));
+        var reply = Assert.Single(Next());
+        proposed.Replica.Tell(new Verdict(proposed.Proposal!, ProposalVerdict.Accepted));
+        Assert.True(reply.IsChanging && SiblingSetCodec.TryRead(reply.Stored, out var stored) && stored.StateEquals(before.Set));
+    }
+
+    [Fact]
     public async Task A_reply_that_cannot_be_sent_restarts_nothing()
     {
         _node = await TestNodes.Start(Sys);

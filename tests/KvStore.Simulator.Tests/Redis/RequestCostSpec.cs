@@ -54,7 +54,7 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
     {
         var connections = new RedisConnection[16];
         for (var i = 0; i < connections.Length; i++) connections[i] = await cluster.Connect(i % cluster.Nodes.Count);
-        // The table of recent requests grows in steps up to its limit. After these writes, it has room for the measured ones.
+        // The first writes elect the leaders, and fill the pools.
         await Task.WhenAll(connections.Select((connection, i) => Pipeline(connection, i, rounds: 8, hasReads: false)));
         await Task.WhenAll(connections.Select((connection, i) => Pipeline(connection, i, rounds: 1, hasReads: true)));
         await world.Delay(Second);
