@@ -40,6 +40,25 @@ public sealed class DetachedReadSpec
         Assert.Equal(new Found(2), Read(_world.Members[1], Evaluation.Unconfirmed).Answer);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_confirmation_asks_one_other_member_and_the_third_if_that_one_is_silent(int silent)
+    {
+        _world.Run(2);
+        var sent = _world.Sent;
+        Assert.Equal(new Found(1), Read(Leader, Evaluation.AfterBatch).Answer);
+        _world.Run(0.1);
+        Assert.Equal(2, _world.Sent - sent);
+
+        _world.IsDetectorBlind = true;
+        _world.Isolate(_world.Members[silent]);
+        LogAnswer? answer = null;
+        Leader.Call(new ReadRow(Evaluation.AfterBatch), default, result => answer = result.Answer);
+        _world.Run(0.1);
+        Assert.Equal(new Found(1), answer);
+    }
+
     [Fact]
     public void A_deposed_leader_serves_only_unconfirmed_reads()
     {

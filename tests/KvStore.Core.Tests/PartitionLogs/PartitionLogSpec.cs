@@ -22,7 +22,7 @@ public sealed class PartitionLogSpec
     private LogNode C => _world.Members[2];
 
     [Fact]
-    public void A_steady_leader_sends_one_message_to_each_member_for_a_write_or_a_read()
+    public void A_steady_leader_sends_one_message_to_each_member_for_a_write_and_to_one_for_a_read()
     {
         Add(A, 1);
         _world.Run(0.05);
@@ -30,7 +30,7 @@ public sealed class PartitionLogSpec
         Add(A, 2);
         Assert.Equal(3, Add(A, 0));
         _world.Run(0.05);
-        Assert.Equal(2 * 2 * 2, _world.Sent - before);
+        Assert.Equal((2 * 2) + 2, _world.Sent - before);
     }
 
     [Fact]

@@ -6,6 +6,9 @@ internal sealed record LogOptions
     /// <summary>The wait before a message is repeated. It is extended for each MiB, and doubles with each repetition.</summary>
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The wait before a confirmation also goes to the members that a majority does not need.</summary>
+    public TimeSpan HedgeAfter { get; init; } = TimeSpan.FromMilliseconds(50);
+
     /// <summary>The limit of every delay that doubles.</summary>
     public TimeSpan LongestPause { get; init; } = TimeSpan.FromSeconds(8);
 
