@@ -12,6 +12,7 @@ using KvStore.Listeners.Runtime;
 using KvStore.Node.Announcements;
 using KvStore.Node.Clocks;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Node.PubSub;
 using KvStore.Node.Settings;
 using KvStore.Transport.Loop;
@@ -50,6 +51,13 @@ internal sealed class KeyValueGateway(
         set => _sender.WriteObserver = value;
     }
 
+    /// <summary>The node's admission of requests. If null, all are admitted.</summary>
+    public AdmissionGate? Admission
+    {
+        get => _sender.Admission;
+        init => _sender.Admission = value;
+    }
+
     public int MaxValueBytes => settings.Limits.ValueBytes;
 
     /// <summary>The memory that the requests of all listeners share.</summary>
@@ -68,6 +76,10 @@ internal sealed class KeyValueGateway(
 
     /// <summary>The time for expiry, in milliseconds since 1970 (UTC).</summary>
     public long Now => Clock?.Now ?? Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Waits for a turn for further requests of a command that has begun. It is never refused.</summary>
+    public Task NextWindow(int requests) =>
+        Admission is { IsOpen: false } gate ? gate.Wait(requests, requests, gate.LongWait, Queue) : Task.CompletedTask;
 
     /// <summary>Returns the context for a command that runs now.</summary>
     public CommandContext CurrentContext() => new(

@@ -142,6 +142,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         // By default routing comes first, and would match DynamoDB's requests too.
         app.UseRouting();
         HttpMiddleware.Use(app, listeners.Http, node.Accounts, Address.Host);
+        app.Use(next => context => AdmissionMiddleware.Check(node.Admission, context, next));
         app.MapPrometheusScrapingEndpoint("/metrics").Needs(RouteRule.Read);
         AccountEndpoints.Map(app, node);
         RestoreEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>(), node.OpenTableRestore());

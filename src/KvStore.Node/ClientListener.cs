@@ -4,8 +4,10 @@ using KvStore.Client.Connection;
 using KvStore.Node.Clients;
 using KvStore.Node.Coordinator;
 using KvStore.Node.Membership;
+using KvStore.Node.Overload;
 using KvStore.Transport;
 using KvStore.Transport.Connections;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node;
@@ -31,8 +33,10 @@ internal static class ClientListener
         var coordinator = coordinators.Actors[0];
         var cluster = node.Ring.Value!.Cluster;
         var connections = SystemRuntime.Of(system).Connections;
-        var requests = RequestBatcher.For(system, coordinators);
-        var admission = node.Clients = new ClientAdmission(node.Accounts, requests);
+        var batcher = RequestBatcher.For(system, coordinators);
+        var work = (IWorkQueue?)EventLoop.Of(system) ?? ThreadPoolQueue.Instance;
+        var requests = NewQueue();
+        var admission = node.Clients = new ClientAdmission(node.Accounts, batcher, NewQueue);
         LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, SendLocally));
         if (connections is null && !system.Settings.HasCluster) return;
         var stopped = coordinator.WatchAsync();
@@ -47,6 +51,8 @@ internal static class ClientListener
                 or AnnouncementProtocol.Watch));
         Answer(Connector.ForAssociations, connection => new ApplicationClient(connection, admission, service).Run(system));
         SocketTransport.Of(system)?.Tls?.AdmitsApplications = true;
+
+        ClientQueue NewQueue() => new(batcher, node.Admission, work);
 
         void SendLocally(IWireMessage request, TimeSpan? startBy, IActorRef client)
         {

@@ -30,6 +30,9 @@ internal static class NodeGauges
         Gauge("kv.hints.size", "By", "The size of the hinted data", n => n.Healing.HintBytes);
         Gauge("kv.tombstones.waiting", "{key}", "Deleted and expired keys that are not yet reaped", n => n.Healing.Tombstones);
         Gauge("kv.outbox.size", "By", "Index changes that wait in the partitions this node leads", n => n.Outboxes.Bytes);
+        Gauge("kv.admission.limit", "{request}", "The requests that the ports may have in flight", n => n.Admission.Limit);
+        Gauge("kv.admission.load", "{request}", "The requests that count toward that limit", n => n.Admission.Load);
+        Gauge("kv.admission.waiting", "{request}", "Connections and requests that await a turn", n => n.Admission.Waiting);
         Gauge("kv.memory.budget", "By", "The node's memory budget", n => n.Settings.Memory.TotalBytes);
         Gauge("kv.memory.requests", "By", "The memory that is reserved for client requests", n => n.RequestMemory.Held);
         Gauge("kv.memory.waiting", "{connection}", "Connections that wait for memory", n => n.RequestMemory.Waiting);

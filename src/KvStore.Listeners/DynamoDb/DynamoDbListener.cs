@@ -8,7 +8,9 @@ using KvStore.Listeners.Settings;
 using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Tables.Errors;
+using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
@@ -25,12 +27,15 @@ internal sealed class DynamoDbListener : IRequestGuard
     private readonly SameOriginMiddleware _origin;
     private readonly LoginPort _port;
     private readonly DynamoDbApi _api;
+    private readonly AdmissionGate _admission;
+    private readonly IWorkQueue? _loop;
 
     private DynamoDbListener(KvNode node, DynamoDbListenerSettings settings, DynamoDbMetrics metrics)
     {
         _origin = new SameOriginMiddleware(
             IPAddress.IsLoopback(settings.Endpoint.Address), settings.Public.Host, DynamoDbListenerSettings.Section);
         _port = new LoginPort("dynamodb", password: "", settings.AdmitsAnonymous);
+        (_admission, _loop) = (node.Admission, EventLoop.Of(node.Disk.ActorSystem));
         _api = new DynamoDbApi(
             node.OpenTables(settings.WaitsForIndexes), node.Accounts, this, node.RequestMemory, metrics,
             ListenerRuntime.Machine.Time);
@@ -71,7 +76,10 @@ internal sealed class DynamoDbListener : IRequestGuard
         {
             throw TableException.Serialization("The request's body is incomplete. Nothing was changed.");
         }
-        if (read.TryGet(out var body, out var problem)) return body;
+        if (read.TryGet(out var body, out var problem))
+            return await _admission.Admit(_loop)
+                ? body
+                : throw new TableException(new TableError(ErrorType.Throttling, AdmissionGate.Refusal));
         if (problem.Code == ValueBody.TooLarge) throw ProtocolErrors.TooLarge();
         throw problem == ValueBody.Busy
             ? ProtocolErrors.OutOfMemory()

@@ -7,6 +7,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
 using KvStore.Listeners.Runtime;
+using KvStore.Node.Overload;
 using KvStore.Node.Transactions;
 using KvStore.Wire;
 
@@ -21,6 +22,9 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
     private static readonly Problem RepliesLost = new(
         "UNKNOWN", "the transaction is committed, but some of its replies were lost: read the keys to find out the result");
 
+    private readonly IActorRef _coordinator =
+        gateway.Admission is { } gate ? new CountedCoordinator(gateway.Coordinator, gate) : gateway.Coordinator;
+
     public async Task<Outcome<Reply>> Run(
         SplitTransaction transaction, IEnumerable<TransactionPart> parts, int decider, CancellationToken cancelled)
     {
@@ -28,7 +32,7 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
         try
         {
             ended = await gateway.Time.Ask<TransactionsActor.Ended>(
-                gateway.Coordinator, new TransactionsActor.Run([.. parts], gateway.MaxBudget, decider),
+                _coordinator, new TransactionsActor.Run([.. parts], gateway.MaxBudget, decider),
                 Timeouts * gateway.MaxBudget, cancelled);
         }
         catch (AskTimeoutException)

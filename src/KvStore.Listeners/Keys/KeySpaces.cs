@@ -48,6 +48,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
         {
             Clock = NodeClock.Get(node.Disk.ActorSystem),
             Memory = node.RequestMemory,
+            Admission = node.Admission,
             PubSub = node.PubSub,
             Announcements = node.Announcements,
         },

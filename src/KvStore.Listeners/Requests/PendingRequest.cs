@@ -29,6 +29,9 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     /// <summary>The time at which the present attempt times out.</summary>
     internal TimeSpan Deadline { get; private set; }
 
+    /// <summary>The start of the present attempt, on the clock of the admission gate.</summary>
+    internal TimeSpan SentAt { get; set; }
+
     /// <summary>Its index in <see cref="RequestTimeouts"/>, which owns this value.</summary>
     internal int Slot { get; set; }
 
@@ -45,7 +48,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         _request = request;
         _cancelled = cancelled;
         if (sender.WriteObserver is { } observer && request is ClientProtocol.ILeaderRequest write) observer(write, cancelled);
-        sender.Unsent.Add(this);
+        sender.Enqueue(this);
     }
 
     /// <summary>Returns the message for the coordinator, or null if no time remains.</summary>
@@ -111,6 +114,6 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     private async Task AttemptAfter(TimeSpan pause)
     {
         await _sender.Time.Delay(pause, CancellationToken.None);
-        _sender.Unsent.Add(this);
+        _sender.Enqueue(this);
     }
 }

@@ -1,8 +1,10 @@
+using System.Runtime.InteropServices;
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Routing;
 using KvStore.Listeners.Runtime;
 using KvStore.Node.Actors;
+using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 
@@ -20,6 +22,7 @@ internal sealed class RequestSender
     private readonly Lock _gate = new();
     private readonly MessageBatcher _batcher = new();
     private readonly RequestTimeouts _timeouts;
+    private readonly List<TimeSpan> _ended = [];
 
     /// <param name="coordinator">This node's coordinator.</param>
     /// <param name="grace">The extra wait for a reply, beyond the request's budget.</param>
@@ -36,6 +39,9 @@ internal sealed class RequestSender
     /// <summary>Whether the commands come from the store itself, and so may write to internal buckets.</summary>
     public bool IsInternal { get; init; }
 
+    /// <summary>Counts the attempts in flight as load, unless it is null.</summary>
+    public AdmissionGate? Admission { get; set; }
+
     public IWorkQueue Queue { get; }
 
     /// <summary>Is given each write and command before it is sent, with the token of its connection; normally null.</summary>
@@ -48,7 +54,7 @@ internal sealed class RequestSender
     internal TimeProvider Time { get; }
 
     /// <summary>The requests whose next attempt is due.</summary>
-    internal RequestInbox Unsent { get; }
+    private RequestInbox Unsent { get; }
 
     /// <summary>The requests whose attempt has ended.</summary>
     internal RequestInbox Answered { get; }
@@ -72,6 +78,12 @@ internal sealed class RequestSender
         return pending.Reply.WaitAsync(cancelled);
     }
 
+    internal void Enqueue(PendingRequest request)
+    {
+        Admission?.OnQueued();
+        Unsent.Add(request);
+    }
+
     internal void OnEnded(ClientProtocol.IClientRequest request)
     {
         if (request is ClientProtocol.RunCommand command && command.Request.Session == _session)
@@ -83,10 +95,13 @@ internal sealed class RequestSender
         lock (_gate)
         {
             var next = Unsent.TakeAll();
-            var now = Time.GetElapsedTime(0);
+            var (now, total) = (Time.GetElapsedTime(0), 0);
+            for (var queued = next; queued is not null; queued = queued.Next) total++;
+            var sentAt = Admission?.OnSent(total) ?? default;
             for (var count = 1; next is { } request; count++)
             {
                 (next, request.Next) = (request.Next, null);
+                request.SentAt = sentAt;
                 _timeouts.Add(request);
                 if (request.BeginAttempt(now) is { } message) _batcher.Tell(Coordinator, message, request);
                 else Answered.Add(request);
@@ -101,7 +116,13 @@ internal sealed class RequestSender
         var next = Answered.TakeAll();
         lock (_gate)
         {
-            for (var ended = next; ended is not null; ended = ended.Next) _timeouts.Remove(ended);
+            for (var ended = next; ended is not null; ended = ended.Next)
+            {
+                _timeouts.Remove(ended);
+                _ended.Add(ended.SentAt);
+            }
+            Admission?.OnEnded(CollectionsMarshal.AsSpan(_ended));
+            _ended.Clear();
         }
         var time = new ReplyTime(Time.GetTimestamp());
         var now = Time.GetElapsedTime(0, time.Timestamp);

@@ -94,14 +94,6 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
         }
     }
 
-    /// <summary>Runs the command after earlier ones, unless its client has disconnected by then.</summary>
-    public async Task ExecuteAfter(Task earlier, RespCommandInfo info, RespRequest request)
-    {
-        await earlier;
-        if (request.Cancelled.IsCancellationRequested) OnFailure(new OperationCanceledException(request.Cancelled));
-        else Execute(info, request);
-    }
-
     public void OnOutcome(Outcome<Reply> outcome, long timestamp)
     {
         RespReply reply;

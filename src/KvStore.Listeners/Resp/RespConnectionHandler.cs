@@ -40,8 +40,8 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
     {
         var output = connection.Transport.Output;
         var (peer, local) = (connection.RemoteEndPoint?.ToString() ?? "?", connection.LocalEndPoint as IPEndPoint);
-        var descriptor = connection.Features.Get<IConnectionSocketFeature>()?.Socket.Handle ?? -1;
-        if (listener.Connections.TryEnter(peer, local, descriptor, Abort) is not { } session)
+        var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;
+        if (listener.Connections.TryEnter(peer, local, socket?.Handle ?? -1, Abort) is not { } session)
         {
             await Refuse(output, Full);
             return;
@@ -60,7 +60,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             session.Login.Caller = listener.Accounts.CallerAt(
                 connection.RemoteEndPoint, connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate);
             if (await listener.Accounts.Begin(session) is { } notYet) await Refuse(output, notYet);
-            else await Serve(session, input, output, gone, stopping);
+            else await Serve(session, socket, input, output, gone, stopping);
         }
         catch (Exception left)
             when (left is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
@@ -93,11 +93,15 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
     }
 
     private async Task Serve(
-        RespSession session, PipeReader input, PipeWriter output, CancellationTokenSource gone, CancellationToken stopping)
+        RespSession session, Socket? socket, PipeReader input, PipeWriter output, CancellationTokenSource gone,
+        CancellationToken stopping)
     {
         using var memory = new ConnectionMemory(limits, Time);
-        var pipeline =
-            new RespPipeline(listener.Commands, session, output, limits, memory, metrics, listener.Spaces.Gateway.Queue);
+        var gateway = listener.Spaces.Gateway;
+        var pipeline = new RespPipeline(listener.Commands, session, output, limits, memory, metrics, gateway.Queue)
+        {
+            Turns = new ConnectionTurns(gateway.Admission, gateway.Queue, socket),
+        };
         var replies = pipeline.WriteReplies(gone.Token);
         var commands = ReadCommands(session, input, pipeline, memory, gone, stopping);
         try
@@ -165,7 +169,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
                 waiting == 0 ? input.ReadAsync(gone.Token) : ReadBehind(holder!, input, waiting, gone.Token), cancelRead);
             var buffer = read.Buffer;
             if (!buffer.IsEmpty) pipeline.RetryCodes.OnInput();
-            pipeline.BeginRun(session.Activity.LastReadAt = Time.GetTimestamp());
+            pipeline.BeginRun(session.Activity.LastReadAt = Time.GetTimestamp(), buffer.Length);
             if (buffer.Length > session.Activity.UnparsedBytes)
                 session.Statistics.RecordRead(buffer.Length - session.Activity.UnparsedBytes);
             try

@@ -80,6 +80,8 @@ internal sealed class RespPipeline(
     /// </summary>
     private long _flushes;
 
+    public ConnectionTurns Turns { get; init; } = new(gate: null, ThreadPoolQueue.Instance);
+
     public RetryCodes RetryCodes { get; } = new(session);
 
     internal TimeProvider Time { get; } = session.Runtime.Time;
@@ -98,10 +100,12 @@ internal sealed class RespPipeline(
         Await(memory.Take(0, bytes + QueuedBytes, closed), closed);
 
     /// <summary>Begins the run of commands that were read at a timestamp.</summary>
-    public void BeginRun(long timestamp)
+    public void BeginRun(long timestamp, long bytes)
     {
         _runBegan = timestamp;
-        if (Volatile.Read(ref _written) == _last) _order.OnIdle();
+        var isIdle = Volatile.Read(ref _written) == _last;
+        if (isIdle) _order.OnIdle();
+        Turns.OnRead(bytes, isIdle);
     }
 
     /// <summary>Ends the run, before the reader waits or does anything slow.</summary>
@@ -121,6 +125,7 @@ internal sealed class RespPipeline(
     public ValueTask<bool> Begin(RespCommand command, bool hasMoreInput, CancellationToken closed)
     {
         if (session.IsClosing) return new(false);
+        Turns.OnCommand(hasMoreInput);
         if (session.ReplyMode >= ReplyMode.SkipsNext)
             session.ReplyMode = session.ReplyMode == ReplyMode.Skips ? ReplyMode.On : ReplyMode.Skips;
         var (known, statistics) = _recent.Find(command);
@@ -253,9 +258,10 @@ internal sealed class RespPipeline(
         var earlier = info.IsOrderedByFirstArgument && argumentBytes <= LargeBytes
             ? _order.Add(next, [CommandOrder.HashOf(command.Arguments[0].Span)], usesWholeTags: false)
             : EarlierOf(next, info, request, argumentBytes);
-        if (earlier is null) next.Execute(info, request);
-        else _ = next.ExecuteAfter(earlier, info, request);
-        return new(true);
+        var keys = Math.Max(admitted.Keys, admitted.ReplyBytes > 0 || request.Blocking is not null ? 1 : 0);
+        var started = Turns.Start(next, info, request, keys, earlier);
+        if (!started.IsCompleted) EndRun();
+        return started;
     }
 
     private async ValueTask<bool> ChangeSession(PipelinedCommand command, RespCommandInfo info, RespRequest request)

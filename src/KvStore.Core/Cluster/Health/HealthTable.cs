@@ -26,6 +26,9 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
     /// <summary>The slow nodes. The instance is replaced when they change. It may include unreachable nodes.</summary>
     public ImmutableDictionary<NodeId, SlowReason> Slow { get; private set; } = ImmutableDictionary<NodeId, SlowReason>.Empty;
 
+    /// <summary>How far the healthy nodes were behind at the last tick. A slow node gets hints instead.</summary>
+    public ReplicaLag Lag { get; private set; }
+
     /// <summary>The interval between ticks while the table is not idle.</summary>
     public TimeSpan TickInterval => slowAfter / 10;
 
@@ -64,6 +67,11 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         }
         if (_peers.Count > peers.Count) RemoveFormerMembers(peers);
         Judge(now);
+        Lag = _own.LagWith(unanswered: 0);
+        for (var i = 0; i < peers.Count; i++)
+        {
+            if (peers[i] is { IsReachable: true } peer) Lag = Lag.Worst(_peers[peer.Node].LagWith(peer.Unanswered));
+        }
     }
 
     public void OnProbeReply(NodeId from, TimeSpan sentAt, StorageHealth storage, TimeSpan now) =>

@@ -25,10 +25,13 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     /// <summary>The normal round trip is the shortest of the current and the previous period of this length.</summary>
     private static readonly TimeSpan RoundTripPeriod = TimeSpan.FromMinutes(5);
 
+    /// <summary>The same for a write to disk, whose speed changes more often.</summary>
+    private static readonly TimeSpan WritePeriod = TimeSpan.FromSeconds(30);
+
     /// <summary>The interval at which an unanswered probe is repeated, because it may have been lost.</summary>
     private static readonly TimeSpan ProbeRetry = TimeSpan.FromMilliseconds(500);
 
-    private (TimeSpan Current, TimeSpan Previous, TimeSpan Since) _shortest = (TimeSpan.MaxValue, TimeSpan.MaxValue, default);
+    private readonly RecentMinimum _roundTrip = new(RoundTripPeriod), _write = new(WritePeriod);
     private TimeSpan? _unansweredSince;
     private TimeSpan _probedAt;
     private TimeSpan _watchedUntil;
@@ -56,12 +59,10 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     /// <summary>The highest recent delay. It decays over time.</summary>
     public TimeSpan PeakDelay { get; private set; }
 
-    private bool HasRoundTrip => _shortest.Current != TimeSpan.MaxValue;
+    private bool HasRoundTrip => _roundTrip.IsKnown;
 
     /// <summary>The normal round trip; zero until it is known.</summary>
-    public TimeSpan RoundTrip => !HasRoundTrip ? TimeSpan.Zero
-        : _shortest.Current < _shortest.Previous ? _shortest.Current
-        : _shortest.Previous;
+    public TimeSpan RoundTrip => _roundTrip.Value;
 
     private TimeSpan LateAfter => (slowAfter / 10) + (RoundTrip / 2);
 
@@ -69,6 +70,9 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     private TimeSpan Memory => 4 * slowAfter;
 
     private TimeSpan LongMemory => 10 * Memory;
+
+    public ReplicaLag LagWith(int unanswered) =>
+        Reason == SlowReason.None ? new ReplicaLag(RoundTrip + _write.Value, _delay, unanswered) : default;
 
     /// <summary>Whether the verdict may change without any new request.</summary>
     public bool IsWatched(TimeSpan now) => Reason != SlowReason.None || _unansweredSince is not null || now < _watchedUntil;
@@ -97,8 +101,7 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     public void OnProbeReply(TimeSpan sentAt, StorageHealth storage, TimeSpan now)
     {
         (Storage, _unansweredSince) = (storage, null);
-        if (now - _shortest.Since >= RoundTripPeriod) _shortest = (TimeSpan.MaxValue, _shortest.Current, now);
-        if (now - sentAt < _shortest.Current) _shortest.Current = now - sentAt;
+        _roundTrip.Add(now - sentAt, now);
     }
 
     /// <summary>Restarts the wait for a probe, because this node was paused itself and may not have read the reply.</summary>
@@ -119,6 +122,7 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     public void Measure(TimeSpan elapsed, TimeSpan observed, TimeSpan typicalWrite, TimeSpan now)
     {
         var storage = Storage.WriteDelay < OutlierFactor * typicalWrite ? Storage with { WriteDelay = default } : Storage;
+        if (Storage.RecentWrite > TimeSpan.Zero) _write.Add(Storage.RecentWrite, now);
         var silence = now - _unansweredSince - RoundTrip ?? TimeSpan.Zero;
         var decay = Math.Exp(-elapsed / Memory);
         _delay = silence > storage.Delay ? silence : storage.Delay;

@@ -9,4 +9,8 @@ namespace KvStore.Core.Health;
 /// <param name="OldestRequestAt">The send time of the oldest unanswered request; null if there is none.</param>
 /// <param name="HasRefused">Whether the peer has refused a request since the last tick, as a node with a full disk does.</param>
 internal readonly record struct PeerActivity(
-    NodeId Node, ulong Process, bool IsReachable, TimeSpan? OldestRequestAt, bool HasRefused);
+    NodeId Node, ulong Process, bool IsReachable, TimeSpan? OldestRequestAt, bool HasRefused)
+{
+    /// <summary>The number of unanswered requests, counting each entry of a batch.</summary>
+    public int Unanswered { get; init; }
+}

@@ -41,6 +41,9 @@ internal sealed class PartitionRoute
     /// </summary>
     public static readonly TimeSpan ReconnectGrace = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A stalled partition's share of the requests that a node and its links can hold.</summary>
+    public const int MaxStalledCalls = 1024;
+
     /// <summary>The number of lookups after which their interval doubles, up to <see cref="MaxLookupInterval"/>.</summary>
     private const int FastLookups = 8;
 
@@ -67,6 +70,7 @@ internal sealed class PartitionRoute
     private TimeSpan _nextLookup;
     private TimeSpan _nextIdleLookup;
     private TimeSpan _activeUntil;
+    private TimeSpan _countedAt;
 
     /// <summary>The end of the <see cref="ReconnectGrace"/> after the last candidate was lost; null once one is back.</summary>
     private TimeSpan? _graceUntil;
@@ -78,6 +82,22 @@ internal sealed class PartitionRoute
     public int Waiting => _waiting.Count;
 
     public bool NeedsTick { get; private set; }
+
+    /// <summary>Whether <see cref="MaxStalledCalls"/> are open, and the oldest arrived before the given time.</summary>
+    public bool IsFullSince(TimeSpan time, TimeSpan now)
+    {
+        if (_sent.Count + _waiting.Count < MaxStalledCalls) return false;
+        DropEnded(now);
+        var oldest = _sent.TryPeek(out var head) ? head.Call : _waiting.Count > 0 ? _waiting.Peek() : null;
+        if (!(oldest?.ArrivedAt < time)) return false;
+        // One call that waits for a reserved key keeps all the ended ones behind it in the queue.
+        for (var left = _countedAt == now ? 0 : _sent.Count; left > 0; left--)
+        {
+            if (_sent.Dequeue() is var next && next.Call.IsOpen(next.Attempt)) _sent.Enqueue(next);
+        }
+        _countedAt = now;
+        return _sent.Count + _waiting.Count >= MaxStalledCalls;
+    }
 
     public void OnCall(RoutedCall call, in PartitionView view, List<RouteEffect> effects)
     {
@@ -200,10 +220,14 @@ internal sealed class PartitionRoute
     private bool IsWorthWaiting(RoutedCall call, NodeId node, in PartitionView view) =>
         view.IsHealthy(node) || (view.IsReachable(node) && call.ArrivedAt < _provableFrom && call.NeedsProof);
 
+    private void DropEnded(TimeSpan now)
+    {
+        while (_sent.TryPeek(out var head) && (!head.Call.IsOpen(head.Attempt) || head.Call.Deadline <= now)) _sent.Dequeue();
+    }
+
     private void Advance(in PartitionView view, List<RouteEffect> effects, bool releaseWaiting)
     {
-        while (_sent.TryPeek(out var head) && (!head.Call.IsOpen(head.Attempt) || head.Call.Deadline <= view.Now))
-            _sent.Dequeue();
+        DropEnded(view.Now);
         var preferred = Preferred(view);
         if (preferred is null)
             _graceUntil ??= view.Now + (view.PreferenceList.Fallbacks.IsEmpty ? TimeSpan.Zero : ReconnectGrace);

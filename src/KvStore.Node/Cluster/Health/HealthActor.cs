@@ -19,14 +19,15 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ClusterContext _node;
     private readonly CurrentHealth _current;
+    private readonly Action<ReplicaLag> _onLag;
     private readonly HealthTable _table;
     private readonly List<PeerActivity> _peers = [];
     private readonly List<NodeId> _probes = [];
     private bool _isIdle;
 
-    public HealthActor(ClusterContext node)
+    public HealthActor(ClusterContext node, Action<ReplicaLag> onLag)
     {
-        (_node, _current) = (node, node.Peers.Health);
+        (_node, _current, _onLag) = (node, node.Peers.Health, onLag);
         _table = new HealthTable(node.Self.Id, node.Settings.Timeouts.SlowNode);
         Receive<Tick>(_ => OnTick());
         Receive<Wake>(_ => OnWake());
@@ -38,7 +39,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(ClusterContext node) => LocalProps.Of(() => new HealthActor(node));
+    public static Props Props(ClusterContext node, Action<ReplicaLag> onLag) => LocalProps.Of(() => new HealthActor(node, onLag));
 
     protected override void PreStart() => OnTick();
 
@@ -73,6 +74,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         foreach (var peer in _probes) _node.Peers.Link(peer).Tell(new HealthProtocol.Probe(_node.Self.Id, now));
         _probes.Clear();
         if (_table.Slow != _current.Slow) Publish();
+        _onLag(_table.Lag);
         _isIdle = _table.IsIdle;
         Timers.StartSingleTimer(
             Tick.Instance, Tick.Instance, _isIdle ? _node.Settings.Timeouts.GossipInterval : _table.TickInterval);

@@ -85,12 +85,15 @@ internal sealed class PeerAddress(NodeId node, Address address)
         set => Volatile.Write(ref _oldestRequestTicks, value?.Ticks ?? -1);
     }
 
+    /// <summary>The number of the link's unanswered requests. Only the link's actor sets it.</summary>
+    internal int Unanswered { get; set; }
+
     /// <summary>Called by the link's actor when the peer has refused a request.</summary>
     internal void OnRefused() => Volatile.Write(ref _hasRefused, true);
 
     /// <summary>Returns the link's state for the health actor, and clears the record of refusals.</summary>
     internal PeerActivity TakeActivity(bool isReachable) =>
-        new(node, Process, isReachable, OldestRequestAt, Interlocked.Exchange(ref _hasRefused, false));
+        new(node, Process, isReachable, OldestRequestAt, Interlocked.Exchange(ref _hasRefused, false)) { Unanswered = Unanswered };
 
     /// <summary>
     /// Numbers the links to this peer in this process, from 0, so that a link never accepts replies meant for an earlier one.

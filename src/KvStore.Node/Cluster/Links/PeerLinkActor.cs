@@ -230,6 +230,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         for (var i = 0; i < _effects.Count; i++) Perform(_effects[i]);
         _effects.Clear();
         if (!_link.HasQueued) _messages.Bodies.OnDrained();
+        _peer.Unanswered = _link.Asks;
         var oldest = _peer.OldestRequestAt = _link.OldestAskAt;
         if (oldest is not null) _dispatcher.CurrentHealth.Wake();
     }

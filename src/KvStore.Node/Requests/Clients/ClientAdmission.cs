@@ -15,7 +15,8 @@ namespace KvStore.Node.Clients;
 /// </summary>
 /// <param name="accounts">Checks the credentials.</param>
 /// <param name="coordinator">The actor that runs the requests.</param>
-internal sealed class ClientAdmission(Authenticator accounts, IActorRef coordinator)
+/// <param name="newQueue">Returns the address at which one client's requests wait for their turns.</param>
+internal sealed class ClientAdmission(Authenticator accounts, IActorRef coordinator, Func<IActorRef> newQueue)
 {
     public const string PortName = "remoting";
 
@@ -46,7 +47,7 @@ internal sealed class ClientAdmission(Authenticator accounts, IActorRef coordina
         var result = given.Length > 0 ? await accounts.LogIn(caller, user, given)
             : origin.Peer.Kind == PeerKind.Node ? new LoginResult(Login.Node)
             : await accounts.LogIn(caller);
-        return (result.Login is { } login ? new GuardedCoordinator(coordinator, login, caller, accounts.Audit) : null, result);
+        return (result.Login is { } login ? new GuardedCoordinator(newQueue(), login, caller, accounts.Audit) : null, result);
     }
 
     /// <summary>

@@ -9,6 +9,7 @@ using KvStore.Core.StrongCalls;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Links;
+using KvStore.Node.Overload;
 using KvStore.Wire;
 
 namespace KvStore.Node.Routing;
@@ -39,6 +40,14 @@ internal sealed class RequestRouter(
     public void Route(ClientProtocol.ILeaderRequest request, PartitionId partition, bool isStrong, IActorRef client)
     {
         var view = ViewOf(partition);
+        // A transaction's step may be what the other calls are waiting for.
+        if (_routes[partition.Value]?.IsFullSince(view.Now - context.Timeouts.Replica, view.Now) == true
+            && request is not ClientProtocol.RunCommand { Kind: InvocationKind.TransactionStep })
+        {
+            AdmissionGate.CountRefusal();
+            client.Tell(new ClientProtocol.Busy(request.Request));
+            return;
+        }
         var deadline = request.StartBy ?? view.Now + request.Budget;
         var call = new RoutedClientCall(request, partition, client, view.Now, deadline)
         {

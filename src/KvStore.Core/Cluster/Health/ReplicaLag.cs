@@ -1,0 +1,12 @@
+namespace KvStore.Core.Health;
+
+/// <summary>The worst figures among the nodes that are reachable and not slow, including this one.</summary>
+/// <param name="Baseline">The time of a round trip and a write to disk, without queueing.</param>
+/// <param name="Delay">The delay of a probe or of a disk operation.</param>
+/// <param name="Unanswered">The number of this node's requests that one peer has not answered.</param>
+internal readonly record struct ReplicaLag(TimeSpan Baseline, TimeSpan Delay, int Unanswered)
+{
+    public ReplicaLag Worst(in ReplicaLag other) => new(
+        Baseline > other.Baseline ? Baseline : other.Baseline, Delay > other.Delay ? Delay : other.Delay,
+        Math.Max(Unanswered, other.Unanswered));
+}

@@ -1,0 +1,116 @@
+using KvStore.Core.Health;
+
+namespace KvStore.Core.Overload;
+
+/// <summary>
+/// Counts the requests that a node's ports have in flight, and adjusts their limit so that they finish within a target delay.
+/// Owned by the node's admission gate; not thread-safe.
+/// <para>Requests are counted in a young and an old generation. When the old one is dropped, its unfinished requests are
+/// <em>stalled</em>: they wait for something other than capacity, such as a reserved key or an election.</para>
+/// <para>Invariants: (1) a stalled request is neither load nor a sample of the delay, so one that is never answered leaks
+/// nothing; (2) the limit is at least <see cref="Floor"/>, except while a replica lags.</para>
+/// </summary>
+/// <param name="timeout">The request timeout.</param>
+/// <param name="ceiling">The highest limit, and the most unanswered requests at a peer that does not lag.</param>
+internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
+{
+    /// <summary>As many as one Redis connection runs at a time. Fewer would make batches small.</summary>
+    public const int Floor = 128;
+
+    public const int Initial = 2 * Floor, WhileLagging = Floor / 2;
+
+    private const int TargetsPerTimeout = 100, TargetsPerGeneration = 4;
+
+    /// <summary>A write takes up to three round trips and syncs, also in an idle cluster.</summary>
+    private const int Hops = 3;
+
+    /// <summary>A replica lags when it is behind by this many times the limit.</summary>
+    private const int LimitsBehind = 4;
+
+    private const double MaxDecrease = 0.8, MaxIncrease = 1.5;
+
+    private readonly int _ceiling = Math.Max(Initial, ceiling);
+    private Generation _young, _old;
+    private Window _window;
+    private TimeSpan _agesAt, _stalledAt, _neededAt;
+    private int _limit = Initial, _stalled;
+    private bool _isLagging;
+
+    public int Limit => _isLagging ? WhileLagging : _limit;
+
+    public int Load => _young.Open + _old.Open;
+
+    /// <summary>The mean delay above which the limit falls.</summary>
+    public TimeSpan Target { get; private set; } = timeout / TargetsPerTimeout;
+
+    public void OnSent(int count, TimeSpan now)
+    {
+        Advance(now);
+        _young.Open += count;
+        _window.Peak = Math.Max(_window.Peak, Load);
+    }
+
+    public void OnEnded(ReadOnlySpan<TimeSpan> sentAt, TimeSpan now)
+    {
+        foreach (var sent in sentAt)
+        {
+            if (sent < _old.Since)
+            {
+                _stalled = Math.Max(0, _stalled - 1);
+                continue;
+            }
+            ref var generation = ref sent < _young.Since ? ref _old : ref _young;
+            generation.Open--;
+            generation.Ended++;
+            _window.Samples++;
+            _window.Delays += now - sent;
+        }
+        Advance(now);
+    }
+
+    /// <summary>A quorum does not wait for the slowest replica, so the delay of requests does not show that it lags.</summary>
+    public void OnReplicas(in ReplicaLag replicas)
+    {
+        var target = (timeout / TargetsPerTimeout) + (Hops * replicas.Baseline);
+        Target = target < timeout / 5 ? target : timeout / 5;
+        _isLagging = replicas.Delay > 3 * Target || replicas.Unanswered - _stalled > Math.Min(_ceiling, LimitsBehind * _limit);
+    }
+
+    public void Advance(TimeSpan now)
+    {
+        if (now >= _agesAt) Age(now);
+        if (now - _window.Since >= Target) Adjust(now);
+    }
+
+    private void Age(TimeSpan now)
+    {
+        _agesAt = now + (TargetsPerGeneration * Target);
+        if (now - _stalledAt > timeout) _stalled = 0;
+        // Old requests that finish ahead of the young ones are in a queue, however long it is.
+        if (_old.Open == 0 || _old.Ended <= _young.Ended)
+        {
+            if (_old.Open > 0) (_stalled, _stalledAt) = (_stalled + _old.Open, now);
+            (_old, _young) = (_young, new Generation { Since = now });
+        }
+        _old.Ended = _young.Ended = 0;
+    }
+
+    private void Adjust(TimeSpan now)
+    {
+        // The next load may consist of costlier requests.
+        if (now - _neededAt > timeout) _limit = Initial;
+        if (2 * _window.Peak >= _limit)
+        {
+            _neededAt = now;
+            // The root damps the change, whose effect shows only in later windows.
+            var factor = _window.Samples == 0 ? 1 : Math.Sqrt(Target * _window.Samples / _window.Delays);
+            _limit = Math.Clamp((int)(_limit * Math.Clamp(factor, MaxDecrease, MaxIncrease)), Floor, _ceiling);
+        }
+        _window = new Window { Since = now, Peak = Load };
+    }
+
+    /// <summary>The requests that were sent from a time on, and how many have ended since the last aging.</summary>
+    private record struct Generation(TimeSpan Since, int Open, int Ended);
+
+    private record struct Window(TimeSpan Since, int Peak, int Samples, TimeSpan Delays);
+}

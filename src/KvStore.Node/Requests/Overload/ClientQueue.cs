@@ -1,0 +1,88 @@
+using Akka.Actor;
+using KvStore.Transport.Loop;
+using static KvStore.Wire.ClientProtocol;
+
+namespace KvStore.Node.Overload;
+
+/// <summary>
+/// The coordinator's address for one .NET client, whose requests wait here for the client's turns. They cannot stay in the
+/// socket, because pings that wait behind them would make the node look slow. Thread-safe.
+/// <para>Invariants: (1) first attempts start in order; (2) a request's deadline and budget keep running while it waits.</para>
+/// </summary>
+internal sealed class ClientQueue(IActorRef coordinator, AdmissionGate gate, IWorkQueue work) : MinimalActorRef
+{
+    /// <summary>Twice what a client has in flight by default.</summary>
+    public const int MaxWaiting = 8192;
+
+    private readonly Lock _lock = new();
+    private readonly CountedCoordinator _counted = new(coordinator, gate);
+    private readonly Queue<(IClientRequest Request, IActorRef? Client, TimeSpan Since, TimeSpan Until)> _waiting = new();
+
+    public override ActorPath Path => coordinator.Path;
+
+    public override IActorRefProvider Provider => _counted.Provider;
+
+    protected override void TellInternal(object message, IActorRef? sender)
+    {
+        if (message is not IClientRequest request) coordinator.Tell(message, sender);
+        // Refusing a repeat would leave the outcome of the earlier attempt unknown.
+        else if (request is RunCommand { IsRepeat: true } or StrongKeyRequest { IsRepeat: true }) _counted.Tell(request, sender);
+        else if (Add(request, sender) is { } wait) _ = TakeTurns(wait);
+    }
+
+    private static IClientRequest WithBudget(IClientRequest request, TimeSpan budget) => request switch
+    {
+        Get get => get with { Budget = budget },
+        Put put => put with { Budget = budget },
+        RunCommand command => command with { Budget = budget },
+        StrongKeyRequest strong => strong with { Budget = budget },
+        ListKeys list => list with { Budget = budget },
+        _ => request,
+    };
+
+    /// <summary>Starts, refuses or queues a request. Returns how long it may wait if it is the first in the queue.</summary>
+    private TimeSpan? Add(IClientRequest request, IActorRef? client)
+    {
+        lock (_lock)
+        {
+            if (_waiting.Count == 0 && gate.TryAdmitSingle()) _counted.Tell(request, client);
+            else if (_waiting.Count == MaxWaiting) Refuse(request, client);
+            else
+            {
+                var now = gate.Now;
+                // The reply must arrive before the client abandons the attempt, or the outcome is unknown to it.
+                var wait = ((request as ILeaderRequest)?.StartBy - now ?? request.Budget) * 2 / 3;
+                if (wait > gate.ShortWait) wait = gate.ShortWait;
+                _waiting.Enqueue((request, client, now, now + wait));
+                if (_waiting.Count == 1) return wait;
+            }
+            return null;
+        }
+    }
+
+    private async Task TakeTurns(TimeSpan? wait)
+    {
+        while (wait is { } within) wait = Start(await gate.Wait(1, int.MaxValue, within, work));
+    }
+
+    /// <summary>Uses a turn. Returns how long the next request may wait, or null if there is none.</summary>
+    private TimeSpan? Start(int slots)
+    {
+        lock (_lock)
+        {
+            for (var now = gate.Now; _waiting.TryPeek(out var next); _waiting.Dequeue())
+            {
+                if (next.Until <= now) Refuse(next.Request, next.Client);
+                else if (slots-- == 0) return next.Until - now;
+                else _counted.Tell(WithBudget(next.Request, next.Request.Budget - (now - next.Since)), next.Client);
+            }
+            return null;
+        }
+    }
+
+    private void Refuse(IClientRequest request, IActorRef? client)
+    {
+        AdmissionGate.CountRefusal();
+        client?.Tell(new Busy(request.Request), coordinator);
+    }
+}
