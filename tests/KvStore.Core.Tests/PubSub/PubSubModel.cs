@@ -26,6 +26,9 @@ internal sealed class PubSubModel
 
     public TimeSpan Now { get; set; }
 
+    public static Topic[] PatternsOf(Member member, Topic channel) => Array.FindAll(
+        member.Router.Patterns, pattern => channel.Kind == TopicKind.Channel && channel.Name.Span.StartsWith(pattern.Name.Span));
+
     public static Topic Channel(params byte[] name) => new(TopicKind.Channel, name);
 
     public void Join() => Members.Add(Start(new NodeId(1, (ulong)Members.Count + 1)));
@@ -44,7 +47,8 @@ internal sealed class PubSubModel
 
     /// <summary>Publishes a message whose payload is its number.</summary>
     public (int Number, long Receivers) Publish(Member member, Topic channel) =>
-        (++_lastMessage, member.Router.Forward(new Publication(channel, BitConverter.GetBytes(_lastMessage))));
+        (++_lastMessage, member.Router.Forward(
+            new Publication(channel, BitConverter.GetBytes(_lastMessage)), PatternsOf(member, channel)));
 
     public void Flush(Member member)
     {
@@ -83,7 +87,7 @@ internal sealed class PubSubModel
     }
 
     private Member Start(NodeId id) =>
-        new(id, ++_lastProcess, new PubSubRouter(_lastProcess, (pattern, name) => name.StartsWith(pattern), _options));
+        new(id, ++_lastProcess, new PubSubRouter(_lastProcess, _options));
 
     internal sealed class Member(NodeId id, ulong process, PubSubRouter router)
     {

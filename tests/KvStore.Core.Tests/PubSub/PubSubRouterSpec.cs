@@ -104,7 +104,8 @@ public sealed class PubSubRouterSpec
                 var number = model.Publish(member, channel).Number;
                 expected.AddRange(
                     from other in model.Members
-                    where member.IsLinkedTo(other) && IsConfirmedAt(other, member) && other.Router.Own.ReceiversOf(channel) > 0
+                    where member.IsLinkedTo(other) && IsConfirmedAt(other, member)
+                        && other.Router.Own.ReceiversOf(channel, PatternsOf(other, channel)) > 0
                     select (member, other, number));
                 break;
             case < 60 when model.Network.Count > 0: model.Network.RemoveAt(sent); break;

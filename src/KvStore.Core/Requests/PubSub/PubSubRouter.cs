@@ -12,14 +12,20 @@ namespace KvStore.Core.PubSub;
 /// counts.</para>
 /// </summary>
 /// <param name="process">This node's process.</param>
-/// <param name="matches">Matches patterns.</param>
 /// <param name="options">The limits and timing.</param>
-internal sealed class PubSubRouter(ulong process, PatternMatcher matches, PubSubOptions options)
+internal sealed class PubSubRouter(ulong process, PubSubOptions options)
 {
     private readonly List<Peer> _peers = [];
+    private Topic[]? _patterns;
 
     /// <summary>This node's subscriptions. Only <see cref="SetSubscribers"/> changes them.</summary>
-    public SubscriptionTable Own { get; } = new(matches);
+    public SubscriptionTable Own { get; } = new();
+
+    /// <summary>
+    /// The patterns of all nodes. Matching can take long, so the caller matches this snapshot outside its lock, and passes those
+    /// that match a channel to the methods below.
+    /// </summary>
+    public Topic[] Patterns => _patterns ??= [.. Own.Patterns.Union(_peers.SelectMany(static peer => peer.Table.Patterns))];
 
     /// <summary>The number of changes to this node's subscriptions so far.</summary>
     public long Version { get; private set; }
@@ -53,39 +59,39 @@ internal sealed class PubSubRouter(ulong process, PatternMatcher matches, PubSub
 
     public void SetSubscribers(Topic topic, int subscribers)
     {
-        Own.Set(topic, subscribers);
+        Set(Own, topic, subscribers);
         Version++;
         foreach (var peer in _peers) peer.Outbox.OnChanged(topic, Version);
     }
 
     /// <summary>Whether a message on this channel would be delivered here or sent to a peer.</summary>
-    public bool MayHaveReceivers(Topic channel)
+    public bool MayHaveReceivers(Topic channel, ReadOnlySpan<Topic> patterns = default)
     {
         foreach (var peer in _peers)
         {
-            if (peer.View.IsLinked && peer.Wants(channel)) return true;
+            if (peer.View.IsLinked && peer.Wants(channel, patterns)) return true;
         }
-        return Own.ReceiversOf(channel) > 0;
+        return Own.ReceiversOf(channel, patterns) > 0;
     }
 
     /// <summary>Whether a publisher on this channel should wait, because a peer that keeps up has a long queue.</summary>
-    public bool MustPause(Topic channel)
+    public bool MustPause(Topic channel, ReadOnlySpan<Topic> patterns = default)
     {
         foreach (var peer in _peers)
         {
-            if (peer.Outbox.QueuedBytes >= options.PauseBytes && peer.IsAwaited && peer.Wants(channel)) return true;
+            if (peer.Outbox.QueuedBytes >= options.PauseBytes && peer.IsAwaited && peer.Wants(channel, patterns)) return true;
         }
         return false;
     }
 
     /// <summary>Queues a message for the peers. Returns the number of subscriptions on reachable peers that it is for.</summary>
-    public long Forward(Publication message)
+    public long Forward(Publication message, ReadOnlySpan<Topic> patterns)
     {
         var total = 0L;
         foreach (var peer in _peers)
         {
             if (!peer.View.IsLinked) continue;
-            var receivers = peer.Table.ReceiversOf(message.Channel);
+            var receivers = peer.Table.ReceiversOf(message.Channel, patterns);
             if (receivers == 0 && peer.IsComplete) continue;
             if (!peer.Outbox.Add(message)) Dropped++;
             else if (peer.View.IsReachable) total += receivers;
@@ -101,12 +107,16 @@ internal sealed class PubSubRouter(ulong process, PatternMatcher matches, PubSub
         foreach (var view in views)
         {
             var peer = before.Find(known => known.View.Node == view.Node && known.View.Process == view.Process)
-                ?? new Peer(new PeerOutbox(process, view.Process, Own, options)) { Table = new SubscriptionTable(matches) };
+                ?? new Peer(new PeerOutbox(process, view.Process, Own, options)) { Table = new SubscriptionTable() };
             if (!view.IsLinked) Dropped += peer.Outbox.OnLinkClosed();
             peer.View = view;
             _peers.Add(peer);
         }
-        foreach (var gone in before.Except(_peers)) Dropped += gone.Outbox.OnLinkClosed();
+        foreach (var gone in before.Except(_peers))
+        {
+            Dropped += gone.Outbox.OnLinkClosed();
+            _patterns = null;
+        }
     }
 
     /// <summary>Applies a peer's batch. Returns whether to acknowledge it. If it is new, deliver its messages first.</summary>
@@ -116,8 +126,8 @@ internal sealed class PubSubRouter(ulong process, PatternMatcher matches, PubSub
         if (batch.To != process || Find(from, batch.From) is not { } peer) return false;
         isNew = batch.Number > peer.Received;
         if (!isNew) return true;
-        if (batch.StartsSnapshot) peer.Table = new SubscriptionTable(matches);
-        foreach (var (topic, subscribers) in batch.Counts) peer.Table.Set(topic, subscribers);
+        if (batch.StartsSnapshot) (peer.Table, _patterns) = (new SubscriptionTable(), null);
+        foreach (var (topic, subscribers) in batch.Counts) Set(peer.Table, topic, subscribers);
         (peer.Received, peer.IsComplete) = (batch.Number, batch.IsComplete);
         // Until it has a snapshot, the peer sends all its messages here.
         peer.Outbox.RequestSnapshot();
@@ -139,6 +149,12 @@ internal sealed class PubSubRouter(ulong process, PatternMatcher matches, PubSub
         }
     }
 
+    private void Set(SubscriptionTable table, Topic topic, int subscribers)
+    {
+        table.Set(topic, subscribers);
+        if (topic.Kind == TopicKind.Pattern) _patterns = null;
+    }
+
     private Peer? Find(NodeId node, ulong itsProcess) =>
         _peers.Find(peer => peer.View.Node == node && peer.View.Process == itsProcess);
 
@@ -158,7 +174,7 @@ internal sealed class PubSubRouter(ulong process, PatternMatcher matches, PubSub
 
         public bool IsAwaited => View.IsReachable && !outbox.IsLate;
 
-        public bool Wants(Topic channel) => !IsComplete || Table.ReceiversOf(channel) > 0;
+        public bool Wants(Topic channel, ReadOnlySpan<Topic> patterns) => !IsComplete || Table.ReceiversOf(channel, patterns) > 0;
     }
 }
 

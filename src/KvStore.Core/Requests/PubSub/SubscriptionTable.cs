@@ -1,13 +1,15 @@
 namespace KvStore.Core.PubSub;
 
 /// <summary>The number of one node's subscribers for each topic that has any. Not thread-safe.</summary>
-internal sealed class SubscriptionTable(PatternMatcher matches)
+internal sealed class SubscriptionTable
 {
     private readonly Dictionary<Topic, int> _channels = [], _patterns = [];
 
     public int Count => _channels.Count + _patterns.Count;
 
     public IEnumerable<Topic> Topics => _channels.Keys.Concat(_patterns.Keys);
+
+    public IEnumerable<Topic> Patterns => _patterns.Keys;
 
     public int SubscribersOf(Topic topic) => Part(topic).GetValueOrDefault(topic);
 
@@ -17,15 +19,11 @@ internal sealed class SubscriptionTable(PatternMatcher matches)
         else Part(topic)[topic] = subscribers;
     }
 
-    /// <summary>Returns the number of subscriptions that receive a channel's messages, including those by pattern.</summary>
-    public long ReceiversOf(Topic channel)
+    /// <summary>Returns the number of subscriptions that receive a channel's messages, given the patterns that match it.</summary>
+    public long ReceiversOf(Topic channel, ReadOnlySpan<Topic> patterns)
     {
         long receivers = _channels.Count == 0 ? 0 : SubscribersOf(channel);
-        if (channel.Kind != TopicKind.Channel) return receivers;
-        foreach (var (pattern, subscribers) in _patterns)
-        {
-            if (matches(pattern.Name.Span, channel.Name.Span)) receivers += subscribers;
-        }
+        foreach (var pattern in patterns) receivers += SubscribersOf(pattern);
         return receivers;
     }
 

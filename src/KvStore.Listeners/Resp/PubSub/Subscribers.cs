@@ -1,6 +1,5 @@
 using KvStore.Commands;
 using KvStore.Core.Accounts;
-using KvStore.Core.Identity;
 using KvStore.Core.PubSub;
 using KvStore.Listeners.Resp.Pushes;
 using KvStore.Node.PubSub;
@@ -68,7 +67,7 @@ internal sealed class Subscribers(PubSubHub hub, long maxBytes, Func<Rights, Pub
         return own.Reported(topic.Kind);
     }
 
-    public int Deliver(Publication message)
+    public int Deliver(Publication message, ReadOnlySpan<Topic> patterns)
     {
         var (channel, delivered) = (message.Channel, 0);
         lock (_lock)
@@ -79,10 +78,9 @@ internal sealed class Subscribers(PubSubHub hub, long maxBytes, Func<Rights, Pub
                     channel.Kind == TopicKind.Channel ? Message : ShardMessage, new RespReply.Bulk(channel.Name),
                     new RespReply.Bulk(message.Payload)));
             }
-            if (channel.Kind != TopicKind.Channel) return delivered;
-            foreach (var (pattern, matching) in _patterns)
+            foreach (var pattern in patterns)
             {
-                if (!GlobPattern.Matches(pattern.Name.Span, channel.Name.Span)) continue;
+                if (!_patterns.TryGetValue(pattern, out var matching)) continue;
                 delivered += Push(matching, message, EncodedPush.Of(
                     PatternMessage, new RespReply.Bulk(pattern.Name), new RespReply.Bulk(channel.Name),
                     new RespReply.Bulk(message.Payload)));

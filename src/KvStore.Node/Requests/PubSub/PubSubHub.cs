@@ -10,13 +10,16 @@ namespace KvStore.Node.PubSub;
 /// A node's entry to publish/subscribe. It guards the <see cref="PubSubRouter"/> with a lock, so that publishing costs no actor
 /// message and returns its count at once, and so that subscriptions survive a restart of the <see cref="PubSubActor"/>, which
 /// does the I/O. Without that actor the hub has no peers. Thread-safe.
-/// <para>Invariant: <see cref="Local"/> is never called under the lock, so it may call the hub under its own.</para>
+/// <para>Invariants: (1) <see cref="Local"/> is never called under the lock, so it may call the hub under its own; (2)
+/// patterns are matched under no lock, because writes publish their notifications here.</para>
 /// </summary>
 /// <param name="process">This node's process, as its links present it.</param>
-internal sealed class PubSubHub(ulong process = 0)
+/// <param name="matcher">Matches patterns; null for <see cref="GlobPattern"/>.</param>
+internal sealed class PubSubHub(ulong process = 0, PatternMatcher? matcher = null)
 {
     private readonly Lock _lock = new();
-    private readonly PubSubRouter _router = new(process, GlobPattern.Matches, new PubSubOptions());
+    private readonly PubSubRouter _router = new(process, new PubSubOptions());
+    private readonly PatternMatcher _matches = matcher ?? GlobPattern.Matches;
     private readonly Queue<(long Version, TaskCompletionSource Done)> _unconfirmed = new();
     private TaskCompletionSource? _progress;
     private IActorRef? _actor;
@@ -44,7 +47,9 @@ internal sealed class PubSubHub(ulong process = 0)
     /// </summary>
     public bool MayHaveSubscribers(ReadOnlyMemory<byte> channel)
     {
-        lock (_lock) return _router.MayHaveReceivers(new Topic(TopicKind.Channel, channel));
+        var topic = new Topic(TopicKind.Channel, channel);
+        var patterns = PatternsOf(topic);
+        lock (_lock) return _router.MayHaveReceivers(topic, patterns);
     }
 
     /// <summary>
@@ -87,7 +92,8 @@ internal sealed class PubSubHub(ulong process = 0)
     /// <summary>Returns what <see cref="Publish"/> would return for a channel now.</summary>
     public long ReceiversOf(Topic channel)
     {
-        lock (_lock) return _router.Tables.Sum(table => table.ReceiversOf(channel));
+        var patterns = PatternsOf(channel);
+        lock (_lock) return _router.Tables.Sum(table => table.ReceiversOf(channel, patterns));
     }
 
     /// <summary>Returns the number of a topic's subscribers, on all reachable nodes or only on this one.</summary>
@@ -127,7 +133,7 @@ internal sealed class PubSubHub(ulong process = 0)
         {
             if (!_router.OnBatch(from, batch, out isNew)) return false;
         }
-        foreach (var message in isNew ? batch.Messages : []) Deliver(message);
+        foreach (var message in isNew ? batch.Messages : []) Deliver(message, PatternsOf(message.Channel));
         return true;
     }
 
@@ -154,21 +160,36 @@ internal sealed class PubSubHub(ulong process = 0)
         receivers = 0;
         // No subscription has such a name, and a peer could not decode it.
         if (message.Channel.Name.Length > Topic.MaxNameBytes) return null;
+        var patterns = PatternsOf(message.Channel);
         lock (_lock)
         {
-            if (mayPause && _router.MustPause(message.Channel))
+            if (mayPause && _router.MustPause(message.Channel, patterns))
                 return (_progress ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
             _published++;
-            receivers = _router.Forward(message);
+            receivers = _router.Forward(message, patterns);
             RequestFlush();
         }
-        receivers += Deliver(message);
+        receivers += Deliver(message, patterns);
         return null;
     }
 
-    private int Deliver(Publication message)
+    /// <summary>Returns the subscribed patterns that match a channel.</summary>
+    private Topic[] PatternsOf(Topic channel)
     {
-        var delivered = Local?.Deliver(message) ?? 0;
+        if (channel.Kind != TopicKind.Channel) return [];
+        Topic[] all;
+        lock (_lock) all = _router.Patterns;
+        List<Topic>? matching = null;
+        foreach (var pattern in all)
+        {
+            if (_matches(pattern.Name.Span, channel.Name.Span)) (matching ??= []).Add(pattern);
+        }
+        return matching is null ? [] : [.. matching];
+    }
+
+    private int Deliver(Publication message, ReadOnlySpan<Topic> patterns)
+    {
+        var delivered = Local?.Deliver(message, patterns) ?? 0;
         if (delivered > 0) Interlocked.Add(ref _delivered, delivered);
         return delivered;
     }
@@ -195,5 +216,7 @@ internal sealed class PubSubHub(ulong process = 0)
 internal interface ILocalSubscribers
 {
     /// <summary>Passes a message to its subscribers without waiting. Returns the number of subscriptions that took it.</summary>
-    int Deliver(Publication message);
+    /// <param name="message">The message.</param>
+    /// <param name="patterns">The patterns that match its channel.</param>
+    int Deliver(Publication message, ReadOnlySpan<Topic> patterns);
 }
