@@ -87,6 +87,8 @@ internal sealed unsafe class MemTable
                 group[count++] = _entries.Prepare(key, InternalKey.Pack(sequence, kind), value);
             }
 
+            for (int i = 0; i < count; i++)
+                _index.Find(hashes[i], SkipList.Node.Key(group[i].Entry), out group[i].Newest);
             _entries.InsertAll(group, count);
             for (int i = 0; i < count; i++)
                 _index.Set(hashes[i], group[i].Entry);

@@ -9,7 +9,7 @@ namespace KvStore.Storage.Memory;
 /// The sorted entries of a memtable, in arena memory: a skip list (Pugh 1990) with one writer at a time and any number of
 /// lock-free readers. The memory must outlive every reader, which <see cref="MemTable"/> ensures by reference counting.
 /// <para>Invariants:
-/// 1. A linked node is never changed or removed. Only links change, each to a new node that precedes its old target.
+/// 1. An entry is never changed or removed. A forward link changes only to a new node that precedes its old target.
 /// 2. A link caches the first eight bytes of its target's key, so that most search steps do not touch the target. The writer
 ///    stores the pointer before the prefix, and a reader loads them in the opposite order. A reader that sees a half-finished
 ///    update may skip the new node, which is not yet visible to it, but never an older one.
@@ -92,9 +92,17 @@ internal sealed unsafe class SkipList
     internal void InsertAll(Insertion* insertions, int count)
     {
         Insertion** open = stackalloc Insertion*[count];
-        for (int i = 0; i < count; i++)
-            SearchCachedLevels(open[i] = insertions + i);
-        for (Insertion** end = open + count; end > open;)
+        Insertion** end = open;
+        for (Insertion* insertion = insertions; insertion < insertions + count; insertion++)
+        {
+            // Three of four nodes have one level, so most overwrites need no search.
+            if (insertion->Height == 1 && insertion->Newest != null)
+                Node.Links(insertion->Entry, 0)->Target = insertion->Newest->Previous;
+            else
+                SearchCachedLevels(*end++ = insertion);
+        }
+
+        while (end > open)
         {
             for (Insertion** at = open; at < end;)
             {
@@ -167,7 +175,7 @@ internal sealed unsafe class SkipList
         Node* node = NewNode(height, key, value, trailer);
         for (int level = 0; level < height; level++)
         {
-            LinkAfter(Node.Links(_path[level], level), node, level, prefix);
+            LinkAfter(_path[level], node, level, prefix);
             _path[level] = node;
         }
 
@@ -175,8 +183,16 @@ internal sealed unsafe class SkipList
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void LinkAfter(Link* before, Node* node, int level, ulong prefix)
+    private static void LinkAfter(Node* previous, Node* node, int level, ulong prefix)
     {
+        Link* before = Node.Links(previous, level);
+        if (level == 0)
+        {
+            node->Previous = previous;
+            if (before->Target != null)
+                before->Target->Previous = node;
+        }
+
         *Node.Links(node, level) = *before;
         Volatile.Write(ref *(nint*)&before->Target, (nint)node);
         Volatile.Write(ref before->Prefix, prefix);
@@ -266,7 +282,7 @@ internal sealed unsafe class SkipList
         for (int level = 0; level < insertion->Height; level++)
         {
             Node* before = LastBefore(Node.Links(node, level)->Target, level, insertion);
-            LinkAfter(Node.Links(before, level), node, level, insertion->Prefix);
+            LinkAfter(before, node, level, insertion->Prefix);
         }
     }
 
@@ -385,6 +401,8 @@ internal sealed unsafe class SkipList
     /// <summary>A node's header, followed in memory by its links, key and value.</summary>
     internal struct Node
     {
+        /// <summary>The node before it on the lowest level. Only the writer uses it.</summary>
+        internal Node* Previous;
         internal ulong Trailer;
         internal int ValueLength;
         internal ushort KeyLength;
@@ -409,6 +427,9 @@ internal sealed unsafe class SkipList
         internal Node* Before;
         internal int Height;
         internal int Level;
+
+        /// <summary>The newest node of the same key in the list, if the caller knows it. It is older than the entry.</summary>
+        internal Node* Newest;
     }
 
     internal struct Target
