@@ -18,6 +18,8 @@ internal static class StoreCheckpoint
                 $"{directory} exists already. Nothing was changed; give a new directory.", nameof(directory));
         TableSet tables;
         (tables, ManifestEdit whole) = catalog.Quiet(() => (catalog.PinCurrent(), catalog.Whole()));
+        // An ingested table may be newer than the last flush.
+        whole.LastSequence = tables.All.Select(table => table.LargestSequence).Append(whole.LastSequence!.Value).Max();
         try
         {
             files.CreateDirectory(directory);
