@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -19,12 +20,13 @@ internal sealed class KeyPageBuilder(ScanPosition from, int pageSize)
 
     private const int SegmentBits = HashSlot.Bits + 5;
 
-    private readonly PriorityQueue<Key, Token> _highestFirst = new(Comparer<Token>.Create((a, b) => b.CompareTo(a)));
+    /// <summary>The priority is the complement of the token, which needs no custom comparer.</summary>
+    private readonly PriorityQueue<Key, ulong> _highestFirst = new();
     private Token _lowest = new(ulong.MaxValue);
     private ScanPosition? _next;
     private long _bytes;
 
-    private Token Highest => _highestFirst.TryPeek(out _, out var token) ? token : _lowest;
+    private Token Highest => _highestFirst.TryPeek(out _, out var priority) ? new Token(~priority) : _lowest;
 
     /// <summary>Whether a key with this token can still be part of the page.</summary>
     public bool Wants(Token token) => ScanPosition.Of(token) is var position && position >= from && !(position >= _next);
@@ -32,7 +34,7 @@ internal sealed class KeyPageBuilder(ScanPosition from, int pageSize)
     /// <summary>Adds a key for which <see cref="Wants"/> is true.</summary>
     public void Add(Key key, Token token)
     {
-        _highestFirst.Enqueue(key, token);
+        _highestFirst.Enqueue(key, ~token.Value);
         _bytes += key.Length;
         if (token < _lowest)
             _lowest = token;
@@ -42,8 +44,14 @@ internal sealed class KeyPageBuilder(ScanPosition from, int pageSize)
             TruncateAt(ScanPosition.Of(Highest).First);
     }
 
-    public KeyPage Build() =>
-        new([.. _highestFirst.UnorderedItems.OrderBy(item => item.Priority).Select(item => item.Element)], _next);
+    public KeyPage Build()
+    {
+        var (keys, tokens, count) = (new Key[_highestFirst.Count], new ulong[_highestFirst.Count], 0);
+        foreach (var (key, priority) in _highestFirst.UnorderedItems)
+            (keys[count], tokens[count++]) = (key, ~priority);
+        Array.Sort(tokens, keys);
+        return new KeyPage(ImmutableCollectionsMarshal.AsImmutableArray(keys), _next);
+    }
 
     private static Token SegmentOf(Token token) => new(token.Value & ~(ulong.MaxValue >> SegmentBits));
 

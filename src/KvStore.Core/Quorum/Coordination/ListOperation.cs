@@ -95,6 +95,13 @@ internal sealed class ListOperation(
 
     private ListOutcome Merged()
     {
+        var first = _pages.Values.First();
+        if (_pages.Values.All(page => page.Next == first.Next && page.Keys.AsSpan().SequenceEqual(first.Keys.AsSpan())))
+        {
+            var agreed = ImmutableArray.CreateRange(first.Keys, static key => new ListedKey(key, true));
+            return new ListOutcome(GetResult.Done, agreed, first.Next ?? NextPartition());
+        }
+
         ScanPosition? next = null;
         foreach (var page in _pages.Values)
         {

@@ -22,6 +22,8 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
     /// <summary>Each entry of the index costs a random read, whether or not its key is listed.</summary>
     private const int MaxEntries = 1024, MaxStateBytes = 16 << 20;
 
+    private byte[] _state = [];
+
     public IWireMessage Read(LsmStore store)
     {
         try
@@ -71,13 +73,16 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
             if (!DataKeys.TryReadState(records.Key, out _, out var name)) return null;
             var token = bucket.TokenOf(name.Key);
             if (!page.Wants(token)) continue;
-            if (!TryIsLive(records.Value.ToArray(), out var isLive)) return null;
+            var state = records.Value;
+            if (state.Length > _state.Length) _state = new byte[state.Length];
+            state.CopyTo(_state);
+            if (!TryIsLive(_state.AsMemory(0, state.Length), out var isLive)) return null;
             if (isLive) page.Add(name.Key, token);
         }
         return page.Build();
     }
 
-    private bool TryIsLive(byte[] bytes, out bool isLive)
+    private bool TryIsLive(ReadOnlyMemory<byte> bytes, out bool isLive)
     {
         isLive = false;
         if (!SiblingSetCodec.TryRead(bytes, out var set)) return false;
