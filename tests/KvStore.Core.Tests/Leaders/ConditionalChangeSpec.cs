@@ -56,6 +56,16 @@ public sealed class ConditionalChangeSpec
     }
 
     [Fact]
+    public void A_restore_skips_the_read_with_more_keys_than_a_command()
+    {
+        var list = new PreferenceList(Epoch, Partition, 3, MovePhase.None, [A, B, C], [A, B, C]);
+        var call = new BatchCall(Request, new RestoreBatch([], false), TimeSpan.MaxValue) { Mandate = new Mandate(First, list) };
+        var keys = Enumerable.Range(0, ConditionalChange.MaxKeys + 1).Select(key => new BatchKey(KeyOf(key)));
+        var batch = new CommandBatch([.. keys], BucketDefinition.Default(3), [call]);
+        Assert.True(ConditionalChange.MaySkipRead(batch, list, ClusterVersion.V5, areAllHealthy: true));
+    }
+
+    [Fact]
     public void A_primary_that_lags_accepts_and_stores_only_the_changed_key()
     {
         for (var key = 0; key < 2; key++)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Placement;
 
@@ -14,7 +15,7 @@ namespace KvStore.Core.Leaders;
 /// <param name="ReadClocks">The clock that each key had before the commands ran.</param>
 internal readonly record struct ConditionalChange(ImmutableArray<KeyState> States, ImmutableArray<VersionVector> ReadClocks)
 {
-    /// <summary>Bounds the work that is repeated if the change is refused.</summary>
+    /// <summary>Bounds the work that is repeated if the change is refused. A restore has its own limit.</summary>
     public const int MaxKeys = 64;
 
     /// <summary>
@@ -29,7 +30,7 @@ internal readonly record struct ConditionalChange(ImmutableArray<KeyState> State
     {
         if (clusterVersion < ClusterVersion.V5 || batch.Mandate?.IsValidFor(list) != true || !areAllHealthy || list.IsMoving
             || list.Primaries.Length != 3 || batch.Bucket.Quorum is not { N: 3, R: <= 2, PR: <= 2 }
-            || batch.Keys.Length > MaxKeys)
+            || (batch.Keys.Length > MaxKeys && batch.Calls[0].Function is not RestoreBatch))
             return false;
         var mayChange = false;
         for (var i = 0; i < batch.Calls.Count; i++)

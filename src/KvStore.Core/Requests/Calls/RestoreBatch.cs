@@ -38,6 +38,8 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
     /// </summary>
     public uint RunId { get; init; }
 
+    public bool MayRunBeforeRead => true;
+
     public bool HasObjects => Keys.Any(static key => key.Part is not null);
 
     public static bool HasRoomFor(RestoredKey key) => key.Values.Length <= MaxValues && key.Bytes <= MaxPerKey;

@@ -20,10 +20,12 @@ internal sealed record RestoredKey(Key Key, ImmutableArray<RestoredValue> Values
     public bool IsWhole => Part is null or { IsFirst: true, IsLast: true };
 
     /// <summary>The size that the value limit applies to: that of the longest string or member.</summary>
-    public long LargestValue => Part?.Members.Longest ?? Values.DefaultIfEmpty().Max(static value => value.Bytes.Length);
+    public long LargestValue => Part?.Members.Longest
+        ?? (Values is [var only] ? only.Bytes.Length : Values.DefaultIfEmpty().Max(static value => value.Bytes.Length));
 
     /// <summary>The size of the key and all its values.</summary>
-    public long Bytes => Key.Length + Values.Sum(static value => (long)value.Bytes.Length) + (Part?.Members.Bytes ?? 0);
+    public long Bytes => Key.Length + (Part?.Members.Bytes ?? 0)
+        + (Values is [var only] ? only.Bytes.Length : Values.Sum(static value => (long)value.Bytes.Length));
 
     /// <summary>
     /// Returns the request id for writing one value. It is the same in every attempt, so readers see the value once even if two
@@ -33,7 +35,9 @@ internal sealed record RestoredKey(Key Key, ImmutableArray<RestoredValue> Values
     {
         var (bytes, expiresAt) = Values[index];
         // Equal siblings must get distinct ids. Their indexes are unsuitable, because they shift when another sibling expires.
-        var twins = Values.Take(index).Count(other => other.ExpiresAt == expiresAt && other.Bytes.Span.SequenceEqual(bytes.Span));
+        var twins = 0;
+        foreach (var other in Values.AsSpan(0, index))
+            twins += other.ExpiresAt == expiresAt && other.Bytes.Span.SequenceEqual(bytes.Span) ? 1 : 0;
         return new RequestId(
             Mix64.Fold(Mix64.Fold(StableHash.Of(Key.Span), StableHash.Of(bytes.Span)), (ulong)expiresAt) | 1, (ulong)twins + 1);
     }

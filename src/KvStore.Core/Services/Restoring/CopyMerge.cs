@@ -31,7 +31,24 @@ internal sealed class CopyMerge(
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="held">The key's state in each copy, or null.</param>
-    public IEnumerable<RestoredKey> Merge(Key key, SiblingSet?[] held)
+    public IEnumerable<RestoredKey> Merge(Key key, SiblingSet?[] held) => AgreedString(held) is not { } value
+        ? MergeAll(key, held)
+        : value.IsPast(wallMilliseconds) ? [] : [new RestoredKey(key, [value])];
+
+    /// <summary>Returns the single value of a key whose state is the same in all copies that count, as it usually is.</summary>
+    private RestoredValue? AgreedString(SiblingSet?[] held)
+    {
+        SiblingSet? agreed = null;
+        for (var i = 0; i < held.Length; i++)
+        {
+            if (!IsOfBucket(copies[i]) || (held[i] is null && !IsCompletePrimary(copies[i]))) continue;
+            if (held[i] is not { IsPlain: true, Count: 1 } state || agreed?.StateEquals(state) == false) return null;
+            agreed = state;
+        }
+        return agreed is not null && agreed.Siblings[0] is { IsTombstone: false } only ? ValueOf(only) : null;
+    }
+
+    private IEnumerable<RestoredKey> MergeAll(Key key, SiblingSet?[] held)
     {
         var all = SiblingSet.Empty;
         for (var i = 0; i < held.Length; i++)
