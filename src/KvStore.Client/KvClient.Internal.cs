@@ -49,13 +49,13 @@ public sealed partial class KvClient
             key, Transaction.Of([], [new Invocation("GET", [key.Key.Memory]), ExpiryOf(key)]), Now + _options.RequestTimeout,
             cancelled);
 
-    /// <summary>Restores a batch with one key. Returns that key's outcome, or null and the reason. Safe to retry.</summary>
+    /// <summary>Restores keys of one partition. Returns the first one's outcome, or null and the reason. Safe to retry.</summary>
     internal async Task<(RestoreOutcome? Fate, string Problem)> Restore(
         BucketName bucket, RestoreBatch batch, CancellationToken cancelled)
     {
         var call = new CommandCall(new BucketKey(bucket, batch.Keys[0].Key), RestoreCodec.Encode(batch), _options.RequestTimeout);
         var outcome = await Ask<CommandOutcome>(call with { IsRaw = true }, cancelled);
-        return (outcome.Raw.Span is [var keyOutcome] ? (RestoreOutcome)keyOutcome : null, outcome.Problem);
+        return (outcome.Raw.Span is [var keyOutcome, ..] ? (RestoreOutcome)keyOutcome : null, outcome.Problem);
     }
 
     private static Invocation ExpiryOf(BucketKey key) => new("PEXPIRETIME", [key.Key.Memory]);

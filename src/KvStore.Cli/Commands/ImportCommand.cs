@@ -135,7 +135,7 @@ internal sealed class ImportCommand
                 var cluster = new ClusterWriter(
                     client, new RetryPolicy(bulk.Timeout, context.Cancelled), start.Session, options.KeepsExisting,
                     isAdmin: account.Rights.Role == Role.Admin, context.Cancelled);
-                import = new Import(plan, ring.Buckets, cluster, folder, start);
+                import = new Import(plan, ring, cluster, folder, start);
                 await import.Run(bulk.Rate, context.Cancelled);
             }
         }

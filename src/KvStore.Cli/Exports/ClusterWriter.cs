@@ -22,14 +22,14 @@ internal sealed class ClusterWriter(
 {
     private readonly ClusterReader _reader = new(client, retries, cancelled);
 
+    /// <summary>Only an admin may send batches. They would count a value from an earlier import as written, not kept.</summary>
+    public bool MayBatch => isAdmin && !keepsExisting;
+
     /// <returns>False if the key already has a value that is kept.</returns>
     public async Task<bool> Write(BucketDefinition bucket, ImportEntry entry)
     {
         var rows = entry.Rows;
-        // The source becomes part of request ids. It is inverted so that they differ from the ids of string writes.
-        if (rows[0].Type != ObjectType.Bytes)
-            return await Restore(bucket, [rows[0]], new RestoredPart(entry.ToMembers(), ~session, entry.IsFirst, entry.IsLast));
-        if (!entry.FitsWrites(client.MaxValueBytes)) return await Restore(bucket, rows);
+        if (rows[0].Type != ObjectType.Bytes || !entry.FitsWrites(client.MaxValueBytes)) return await Restore(bucket, entry);
         if (bucket.IsStrong) return await WriteStrong(bucket, entry);
         var found = await _reader.State(bucket, rows[0].Key);
         if (found.Status == ReadStatus.WrongType) return await ReplaceObject(bucket, entry);
@@ -55,6 +55,29 @@ internal sealed class ClusterWriter(
         return true;
     }
 
+    /// <summary>Writes keys of one partition. After a failure it halves them, because their old values may be large.</summary>
+    public async Task WriteBatch(BucketName bucket, RestoreBatch batch)
+    {
+        if (batch.Keys.Length == 1) await Restore(bucket, batch);
+        else if ((await client.Restore(bucket, batch, cancelled)).Fate is null)
+        {
+            await WriteBatch(bucket, batch with { Keys = batch.Keys[..(batch.Keys.Length / 2)] });
+            await WriteBatch(bucket, batch with { Keys = batch.Keys[(batch.Keys.Length / 2)..] });
+        }
+    }
+
+    public RestoredKey KeyOf(BucketDefinition bucket, ImportEntry entry)
+    {
+        var (rows, now) = (entry.Rows, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        // The source becomes part of request ids. It is inverted so that they differ from the ids of string writes.
+        var part = rows[0].Type == ObjectType.Bytes
+            ? null
+            : new RestoredPart(entry.ToMembers(), ~session, entry.IsFirst, entry.IsLast);
+        var values = new RestoredValue[part is null ? rows.Count : 1];
+        for (var i = 0; i < values.Length; i++) values[i] = new(rows[i].Value, bucket.ExpiryOf(rows[i].ExpiresAt, now));
+        return new RestoredKey(rows[0].Key, [.. values], Version: bucket.IsStrong ? 1u : 0u) { Part = part };
+    }
+
     private async Task<bool> WriteStrong(BucketDefinition bucket, ImportEntry entry)
     {
         var row = entry.Rows[0];
@@ -70,7 +93,7 @@ internal sealed class ClusterWriter(
     /// <summary>Writes strings over an object. Only an admin may send the restore batch that does so in one step.</summary>
     private async Task<bool> ReplaceObject(BucketDefinition bucket, ImportEntry entry)
     {
-        if (isAdmin) return await Restore(bucket, entry.Rows);
+        if (isAdmin) return await Restore(bucket, entry);
         if (keepsExisting) return false;
         var key = new BucketKey(bucket.Name, entry.Rows[0].Key);
         await retries.Until(
@@ -78,14 +101,13 @@ internal sealed class ClusterWriter(
         return await Write(bucket, entry);
     }
 
-    private async Task<bool> Restore(BucketDefinition bucket, IReadOnlyList<Row> rows, RestoredPart? part = null)
+    private Task<bool> Restore(BucketDefinition bucket, ImportEntry entry) =>
+        Restore(bucket.Name, new RestoreBatch([KeyOf(bucket, entry)], !keepsExisting));
+
+    private async Task<bool> Restore(BucketName bucket, RestoreBatch batch)
     {
-        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        var values = rows.Select(row => new RestoredValue(row.Value, bucket.ExpiryOf(row.ExpiresAt, now)));
-        var batch = new RestoreBatch(
-            [new RestoredKey(rows[0].Key, [.. values], Version: bucket.IsStrong ? 1u : 0u) { Part = part }], !keepsExisting);
         var result = await retries.Until(
-            () => client.Restore(bucket.Name, batch, cancelled), written => written.Fate is null ? written.Problem : "");
+            () => client.Restore(bucket, batch, cancelled), written => written.Fate is null ? written.Problem : "");
         return result.Fate != RestoreOutcome.Kept;
     }
 }

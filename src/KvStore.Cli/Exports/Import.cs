@@ -1,6 +1,9 @@
 using System.Security.Cryptography;
 using KvStore.Cli.Output;
+using KvStore.Cli.Rows;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
+using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Exports;
 
@@ -26,9 +29,13 @@ internal sealed record ImportPosition(ulong Session, long Began, long Keys, long
 /// Writes the keys of a validated file. Invariants: (1) the session is on disk before the first write; (2) the saved progress
 /// counts only writes that the cluster has acknowledged.
 /// </summary>
-internal sealed class Import(
-    ImportPlan plan, BucketCatalogue buckets, ClusterWriter cluster, WorkFolder folder, ImportPosition start)
+internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, WorkFolder folder, ImportPosition start)
 {
+    /// <summary>The approximate memory of a key in flight, besides its bytes.</summary>
+    private const int KeyOverhead = 400;
+
+    private readonly ImportBatches _batches = new(ring, cluster.WriteBatch);
+
     public ImportPosition Place { get; private set; } = start;
 
     public async Task Run(int? rate, CancellationToken cancelled)
@@ -37,10 +44,7 @@ internal sealed class Import(
         folder.Save(Place);
         var writes = new InFlight<Written>(rate, result =>
         {
-            Place = !result.IsLast ? Place
-                : result.IsWritten ? Place with { Keys = Place.Keys + 1, Rows = Place.Rows + result.Values }
-                : result.Values == 0 ? Place with { Expired = Place.Expired + 1 }
-                : Place with { Kept = Place.Kept + 1 };
+            if (result.IsLast) Count(result);
             if (folder.IsDue) folder.Save(Place);
             if (progress.IsDue)
                 progress.Show(
@@ -48,31 +52,85 @@ internal sealed class Import(
             return Task.CompletedTask;
         });
         var (done, last) = (Place.Done, Task.FromResult(default(Written)));
+        var (group, groupBytes) = (new List<ImportEntry>(), 0L);
         foreach (var entry in plan.Entries(Place.Began).SkipWhile(entry => !entry.IsFirst || done-- > 0))
-            await writes.Start(
-                entry.Rows.Sum(row => row.Bytes), () => last = entry.IsFirst ? Write(entry) : WriteAfter(last, entry), cancelled);
+        {
+            var bytes = entry.Rows.Sum(row => row.Bytes);
+            if (IsBatched(entry, bytes))
+            {
+                group.Add(entry);
+                groupBytes += bytes + entry.Rows[0].Key.Length;
+                if (rate is not null || group.Count == ImportBatches.GroupKeys || groupBytes >= ImportBatches.GroupBytes)
+                    await StartGroup();
+                continue;
+            }
+            await StartGroup();
+            await writes.Start(bytes, () => last = entry.IsFirst ? Write(entry) : WriteAfter(last, entry), cancelled);
+        }
+        await StartGroup();
         await writes.Finish();
         folder.Finish();
+
+        async Task StartGroup()
+        {
+            if (group.Count > 0) await writes.Start(groupBytes + (KeyOverhead * group.Count), () => Write(group), cancelled);
+            (group, groupBytes) = ([], 0);
+        }
     }
 
-    private async Task<Written> Write(ImportEntry entry)
+    private void Count(Written result) => Place = Place with
     {
-        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        var living = entry.Rows.Where(row => row.ExpiresAt == 0 || row.ExpiresAt > now).ToList();
-        if (entry is { IsFirst: true, IsLast: true })
-            living.RemoveAll(row => row.Members.Count > 0 && row.Members.All(field => field.IsExpiredAt(now)));
-        var isWritten = living.Count > 0 && await cluster.Write(buckets.Find(entry.Bucket)!, entry with { Rows = living });
-        return new Written(living.Sum(row => row.Values), isWritten, entry.IsLast);
+        Keys = Place.Keys + result.Keys,
+        Rows = Place.Rows + result.Values,
+        Expired = Place.Expired + result.Expired,
+        Kept = Place.Kept + result.Kept,
+    };
+
+    /// <summary>
+    /// A resumed import must give a key the same request id, which in a batch depends on the expiry. A bucket's TTL would change
+    /// that expiry.
+    /// </summary>
+    private bool IsBatched(ImportEntry entry, long bytes) => cluster.MayBatch && plan.Keys >= ImportBatches.FromKeys
+        && entry is { IsFirst: true, IsLast: true } && bytes <= ImportBatches.MaxKeyBytes
+        && BucketOf(entry) is { IsStrong: false } bucket && bucket.ExpiryOf(0, 1) == 0;
+
+    private BucketDefinition BucketOf(ImportEntry entry) => ring.Buckets.Find(entry.Bucket)!;
+
+    private static List<Row> LivingRows(ImportEntry entry)
+    {
+        var (now, isWhole) = (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), entry is { IsFirst: true, IsLast: true });
+        return [.. entry.Rows.Where(row => (row.ExpiresAt == 0 || row.ExpiresAt > now)
+            && !(isWhole && row.Members.Count > 0 && row.Members.All(field => field.IsExpiredAt(now))))];
     }
+
+    private async Task<Written> Write(List<ImportEntry> group)
+    {
+        var (keys, values) = (new List<(BucketDefinition, RestoredKey)>(group.Count), 0L);
+        foreach (var entry in group)
+        {
+            if (LivingRows(entry) is not { Count: > 0 } living) continue;
+            keys.Add((BucketOf(entry), cluster.KeyOf(BucketOf(entry), entry with { Rows = living })));
+            foreach (var row in living) values += row.Values;
+        }
+        var written = new Written(IsLast: true, keys.Count, values, Expired: group.Count - keys.Count);
+        await _batches.Write(keys);
+        return written;
+    }
+
+    private async Task<Written> Write(ImportEntry entry) =>
+        LivingRows(entry) is not { Count: > 0 } living ? new Written(entry.IsLast, Expired: 1)
+        : await cluster.Write(BucketOf(entry), entry with { Rows = living })
+            ? new Written(entry.IsLast, Keys: 1, living.Sum(row => row.Values))
+            : new Written(entry.IsLast, Kept: 1);
 
     private async Task<Written> WriteAfter(Task<Written> earlier, ImportEntry entry)
     {
         var before = await earlier;
-        if (!before.IsWritten) return before with { IsLast = entry.IsLast };
+        if (before.Keys == 0) return before with { IsLast = entry.IsLast };
         var part = await Write(entry);
-        return part.IsWritten ? part with { Values = before.Values + part.Values } : part;
+        return part.Keys > 0 ? part with { Values = before.Values + part.Values } : part;
     }
 
-    /// <summary>The cumulative outcome for a key, up to one of its entries.</summary>
-    private readonly record struct Written(long Values, bool IsWritten, bool IsLast);
+    /// <summary>The outcome for a group of keys, or the cumulative one for a key up to one of its entries.</summary>
+    private readonly record struct Written(bool IsLast, long Keys = 0, long Values = 0, long Expired = 0, long Kept = 0);
 }

@@ -33,7 +33,14 @@ internal static class LeaderReports
     public static void OnBatch(
         this NodeAnnouncements announcements, CommandBatch batch, in PutOutcome outcome, PreferenceList preferenceList)
     {
-        if (!announcements.IsInUse || outcome.Result != RequestResult.Done) return;
+        if (outcome.Result != RequestResult.Done) return;
+        foreach (var written in batch.Keys)
+        {
+            // An import raises the same events whether it sends batches or plain writes.
+            if (written is { IsChanged: true, Content.Restored: { Part: null } })
+                announcements.Events.OnWritten(written.Name, isDelete: false, expires: written.Content.ExpiresAt != 0);
+        }
+        if (!announcements.IsInUse) return;
         var (authors, isFinal) = (AuthorsOf(batch), ReachesAllReads(outcome, batch.Bucket, preferenceList));
         for (var (index, next) = (0, 0); index < batch.Keys.Length && next < batch.States.Length; index++)
         {

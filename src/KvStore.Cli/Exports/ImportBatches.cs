@@ -1,0 +1,51 @@
+using System.Runtime.ExceptionServices;
+using System.Threading.Channels;
+using KvStore.Cli.Restoring;
+using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Cli.Exports;
+
+/// <summary>Writes the keys of a large import in restore batches, each to the leader of one partition. Thread-safe.</summary>
+/// <param name="ring">Places the keys.</param>
+/// <param name="send">Writes a batch.</param>
+internal sealed class ImportBatches(Ring ring, Func<BucketName, RestoreBatch, Task> send)
+{
+    /// <summary>A smaller import would have few keys for each partition.</summary>
+    public const int FromKeys = 1000;
+
+    /// <summary>The size of the groups of consecutive keys that are divided into batches.</summary>
+    public const int GroupKeys = 8192, GroupBytes = 4 << 20;
+
+    /// <summary>A larger key gains nothing from a batch.</summary>
+    public const int MaxKeyBytes = 16 << 10;
+
+    /// <summary>Limits the batches in flight, because the requests of clients wait behind them.</summary>
+    private readonly Channel<bool> _places = Channel.CreateBounded<bool>(16);
+
+    /// <summary>Replaces the keys. The first failure also ends the batches that have not been sent.</summary>
+    public Task Write(IEnumerable<(BucketDefinition Bucket, RestoredKey Key)> keys) => Task.WhenAll(
+        keys.GroupBy(entry => (entry.Bucket.Name, ring.PartitionOf(entry.Bucket.TokenOf(entry.Key.Key))), entry => entry.Key)
+            .SelectMany(group => BatchSender.Batches(group, replaces: true).Select(batch => Send(group.Key.Name, batch))));
+
+    private async Task Send(BucketName bucket, RestoreBatch batch)
+    {
+        try
+        {
+            await _places.Writer.WriteAsync(true);
+            await send(bucket, batch);
+            _places.Reader.TryRead(out _);
+        }
+        catch (ChannelClosedException closed)
+        {
+            ExceptionDispatchInfo.Throw(closed.InnerException!);
+        }
+        catch (Exception failure)
+        {
+            _places.Writer.TryComplete(failure);
+            throw;
+        }
+    }
+}
