@@ -259,11 +259,14 @@ internal sealed class RingLog
 
     private void Decide(Ring ring, List<RingLogEffect> effects)
     {
-        var recipients = Current!.Members.Concat(ring.Members).Select(member => member.Id).Distinct()
-            .Where(node => node != _self);
+        // The members store the ring while this node does, because requests wait while their epochs differ.
+        var (before, learned) = (Current!, new RingLogMessage.Learned(ring));
+        foreach (var member in before.Members.Where(member => member.Id != _self))
+            effects.Add(new RingLogEffect.Send(member.Id, learned));
         Learn(ring, effects);
-        foreach (var node in recipients)
-            effects.Add(new RingLogEffect.Send(node, new RingLogMessage.Learned(ring)));
+        // A new member has a link only once the ring is published.
+        foreach (var member in ring.Members.Where(member => !before.Contains(member.Id)))
+            effects.Add(new RingLogEffect.Send(member.Id, learned));
     }
 
     private void Learn(Ring ring, List<RingLogEffect> effects)

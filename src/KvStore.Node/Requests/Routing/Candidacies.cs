@@ -20,6 +20,7 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
 
     private readonly Dictionary<PartitionId, (Election Election, Queue<(IActorRef Sender, NodeId Via)> Lookups)> _partitions = [];
     private readonly List<ElectionEffect> _effects = [];
+    private readonly List<(LeaderProtocol.FindLeader Lookup, IActorRef Sender)> _early = [];
 
     /// <summary>Returns the mandate for a term, or null if this node cannot lead in it.</summary>
     public Mandate? Find(PartitionId partition, Term term) =>
@@ -38,8 +39,10 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
         }
         if (lookup.Epoch > context.Ring.Epoch)
         {
-            // The primaries may differ in that ring. The sender asks again.
-            if (sender is ReplyRef peer) context.RingOwner.Tell(new RingCommands.EpochSeen(peer.Node, lookup.Epoch));
+            // The primaries may differ in that ring. Beyond the limit, the sender asks again.
+            if (sender is not ReplyRef peer) return;
+            if (_early.Count < MaxLookups) _early.Add((lookup, sender));
+            context.RingOwner.Tell(new RingCommands.AwaitEpoch(peer.Node, lookup.Epoch), coordinator);
             return;
         }
         if (!_partitions.TryGetValue(lookup.Partition, out var known))
@@ -48,6 +51,14 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
         known.Lookups.Enqueue((sender, lookup.Via));
         known.Election.OnLookup(lookup.MinTerm, views.Of(lookup.Partition), _effects);
         Perform(lookup.Partition);
+    }
+
+    /// <summary>Handles the lookups that have arrived before their ring.</summary>
+    public void OnRing(RingEpoch epoch)
+    {
+        var due = _early.FindAll(early => early.Lookup.Epoch <= epoch);
+        _early.RemoveAll(early => early.Lookup.Epoch <= epoch);
+        foreach (var (lookup, sender) in due) OnLookup(lookup, sender);
     }
 
     public void OnPreVote(LeaderProtocol.PreVoteCast cast)

@@ -17,6 +17,7 @@ using KvStore.Node.Coordination;
 using KvStore.Node.Counting;
 using KvStore.Node.Health;
 using KvStore.Node.Leaders;
+using KvStore.Node.Membership;
 using KvStore.Node.PartitionLogs;
 using KvStore.Node.Routing;
 using KvStore.Node.Transactions;
@@ -182,6 +183,7 @@ internal sealed class CoordinatorActor : UntypedActor
             case AvailabilityChanged: _router.OnAvailabilityChanged(); break;
             case Alarm alarm: OnAlarm(alarm); break;
             case LeaderProtocol.FindLeader lookup: _candidacies.OnLookup(lookup, sender); break;
+            case CurrentRing.RingChanged changed: _candidacies.OnRing(changed.Ring.Epoch); break;
             case LeaderProtocol.PreVoteCast vote: _candidacies.OnPreVote(vote); break;
             case LeaderProtocol.TermPromised promised: _candidacies.OnPromised(promised); break;
             case ReplicaProtocol.ReplicaRefused: break; // a voter is asked again at the next lookup
