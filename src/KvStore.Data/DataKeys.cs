@@ -31,6 +31,7 @@ internal static class DataKeys
     private const byte MetaArea = 0x00;
     private const byte TreeArea = 0x01;
     private const byte HandoffArea = 0x02;
+    private const byte IngestionArea = 0x04;
     private const byte StateArea = 0x10;
     private const byte RegisterArea = 0x11;
     private const byte PageArea = 0x12;
@@ -126,6 +127,9 @@ internal static class DataKeys
 
     /// <summary>A replica's <see cref="Core.Replication.ReplicaMeta"/>, written by <see cref="ReplicaMetaCodec"/>.</summary>
     public static byte[] Meta(PartitionId partition) => InPartition(partition, MetaArea);
+
+    /// <summary>The file name of a table that is being added to the partition, bypassing the commit log.</summary>
+    public static byte[] IngestionNotice(PartitionId partition) => InPartition(partition, IngestionArea);
 
     /// <summary>A replica's hash tree. It is valid only if the clean-stop marker was present.</summary>
     public static byte[] Tree(PartitionId partition) => InPartition(partition, TreeArea);

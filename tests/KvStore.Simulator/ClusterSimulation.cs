@@ -119,6 +119,7 @@ internal static class ClusterSimulation
             ReplicaOptions = new ReplicaOptions
             {
                 SmallObjectBytes = smallBytes, FetchStepBytes = 8 * smallBytes, IndexedFromKeys = 1 + world.Fork("names").Next(3),
+                IngestedFromKeys = 1,
             },
             // A backfill takes several steps, and items expire during the faults.
             LogOptions = scenario.HasTables ? logs with { BatchBytes = 600, SweepInterval = TimeSpan.FromSeconds(5) } : logs,

@@ -46,7 +46,7 @@ public sealed class HandoffBatchActorSpec : ActorSpec
         Advance(_ring.Partitions.First(IsWaiting), MovePhase.WriteBothReadOld);
         batch.Tell(new ReplicaProtocol.ReplicaRefused(JoiningNode, Refusal.StaleEpoch, _ring.Epoch));
         var second = ExpectMsg<HandoffMessages.StoreStreamed>();
-        Assert.Equal((first.Epoch.Next(), first.Key), (second.Epoch, second.Key));
+        Assert.Equal((first.Epoch.Next(), first.States[0].Key), (second.Epoch, second.States[0].Key));
         batch.Tell(new ReplicaProtocol.ReplicaStored(JoiningNode, Durable: true));
         ExpectMsg<HandoffBatchActor.BatchStored>();
     }
@@ -89,7 +89,7 @@ public sealed class HandoffBatchActorSpec : ActorSpec
         while (offered.Count < held.Length)
         {
             var offer = ExpectMsg<HandoffMessages.StoreStreamed>();
-            offered.Add(offer.Key);
+            offered.AddRange(offer.States.Select(state => state.Key));
             batch.Tell(new ReplicaProtocol.ReplicaStored(JoiningNode, Durable: true));
         }
         ExpectMsg<HandoffBatchActor.BatchStored>();

@@ -6,6 +6,7 @@ using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
 
 namespace KvStore.Core.Replication;
@@ -438,6 +439,18 @@ internal sealed class Replica
     {
         _state.Fence.OnSaved(epoch);
         _state.Fence.Confirm(effects);
+    }
+
+    /// <summary>Whether merging a streamed state into an absent key would store it unchanged, and no call is running.</summary>
+    public bool MayIngest => Role == ReplicaRole.Primary && PendingCalls == 0 && Meta.Watermarks.IsEmpty && Origins.IsEmpty;
+
+    /// <summary>Storage has added keys that were absent. <paramref name="latest"/> has their latest timestamp.</summary>
+    public void OnIngested(
+        IReadOnlyList<(Token Token, ulong Hash)> hashes, SiblingSet latest, ReplicaTime time, List<ReplicaEffect> effects)
+    {
+        _writes.Observe(SiblingSet.Empty, latest, time);
+        _state.Tree.AddAll(hashes);
+        _state.Tree.Grow(Role, effects);
     }
 
     /// <inheritdoc cref="ReplicaState.OnFilled"/>

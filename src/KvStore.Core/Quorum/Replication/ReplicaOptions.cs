@@ -29,6 +29,9 @@ internal sealed record ReplicaOptions
     /// <summary>The number of keys from which a partition keeps an index of its keys in scan order.</summary>
     public int IndexedFromKeys { get; init; } = 65_536;
 
+    /// <summary>The number of keys from which a stream of a single batch is worth a table of its own.</summary>
+    public int IngestedFromKeys { get; init; } = 256;
+
     /// <summary>The maximum number of calls in flight; further calls are refused with <c>Busy</c>.</summary>
     public int MaxPending { get; init; } = 10_000;
 

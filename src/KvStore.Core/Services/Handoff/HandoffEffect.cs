@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 
@@ -39,6 +40,9 @@ internal abstract record HandoffEffect
     {
         /// <summary>The events that the source is known to have seen.</summary>
         public VersionVector Seen => Progress.Seen ?? VersionVector.Empty;
+
+        public IEnumerable<KeyState> States =>
+            Items.Where(static item => item.Siblings is not null).Select(static item => new KeyState(item.Key, item.Siblings!));
 
         /// <summary>Whether the key is in the range that this batch covers.</summary>
         public bool Spans(BucketKey key) =>

@@ -24,7 +24,7 @@ internal abstract record HandoffMessage(HandoffId Handoff, ulong Session)
         VersionVector Seen)
         : HandoffMessage(Handoff, Session);
 
-    /// <summary>Receiver: everything up to this batch is on its disk.</summary>
+    /// <summary>Receiver: it has written everything up to this batch.</summary>
     public sealed record Acknowledge(HandoffId Handoff, ulong Session, ulong Number) : HandoffMessage(Handoff, Session);
 
     /// <summary>Either side: aborts the handoff, because the move was cancelled or the other side is not part of it.</summary>

@@ -7,7 +7,7 @@ namespace KvStore.Core.Handoff;
 /// The receiving side of one handoff, which drives the transfer. It requests the stream and stores the batches in order. After a
 /// timeout, a lost message or a restart, it requests the stream again from the last durable key.
 /// <para>Owned by the handoff actor; not thread-safe. Its progress is stored together with the data.</para>
-/// <para>Invariants: (1) progress never runs ahead of the durable data; (2) batches are accepted in order and once each, a batch
+/// <para>Invariants: (1) saved progress is never ahead of durable data; (2) batches are accepted in order and once each, a batch
 /// starts where the previous one ended even across snapshots, and it is stored after the previous one; (3) Filled is emitted only
 /// after the last batch is durable; (4) the seen events are those of the first snapshot from which anything was stored, because
 /// its keys are not sent again.</para>
@@ -54,7 +54,10 @@ internal sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progres
         effects.Add(new HandoffEffect.StartTimer(TimerNumber, options.Timeout));
     }
 
-    /// <summary>Records that a batch and its progress are durable.</summary>
+    /// <summary>
+    /// Records that a batch and its progress are durable. For any batch but the last, it suffices that the driver has it in an
+    /// open table, and replaces this receiver if that table is lost.
+    /// </summary>
     public void OnStored(ulong session, ulong number, HandoffProgress progress, List<HandoffEffect> effects)
     {
         if (session != _session)

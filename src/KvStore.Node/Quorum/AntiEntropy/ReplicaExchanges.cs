@@ -4,6 +4,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using KvStore.Node.Disk;
+using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
@@ -20,9 +21,17 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
     private readonly Dictionary<ulong, Side> _initiated = [];
     private readonly Dictionary<(NodeId From, ulong Session), Side> _responding = [];
 
+    /// <summary>Exchanges yield to the streams of a fill.</summary>
+    public ReplicaFill? Fill { get; init; }
+
     /// <summary>Begins an exchange; <see cref="Ended"/> follows.</summary>
     public void Begin(Start start)
     {
+        if (Fill?.AwaitsStreams == true)
+        {
+            host.Publish(new Ended(new ExchangePair(host.Partition, start.Peer), true, ExchangeEnd.Busy, 0, 0));
+            return;
+        }
         var replica = host.Replica;
         var session = new ExchangeSession(replica.ConfirmedFence, replica.Tree, replica.SeenClaim, settings.Exchange);
         var side = new Side(start.Peer, start.Session)
@@ -46,7 +55,7 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
         if (!_responding.TryGetValue((step.From, step.Session), out var side))
         {
             if (step.Step is not ExchangeMessage.Open) return;
-            if (_responding.Count >= MaxResponding)
+            if (_responding.Count >= MaxResponding || Fill?.IsStreaming == true)
             {
                 Send(
                     step.From, step.Session,

@@ -1,3 +1,4 @@
+using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Wire;
@@ -22,11 +23,20 @@ internal static class HandoffMessages
     public sealed record SourceReady(ulong Generation, VersionVector Seen) : ILocalMessage;
 
     /// <summary>
-    /// Stores a key's full state from the source of a stream, with the events that the source has seen. The reply is
+    /// Merges at least one full state from the source of a stream, with the events that the source has seen. The one reply is
     /// <see cref="ReplicaProtocol.ReplicaStored"/> or <see cref="ReplicaProtocol.ReplicaRefused"/>.
     /// </summary>
     public sealed record StoreStreamed(
-        RingEpoch Epoch, PartitionId Partition, BucketKey Key, SiblingSet Set, VersionVector SeenBySource) : ILocalMessage;
+        RingEpoch Epoch, PartitionId Partition, IReadOnlyList<KeyState> States, VersionVector SeenBySource) : ILocalMessage;
+
+    /// <summary>
+    /// Adds a finished table. The replies are those of <see cref="StoreStreamed"/>. "Condition failed" means that the keys must
+    /// be merged instead.
+    /// </summary>
+    public sealed record IngestTable(PartitionId Partition, StreamedTable Table) : ILocalMessage;
+
+    /// <summary>A stream is making progress. There is no reply.</summary>
+    public sealed record BatchArrived(PartitionId Partition) : ILocalMessage;
 
     /// <summary>
     /// Records that all data of the sources is stored. <paramref name="Seen"/> covers the events that they had seen. The

@@ -44,6 +44,9 @@ internal sealed class PartitionCounts(
     private bool _isOpen;
     private bool _isSaved;
 
+    /// <summary>Whether no count exists, in memory or on disk. The first one will read all keys.</summary>
+    public bool IsUnused => !_isSaved && _counts.Count == 0 && _records.Buckets.Count == 0;
+
     private long Now => slot.Pass.Time.Now;
 
     /// <summary>Whether counts are stored with the states. Older releases would not update them.</summary>

@@ -52,6 +52,7 @@ internal sealed class ReplicaServer
     private readonly ReplicaReaping _reaping;
     private readonly ReplicaRetirement _retirement;
     private readonly ReplicaFetches _fetches;
+    private readonly ReplicaFill _fill;
     private readonly CellSources _sources;
     private PreferenceList? _primaries;
     private Requester _from;
@@ -71,7 +72,8 @@ internal sealed class ReplicaServer
         _reporter = new ReplicaReporter(partition, context.Disk, parent, events);
         _host = new ReplicaHost(
             context, partition, _driver, _disk, _calls, new ReplicaHost.Owner(Self, _timers, events, Perform, WhenOpen));
-        _exchanges = new ReplicaExchanges(_host, context.Settings.AntiEntropy);
+        _fill = new ReplicaFill(context, partition, _driver, _calls, _counts, _names);
+        _exchanges = new ReplicaExchanges(_host, context.Settings.AntiEntropy) { Fill = _fill };
         _reaping = new ReplicaReaping(_host, context.Settings.AntiEntropy);
         _retirement = new ReplicaRetirement(_host, context.Settings.AntiEntropy);
         _fetches = new ReplicaFetches(_host, context, Self, _host.WritePages);
@@ -110,7 +112,7 @@ internal sealed class ReplicaServer
 
     /// <summary>Whether handling a message may run a script or read pages. Any message can resume a waiting call.</summary>
     public bool MayBlock(object message) => _driver.HasLargeObjects() || _calls.HasLongCalls || _fetches.IsRunning
-        || message is RunBatch { Batch.MayRunLong: true } or ReplicaProtocol.AskCells or ServeCells
+        || message is RunBatch { Batch.MayRunLong: true } or ReplicaProtocol.AskCells or ServeCells or HandoffMessages.IngestTable
             or StorageProtocol.Loaded { Result.Set.Cells.IsLarge: true };
 
     /// <summary>Reads a key for <see cref="BatchProtocol.EntryReply.Stored"/>, under the current ring's epoch.</summary>
@@ -163,7 +165,9 @@ internal sealed class ReplicaServer
             case LeaderProtocol.PromiseTerm m: OnPromise(m); break;
             case ExpireOverdue: OnExpireOverdue(); break;
             case HandoffMessages.PrepareSource m: OnPrepareSource(m); break;
-            case HandoffMessages.StoreStreamed m: OnStoreStreamed(m); break;
+            case HandoffMessages.StoreStreamed m: OnStreamed(m, () => _fill.Store(m, Sender)); break;
+            case HandoffMessages.IngestTable m: OnStreamed(m, () => _fill.Ingest(m.Table, Sender)); break;
+            case HandoffMessages.BatchArrived: _fill.OnBatchArrived(); break;
             case HandoffMessages.MarkFilled m: OnMarkFilled(m); break;
             case ReplicaExchanges.Start m: OnStartExchange(m); break;
             case ReplicaProtocol.ExchangeStep step: WhenOpen(() => _exchanges.OnStep(step)); break;
@@ -222,14 +226,14 @@ internal sealed class ReplicaServer
     private void OnMint(MintReplica m)
     {
         if (!Admits(m, isWrite: true, m.Write.IsDelete)) return;
-        Replica.OnCoordinate(_calls.Add(_from), m.Epoch, m.Key, m.Write, m.FallbackFor, Now, Effects);
+        Replica.OnCoordinate(_calls.Add(_from), Renewed(m.Epoch), m.Key, m.Write, m.FallbackFor, Now, Effects);
         Perform();
     }
 
     private void OnBatch(RunBatch m)
     {
         if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && !m.Batch.MayStoreValue)) return;
-        Replica.OnBatch(_calls.Add(_from, m.Batch.MayRunLong), m.Epoch, m.Batch, Now, Effects);
+        Replica.OnBatch(_calls.Add(_from, m.Batch.MayRunLong), Renewed(m.Epoch), m.Batch, Now, Effects);
         Perform();
     }
 
@@ -237,10 +241,10 @@ internal sealed class ReplicaServer
     {
         if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && OnlyDeletes(m))) return;
         var (call, from) = (_calls.Add(_from), new Replicated(m.Term, m.Answers) { ReadClocks = m.ReadClocks });
-        if (m.Others.IsEmpty) Replica.OnMerge(call, m.Epoch, m.Key, m.Set, m.FallbackFor, Now, Effects, from);
+        if (m.Others.IsEmpty) Replica.OnMerge(call, Renewed(m.Epoch), m.Key, m.Set, m.FallbackFor, Now, Effects, from);
         else
             Replica.OnMergeMultiKey(
-                call, m.Epoch, [new KeyState(m.Key, m.Set), .. m.Others], m.FallbackFor, from, Now, Effects);
+                call, Renewed(m.Epoch), [new KeyState(m.Key, m.Set), .. m.Others], m.FallbackFor, from, Now, Effects);
         Perform();
     }
 
@@ -255,7 +259,7 @@ internal sealed class ReplicaServer
         }
         var call = _calls.Add(_from);
         if (!m.Repeats.IsEmpty || !m.RepeatedWrite.IsNone) _calls.AddRepeats(call, m);
-        Replica.OnRead(call, m.Epoch, m.Key, Now, Effects);
+        Replica.OnRead(call, Renewed(m.Epoch), m.Key, Now, Effects);
         Perform();
     }
 
@@ -372,10 +376,10 @@ internal sealed class ReplicaServer
             Reply(new HandoffMessages.SourceReady(m.Generation, Replica.Meta.Watermarks.Join(Replica.Origins)));
     }
 
-    private void OnStoreStreamed(HandoffMessages.StoreStreamed m)
+    private void OnStreamed(object request, Action store)
     {
-        if (!Admits(m, isWrite: true)) return;
-        Replica.OnStreamed(_calls.Add(_from), m.Epoch, m.Key, m.Set, m.SeenBySource, Now, Effects);
+        if (!Admits(request, isWrite: true)) return;
+        store();
         Perform();
     }
 
@@ -414,6 +418,11 @@ internal sealed class ReplicaServer
         StorageMetrics.CountBusy();
         return Refuse(Refusal.Busy);
     }
+
+    /// <summary>Returns the fence in place of an older epoch since which only other partitions have moved.</summary>
+    private RingEpoch Renewed(RingEpoch epoch) =>
+        Replica.Fence is var fence && epoch < fence && _context.Current.History!.AreEquivalent(_partition, epoch, fence)
+            ? fence : epoch;
 
     /// <summary>A state without a live value is small, and frees the space of the value that it replaces.</summary>
     private static bool OnlyDeletes(ReplicaProtocol.StoreReplica store) =>
@@ -563,7 +572,7 @@ internal sealed class ReplicaServer
             _timers.Start(ExpireOverdue.Instance, ExpireOverdue.Instance, ExpireEvery);
         }
         _reporter.Report(Replica, isReady: !_disk.HasUnsyncedMeta);
-        if (_lifecycle.IsOpen) _names.BuildIfLarge(Replica.Tree.Keys);
+        if (_lifecycle.IsOpen && Replica.Meta.IsWhole) _names.BuildIfLarge(Replica.Tree.Keys);
         if (_lifecycle.IsOpen || Replica.PendingCalls > 0) return;
         if (_lifecycle.TakeDeletion() is { } gone)
         {

@@ -63,6 +63,8 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<ReplicaProtocol.IReplicaRequest>(request => TargetOf(request).Forward(request), HasValidPartition);
         Receive<HandoffMessages.PrepareSource>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<HandoffMessages.StoreStreamed>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<HandoffMessages.IngestTable>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<HandoffMessages.BatchArrived>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<HandoffMessages.MarkFilled>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaMessages.DropCopy>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaExchanges.Start>(request => ReplicaOf(request.Partition).Forward(request));
@@ -153,12 +155,12 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// Notifies the replicas of deleted buckets or a new generation, which nothing else announces to them. During a move, the
-    /// move coordinator makes them apply the ring.
+    /// Notifies the replicas of deleted buckets or a new generation, which nothing else announces to them. During a move, they
+    /// apply each ring together, so that their fences share one sync.
     /// </summary>
     private void OnRing(Ring ring)
     {
-        if (ring.Buckets.GoneSince(_servedAt) is not null || ring.Epoch.Generation > _servedAt.Generation)
+        if (ring.IsChanging || ring.Buckets.GoneSince(_servedAt) is not null || ring.Epoch.Generation > _servedAt.Generation)
             foreach (var child in Context.GetChildren()) child.Tell(ReplicaMessages.FollowRing.Instance);
         _servedAt = ring.Epoch;
         ReleaseHeld();

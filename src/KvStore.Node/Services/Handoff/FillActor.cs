@@ -4,6 +4,7 @@ using Akka.Event;
 using KvStore.Core.Causality;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.Disk;
@@ -17,7 +18,8 @@ namespace KvStore.Node.Handoff;
 /// <summary>
 /// Receives one partition from each of its sources in turn, by performing the effects of a <see cref="HandoffReceiver"/> for
 /// each. When all data has arrived and the replica has recorded that it is complete, the actor announces this to all members. It
-/// repeats the announcement on request until the partition's next phase. A child of the handoff actor.
+/// repeats the announcement on request until the partition's next phase. A child of the handoff actor. Batches
+/// go to an <see cref="IngestionActor"/> until that stops, and then each to a <see cref="HandoffBatchActor"/>.
 /// <para>Invariants: (1) a stream's progress is written, with a sync, only after the replica has stored the data that it covers;
 /// (2) the partition is announced as filled only after the replica's record of that is as durable as the replica's writes.</para>
 /// </summary>
@@ -34,6 +36,8 @@ internal sealed class FillActor : ReceiveActor, IWithTimers
     private VersionVector _seen = VersionVector.Empty;
     private ulong _randomCounter;
     private long _writerId;
+    private IActorRef? _ingestion;
+    private bool _merges;
     private bool _isFilled;
 
     public FillActor(HandoffContext context, ReplicaProtocol.FillReplica fill, ulong random)
@@ -46,6 +50,9 @@ internal sealed class FillActor : ReceiveActor, IWithTimers
             envelope => envelope.Message.Handoff == _receiver?.Handoff);
         Receive<HandoffBatchActor.BatchStored>(OnBatchStored);
         Receive<HandoffBatchActor.BatchLost>(_ => Context.Stop(Self)); // the next request resumes from disk
+        Receive<IngestionActor.Appended>(
+            m => Do(receiver => receiver.OnStored(m.Session, m.Store.Number, m.Store.Progress, _effects)));
+        Receive<Terminated>(_ => OnIngestionEnded(), ended => ended.ActorRef.Equals(_ingestion));
         Receive<ProgressSaved>(saved => Do(receiver => receiver.OnStored(saved.Session, saved.Number, saved.Progress, _effects)),
             saved => saved.Handoff == _receiver?.Handoff);
         Receive<StreamTimer>(timer => Do(receiver => receiver.OnTimer(timer.Number, NextRandom(), _effects)));
@@ -107,7 +114,7 @@ internal sealed class FillActor : ReceiveActor, IWithTimers
                 _context.NodeOf(send.To).Tell(new NodeProtocol.HandoffEnvelope(_context.Self, send.Message));
                 break;
             case HandoffEffect.Store store:
-                Context.ActorOf(HandoffBatchActor.Props(_context, _receiver!.Session, store));
+                Store(store);
                 break;
             case HandoffEffect.StartTimer timer:
                 Timers.StartSingleTimer(nameof(StreamTimer), new StreamTimer(timer.Number), timer.Delay);
@@ -116,12 +123,33 @@ internal sealed class FillActor : ReceiveActor, IWithTimers
                 _log.Info("Partition {Partition} has arrived from node {Node}", _fill.Partition, filled.Handoff.Source);
                 Timers.CancelAll();
                 _seen = _seen.Join(filled.Seen);
+                _merges = true;
                 _sources.Dequeue();
                 NextSource();
                 break;
             default:
                 throw new UnreachableException();
         }
+    }
+
+    private void Store(HandoffEffect.Store store)
+    {
+        _context.Replicas.Tell(new HandoffMessages.BatchArrived(_fill.Partition));
+        _merges |= _ingestion is null && (_context.Ring.Value!.Level < ClusterVersion.V5
+            || (store.Progress.IsComplete && store.Items.Length < _context.ReplicaOptions.IngestedFromKeys));
+        if (_merges) Context.ActorOf(HandoffBatchActor.Props(_context, _receiver!.Session, store));
+        else
+        {
+            _ingestion ??= Context.Watch(Context.ActorOf(IngestionActor.Props(_context)));
+            _ingestion.Tell(new IngestionActor.Append(_receiver!.Session, store));
+        }
+    }
+
+    /// <summary>Requests the stream again from the progress on disk, because the open table is gone.</summary>
+    private void OnIngestionEnded()
+    {
+        _merges = true;
+        NextSource();
     }
 
     private void OnBatchStored(HandoffBatchActor.BatchStored stored)

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
@@ -14,7 +15,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Handoff;
 
 /// <summary>
-/// Stores one batch of a stream. It passes every item to the replica and then, page by page, an empty state for every other local
+/// Stores one batch of a stream. It passes its items to the replica and then, page by page, an empty state for every other local
 /// key in the batch's key range. If any item of a page is rejected, the whole page is retried, which is safe because merging is
 /// idempotent. It notifies its parent, a fill, when everything is stored, and then stops.
 /// <para>Invariants: (1) each request carries the current ring's epoch, because the replica's fence follows that ring and passes
@@ -30,21 +31,15 @@ internal sealed class HandoffBatchActor : ReceiveActor, IWithTimers
     private readonly ulong _session;
     private readonly HandoffEffect.Store _store;
     private readonly HashSet<BucketKey> _streamed = [];
-    private List<(BucketKey Key, SiblingSet Set)> _page = [];
+    private List<KeyState> _page = [];
     private BucketKey? _after;
-    private int _unanswered;
-    private bool _isRefused;
     private TimeSpan _paused;
 
     public HandoffBatchActor(HandoffContext context, ulong session, HandoffEffect.Store store)
     {
         (_context, _session, _store, _after) = (context, session, store, store.After);
-        Receive<ReplicaProtocol.ReplicaStored>(_ => OnAnswer());
-        Receive<ReplicaProtocol.ReplicaRefused>(_ =>
-        {
-            _isRefused = true;
-            OnAnswer();
-        });
+        Receive<ReplicaProtocol.ReplicaStored>(_ => NextPage());
+        Receive<ReplicaProtocol.ReplicaRefused>(_ => OnRefused());
         Receive<Retry>(_ => Offer());
         Receive<ReceiveTimeout>(_ => Context.Parent.Tell(BatchLost.Instance));
         SetReceiveTimeout(context.StoreTimeout);
@@ -57,12 +52,8 @@ internal sealed class HandoffBatchActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        foreach (var item in _store.Items)
-        {
-            if (item.Siblings is not { } set) continue;
-            _streamed.Add(item.Key);
-            _page.Add((item.Key, set));
-        }
+        _page = [.. _store.States];
+        _streamed.UnionWith(_page.Select(static state => state.Key));
         Offer();
     }
 
@@ -70,17 +61,13 @@ internal sealed class HandoffBatchActor : ReceiveActor, IWithTimers
     {
         var (ring, partition) = (_context.Ring.Value!, _store.Handoff.Partition);
         if (ring.PhaseOf(partition) != MovePhase.WriteBothReadOld) return; // the stream is stopping, and this actor with it
-        (_isRefused, _unanswered) = (false, _page.Count);
-        foreach (var (key, set) in _page)
-            _context.Replicas.Tell(new HandoffMessages.StoreStreamed(ring.Epoch, partition, key, set, _store.Seen));
-        if (_unanswered == 0) NextPage();
+        if (_page.Count == 0) NextPage();
+        else _context.Replicas.Tell(new HandoffMessages.StoreStreamed(ring.Epoch, partition, _page, _store.Seen));
     }
 
-    private void OnAnswer()
+    private void OnRefused()
     {
-        if (--_unanswered > 0) return;
-        if (!_isRefused) NextPage();
-        else if ((_paused += _context.RetryPause) < _context.StoreTimeout)
+        if ((_paused += _context.RetryPause) < _context.StoreTimeout)
             Timers.StartSingleTimer(Retry.Instance, Retry.Instance, _context.RetryPause);
         else Context.Parent.Tell(BatchLost.Instance);
     }
@@ -90,7 +77,7 @@ internal sealed class HandoffBatchActor : ReceiveActor, IWithTimers
     {
         try
         {
-            _page = [.. StoredKeys().Take(MaxPage).Select(key => (key, SiblingSet.Empty))];
+            _page = [.. StoredKeys().Take(MaxPage).Select(key => new KeyState(key, SiblingSet.Empty))];
         }
         catch (StorageException e)
         {

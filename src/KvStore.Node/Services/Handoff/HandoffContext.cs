@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Replication;
 using KvStore.Node.Disk;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
@@ -22,8 +23,7 @@ internal sealed record HandoffContext(
     NodeId Self, NodeDisk Disk, IActorRef Storage, IActorRef Replicas, CurrentRing Ring, Func<NodeId, IActorRef> NodeOf,
     IActorRef RingOwner)
 {
-    /// <summary>The bytes of cells up to which a stream carries a large object itself, instead of its digest.</summary>
-    public int MaxStreamedObjectBytes { get; init; }
+    public ReplicaOptions ReplicaOptions { get; init; } = new();
 
     public LogTable Logs { get; init; } = new();
 

@@ -145,7 +145,7 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
     /// </summary>
     private SiblingSet WithCells(BucketKey name, SiblingSet set)
     {
-        if (!set.Cells.IsLarge || set.Cells.Bytes > _context.MaxStreamedObjectBytes) return set;
+        if (!set.Cells.IsLarge || set.Cells.Bytes > _context.ReplicaOptions.MaxStreamedObjectBytes) return set;
         var cells = set.Cells.On(new StoredPages(_context.Disk.Store, _context.Self, _handoff.Partition, _snapshot), name);
         try
         {
