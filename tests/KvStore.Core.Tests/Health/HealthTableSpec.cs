@@ -22,6 +22,16 @@ public sealed class HealthTableSpec
     public HealthTableSpec() => _peers = [_b, _c];
 
     [Fact]
+    public void A_peer_lags_only_until_it_is_slow()
+    {
+        RunWithOverdueRequests();
+        _b.IsFrozen = true;
+        RunUntil(() => _table.Lag.Delay > SlowAfter / 2);
+        RunUntil(() => _table.Slow.ContainsKey(B));
+        Assert.Equal(new ReplicaLag(_c.RoundTrip, default, 0), _table.Lag);
+    }
+
+    [Fact]
     public void An_idle_cluster_sends_one_probe_to_each_peer_and_then_none()
     {
         Run(seconds: 60);

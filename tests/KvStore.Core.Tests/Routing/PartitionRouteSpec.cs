@@ -29,6 +29,23 @@ public sealed class PartitionRouteSpec
     }
 
     [Fact]
+    public void A_route_is_full_only_while_many_calls_are_open_and_one_is_old()
+    {
+        InFlightAtA();
+        var calls = Enumerable.Range(0, PartitionRoute.MaxStalledCalls).Select(_ => Call()).ToList();
+        Assert.False(IsFullAfter(0.5));
+        Assert.True(IsFullAfter(1));
+        calls.ForEach(call => call.TryEndAttempt(1));
+        Assert.False(IsFullAfter(1));
+
+        bool IsFullAfter(double seconds)
+        {
+            Tick(seconds);
+            return _route.IsFullSince(_view.Now - TimeSpan.FromSeconds(1), _view.Now);
+        }
+    }
+
+    [Fact]
     public void A_known_leader_costs_no_lookup()
     {
         InFlightAtA();

@@ -5,6 +5,9 @@ namespace KvStore.Simulator.Redis;
 /// <summary>The faults of other scenarios, while clients use the Redis listeners.</summary>
 internal static class RedisScenarios
 {
+    /// <summary>The start of the names of the scenarios that run <see cref="FloodClients"/>.</summary>
+    public const string Overload = "redis-overload";
+
     public static IReadOnlyList<Scenario> All { get; } =
     [
         With("crash", "redis-crash", "nodes are killed or lose power"),
@@ -14,6 +17,11 @@ internal static class RedisScenarios
         With("lines", "redis-lines", "connections between nodes break"),
         With("outage", "redis-outage", "all nodes lose power at once"),
         With("commands-sick", "redis-sick", "nodes stall and leaders fail over"),
+        new(Overload, "clients send more than the nodes can hold", 3, (_, _) => Task.CompletedTask) { HasRedisClients = true },
+        new($"{Overload}-sick", "clients send more than the nodes can hold, while nodes are sick", 3, Sickness.Many)
+        {
+            HasRedisClients = true,
+        },
     ];
 
     private static Scenario With(string faults, string name, string when) => new(

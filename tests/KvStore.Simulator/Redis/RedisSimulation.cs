@@ -26,9 +26,12 @@ internal sealed class RedisSimulation(World world, Scenario scenario)
 
     private async Task RunAndCheck()
     {
-        IRedisWorkload[] workloads = [new PubSubClients(_cluster), .. In(RedisCluster.Default), .. In(RedisCluster.Strong)];
+        IRedisWorkload[] workloads = scenario.Name.StartsWith(RedisScenarios.Overload, StringComparison.Ordinal)
+            ? [new FloodClients(_cluster)]
+            : [new PubSubClients(_cluster), .. In(RedisCluster.Default), .. In(RedisCluster.Strong)];
         await _cluster.Start();
         await Task.WhenAll(workloads.Select(workload => workload.Start()));
+        if (scenario.Name == RedisScenarios.Overload) _cluster.HealthySince = world.Now;
         await RunUntil(scenario.Faults(world, Nodes));
         Nodes.HealAll();
         await world.Delay(Settle);

@@ -1,0 +1,94 @@
+using KvStore.Core.Health;
+using KvStore.Core.Overload;
+
+namespace KvStore.Core.Tests.Overload;
+
+/// <summary>Unlimited demand on a cluster that finishes requests in order, at a fixed rate.</summary>
+public sealed class AdmissionLimitSpec
+{
+    private const int Ceiling = 2048;
+
+    private readonly AdmissionLimit _limit = new(TimeSpan.FromSeconds(5), Ceiling);
+    private readonly Queue<TimeSpan> _open = new();
+    private TimeSpan _now;
+
+    [Theory]
+    [InlineData(5_000)]
+    [InlineData(20_000)]
+    public void The_limit_settles_at_the_work_of_50_ms_and_costs_no_throughput(int rate)
+    {
+        Run(30_000);
+        Run(rate);
+        Assert.Equal(rate, Run(rate));
+        Assert.InRange(_limit.Limit, rate * 0.04, rate * 0.06);
+    }
+
+    [Fact]
+    public void The_limit_has_a_ceiling_and_starts_over_after_an_idle_time()
+    {
+        Run(60_000);
+        Assert.Equal(Ceiling, _limit.Limit);
+        _limit.OnEnded([.. _open], _now);
+        _limit.Advance(_now + Ms(100));
+        _limit.Advance(_now + Ms(6000));
+        Assert.Equal(AdmissionLimit.Initial, _limit.Limit);
+    }
+
+    [Fact]
+    public void A_long_queue_that_moves_is_not_mistaken_for_a_stall()
+    {
+        for (var i = 0; i < 5; i++) Run(100);
+        Assert.Equal(AdmissionLimit.Floor, _limit.Limit);
+        Assert.InRange(_open.Count, 1, AdmissionLimit.Floor);
+    }
+
+    [Fact]
+    public void A_distant_cluster_keeps_its_rate()
+    {
+        _limit.OnReplicas(new ReplicaLag(Baseline: Ms(60), default, 0));
+        Run(10_000, latency: 120);
+        Assert.Equal(10_000, Run(10_000, latency: 120));
+    }
+
+    [Fact]
+    public void Requests_that_stall_neither_keep_their_slots_nor_lower_the_limit()
+    {
+        Run(10_000, stallsEvery: 5);
+        Assert.InRange(Run(10_000, stallsEvery: 5), 9_000, 10_000);
+
+        var (load, limit) = (_limit.Load, _limit.Limit);
+        _limit.OnEnded(new TimeSpan[1000], _now + _limit.Target);
+        Assert.InRange(_limit.Load, load / 2, load);
+        Assert.InRange(_limit.Limit, limit * 0.85, Ceiling);
+    }
+
+    [Theory]
+    [InlineData(200, 0)]
+    [InlineData(0, 1500)]
+    public void A_replica_that_lags_lowers_the_limit_until_it_has_caught_up(int delay, int unanswered)
+    {
+        _limit.OnReplicas(new ReplicaLag(default, Ms(delay), unanswered));
+        Assert.Equal(AdmissionLimit.WhileLagging, _limit.Limit);
+        _limit.OnReplicas(default);
+        Assert.Equal(AdmissionLimit.Initial, _limit.Limit);
+    }
+
+    private static TimeSpan Ms(int count) => TimeSpan.FromMilliseconds(count);
+
+    /// <summary>Runs for two seconds, and returns the rate that was reached.</summary>
+    private int Run(int rate, int latency = 1, int stallsEvery = int.MaxValue)
+    {
+        var (sent, done) = (0, 0);
+        for (var ms = 0; ms < 2000; ms++, _now += Ms(1))
+        {
+            var capacity = (rate * (ms + 1) / 1000) - (rate * ms / 1000);
+            for (; capacity-- > 0 && _open.TryPeek(out var first) && _now - first >= Ms(latency); done++)
+                _limit.OnEnded([_open.Dequeue()], _now);
+            for (_limit.Advance(_now); _limit.Load < _limit.Limit; _limit.OnSent(1, _now))
+            {
+                if (++sent % stallsEvery != 0) _open.Enqueue(_now);
+            }
+        }
+        return done / 2;
+    }
+}

@@ -1,0 +1,25 @@
+using System.Net;
+
+namespace KvStore.DynamoDb.Tests;
+
+[Collection(nameof(PortNode))]
+public sealed class OverloadedPortsSpec(PortNode node)
+{
+    [Fact]
+    [Trait("Run", "Release")]
+    public async Task Writes_without_a_turn_are_refused_unapplied_while_the_status_is_served()
+    {
+        await node.Port.CreateTable("overloaded");
+        using (new FullGate(node.Node.Admission))
+        {
+            var item = node.Port.Refuse("PutItem", "{'TableName':'overloaded','Item':{'id':{'S':'a'}}}");
+            using var key = await node.Http.PutAsync("/v1/keys/overloaded", new StringContent("1"));
+
+            Assert.Equal((HttpStatusCode.ServiceUnavailable, true), (key.StatusCode, key.Headers.RetryAfter is not null));
+            Assert.StartsWith("ThrottlingException: This node is overloaded", await item, StringComparison.Ordinal);
+            Assert.Equal(HttpStatusCode.OK, (await node.Http.GetAsync("/v1/status")).StatusCode);
+        }
+        Assert.Null((await node.Port.Do("GetItem", "{'TableName':'overloaded','Key':{'id':{'S':'a'}}}"))["Item"]);
+        Assert.Equal(HttpStatusCode.NotFound, (await node.Http.GetAsync("/v1/keys/overloaded")).StatusCode);
+    }
+}

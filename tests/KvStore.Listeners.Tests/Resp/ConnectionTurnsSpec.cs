@@ -1,0 +1,40 @@
+using System.IO.Pipelines;
+using System.Net;
+using System.Net.Sockets;
+using KvStore.Listeners.Resp;
+using KvStore.Node.Overload;
+using KvStore.Transport.Loop;
+using Microsoft.AspNetCore.Connections;
+
+namespace KvStore.Listeners.Tests.Resp;
+
+public sealed class ConnectionTurnsSpec : Akka.TestKit.Xunit2.TestKit
+{
+    [Fact]
+    public async Task A_command_whose_connection_is_reset_while_it_waits_does_not_start()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var client = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await client.ConnectAsync(listener.LocalEndpoint);
+        using var socket = await listener.AcceptSocketAsync();
+        var (gate, limits) = (new AdmissionGate(Sys.Scheduler, HangGuard.Timeout, ceiling: 0), new RespLimits());
+        using var memory = new ConnectionMemory(limits);
+        using var metrics = new ListenerMetrics();
+        var pipeline =
+            new RespPipeline(TestAccounts.Table([]), TestAccounts.Session(), new Pipe().Writer, limits, memory, metrics);
+        var command = new PipelinedCommand(pipeline, "SET", RespVersion.Resp2, 0);
+
+        Task<bool> started;
+        using (new FullGate(gate))
+        {
+            started = new ConnectionTurns(gate, ThreadPoolQueue.Instance, socket)
+                .Start(command, info: null!, request: default, keys: 1, earlier: null).AsTask();
+            client.Close(timeout: 0);
+            Assert.True(socket.Poll(HangGuard.Timeout, SelectMode.SelectError));
+        }
+
+        await Assert.ThrowsAsync<ConnectionAbortedException>(() => started);
+        Assert.Throws<ConnectionAbortedException>(() => command.TakeReply());
+    }
+}
