@@ -37,6 +37,9 @@ internal static class Program
         new(
             "journal", "the Akka.Persistence plugins beside Akka.Persistence.Sql on PostgreSQL: writes, recovery, live queries",
             Journals.JournalBenchmark.Run),
+        new(
+            "overload", "40,000 writes in flight in each policy: rate, errors, elections, and the latency of another client",
+            Overload.OverloadBenchmark.Run),
         new("tables", "one SSTable: build, point reads, scans", Engine.TablesCommand.Run),
         new(
             "core", "the protocols by themselves: cost of exchanges, gossip of up to 1,000 nodes, the codec",
@@ -55,6 +58,8 @@ internal static class Program
             return Cost.CostBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Capacity.CapacityBenchmark.ChildCommand, _, ..])
             return Capacity.CapacityBenchmark.RunChild(arguments[1], arguments[2..]);
+        if (arguments is [Overload.OverloadBenchmark.ChildCommand, _, ..])
+            return Overload.OverloadBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Journals.JournalWorker.Command, _, _])
             return Journals.JournalWorker.Run(arguments[1..]);
         var chosen = Benchmarks.FirstOrDefault(benchmark => benchmark.Name == arguments.FirstOrDefault());
