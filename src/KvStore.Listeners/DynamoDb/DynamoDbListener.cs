@@ -28,7 +28,7 @@ internal sealed class DynamoDbListener : IRequestGuard
     private readonly LoginPort _port;
     private readonly DynamoDbApi _api;
     private readonly AdmissionGate _admission;
-    private readonly IWorkQueue? _loop;
+    private readonly EventLoop? _loop;
 
     private DynamoDbListener(KvNode node, DynamoDbListenerSettings settings, DynamoDbMetrics metrics)
     {

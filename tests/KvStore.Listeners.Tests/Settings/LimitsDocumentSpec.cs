@@ -10,10 +10,12 @@ using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Core.Overload;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.PubSub;
 using KvStore.Core.Replication;
+using KvStore.Core.Routing;
 using KvStore.Core.Transactions;
 using KvStore.Data.Backups;
 using KvStore.Listeners.Http;
@@ -30,6 +32,7 @@ using KvStore.Listeners.Resp.Tracking;
 using KvStore.Listeners.Security;
 using KvStore.Node.Accounts;
 using KvStore.Node.Announcements;
+using KvStore.Node.Overload;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -118,6 +121,12 @@ public sealed class LimitsDocumentSpec
         ("partitions", $"{Number(PartitionId.MaxCount)}, at least {Number(Ring.MinPartitions)}", "the node does not start"),
         ("buckets", Number(BucketCatalogue.MaxBuckets), "an error. Drop one first"),
         ("bucket name", $"{Number(BucketName.MaxLength)} characters", Error),
+        ("requests that a node's ports have in flight",
+            $"{AdmissionLimit.WhileLagging} to {Number(Default("links.requests-per-peer") / 2)}, by the measured delay",
+            "further ones [wait for a turn](../operations/sizing.md#overload)"),
+        ("requests of one .NET client that wait for a turn", Number(ClientQueue.MaxWaiting), "`Busy`, or `NotDone` for writes"),
+        ("a node's writes and commands at a partition that has stalled for 1 s", Number(PartitionRoute.MaxStalledCalls),
+            "`BUSY`"),
         ("concurrent requests on a node",
             $"{Number(Default("limits.requests-in-flight"))} (`kv-store.limits.requests-in-flight`)", "`BUSY`"),
         ("command replies that a node keeps for retries, per partition",
