@@ -40,6 +40,7 @@ internal static class Program
         new(
             "overload", "40,000 writes in flight in each policy: rate, errors, elections, and the latency of another client",
             Overload.OverloadBenchmark.Run),
+        new("bulk", "loading, listing, moving and restoring a million keys, beside 0.3.0", Bulk.BulkBenchmark.Run),
         new("tables", "one SSTable: build, point reads, scans", Engine.TablesCommand.Run),
         new(
             "core", "the protocols by themselves: cost of exchanges, gossip of up to 1,000 nodes, the codec",
@@ -60,6 +61,8 @@ internal static class Program
             return Capacity.CapacityBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Overload.OverloadBenchmark.ChildCommand, _, ..])
             return Overload.OverloadBenchmark.RunChild(arguments[1], arguments[2..]);
+        if (arguments is [Bulk.BulkBenchmark.ChildCommand, _, ..])
+            return Bulk.BulkBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Journals.JournalWorker.Command, _, _])
             return Journals.JournalWorker.Run(arguments[1..]);
         var chosen = Benchmarks.FirstOrDefault(benchmark => benchmark.Name == arguments.FirstOrDefault());
