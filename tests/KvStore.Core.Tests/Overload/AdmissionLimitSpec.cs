@@ -56,10 +56,10 @@ public sealed class AdmissionLimitSpec
         Run(10_000, stallsEvery: 5);
         Assert.InRange(Run(10_000, stallsEvery: 5), 9_000, 10_000);
 
-        var (load, limit) = (_limit.Load, _limit.Limit);
+        _limit.Advance(_now += _limit.Target);
+        var before = (_limit.Load, _limit.Limit);
         _limit.OnEnded(new TimeSpan[1000], _now + _limit.Target);
-        Assert.InRange(_limit.Load, load / 2, load);
-        Assert.InRange(_limit.Limit, limit * 0.85, Ceiling);
+        Assert.Equal(before, (_limit.Load, _limit.Limit));
     }
 
     [Theory]

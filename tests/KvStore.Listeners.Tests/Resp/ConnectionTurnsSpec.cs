@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Listeners.Tests.Resp;
 
-public sealed class ConnectionTurnsSpec : Akka.TestKit.Xunit2.TestKit
+public sealed class ConnectionTurnsSpec : ActorSpec
 {
     [Fact]
     public async Task A_command_whose_connection_is_reset_while_it_waits_does_not_start()

@@ -1,5 +1,6 @@
 using KvStore.Client;
 using KvStore.Simulator.Applications;
+using KvStore.TestSupport.InProcess;
 
 namespace KvStore.Simulator.Tests.Applications;
 

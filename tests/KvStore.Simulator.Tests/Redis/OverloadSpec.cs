@@ -2,6 +2,7 @@ using KvStore.Core.Overload;
 using KvStore.Node.Overload;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Scenarios;
+using KvStore.TestSupport.InProcess;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
 
 namespace KvStore.Simulator.Tests.Redis;

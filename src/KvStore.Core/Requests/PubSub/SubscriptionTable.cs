@@ -19,7 +19,7 @@ internal sealed class SubscriptionTable
         else Part(topic)[topic] = subscribers;
     }
 
-    /// <summary>Returns the number of subscriptions that receive a channel's messages, given the patterns that match it.</summary>
+    /// <summary>Counts the subscriptions that receive a channel's messages, given the patterns that match it.</summary>
     public long ReceiversOf(Topic channel, ReadOnlySpan<Topic> patterns)
     {
         long receivers = _channels.Count == 0 ? 0 : SubscribersOf(channel);

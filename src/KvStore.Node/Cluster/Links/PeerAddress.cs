@@ -93,7 +93,10 @@ internal sealed class PeerAddress(NodeId node, Address address)
 
     /// <summary>Returns the link's state for the health actor, and clears the record of refusals.</summary>
     internal PeerActivity TakeActivity(bool isReachable) =>
-        new(node, Process, isReachable, OldestRequestAt, Interlocked.Exchange(ref _hasRefused, false)) { Unanswered = Unanswered };
+        new(node, Process, isReachable, OldestRequestAt, Interlocked.Exchange(ref _hasRefused, false))
+        {
+            Unanswered = Unanswered,
+        };
 
     /// <summary>
     /// Numbers the links to this peer in this process, from 0, so that a link never accepts replies meant for an earlier one.
