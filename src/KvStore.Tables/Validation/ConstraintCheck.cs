@@ -16,16 +16,15 @@ internal sealed class ConstraintCheck
 
     private readonly List<string> _errors = [];
 
+    /// <summary>The way to the current value. Only a violation pays for its text.</summary>
+    private readonly List<Step> _path = [];
+
     /// <exception cref="TableException">A constraint is violated.</exception>
     public static void Run(Shape shape, JsonElement json)
     {
-        // Only a request that has failed pays for the paths that the messages need.
         var check = new ConstraintCheck();
-        check.Visit(shape, json, path: null);
-        if (check._errors.Count == 0) return;
-        check._errors.Clear();
-        check.Visit(shape, json, path: "");
-        throw Failure(check._errors);
+        check.Visit(shape, json);
+        if (check._errors.Count > 0) throw Failure(check._errors);
     }
 
     /// <summary>Returns the error for one violated constraint.</summary>
@@ -37,66 +36,79 @@ internal sealed class ConstraintCheck
     private static TableException Failure(List<string> errors) => TableException.Validation(
         $"{errors.Count} validation error{(errors.Count > 1 ? "s" : "")} detected: {string.Join("; ", errors)}");
 
-    private static string Violation(string? value, string? path, string constraint) =>
+    private static string Violation(string? value, string path, string constraint) =>
         $"Value {(value is null ? "null" : $"'{value}'")} at '{path}' failed to satisfy constraint: {constraint}";
 
-    private void Visit(Shape shape, JsonElement? member, string? path)
+    private void Visit(Shape shape, JsonElement? member, Step step)
+    {
+        _path.Add(step);
+        Visit(shape, member);
+        _path.RemoveAt(_path.Count - 1);
+    }
+
+    private void Visit(Shape shape, JsonElement? member)
     {
         if (!shape.IsConstrained || _errors.Count == MaxErrors) return;
         if (member is not { ValueKind: not JsonValueKind.Null } json)
         {
-            if (shape.IsRequired) Add(null, path, "Member must not be null");
+            if (shape.IsRequired) Add(null, "Member must not be null");
             return;
         }
         switch (shape.Kind)
         {
             case ShapeKind.String:
-                CheckText(shape, json, path);
+                CheckText(shape, json);
                 break;
             case ShapeKind.Integer or ShapeKind.Long:
-                CheckBounds(shape, json, path, "value", json.AsInteger());
+                CheckBounds(shape, json, "value", json.AsInteger());
                 break;
             case ShapeKind.List:
-                CheckBounds(shape, json, path, "length", json.GetArrayLength());
+                CheckBounds(shape, json, "length", json.GetArrayLength());
                 var position = 0;
                 foreach (var element in json.EnumerateArray())
-                    Visit(shape.Element!, element, path is null ? null : $"{path}.{++position}.member");
+                    Visit(shape.Element!, element, new Step(Position: ++position));
                 break;
             case ShapeKind.Map:
-                CheckBounds(shape, json, path, "length", json.GetPropertyCount());
+                CheckBounds(shape, json, "length", json.GetPropertyCount());
                 foreach (var entry in json.EnumerateObject())
-                    Visit(shape.Element!, entry.Value, path is null ? null : $"{path}.{entry.Name}.member");
+                    Visit(shape.Element!, entry.Value, new Step(Entry: entry));
                 break;
             case ShapeKind.Structure:
                 foreach (var (name, inner) in shape.Members)
                 {
-                    if (inner.IsConstrained) Visit(inner, json.Member(name), PathOf(path, name));
+                    if (inner.IsConstrained) Visit(inner, json.Member(name), new Step(Member: name));
                 }
                 break;
         }
     }
 
-    private static string? PathOf(string? parent, string member) =>
-        parent is null ? null : $"{parent}{(parent.Length > 0 ? "." : "")}{char.ToLowerInvariant(member[0])}{member[1..]}";
-
-    private void CheckText(Shape shape, JsonElement json, string? path)
+    private void CheckText(Shape shape, JsonElement json)
     {
         var text = shape.AllowsArn ? TableNames.Resolve(json.GetString()!) : json.GetString()!;
-        if (shape.IsName && !IsName(text)) Add(json, path, NamePattern);
-        CheckBounds(shape, json, path, "length", text.Length);
+        if (shape.IsName && !IsName(text)) Add(json, NamePattern);
+        CheckBounds(shape, json, "length", text.Length);
         if (shape.Choices is { } choices && !choices.Contains(text))
-            Add(json, path, $"Member must satisfy enum value set: [{string.Join(", ", choices)}]");
+            Add(json, $"Member must satisfy enum value set: [{string.Join(", ", choices)}]");
     }
 
-    private void CheckBounds(Shape shape, JsonElement json, string? path, string measure, long actual)
+    private void CheckBounds(Shape shape, JsonElement json, string measure, long actual)
     {
         var (min, max) = shape.Bounds;
-        if (actual < min) Add(json, path, $"Member must have {measure} greater than or equal to {min}");
-        if (actual > max) Add(json, path, $"Member must have {measure} less than or equal to {max}");
+        if (actual < min) Add(json, $"Member must have {measure} greater than or equal to {min}");
+        if (actual > max) Add(json, $"Member must have {measure} less than or equal to {max}");
     }
 
-    private void Add(JsonElement? value, string? path, string constraint)
+    private void Add(JsonElement? value, string constraint)
     {
-        if (_errors.Count < MaxErrors) _errors.Add(Violation(value?.Describe(), path, constraint));
+        if (_errors.Count < MaxErrors) _errors.Add(Violation(value?.Describe(), string.Join('.', _path), constraint));
+    }
+
+    /// <summary>A member of a structure, a position in a list, or an entry of a map.</summary>
+    private readonly record struct Step(string? Member = null, int Position = 0, JsonProperty Entry = default)
+    {
+        public override string ToString() =>
+            Member is not null ? $"{char.ToLowerInvariant(Member[0])}{Member[1..]}"
+            : Position > 0 ? $"{Position}.member"
+            : $"{RequestJson.Quote(Entry.Utf8Name())}.member";
     }
 }

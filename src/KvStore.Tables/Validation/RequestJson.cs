@@ -12,6 +12,9 @@ internal static class RequestJson
     /// <summary>Enough for any valid request: a level of a value takes two levels of JSON. It bounds all recursion.</summary>
     private const int MaxDepth = (2 * ItemLimits.NestingLevels) + 16;
 
+    /// <summary>A message quotes about this much of a value.</summary>
+    public const int MaxQuoted = 16 * 1024;
+
     /// <summary>Returns a document that refers to <paramref name="body"/>. Parsed requests refer to neither.</summary>
     /// <exception cref="TableException">The body is not a JSON object of valid Unicode, or is nested too deeply.</exception>
     public static JsonDocument Parse(ReadOnlyMemory<byte> body)
@@ -85,13 +88,17 @@ internal static class RequestJson
         return raw.Contains((byte)'\\') ? Encoding.UTF8.GetBytes(property.Name) : raw;
     }
 
-    /// <summary>Returns a value as DynamoDB's messages show it.</summary>
+    /// <summary>Returns a value as DynamoDB's messages show it. A long one is cut.</summary>
     public static string Describe(this JsonElement json) => json.ValueKind switch
     {
-        JsonValueKind.String => json.GetString()!,
-        JsonValueKind.Array => $"[{string.Join(", ", json.EnumerateArray().Select(Describe))}]",
-        _ => json.GetRawText(),
+        JsonValueKind.String => Quote(json.Utf8Text()),
+        JsonValueKind.Array when JsonMarshal.GetRawUtf8Value(json).Length <= MaxQuoted =>
+            $"[{string.Join(", ", json.EnumerateArray().Select(Describe))}]",
+        _ => Quote(JsonMarshal.GetRawUtf8Value(json)),
     };
+
+    public static string Quote(ReadOnlySpan<byte> text) =>
+        text.Length <= MaxQuoted ? Encoding.UTF8.GetString(text) : $"{Encoding.UTF8.GetString(text[..MaxQuoted])}...";
 
     /// <summary>Checks the syntax at any depth, and that no escape is half of a surrogate pair.</summary>
     private static void CheckTokens(ReadOnlySpan<byte> bytes)
