@@ -1,8 +1,8 @@
 namespace KvStore.Parsers;
 
 /// <summary>
-/// Checks the contract of every parser: any input is either parsed or rejected in the documented way, and uses memory in
-/// proportion to its size.
+/// Checks the contract of every parser: any input is either parsed or rejected in the documented way, and uses time and
+/// memory in proportion to its size.
 /// </summary>
 internal static class ParserFuzzer
 {
@@ -54,9 +54,20 @@ internal static class ParserFuzzer
         Assert.True(
             taken > Inputs / 100 && refused > Inputs / 100,
             $"Of {Inputs} inputs {taken} were read and {refused} refused: they try too little.");
+        InputGrowth.CheckMutations(valid, input =>
+        {
+            try
+            {
+                read(input);
+            }
+            catch (TRefusal)
+            {
+                // A refusal has the same limits.
+            }
+        });
     }
 
-    /// <summary>Checks that an input of ten times the usual size takes no more than about ten times the memory.</summary>
+    /// <summary>Checks that an input of ten times the usual size takes about ten times the memory and work.</summary>
     /// <param name="usual">The usual input size, in the parser's own unit.</param>
     /// <param name="inputOf">Creates a valid input of a given size.</param>
     /// <param name="read">Parses the input.</param>
@@ -72,6 +83,7 @@ internal static class ParserFuzzer
         // Lists grow by doubling, so the two sizes may differ by one extra doubling. A background collection adds up to 8 KB.
         Assert.True(
             byTen <= 20 * byOne + (12 << 10), $"Ten times the input takes {byTen} bytes of memory, and the usual one {byOne}.");
+        if (InputGrowth.Compare(() => read(one), () => read(ten), 10 * usual) is { } costs) Assert.Fail(costs);
     }
 
     private sealed class Never : Exception;
