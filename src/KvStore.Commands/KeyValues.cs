@@ -32,7 +32,7 @@ internal sealed class KeyValues
     internal ScriptTimeBudget Effort { get => field ??= new ScriptTimeBudget(); private init; }
 
     /// <summary>Shared with all drafts.</summary>
-    internal WorkBudget Work { get => field ??= new WorkBudget(); private init; }
+    internal WorkBudget Work { get => field ??= new WorkBudget(); init; }
 
     /// <summary>The total bytes of all values written, including those that were overwritten since.</summary>
     internal long BytesPut { get; private set; }

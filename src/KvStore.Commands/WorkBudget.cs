@@ -16,16 +16,28 @@ internal sealed class WorkBudget
 
     private const int BytesPerStep = 16;
 
+    /// <summary>These steps allocate a few megabytes at most.</summary>
+    private const int StepsPerCheck = 200_000;
+
+    private long _checkAt = StepsPerCheck;
+
     public long Steps { get; private set; }
 
     public long Limit { get; init; } = MaxSteps;
 
-    public bool IsOver => Steps > Limit;
+    /// <summary>Is asked regularly during long work, which ends if it returns true.</summary>
+    public Func<bool>? IsMemoryShort { get; init; }
+
+    /// <summary>Whether the work was ended for lack of memory. The caller discards its result.</summary>
+    public bool LacksMemory { get; private set; }
+
+    public bool IsOver => Steps > Limit || LacksMemory;
 
     /// <exception cref="RefusedException">The budget is exceeded.</exception>
     public void Spend(long steps, long bytes = 0)
     {
         Steps += steps + bytes / BytesPerStep;
+        if (Steps >= _checkAt) (_checkAt, LacksMemory) = (Steps + StepsPerCheck, LacksMemory || IsMemoryShort?.Invoke() == true);
         if (IsOver) throw new RefusedException(OverBudget);
     }
 }

@@ -58,11 +58,12 @@ internal sealed class DynamoDbApi(
         var started = time.GetTimestamp();
         var operation = _byTarget.GetValueOrDefault(context.Request.Headers["X-Amz-Target"].ToString());
         using var share = memory.Open();
+        var charges = new CallMemory(share, time);
         var isRead = operation?.Role == Role.Read;
         Reply reply;
         try
         {
-            (reply, isRead) = await Run(context, operation, share);
+            (reply, isRead) = await Run(context, operation, share, charges);
         }
         catch (TableException refusal)
         {
@@ -72,23 +73,39 @@ internal sealed class DynamoDbApi(
         {
             reply = Reply.Of(refusal.Error);
         }
-        var error = Write(context.Response, reply, share, mayRefuse: isRead);
-        metrics.Answered(operation?.Name ?? "unknown", time.GetElapsedTime(started), error?.Name);
-        await context.Response.BodyWriter.FlushAsync();
+        var body = Encode(ref reply, charges, isRead);
+        ReplyWriter.Write(context.Response, reply.Error?.Status ?? StatusCodes.Status200OK, body);
+        metrics.Answered(operation?.Name ?? "unknown", time.GetElapsedTime(started), reply.Error?.Name);
+        if (body.Rest is { Count: > 0 } rest) await Send(context, rest, share);
+        else
+        {
+            share.Dispose();
+            await context.Response.BodyWriter.FlushAsync();
+        }
     }
 
-    /// <summary>Returns the error that was written, or null. The reply to a read is withheld if memory is short.</summary>
-    private static ErrorReply? Write(HttpResponse response, Reply reply, RequestMemory.Share share, bool mayRefuse)
+    /// <summary>Replaces the reply with an error if the node has no memory for it.</summary>
+    private static ReplyBody Encode(ref Reply reply, CallMemory charges, bool isRead)
     {
-        var body = ReplyWriter.Encode(reply);
-        if (body.Length > RequestMemory.SmallBytes)
+        try
         {
-            if (!mayRefuse) share.Change(body.Length);
-            else if (!share.TryTake(body.Length))
-                body = ReplyWriter.Encode(reply = Reply.Of(ErrorReply.Of(ProtocolErrors.OutOfMemory().Error)));
+            return ReplyWriter.Encode(reply, charges, isRead);
         }
-        ReplyWriter.Write(response, reply.Error?.Status ?? StatusCodes.Status200OK, body);
-        return reply.Error;
+        catch (TableException refusal)
+        {
+            return ReplyWriter.Encode(reply = Reply.Of(ErrorReply.Of(refusal.Error)), charges, isRead);
+        }
+    }
+
+    /// <summary>Sends one chunk at a time, because the server copies all that it is given.</summary>
+    private async Task Send(HttpContext context, List<byte[]> chunks, RequestMemory.Share share)
+    {
+        foreach (var chunk in chunks)
+        {
+            var sending = context.Response.BodyWriter.WriteAsync(chunk).AsTask();
+            if (await share.Stalls(sending, RequestMemory.StallsWithin, time)) context.Abort();
+            await sending;
+        }
     }
 
     private static bool IsJson(string? contentType) =>
@@ -96,7 +113,8 @@ internal sealed class DynamoDbApi(
         || contentType.StartsWith(ReplyWriter.ContentType, StringComparison.OrdinalIgnoreCase)
         || contentType.StartsWith("application/json", StringComparison.OrdinalIgnoreCase);
 
-    private async ValueTask<(Reply Reply, bool IsRead)> Run(HttpContext context, Operation? operation, RequestMemory.Share share)
+    private async ValueTask<(Reply Reply, bool IsRead)> Run(
+        HttpContext context, Operation? operation, RequestMemory.Share share, CallMemory charges)
     {
         var request = context.Request;
         var caller = guard.Admit(request);
@@ -106,8 +124,10 @@ internal sealed class DynamoDbApi(
         var login = await _logins.Begin(caller, signature);
         var body = await guard.ReadBody(request, share);
         login ??= await _logins.Verify(caller, signature, body);
-        using var document = RequestJson.Parse(body);
-        var call = new Call(operation, document.RootElement, login, request.Headers.Host.ToString())
+        var parsedBytes = await charges.ReserveParsed(body);
+        var document = JsonMemory.Parse(body, parsedBytes, RequestJson.Parse);
+        using var pooled = JsonMemory.IsPooled(parsedBytes) ? document : null;
+        var call = new Call(operation, document.RootElement, login, request.Headers.Host.ToString(), charges)
         {
             Invocation = operation.Role != Role.Read && request.Headers["amz-sdk-invocation-id"] is [{ Length: > 0 } id]
                 ? RequestToken.OfInvocation(login.Account, id, operation.Name, body.Span)

@@ -61,7 +61,7 @@ internal sealed class KeyValueGateway(
     public int MaxValueBytes => settings.Limits.ValueBytes;
 
     /// <summary>The memory that the requests of all listeners share.</summary>
-    public RequestMemory Memory { get; init; } = new(settings.Memory.RequestBytes, settings.Limits.ValueBytes);
+    public RequestMemory Memory { get; init; } = new(settings.Memory.RequestBytes);
 
     /// <summary>The node's entry to publish/subscribe.</summary>
     public PubSubHub PubSub { get; init; } = new();

@@ -124,6 +124,8 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         // An idle connection keeps its 4 KiB buffer, which saves one system call per request.
         builder.WebHost.UseSockets(
             sockets => (sockets.UnsafePreferInlineScheduling, sockets.WaitForDataBeforeAllocatingBuffer) = (true, false));
+        // What the server reads ahead of a request that waits for memory is not charged. The default is 1 MiB.
+        builder.WebHost.UseSockets(sockets => sockets.MaxReadBufferSize = 64 * 1024);
         if (tls is not null)
             builder.Services.AddSingleton(
                 _ => new ListenerTls(tls, node.Accounts, Akka.Event.Logging.GetLogger(ActorSystem, typeof(ListenerTls))));

@@ -16,6 +16,7 @@ internal sealed class ConnectionWriter(SocketChannel channel, int highWaterMark,
     private readonly SendQueue _queue = new(highWaterMark);
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _hasSpoken;
+    private Action<int>? _onSent;
 
     public Task Closed => _closed.Task;
 
@@ -27,6 +28,9 @@ internal sealed class ConnectionWriter(SocketChannel channel, int highWaterMark,
 
     /// <summary>Whether any bytes have been sent.</summary>
     public bool HasSpoken => _hasSpoken;
+
+    /// <summary>Reports the bytes of each write. The owner accounts for the memory, so only small buffers are kept.</summary>
+    public void ReportSent(Action<int> onSent) => (_onSent, _queue.KeptBytes) = (onSent, 128 << 10);
 
     /// <summary>Queues a frame for sending by a work item. Returns false if the queue is full or closed.</summary>
     public bool Write(ReadOnlySpan<byte> frame)
@@ -78,6 +82,7 @@ internal sealed class ConnectionWriter(SocketChannel channel, int highWaterMark,
             {
                 await channel.Stream.WriteAsync(frames).ConfigureAwait(false);
                 _hasSpoken = true;
+                _onSent?.Invoke(frames.Length);
             }
             if (isLast) await channel.EndSending().ConfigureAwait(false);
         }

@@ -27,6 +27,9 @@ internal sealed class FrameReader(Stream stream, int greatest, Func<int, byte[]>
     /// <summary>The maximum frame length.</summary>
     public int Greatest { get; set; } = greatest;
 
+    /// <summary>The length of a large frame that is incomplete; otherwise 0.</summary>
+    public int ArrivingBytes => _large is null ? 0 : _largeLength;
+
     /// <summary>Supplies the bytes that were read from the stream before this reader was created.</summary>
     public void Prepend(ReadOnlySpan<byte> bytes)
     {

@@ -25,6 +25,9 @@ internal sealed class SendQueue(int highWaterMark)
     /// <summary>The number of queued bytes above which frames are rejected.</summary>
     public int HighWaterMark { get; set; } = highWaterMark;
 
+    /// <summary>The size of the largest buffer that is kept for later frames.</summary>
+    public int KeptBytes { get; set; } = UsualBuffer;
+
     /// <summary>Queues a frame. Returns false if the queue is full or closed.</summary>
     /// <param name="payload">The bytes to copy into the queue.</param>
     /// <param name="hasToSend">Whether the caller must start a sender.</param>
@@ -65,6 +68,7 @@ internal sealed class SendQueue(int highWaterMark)
     {
         lock (_gate)
         {
+            if (_leaving.Length > KeptBytes) _leaving = []; // Release the large buffer after a burst.
             isLast = _isEnding && _bytes == 0;
             if (_bytes == 0)
             {
@@ -73,7 +77,6 @@ internal sealed class SendQueue(int highWaterMark)
             }
             var taken = _bytes;
             (_waiting, _leaving, _bytes) = (_leaving, _waiting, 0);
-            if (_waiting.Length > UsualBuffer) _waiting = []; // Release the large buffer after a burst.
             return _leaving.AsMemory(0, taken);
         }
     }

@@ -63,12 +63,27 @@ public sealed class BatchesSpec(PortNode node) : IDisposable
         Assert.Equal(
             (41, 3), (read["Responses"]!["large"]!.AsArray().Count, read["UnprocessedKeys"]!["large"]!["Keys"]!.AsArray().Count));
 
-        var memory = new RequestMemory(limit: 100_000);
+        var memory = new RequestMemory(limit: 10 << 20) { MaxWait = TimeSpan.Zero };
         var port = await Serve(memory);
-        using var others = memory.Open();
+        using RequestMemory.Share others = memory.Open(), overdrawn = memory.Open();
         others.Change(memory.Limit);
+        Assert.True(overdrawn.TryTake(memory.Limit));
         Assert.StartsWith(
             "ThrottlingException", await port.Refuse("BatchGetItem", Gets("large", keys[0])), StringComparison.Ordinal);
+
+        others.Dispose();
+        read = await port.Do("BatchGetItem", Gets("large", keys));
+        var found = read["Responses"]!["large"]!.AsArray().Count;
+        Assert.InRange(found, 1, 13);
+        Assert.Equal(keys.Length - found, read["UnprocessedKeys"]!["large"]!["Keys"]!.AsArray().Count);
+    }
+
+    [Fact]
+    public async Task A_body_whose_parsed_form_is_too_large_is_refused_before_it_is_parsed()
+    {
+        var port = await Serve(new RequestMemory(1 << 20) { MaxRequestBytes = 1 << 20 });
+        var refusal = await port.Refuse("BatchGetItem", $"{{'x':[{string.Join(',', new int[50_000])}]}}");
+        Assert.Contains("kv-store.limits.memory-bytes", refusal, StringComparison.Ordinal);
     }
 
     public void Dispose() => _metrics.Dispose();

@@ -146,10 +146,11 @@ public sealed class StatementsSpec(PortNode node) : IDisposable
     {
         await Port.CreateTable("ql_large");
         await Execute("INSERT INTO ql_large VALUE {'id': 'a', 'v': ?}", $",'Parameters':[{{'S':'{new string('x', 200_000)}'}}]");
-        var memory = new RequestMemory(limit: 100_000);
+        var memory = new RequestMemory(limit: 100_000) { MaxWait = TimeSpan.Zero };
         var port = await Serve(memory);
-        using var others = memory.Open();
+        using RequestMemory.Share others = memory.Open(), overdrawn = memory.Open();
         others.Change(memory.Limit);
+        Assert.True(overdrawn.TryTake(memory.Limit));
         var read = Part("SELECT * FROM ql_large WHERE id = 'a'");
         var write = Part("UPDATE ql_large SET n = 1 WHERE id = 'a' RETURNING ALL NEW *");
         Assert.StartsWith("ThrottlingException", await port.Refuse("ExecuteStatement", read), StringComparison.Ordinal);

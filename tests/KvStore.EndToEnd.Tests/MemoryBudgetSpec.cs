@@ -1,18 +1,20 @@
 using System.Globalization;
+using KvStore.Client;
+using Xunit.Abstractions;
 
 namespace KvStore.EndToEnd;
 
 /// <summary>Clients send and request far more than a node's memory at once.</summary>
-public sealed class MemoryBudgetSpec
+public sealed class MemoryBudgetSpec(ITestOutputHelper output)
 {
-    private const int Nodes = 3, Clients = 50, Depth = 8, BudgetMiB = 512;
+    private const int Nodes = 3, Clients = 64, Pipelines = 50, Depth = 8, BudgetMiB = 512;
     private static readonly string Value = new('x', 1_000_000), ValueReply = $"${Value.Length}\r\n{Value}\r\n";
+    private static readonly string Largest = new('x', 4_000_000);
 
     [Fact]
     public async Task Large_values_on_many_connections_keep_the_nodes_within_their_budget()
     {
-        await using var cluster = await RealCluster.UpWithSetting(
-            Nodes, TestPorts.OffsetOf(nameof(MemoryBudgetSpec)), $"KV_STORE__LIMITS__MEMORY_BYTES={BudgetMiB} MiB");
+        await using var cluster = await Start();
         var written = await OnEachClient(cluster, key => ["SET", key, Value]);
         var read = await OnEachClient(cluster, key => ["GET", key]);
 
@@ -21,11 +23,95 @@ public sealed class MemoryBudgetSpec
         Assert.All(written.Concat(read), reply => Assert.True(allowed.Contains(reply) || TransientErrors.Includes(reply), reply));
         Assert.DoesNotContain(("+OK", "$-1"), written.Zip(read));
         Assert.Contains(("+OK", "value"), written.Zip(read));
-        for (var node = 1; node <= Nodes; node++)
+        AssertWithinBudget(cluster, "pipelines");
+    }
+
+    [Fact]
+    public async Task Large_requests_and_replies_at_every_port_keep_the_nodes_within_their_budget()
+    {
+        await using var cluster = await Start();
+        var unserved = new List<string>();
+        (await cluster.Kv("bucket", "create", "strong", "--policy", "strong")).EnsureSuccess("kv bucket create");
+        foreach (var request in Data()) await Store(cluster, request);
+        foreach (var (request, served) in Bursts())
         {
-            Assert.DoesNotContain("OutOfMemory", cluster.Log(node), StringComparison.Ordinal);
-            Assert.InRange(PeakMiB(cluster.Pid(node)), 1, BudgetMiB);
+            var replies = await request.Send(cluster, Clients);
+            var summary = $"{request.Name}: {string.Join(", ", replies.CountBy(reply => reply))}";
+            AssertWithinBudget(cluster, summary);
+            if (!replies.Any(reply => reply.StartsWith(served, StringComparison.Ordinal))) unserved.Add(summary);
         }
+        Assert.Contains(true, await Task.WhenAll(Enumerable.Range(0, Clients).Select(number => UseClient(cluster, number))));
+        AssertWithinBudget(cluster, ".NET clients");
+        Assert.Empty(unserved);
+    }
+
+    private static Task<RealCluster> Start() => RealCluster.UpWithSetting(
+        Nodes, TestPorts.OffsetOf(nameof(MemoryBudgetSpec)), $"KV_STORE__LIMITS__MEMORY_BYTES={BudgetMiB} MiB");
+
+    private static IEnumerable<RequestBurst> Data()
+    {
+        yield return RequestBurst.Redis(["SET", "large", Largest]);
+        yield return RequestBurst.Http("PUT /v1/buckets/strong/keys/large", Largest);
+        foreach (var field in Numbers(6)) yield return RequestBurst.Redis(["HSET", "hash", field, Value]);
+        yield return RequestBurst.DynamoDb(
+            "CreateTable",
+            "{'TableName':'docs','BillingMode':'PAY_PER_REQUEST','KeySchema':[{'AttributeName':'id','KeyType':'HASH'}],"
+            + "'AttributeDefinitions':[{'AttributeName':'id','AttributeType':'S'}]}");
+        foreach (var id in Numbers(25)) yield return RequestBurst.DynamoDb("PutItem", $"{{'TableName':'docs',{ItemOf(id)}}}");
+    }
+
+    /// <summary>Each request, with the beginning of a reply that at least one client must get.</summary>
+    private static IEnumerable<(RequestBurst Request, string Served)> Bursts()
+    {
+        const string ok = "HTTP/1.1 20", invalid = "HTTP/1.1 400";
+        yield return (RequestBurst.Http("GET /v1/keys/large"), ok);
+        yield return (RequestBurst.Http("GET /v1/buckets/strong/keys/large"), ok);
+        yield return (RequestBurst.Http("PUT /v1/keys/other", TestLength.IsLong ? Largest : Value), ok);
+        yield return (RequestBurst.Http("GET /v1/hashes/hash"), ok);
+        yield return (RequestBurst.Redis(["HGETALL", "hash"]), "*12");
+        yield return (RequestBurst.Redis(["MGET", "large", "large"]), "*");
+        yield return (RequestBurst.Redis(["EVAL", "return redis.call('GET', KEYS[1])", "1", "large"]), "$");
+        yield return (RequestBurst.Redis(["MSET", .. Numbers(TestLength.Of(100_001, 1_000_001))]), "-ERR");
+        var keys = Numbers(25).Select(id => $"{{'id':{{'S':'{id}'}}}}").ToList();
+        yield return (Batch("BatchGetItem", "{'RequestItems':{'docs':{'Keys':[@]}}}", keys), ok);
+        var gets = keys.Take(10).Select(key => $"{{'Get':{{'TableName':'docs','Key':{key}}}}}");
+        yield return (Batch("TransactGetItems", "{'TransactItems':[@]}", gets), ok);
+        yield return (RequestBurst.DynamoDb("Scan", "{'TableName':'docs'}"), ok);
+        var puts = Numbers(TestLength.Of(5, 25)).Select(id => $"{{'PutRequest':{{{ItemOf(id)}}}}}");
+        yield return (Batch("BatchWriteItem", "{'RequestItems':{'docs':[@]}}", puts), ok);
+        yield return (Batch("BatchWriteItem", "{'RequestItems':{'docs':[@]}}", Enumerable.Repeat("{}", 800_000)), invalid);
+        if (!TestLength.IsLong) yield break;
+        // The largest reply needs a larger budget, so all may be refused.
+        yield return (RequestBurst.Redis(["MGET", .. Enumerable.Repeat("large", 16)]), "");
+        yield return (Batch("GetItem", "{'Key':[@]}", Enumerable.Repeat("0", 8_000_000)), invalid);
+        yield return (RequestBurst.Redis(["MSET", .. Numbers(16).SelectMany(key => new[] { key, Largest })]), "+OK");
+        yield return (RequestBurst.Redis(["SADD", "set", .. Numbers(1_000_000)]), "-ERR");
+    }
+
+    private static IEnumerable<string> Numbers(int count) => Enumerable.Range(0, count).Select(number => $"{number}");
+
+    private static string ItemOf(string id) => $"'Item':{{'id':{{'S':'{id}'}},'text':{{'S':'{Value[..400_000]}'}}}}";
+
+    private static RequestBurst Batch(string operation, string body, IEnumerable<string> parts) =>
+        RequestBurst.DynamoDb(operation, body.Replace("@", string.Join(',', parts), StringComparison.Ordinal));
+
+    private static async Task Store(RealCluster cluster, RequestBurst request) =>
+        Assert.Matches(@"^(\+OK|:|HTTP/1.1 20)", (await request.Send(cluster, clients: 1))[0]);
+
+    private static async Task<bool> UseClient(RealCluster cluster, int number)
+    {
+        await using var client =
+            await KvClient.ConnectAsync([cluster.Contact(1)], new KvClientOptions { ConnectTimeout = Waiting.HangGuard });
+        await client.GetAsync("large");
+        return (await client.OverwriteAsync($"client-{number}", TestLength.IsLong ? Largest : Value)).IsDone;
+    }
+
+    private void AssertWithinBudget(RealCluster cluster, string after)
+    {
+        var peaks = Enumerable.Range(1, Nodes).Select(node => PeakMiB(cluster.Pid(node))).ToList();
+        output.WriteLine($"{DateTime.UtcNow:T}, peaks of {string.Join(", ", peaks)} MiB after {after}");
+        for (var node = 1; node <= Nodes; node++) Assert.DoesNotMatch("OutOfMemory|Out of memory", cluster.Log(node));
+        Assert.InRange(peaks.Max(), 1, BudgetMiB);
     }
 
     /// <summary>
@@ -34,7 +120,7 @@ public sealed class MemoryBudgetSpec
     /// </summary>
     private static async Task<List<string>> OnEachClient(RealCluster cluster, Func<string, string[]> commandOf)
     {
-        var replies = await Task.WhenAll(Enumerable.Range(0, Clients).Select(number => Task.Factory.StartNew(
+        var replies = await Task.WhenAll(Enumerable.Range(0, Pipelines).Select(number => Task.Factory.StartNew(
             () => Pipeline(number), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)))
             .WaitAsync(TimeSpan.FromMinutes(10));
         return [.. replies.SelectMany(own => own)];

@@ -16,7 +16,7 @@ namespace KvStore.DynamoDb.Operations;
 internal sealed class BatchOperations(ITableService tables, DynamoDbMetrics metrics)
 {
     /// <summary>The concurrent reads of a batch. Even the largest items of one wave fit in a reply.</summary>
-    private const int Wave = 34;
+    private const int Wave = 34, SmallestWave = 3;
 
     public Operation[] All => [new("BatchGetItem", Role.Read, Get), new("BatchWriteItem", Role.Write, Write)];
 
@@ -72,7 +72,7 @@ internal sealed class BatchOperations(ITableService tables, DynamoDbMetrics metr
         }
         var parts = batch.Tables
             .SelectMany(table => table.Reads, (table, read) => new Part<GetItemRequest>(table.Name, read)).ToList();
-        await ReadUntilFull(parts);
+        await ReadUntilFull(parts, call.Memory);
         RequireProgress(call, parts);
         return new Reply(json =>
         {
@@ -85,18 +85,25 @@ internal sealed class BatchOperations(ITableService tables, DynamoDbMetrics metr
         });
     }
 
-    /// <summary>Stops when the reply is full, and after a failure, because each further wave could time out too.</summary>
-    private async Task ReadUntilFull(List<Part<GetItemRequest>> parts)
+    /// <summary>
+    /// Stops when the reply or the node's memory is full, and after a failure, because each further wave could time out too.
+    /// </summary>
+    private async Task ReadUntilFull(List<Part<GetItemRequest>> parts, CallMemory memory)
     {
-        var bytes = 0L;
-        foreach (var wave in parts.Chunk(Wave))
+        // With these, a batch of small items is read completely, however short memory is.
+        await memory.ReserveItems(2 * Math.Min(parts.Count, SmallestWave));
+        var (bytes, next) = (0L, 0);
+        while (memory.TryReserveWave(Math.Min(Wave, parts.Count - next)) is > 0 and var count)
         {
+            var wave = parts.GetRange(next, count);
+            next += count;
             await Task.WhenAll(wave.Select(part => part.Run(tables.GetItem)));
+            memory.OnWaveRead(wave.Sum(part => part.Item?.Size ?? 0));
             foreach (var part in wave)
             {
                 if ((bytes += part.Item?.Size ?? 0) > ApiLimits.BatchGetBytes) part.Discard();
             }
-            if (!Array.TrueForAll(wave, part => part.IsProcessed)) return;
+            if (!wave.TrueForAll(part => part.IsProcessed)) return;
         }
     }
 

@@ -19,7 +19,8 @@ internal sealed record Operation(string Name, Role Role, Func<Call, Task<Reply>>
 /// <param name="Json">Its body, which is valid until the operation ends.</param>
 /// <param name="Login">Its account and rights.</param>
 /// <param name="Host">The host and port to which the client has sent it.</param>
-internal sealed record Call(Operation Operation, JsonElement Json, Login Login, string Host)
+/// <param name="Memory">Its part of the node's memory.</param>
+internal sealed record Call(Operation Operation, JsonElement Json, Login Login, string Host, CallMemory Memory)
 {
     private Role? _highestRole;
 

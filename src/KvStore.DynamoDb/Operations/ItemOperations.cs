@@ -23,6 +23,7 @@ internal sealed class ItemOperations(ITableService tables)
         where T : PagedRequest
     {
         call.Authorize(request.TableName);
+        if (request is ScanRequest) await call.Memory.ReserveItems(CallMemory.ItemsOfScan);
         var (page, capacity) = await read(request);
         return new Reply(json =>
         {

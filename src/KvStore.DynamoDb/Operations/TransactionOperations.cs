@@ -24,6 +24,7 @@ internal sealed class TransactionOperations(ITableService tables)
     private async Task<Reply> Get(Call call, TransactGetRequest request)
     {
         var names = request.Reads.Select(read => call.Authorize(read.TableName)).ToList();
+        await call.Memory.ReserveItems(names.Count);
         var found = await tables.GetItems(request.Reads);
         return new Reply(json =>
         {

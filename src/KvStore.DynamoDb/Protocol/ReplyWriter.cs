@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.IO.Hashing;
 using System.Text.Json;
@@ -12,32 +11,55 @@ internal static class ReplyWriter
 {
     public const string ContentType = "application/x-amz-json-1.0";
 
-    private const int MaxKeptBytes = 256 * 1024;
-
-    [ThreadStatic]
-    private static ArrayBufferWriter<byte>? _buffer;
-
-    /// <summary>Returns the body, which is valid until this thread's next call.</summary>
-    public static ReadOnlySpan<byte> Encode(Reply reply)
+    /// <summary>Returns the body, which must be written before this thread encodes another.</summary>
+    /// <exception cref="Tables.Errors.TableException">The node has no memory for it.</exception>
+    public static ReplyBody Encode(Reply reply, CallMemory memory, bool isRead)
     {
-        var buffer = _buffer ?? new ArrayBufferWriter<byte>();
-        buffer.ResetWrittenCount();
-        using (var json = new Utf8JsonWriter(buffer, ItemJson.WriterOptions))
+        var body = new ReplyBody(memory, isRead);
+        using (var json = new Utf8JsonWriter(body, ItemJson.WriterOptions))
         {
             json.WriteStartObject();
             reply.WriteMembers(json);
             json.WriteEndObject();
         }
-        _buffer = buffer.Capacity <= MaxKeptBytes ? buffer : null;
-        return buffer.WrittenSpan;
+        body.Complete();
+        return body;
+    }
+
+    /// <summary>Sets the headers and copies the first chunk. The caller flushes it, and sends the rest.</summary>
+    public static void Write(HttpResponse response, int status, ReplyBody body)
+    {
+        if (body.Rest is not { } rest)
+        {
+            Write(response, status, body.First);
+            return;
+        }
+        var checksum = new Crc32();
+        checksum.Append(body.First);
+        foreach (var chunk in rest) checksum.Append(chunk);
+        var length = body.First.Length + rest.Sum(chunk => (long)chunk.Length);
+        SetHeaders(response, status, ContentType, length, checksum.GetCurrentHashAsUInt32());
+        Copy(response, body.First);
     }
 
     /// <summary>Sets the headers and copies the body. The caller flushes it.</summary>
     public static void Write(HttpResponse response, int status, ReadOnlySpan<byte> body, string contentType = ContentType)
     {
-        (response.StatusCode, response.ContentType, response.ContentLength) = (status, contentType, body.Length);
+        SetHeaders(response, status, contentType, body.Length, Crc32.HashToUInt32(body));
+        Copy(response, body);
+    }
+
+    /// <summary>Without a size, Kestrel returns an empty buffer for a connection that has no memory pool of its own.</summary>
+    private static void Copy(HttpResponse response, ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(response.BodyWriter.GetSpan(Math.Max(bytes.Length, 1)));
+        response.BodyWriter.Advance(bytes.Length);
+    }
+
+    private static void SetHeaders(HttpResponse response, int status, string contentType, long length, uint checksum)
+    {
+        (response.StatusCode, response.ContentType, response.ContentLength) = (status, contentType, length);
         response.Headers["x-amzn-RequestId"] = response.HttpContext.TraceIdentifier;
-        response.Headers["x-amz-crc32"] = Crc32.HashToUInt32(body).ToString(CultureInfo.InvariantCulture);
-        response.BodyWriter.Write(body);
+        response.Headers["x-amz-crc32"] = checksum.ToString(CultureInfo.InvariantCulture);
     }
 }

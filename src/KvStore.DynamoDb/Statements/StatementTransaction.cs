@@ -23,12 +23,13 @@ internal sealed class StatementTransaction(ITableService tables)
         var request = ExecuteTransactionRequest.Parse(call.Json);
         foreach (var statement in request.Statements) call.Authorize(statement);
         return request.Statements[0] is SelectStatement
-            ? Read([.. request.Statements.Cast<SelectStatement>()], request.Capacity)
+            ? Read([.. request.Statements.Cast<SelectStatement>()], request.Capacity, call.Memory)
             : Write([.. request.Statements.Cast<WriteStatement>()], request.Capacity, call.TransactionToken);
     }
 
-    private async Task<Reply> Read(List<SelectStatement> selects, CapacityDetail detail)
+    private async Task<Reply> Read(List<SelectStatement> selects, CapacityDetail detail, CallMemory memory)
     {
+        await memory.ReserveItems(selects.Count);
         var found = await _runner.Run(
             selects,
             (at, table) => StatementErrors.InTransaction(

@@ -7,8 +7,11 @@ using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.Placement;
 using KvStore.DynamoDb.Administration;
+using KvStore.DynamoDb.Protocol;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Runtime;
 using KvStore.Node;
+using KvStore.Node.Memory;
 using KvStore.Node.Tables;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Errors;
@@ -209,7 +212,9 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
             return ValueResponses.Of(problem.Code == ValueBody.TooLarge
                 ? problem with { Text = $"the body has more than {MaxBodyBytes} bytes. Nothing was changed. Send fewer items." }
                 : problem);
-        using var document = RequestJson.Parse(body);
+        var parsedBytes = await new CallMemory(share, ListenerRuntime.Machine.Time).ReserveParsed(body);
+        var document = JsonMemory.Parse(body, parsedBytes, RequestJson.Parse);
+        using var pooled = JsonMemory.IsPooled(parsedBytes) ? document : null;
         return await answer(document.RootElement);
     }
 }

@@ -1,4 +1,5 @@
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Runtime;
 using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Http;
 
@@ -34,23 +35,32 @@ internal static class ValueBody
         if (request.ContentLength > most) return Refuse($"the value has {request.ContentLength} bytes", most);
         // One extra byte detects an oversized body that has no Content-Length.
         var last = (int)(request.ContentLength ?? most) + 1;
-        var (buffer, length) = (Array.Empty<byte>(), 0);
+        var (buffer, length, time) = (Array.Empty<byte>(), 0, ListenerRuntime.Machine.Time);
         while (true)
         {
             if (length == buffer.Length)
             {
                 var next = Math.Min(Math.Max(FirstBytes, 2 * buffer.Length), last);
-                if (!share.TryTake(next - buffer.Length)) return Busy;
+                if (!await share.TakeSoon(0, input: next, time)) return Busy;
                 Array.Resize(ref buffer, next);
             }
-            var read = await request.Body.ReadAsync(buffer.AsMemory(length), request.HttpContext.RequestAborted);
+            var read = length < FirstBytes
+                ? await request.Body.ReadAsync(buffer.AsMemory(length), request.HttpContext.RequestAborted)
+                : await ReadUnlessStalled(request, buffer.AsMemory(length), share);
             if (read == 0) break;
             length += read;
             if (length > most) return Refuse("the value is too large", most);
         }
-        if (length > RequestMemory.SmallBytes)
-            await share.Take((long)RequestMemory.CopiesOfWrite * length, input: 0, request.HttpContext.RequestAborted);
+        if (length > RequestMemory.SmallBytes && !await share.TakeSoon((long)RequestMemory.CopiesOfWrite * length, 0, time))
+            return Busy;
         return new ReadOnlyMemory<byte>(buffer, 0, length);
+    }
+
+    private static async Task<int> ReadUnlessStalled(HttpRequest request, Memory<byte> buffer, RequestMemory.Share share)
+    {
+        var reading = request.Body.ReadAsync(buffer, request.HttpContext.RequestAborted).AsTask();
+        await share.AwaitClient(reading, request.HttpContext);
+        return await reading;
     }
 
     private static Problem Refuse(string what, int most) =>

@@ -34,7 +34,7 @@ internal sealed class ValueEndpoints(KeySpaces spaces)
     {
         using var share = spaces.Gateway.Memory.Open();
         var answer = await Find(context, share);
-        await answer.ExecuteAsync(context);
+        await share.AwaitClient(answer.ExecuteAsync(context), context);
     }
 
     private async Task<IResult> Find(HttpContext context, RequestMemory.Share share)

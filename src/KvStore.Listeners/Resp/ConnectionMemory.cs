@@ -1,5 +1,8 @@
+using KvStore.Commands.Codecs;
+using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Runtime;
 using KvStore.Node.Memory;
+using KvStore.Node.Settings;
 using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Listeners.Resp;
@@ -7,12 +10,16 @@ namespace KvStore.Listeners.Resp;
 /// <summary>
 /// One connection's share of the node's <see cref="RequestMemory"/>. Reserving the largest possible reply, as the connection's
 /// own <see cref="ByteBudget"/> does, would allow only a few commands on the whole node. So it reserves by the sizes that the
-/// connection has recently sent and received. Only the connection's reader takes memory; any thread may release it.
+/// connection has recently sent and received. A read whose reply turns out not to fit is repeated once its memory is reserved.
+/// The connection's reader takes the memory of commands, and its writer that of repeats. Any thread may release it.
 /// </summary>
 internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = null) : IDisposable
 {
-    /// <summary>About what the node allocates for a small command.</summary>
-    private const int MinCommandBytes = 8 * 1024;
+    private static readonly RespReply.Error ReplyLost = new(
+        "UNKNOWN", "the command was done, but this node has no memory for its reply: read the key to find out");
+
+    /// <summary>About what the node holds for a small command.</summary>
+    private const int MinCommandBytes = 4 * 1024;
 
     /// <summary>A smaller incomplete command is not charged. It includes every command before authentication.</summary>
     private const int FreeInputBytes = 64 * 1024;
@@ -24,41 +31,69 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
     private const int Decay = 8;
 
     /// <summary>Taken ahead for a run of commands, so that the run takes the node's lock once.</summary>
-    private const int RunBytes = 32 * MinCommandBytes;
+    private const int RunBytes = 64 * MinCommandBytes;
 
     private readonly RequestMemory.Share? _share = limits.Memory?.Open();
 
     /// <summary>One reply may reserve only so much, or a long MGET of small values would wait for all other commands.</summary>
     private readonly long _maxReply = limits.Memory?.Limit / 16 ?? 0;
 
-    /// <summary>The expected reply per key. Concurrent updates may be lost, which only delays the adjustment.</summary>
-    private long _expected = limits.ValueSizes?.Bytes ?? limits.MaxValueBytes;
+    private readonly ReplyEstimate _replies = new(Decay);
 
     /// <summary>The bytes that were taken ahead and are unused, and those that await <see cref="Settle"/>.</summary>
     private long _spare, _released;
 
     private bool _isDeferring;
 
-    /// <summary>A new connection's estimate is high. Unless it pipelines, the node's applies if that is lower.</summary>
-    private long ExpectedBytes =>
-        Math.Min(Volatile.Read(ref _expected), _share?.Held == 0 && limits.ValueSizes is { } node ? node.Recent : long.MaxValue);
+    /// <summary>The size that the connection's own budget reserves for a value that has not been read yet.</summary>
+    public long ValueBytes => Math.Max(ReplyEstimate.InitialBytes, _replies.Bytes);
+
+    /// <summary>A new connection's estimate is high, so the node's applies if that is lower.</summary>
+    private long ExpectedBytes => Math.Min(_replies.Bytes, limits.Memory?.Replies.Bytes ?? long.MaxValue);
 
     /// <summary>Returns the bytes to reserve for a command.</summary>
     /// <param name="argumentBytes">The size of its arguments.</param>
     /// <param name="keys">The number of its keys.</param>
     /// <param name="largestReply">The size of its largest reply.</param>
-    public long ReservationFor(long argumentBytes, int keys, long largestReply) => Math.Max(
-        MinCommandBytes,
-        (RequestMemory.CopiesOfWrite * argumentBytes)
-        + (CopiesOfRead * Math.Min(Math.Min(largestReply, _maxReply), Math.Max(1, keys) * ExpectedBytes)));
+    public long ReservationFor(long argumentBytes, int keys, long largestReply)
+    {
+        var expected = ExpectedBytes;
+        var reply = Math.Min(largestReply, Math.Max(expected, Math.Min(_maxReply, keys * expected)));
+        return Math.Max(MinCommandBytes, CopiesOf(argumentBytes, keys) + (CopiesOfRead * reply));
+    }
+
+    /// <summary>Returns the error for a command that the node could not run even alone, or null.</summary>
+    public RespReply.Error? TooLarge(long argumentBytes, int keys) =>
+        limits.Memory is { } node && CopiesOf(argumentBytes, keys) > node.MaxRequestBytes
+            ? new RespReply.Error("ERR", $"the command {node.NeedsTooMuch("Nothing was changed")}")
+            : null;
 
     /// <summary>Records the bytes per key of a finished command: of its reply or its arguments, whichever is larger.</summary>
     public void Observe(long bytes)
     {
-        limits.ValueSizes?.ObserveRecent(bytes);
-        var expected = Volatile.Read(ref _expected);
-        Volatile.Write(ref _expected, Math.Max(bytes, expected - (expected / Decay)));
+        limits.Memory?.Replies.Observe(bytes);
+        _replies.Observe(bytes);
     }
+
+    /// <summary>
+    /// Charges a large reply that exceeds its command's reservation. Returns 0, or the bytes with which a read must be repeated,
+    /// because this node or the key's leader has had no memory for its reply.
+    /// </summary>
+    public long Accept(PipelinedCommand command, ref RespReply reply, long size)
+    {
+        if (_share is null) return 0;
+        if (reply is RespReply.Error { Code: "BUSY" }) return command.MayRepeat ? _share.Node.Limit : 0;
+        var missing = size - command.NodeBytes;
+        if (size <= RequestMemory.SmallBytes || missing <= 0) return 0;
+        // The overdraft covers one reply, and a pipeline may have many.
+        if (_share.TryTake(missing, mayOverdraw: _share.Held <= command.NodeBytes)) command.NodeBytes = size;
+        else if (command.MayRepeat) return CopiesOfRead * size;
+        else if (ProcessMemory.Guard?.IsExhausted() == true) reply = ReplyLost;
+        return 0;
+    }
+
+    /// <inheritdoc cref="RequestMemory.Share.TakeForReply"/>
+    public ValueTask TakeForRepeat(long bytes, CancellationToken closed) => _share!.TakeForReply(bytes, closed);
 
     /// <inheritdoc cref="RequestMemory.Share.Take"/>
     public ValueTask Take(long bytes, long input, CancellationToken closed)
@@ -126,6 +161,10 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
 
     public void Dispose() => _share?.Dispose();
 
+    /// <summary>A command on many keys that is too large to be atomic copies one window at a time.</summary>
+    private static long CopiesOf(long argumentBytes, int keys) => argumentBytes + ((RequestMemory.CopiesOfWrite - 1)
+        * (keys > 1 && argumentBytes > CommandLimits.MaxAtomicBytes ? ScatterGather.WindowBytes : argumentBytes));
+
     private void Release(long bytes)
     {
         bytes += Interlocked.Exchange(ref _released, 0);
@@ -134,13 +173,7 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
 
     private async Task<T> Watch<T>(RequestMemory.Share share, Task<T> operation, Action cancel)
     {
-        do
-        {
-            share.ForgetRefusals();
-            await operation.WaitAsync(limits.StallsWithin, time ?? ListenerRuntime.Machine.Time).IgnoringFailure();
-            if (operation.IsCompleted) return await operation;
-        }
-        while (share.Held <= FreeInputBytes || !share.AreOthersShort);
+        if (!await share.Stalls(operation, limits.StallsWithin, time ?? ListenerRuntime.Machine.Time)) return await operation;
         // The pipe must be idle before the connection returns its buffers.
         cancel();
         await operation.IgnoringFailure();

@@ -19,6 +19,10 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     private object? _result;
     private volatile bool _hasBlocked;
 
+    /// <summary>The definition of a read that has started and may be repeated; otherwise null.</summary>
+    private RespCommandInfo? _read;
+    private bool _isTracked;
+
     /// <summary>The command's name, or "unknown".</summary>
     public string Name => name;
 
@@ -59,6 +63,15 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <summary>The time until the command finished or blocked.</summary>
     public TimeSpan Duration { get; private set; }
 
+    public bool MayRepeat => _read is not null;
+
+    /// <summary>If positive, the read's reply did not fit, and it awaits <see cref="Repeat"/> with this much memory.</summary>
+    public long RepeatBytes
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     public bool HasBlocked => _hasBlocked;
 
     public bool IsBlocked => _hasBlocked && !IsFinished;
@@ -84,6 +97,8 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <summary>Runs the command, and returns when it has to wait.</summary>
     public void Execute(RespCommandInfo info, in RespRequest request)
     {
+        if (info.Has(CommandFlags.Reads) && !info.IsWrite && request is { Blocking: null, IsRepeat: false })
+            (_read, _isTracked) = (info, request.IsTracked);
         try
         {
             if (info.TryStart?.Invoke(request, this) != true) _ = FinishWith(info.Execute(request));
@@ -92,6 +107,18 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
         {
             OnFailure(failure);
         }
+    }
+
+    /// <summary>Runs a read again. The commands that change its keys or its session are still waiting for it.</summary>
+    public async Task Repeat(RespSession session, ConnectionMemory memory, CancellationToken closed)
+    {
+        var (info, sent, bytes) = (_read!, Sent!, RepeatBytes);
+        await memory.TakeForRepeat(bytes, closed);
+        (_read, RepeatBytes, NodeBytes) = (null, 0, NodeBytes + bytes);
+        Execute(info, new RespRequest(session, session.Selected, sent.Name, sent.Arguments, closed)
+        {
+            IsTracked = _isTracked, IsRepeat = true,
+        });
     }
 
     public void OnOutcome(Outcome<Reply> outcome, long timestamp)
@@ -127,9 +154,9 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
 
     private void Finish(object result, RespReply charged, long timestamp)
     {
-        _result = result;
         if (!_hasBlocked) Duration = pipeline.Time.GetElapsedTime(startedAt, timestamp);
-        pipeline.Charge(this, charged);
+        if (!pipeline.TryCharge(this, ref charged)) return;
+        _result = result is RespReply ? charged : result;
         var end = Interlocked.Exchange(ref _end, Finished);
         pipeline.OnFinished();
         end?.SetResult();

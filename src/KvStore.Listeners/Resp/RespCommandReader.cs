@@ -76,7 +76,8 @@ internal sealed class RespCommandReader(RespLimits limits)
             (_taken, _announced, _bytes, _discarded) = ([], 0, 0, 0);
             if (arguments.Count == 0) continue;
             var name = CommandName.Of(arguments[0].Span);
-            command = new RespCommand(name.Upper, arguments.GetRange(1, arguments.Count - 1))
+            arguments.RemoveAt(0);
+            command = new RespCommand(name.Upper, arguments)
             {
                 NameAsSent = name.AsSent,
                 DiscardedBytes = discarded,

@@ -47,11 +47,6 @@ internal sealed record RespLimits
     public int MaxValueBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// The size to reserve for each value that a command may return. Null reserves <see cref="MaxValueBytes"/>.
-    /// </summary>
-    public ValueSizeEstimate? ValueSizes => Memory?.ValueSizes;
-
-    /// <summary>
     /// The maximum bytes in flight per connection: the arguments of unfinished commands, the values that they may return, and
     /// unsent replies. Reading pauses at this limit. It fits the maximum number of in-flight commands with 1 MiB values, or the
     /// replies to a few hundred thousand small commands for clients that send everything before they read.
@@ -88,7 +83,7 @@ internal sealed record RespLimits
     /// The time that a client may keep other clients waiting for <see cref="Memory"/> while it neither reads its replies nor
     /// completes its command; then its connection is closed.
     /// </summary>
-    public TimeSpan StallsWithin { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan StallsWithin { get; init; } = RequestMemory.StallsWithin;
 
     /// <summary>The limits of a node with the gateway's settings.</summary>
     public static RespLimits Of(KeyValueGateway gateway) => new()

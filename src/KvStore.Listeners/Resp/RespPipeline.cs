@@ -179,6 +179,12 @@ internal sealed class RespPipeline(
                 // Read first: the pushes that precede a reply were all added before its command entered the pipeline.
                 var next = NextToWrite;
                 if (_pushes.Bytes > 0 && !await WritePushes(next, closed)) return;
+                if (next is { RepeatBytes: > 0 })
+                {
+                    if (!await Flush(closed)) return;
+                    await next.Repeat(session, memory, closed);
+                    continue;
+                }
                 if (next is not { IsFinished: true }) break;
                 if (!await Write(next, closed)) return;
             }
@@ -188,16 +194,25 @@ internal sealed class RespPipeline(
         }
     }
 
-    /// <summary>Replaces a finished command's reservation with the size of its reply, and logs it if it was slow.</summary>
-    internal void Charge(PipelinedCommand command, RespReply reply)
+    /// <summary>
+    /// Replaces a command's reservation with the size of its reply, and logs it if it was slow. Returns false for a read that the
+    /// reply writer must repeat.
+    /// </summary>
+    internal bool TryCharge(PipelinedCommand command, ref RespReply reply)
     {
+        var size = reply.Size;
+        if (command.KeyCount > 0) memory.Observe(Math.Max(size, command.ArgumentBytes) / command.KeyCount);
+        if (memory.Accept(command, ref reply, size) is > 0 and var needed)
+        {
+            command.RepeatBytes = needed;
+            HasOutput.Set();
+            return false;
+        }
         if (command.Sent is { } sent) session.Statistics.SlowLog.Observe(session, sent, command.ArgumentBytes, command.Duration);
         command.Sent = null;
-        var size = reply.Size;
-        if (size > limits.ValueSizes?.Bytes) ObserveValues(reply);
-        if (command.KeyCount > 0) memory.Observe(Math.Max(size, command.ArgumentBytes) / command.KeyCount);
         SetReservation(command, CommandSize + size);
         session.Activity.ChangeUnsent(1, command.ReservedBytes);
+        return true;
     }
 
     internal void OnFinished() => HasOutput.Set();
@@ -266,7 +281,7 @@ internal sealed class RespPipeline(
 
     private async ValueTask<bool> ChangeSession(PipelinedCommand command, RespCommandInfo info, RespRequest request)
     {
-        await _order.AddAlone(command);
+        await _order.AddAlone(command).WaitAsync(request.Cancelled);
         var result = await info.Execute(request);
         // The reply to HELLO is in the version that it has selected.
         (command.Version, command.IsSilent) = (session.Version, session.ReplyMode != ReplyMode.On);
@@ -277,7 +292,7 @@ internal sealed class RespPipeline(
     /// <summary>The moment at which the command enters the pipeline places its reply among the pushes.</summary>
     private async ValueTask<bool> ChangePushes(PipelinedCommand command, RespCommandInfo info, RespRequest request)
     {
-        await _order.AddAlone(command, overlaps: true);
+        await _order.AddAlone(command, overlaps: true).WaitAsync(request.Cancelled);
         if (info.Pushes == PushEffect.Starts) Enqueue(command);
         command.Execute(info, request);
         if (info.Pushes == PushEffect.Ends) Enqueue(command);
@@ -347,6 +362,7 @@ internal sealed class RespPipeline(
     /// </summary>
     private async ValueTask<bool> Write(RespReply reply, RespVersion version, CancellationToken closed)
     {
+        if (reply is RespReply.Marked marked && version == RespVersion.Resp2) reply = marked.Plain;
         if (reply is RespReply.Bulk { Bytes.Length: > FlushBytes } large) return await WriteInParts(large, closed);
         if (reply is RespReply.Streamed streamed) return await WriteInParts(streamed, closed);
         if (reply is not RespReply.Array array)
@@ -467,13 +483,6 @@ internal sealed class RespPipeline(
         return _order.Add(command, hashes[..count], usesWholeTags);
     }
 
-    private void ObserveValues(RespReply reply)
-    {
-        if (reply is RespReply.Bulk value) limits.ValueSizes?.Observe(value.Bytes.Length);
-        if (reply is not RespReply.Array array) return;
-        foreach (var item in array.Items) ObserveValues(item);
-    }
-
     private void SetReservation(PipelinedCommand command, long bytes)
     {
         _budget.Change(bytes - command.ReservedBytes);
@@ -491,16 +500,16 @@ internal sealed class RespPipeline(
 
     private RespReply.Error? CheckSizes(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments, long totalBytes)
     {
-        if (totalBytes <= Math.Min(limits.MaxValueBytes, limits.ValueSizes?.Bytes ?? int.MaxValue)) return null;
+        if (totalBytes <= limits.MaxValueBytes) return null;
+        var tooLarge = memory.TooLarge(totalBytes, info.Keys.CountOf(arguments.Count));
         // The payload of RESTORE holds many values.
-        if (!info.IsWrite || RestoreCommands.Includes(info.Name)) return null;
+        if (!info.IsWrite || RestoreCommands.Includes(info.Name)) return tooLarge;
         for (var i = 0; i < arguments.Count; i++)
         {
             if (arguments[i].Length > limits.MaxValueBytes && !info.Keys.IsKey(i + 1, arguments.Count))
                 return RespArguments.TooLarge(arguments[i].Length, limits.MaxValueBytes);
-            limits.ValueSizes?.Observe(arguments[i].Length);
         }
-        return null;
+        return tooLarge;
     }
 
     /// <summary>Returns the bytes to reserve for a reply of unknown size: normally one value for each key that is read.</summary>
@@ -511,8 +520,7 @@ internal sealed class RespPipeline(
             ? CommandLimits.MaxAtomicBytes
         : info.Keys == KeyRange.Pairs ? 0 // writes without reading
         : Math.Min(
-            (long)info.Keys.CountOf(arguments.Count) * (limits.ValueSizes?.Bytes ?? limits.MaxValueBytes),
-            RespLimits.MaxReplyBytes);
+            info.Keys.CountOf(arguments.Count) * Math.Min(limits.MaxValueBytes, memory.ValueBytes), RespLimits.MaxReplyBytes);
 
     private long ReplyReservation(RespTransaction transaction) => Math.Min(
         transaction.Commands.Sum(step => CommandSize + ReplyReservation(step.Info, step.Command.Arguments)),

@@ -20,4 +20,7 @@ internal readonly record struct RespRequest(
 
     /// <summary>Whether the keys that the command reads are tracked for the connection.</summary>
     internal bool IsTracked { get; init; }
+
+    /// <summary>Whether the read runs again, with memory reserved for its reply.</summary>
+    internal bool IsRepeat { get; init; }
 }

@@ -33,6 +33,12 @@ internal sealed class DirectConnection(SocketChannel channel, TransportSettings 
     /// <summary>Completes when the connection can neither send nor receive.</summary>
     public Task Closed => _outlet.Closed;
 
+    /// <inheritdoc cref="FrameReader.ArrivingBytes"/>
+    public int ArrivingBytes => _frames.ArrivingBytes;
+
+    /// <inheritdoc cref="ConnectionWriter.ReportSent"/>
+    public void ReportSent(Action<int> onSent) => _outlet.ReportSent(onSent);
+
     /// <summary>
     /// Sends a frame now, or as soon as the socket accepts more. Without an event loop, the send is queued behind any pending
     /// work of the thread pool: no thread has to be woken, and frames added meanwhile share one system call. After the end, the

@@ -10,7 +10,7 @@ public sealed class ValueBodySpec
     [Fact]
     public async Task A_body_that_exceeds_the_shared_memory_budget_is_refused_until_another_finishes()
     {
-        var held = new RequestMemory(100_000 * RequestMemory.CopiesOfWrite);
+        var held = new RequestMemory(100_000 * RequestMemory.CopiesOfWrite) { MaxWait = TimeSpan.Zero };
         using var second = held.Open();
         using (var first = held.Open())
         {

@@ -116,16 +116,16 @@ public sealed class RespConnectionHandlerSpec : IDisposable
     }
 
     [Fact]
-    public async Task A_single_command_of_a_new_connection_does_not_wait_behind_large_ones_if_values_are_small()
+    public async Task The_commands_of_a_new_connection_do_not_wait_behind_large_ones_if_values_are_small()
     {
         var memory = new RequestMemory(1 << 20);
-        for (var i = 0; i < 2000; i++) memory.ValueSizes.ObserveRecent(100);
+        for (var i = 0; i < 2000; i++) memory.Replies.Observe(100);
         using var full = memory.Open();
         Assert.True(full.TryTake(memory.Limit));
         using var connection = new ConnectionMemory(new RespLimits { Memory = memory });
 
         await connection.Take(connection.ReservationFor(100, keys: 1, 1 << 20), input: 0, default).AsTask().WaitAsync(Timeout);
-        Assert.True(connection.ReservationFor(100, keys: 1, 1 << 20) > RequestMemory.SmallBytes);
+        Assert.True(connection.ReservationFor(100, keys: 1, 1 << 20) <= RequestMemory.SmallBytes);
     }
 
     [Fact]
@@ -135,12 +135,12 @@ public sealed class RespConnectionHandlerSpec : IDisposable
         using var other = memory.Open();
         Assert.True(other.TryTake(memory.Limit));
         var served = Serve(new RespLimits { Memory = memory });
-        await Send("PING\r\n*2\r\n$6\r\nSELECT\r\n$500000\r\n");
+        await Send("PING\r\n*2\r\n$6\r\nSELECT\r\n$600000\r\n");
         Assert.Equal("+PONG\r\n", await Receive("+PONG\r\n".Length));
         Assert.True(SpinWait.SpinUntil(() => memory.Waiting == 1, Timeout));
 
         other.Dispose();
-        await Send($"{new string('x', 500_000)}\r\n").WaitAsync(Timeout);
+        await Send($"{new string('x', 600_000)}\r\n").WaitAsync(Timeout);
         Assert.StartsWith("-ERR", await Receive(4), StringComparison.Ordinal);
         _stopping.RequestClose();
         await served.WaitAsync(Timeout);

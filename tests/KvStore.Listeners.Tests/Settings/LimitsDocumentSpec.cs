@@ -160,6 +160,7 @@ public sealed class LimitsDocumentSpec
         ("memory of a connection: arguments, expected replies and unread replies", Bytes(Resp.MaxBytesInFlight), Wait),
         ("time to read replies while that memory is full", $"{Resp.ReadsWithin.TotalSeconds} s", "the connection is closed"),
         ("memory of the requests of all clients", MemoryShare, Wait),
+        ("memory of one command, with its copies", "six times that share", "an error"),
         ("time to read or send while other clients wait for that memory", $"{Resp.StallsWithin.TotalSeconds} s",
             "the connection is closed"),
         ("arguments before authentication", $"{Number(Before.MaxArguments)} of {Bytes(Before.MaxArgumentBytes)} each", Protocol),

@@ -23,6 +23,15 @@ public sealed class HeapGuardSpec
     }
 
     [Fact]
+    public void Recent_garbage_does_not_exhaust_the_heap()
+    {
+        _live = 60;
+        Assert.True(_guard.IsFull());
+        _garbage = 30;
+        Assert.False(_guard.IsExhausted());
+    }
+
+    [Fact]
     public void A_full_heap_is_collected_once_in_each_interval()
     {
         _live = 70;

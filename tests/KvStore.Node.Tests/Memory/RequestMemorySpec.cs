@@ -10,26 +10,63 @@ public sealed class RequestMemorySpec
     [Fact]
     public void Requests_wait_at_the_limit_and_proceed_in_order()
     {
-        using RequestMemory.Share first = _memory.Open(), second = _memory.Open(), third = _memory.Open();
-        Assert.True(Take(first, 7 * MiB).IsCompleted);
-        var (large, smaller) = (Take(second, 3 * MiB), Take(third, MiB));
+        using RequestMemory.Share overdrawn = Overdrawn(), first = _memory.Open(), second = _memory.Open();
+        using var third = _memory.Open();
+        first.Change(6 * MiB);
+        var (large, smaller) = (Take(second, 2 * MiB), Take(third, MiB));
+        first.Change(-MiB);
         Assert.Equal((false, false), (large.IsCompleted, smaller.IsCompleted));
 
-        first.Change(-2 * MiB);
+        first.Change(-MiB);
         Assert.Equal((true, false), (large.IsCompleted, smaller.IsCompleted));
         first.Dispose();
         Assert.True(smaller.IsCompleted);
-        Assert.Equal(4 * MiB, _memory.Held);
     }
 
     [Fact]
     public void One_small_request_of_each_share_passes_those_that_wait()
     {
-        using RequestMemory.Share full = _memory.Open(), large = _memory.Open(), small = _memory.Open();
-        Assert.True(full.TryTake(Limit));
-        Assert.False(Take(large, MiB).IsCompleted);
+        using RequestMemory.Share overdrawn = Overdrawn(), full = _memory.Open(), small = _memory.Open();
+        full.Change(Limit);
+        Assert.False(Take(full, MiB).IsCompleted);
         Assert.True(Take(small, RequestMemory.SmallBytes).IsCompleted);
-        Assert.False(small.TryTake(1));
+        var second = Take(small, RequestMemory.SmallBytes);
+        Assert.False(second.IsCompleted);
+        small.Change(-RequestMemory.SmallBytes);
+        Assert.True(second.IsCompleted);
+    }
+
+    [Fact]
+    public void Pipelines_proceed_while_one_huge_request_runs_and_another_waits()
+    {
+        using RequestMemory.Share running = Overdrawn(), waiting = _memory.Open(), pipeline = _memory.Open();
+        Assert.True(Take(waiting, 0, input: Limit / 2).IsCompleted);
+        Assert.False(Take(waiting, 0, input: Limit).IsCompleted);
+        Assert.True(Take(pipeline, 2 * MiB).IsCompleted);
+        for (var i = 0; i < 100; i++) Assert.True(Take(pipeline, RequestMemory.SmallBytes).IsCompleted);
+    }
+
+    [Fact]
+    public void The_oldest_request_finishes_first_and_its_share_then_waits_its_turn()
+    {
+        using RequestMemory.Share running = Overdrawn(), older = _memory.Open(), younger = _memory.Open();
+        Assert.True(Take(older, 0, 2 * MiB).IsCompleted && Take(younger, 0, 2 * MiB).IsCompleted);
+        var (second, first) = (Take(younger, 0, Limit), Take(older, 0, Limit));
+        running.Dispose();
+        Assert.Equal((true, false), (first.IsCompleted, second.IsCompleted));
+
+        Assert.True(Take(older, 4 * Limit).IsCompleted);
+        var next = Take(older, Limit);
+        older.Change(-4 * Limit);
+        Assert.Equal((true, false), (second.IsCompleted, next.IsCompleted));
+    }
+
+    [Fact]
+    public void A_reply_gets_memory_although_the_replies_behind_it_fill_the_limit()
+    {
+        using var connection = Overdrawn();
+        Assert.False(Take(connection, MiB).IsCompleted);
+        Assert.True(connection.TakeForReply(MiB, default).AsTask().IsCompleted);
     }
 
     [Fact]
@@ -45,13 +82,13 @@ public sealed class RequestMemorySpec
     {
         using RequestMemory.Share full = _memory.Open(), leaving = _memory.Open();
         Assert.True(full.TryTake(Limit));
-        Assert.False(Take(leaving, MiB).IsCompleted);
-        Assert.True(full.AreOthersShort);
-        Assert.False(leaving.AreOthersShort);
+        Assert.False(Take(leaving, Limit).IsCompleted);
+        Assert.True(full.HoldsUpOthers);
+        Assert.False(leaving.HoldsUpOthers);
 
         leaving.Dispose();
         leaving.Change(MiB);
-        Assert.Equal((0, Limit, false), (_memory.Waiting, _memory.Held, full.AreOthersShort));
+        Assert.Equal((0, Limit, false), (_memory.Waiting, _memory.Held, full.HoldsUpOthers));
     }
 
     [Fact]
@@ -74,6 +111,13 @@ public sealed class RequestMemorySpec
     }
 
     private static Task Take(RequestMemory.Share share, long bytes, long input = 0) => share.Take(bytes, input, default).AsTask();
+
+    private RequestMemory.Share Overdrawn()
+    {
+        var share = _memory.Open();
+        Assert.True(share.TryTake(2 * Limit));
+        return share;
+    }
 
     /// <summary>The steps of a client whose request arrives in parts of 1 MiB, runs, and is answered.</summary>
     private IEnumerable<Task> Send(int parts)

@@ -2,7 +2,6 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Node;
-using KvStore.Node.Memory;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -14,8 +13,6 @@ internal sealed class AccountRestoreEndpoints(KvNode node)
 {
     /// <summary>More than the largest valid catalogue.</summary>
     private const int MaxBytes = 2 << 20;
-
-    private readonly RequestMemory _held = new(4L * RequestMemory.CopiesOfWrite * MaxBytes);
 
     public static void Map(IEndpointRouteBuilder routes, KvNode node)
     {
@@ -56,7 +53,7 @@ internal sealed class AccountRestoreEndpoints(KvNode node)
 
     private async Task<Outcome<AccountCatalogue>> Read(HttpRequest request)
     {
-        using var share = _held.Open();
+        using var share = node.RequestMemory.Open();
         if (!(await ValueBody.Read(request, MaxBytes, share)).TryGet(out var body, out var problem))
             return problem.Code == ValueBody.TooLarge ? RestoreEndpoints.Unreadable : problem;
         try

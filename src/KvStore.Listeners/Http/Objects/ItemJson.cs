@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using KvStore.Commands.Calls;
 using KvStore.Core.Objects;
+using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.Http.Objects;
@@ -33,7 +34,7 @@ internal static class ItemJson
             {
                 if (tokens == MaxTokens) throw Wrong(type);
             }
-            using var json = JsonDocument.Parse(body);
+            using var json = JsonMemory.Parse(body, parsedBytes: 0, static bytes => JsonDocument.Parse(bytes));
             var items = json.RootElement.GetProperty("items");
             return items.GetArrayLength() is > 0 and <= MaxItems
                 ? [.. items.EnumerateArray().Select(item => MemberOf(item, type))]

@@ -38,7 +38,8 @@ internal sealed class ObjectEndpoints(KeySpaces spaces)
         ValueResponses.Guard(context.Response);
         var route = forms.FirstOrDefault(form => form.Selector is null || context.Request.Query.ContainsKey(form.Selector));
         var outcome = route is null ? Incomplete(forms.First()) : await Run(context, route, share);
-        await (outcome.TryGet(out var answer, out var problem) ? answer : ValueResponses.Of(problem)).ExecuteAsync(context);
+        var result = outcome.TryGet(out var answer, out var problem) ? answer : ValueResponses.Of(problem);
+        await share.AwaitClient(result.ExecuteAsync(context), context);
     }
 
     private static Problem Incomplete(ObjectRoute route) => Problem.Wrong(

@@ -1,5 +1,4 @@
 using KvStore.Commands;
-using KvStore.Core.Identity;
 using KvStore.Listeners.Keys;
 
 namespace KvStore.Listeners.Resp.Commands;
@@ -19,6 +18,12 @@ internal static class ScatterGather
     /// <c>requests-in-flight</c>.
     /// </summary>
     private const int WriteWindow = 256;
+
+    /// <summary>A window ends once its values have this size, which bounds their copies in records and messages.</summary>
+    public const int WindowBytes = 4 * 1024 * 1024;
+
+    /// <summary>The memory of one value in the reply, beside its bytes.</summary>
+    private const int PartBytes = 48;
 
     private static readonly Problem OverBudget = Problem.Wrong(
         $"the values together have more than {RespLimits.MaxReplyBytes} bytes, which is too much for one reply; "
@@ -46,55 +51,76 @@ internal static class ScatterGather
 
     private static async Task<Outcome<Reply>> Read(KeyAccess keys, ScatterCommand command, RespRequest request)
     {
-        var replies = new List<Reply>();
-        long bytes = 0;
+        var (replies, memory, bytes) = (new List<Reply>(), keys.Spaces.Gateway.Memory, 0L);
+        using var gathered = new GatheredReply(memory, request.IsRepeat);
         using var parts = command.Parts.GetEnumerator();
-        while (await Window(parts, Room(keys, bytes), part => Run(keys, request, part)) is { Length: > 0 } reads)
+        var expected = request.IsRepeat ? WindowBytes : memory.Replies.Bytes;
+        while (await Window(keys, replies.Count > 0, parts, MaxWindow, _ => expected, ReadPart) is { Length: > 0 } reads)
         {
+            expected /= 8;
             foreach (var read in reads)
             {
                 if (!Checked(read).TryGet(out var reply, out var problem)) return problem;
                 replies.Add(reply);
-                bytes += reply is Reply.Bytes value ? value.Value.Length : 0;
+                expected = Math.Max(expected, SizeOf(reply));
             }
-            if (bytes > RespLimits.MaxReplyBytes) return OverBudget;
         }
         return command.Gather(replies);
+
+        async Task<Outcome<Reply>> ReadPart(Invocation part)
+        {
+            var read = await Run(keys, request, part);
+            if (!read.TryGet(out var reply, out _)) return read;
+            if (Interlocked.Add(ref bytes, SizeOf(reply)) > RespLimits.MaxReplyBytes) return OverBudget;
+            return gathered.TryAdd(PartBytes + SizeOf(reply)) ? read : GatheredReply.NoMemory;
+        }
     }
 
     /// <summary>Validates all keys and values, then writes them. For a repeated key, the last value wins.</summary>
     private static async Task<Outcome<Reply>> Write(KeyAccess keys, ScatterCommand command, RespRequest request, string what)
     {
-        var wanted = new Dictionary<BucketKey, (IKeySpace Space, KeyCommand Command, Invocation Part)>();
+        var (count, isStrong) = (0, false);
         foreach (var part in command.Parts)
         {
             if (!keys.Find(request, part.Arguments[0]).TryGet(out var target, out var problem)) return problem;
-            if (part.Arguments.Count > 1 && keys.TooLarge(part.Arguments[1].Length) is { } tooLarge)
-                return new Problem(tooLarge.Code, tooLarge.Text);
-            wanted[target.Key] = (target.Space, Parse(part), part);
+            if (keys.TooLarge(ValueBytes(part)) is { } tooLarge) return new Problem(tooLarge.Code, tooLarge.Text);
+            (count, isStrong) = (count + 1, target.Space is StrongKeys);
         }
-        var ends = new List<Outcome<Reply>>(wanted.Count);
-        var window = wanted.Values.First().Command.Access == AccessMode.Writes ? WriteWindow : Room(keys, taken: 0);
-        using var targets = wanted.AsEnumerable().GetEnumerator();
-        while (await Window(targets, window, target => Run(target.Key, target.Value, request)) is { Length: > 0 } some)
-            ends.AddRange(some);
-
-        var replies = new List<Reply>(ends.Count);
-        var failures = new List<Problem>();
-        foreach (var end in ends)
+        var last = LastParts(request.Arguments, count);
+        var (replies, failures) = (new List<Reply>(last.Count), new List<Problem>());
+        var window = Parse(command.Parts.First()).Access == AccessMode.Writes ? WriteWindow : MaxWindow;
+        using var parts = command.Parts.Where((_, at) => last.TryGetValue(at, out var kept) && kept == at).GetEnumerator();
+        while (await Window(keys, replies.Count + failures.Count > 0, parts, window, ValueBytes, part => Run(keys, request, part))
+            is { Length: > 0 } ends)
         {
-            if (Checked(end).TryGet(out var reply, out var problem)) replies.Add(reply);
-            else failures.Add(problem);
+            // There may be a million, so equal results share one object.
+            foreach (var end in ends)
+            {
+                if (Checked(end).TryGet(out var reply, out var problem))
+                    replies.Add(replies.Count > 0 && replies[^1] == reply ? replies[^1] : reply);
+                else failures.Add(failures.Count > 0 && failures[^1].Code == problem.Code ? failures[^1] : problem);
+            }
         }
         if (failures.Count == 0) return command.Gather(replies);
         var changed = replies.Count(reply => reply != Reply.Zero);
-        if (wanted.Count == 1 || (changed == 0 && !failures.Exists(failure => failure.Code == "UNKNOWN"))) return failures[0];
-        return InPart(failures, $"{changed} of {wanted.Count} keys were {what}", wanted.Values.First().Space is StrongKeys);
+        if (last.Count == 1 || (changed == 0 && !failures.Exists(failure => failure.Code == "UNKNOWN"))) return failures[0];
+        return InPart(failures, $"{changed} of {last.Count} keys were {what}", isStrong);
     }
 
-    private static Task<Outcome<Reply>> Run(
-        BucketKey key, (IKeySpace Space, KeyCommand Command, Invocation Part) wanted, RespRequest request) =>
-        wanted.Space.Run(key, wanted.Command, wanted.Part, request.Cancelled);
+    /// <summary>Returns the position of each key's last part. Positions are equal if their keys are.</summary>
+    private static HashSet<int> LastParts(IReadOnlyList<ReadOnlyMemory<byte>> arguments, int parts)
+    {
+        var step = arguments.Count / parts;
+        var last = new HashSet<int>(parts, EqualityComparer<int>.Create(
+            (one, other) => BytesComparer.Instance.Equals(arguments[one * step], arguments[other * step]),
+            at => BytesComparer.Instance.GetHashCode(arguments[at * step])));
+        for (var at = parts - 1; at >= 0; at--) last.Add(at);
+        return last;
+    }
+
+    private static long ValueBytes(Invocation part) => part.Arguments.Count > 1 ? part.Arguments[1].Length : 0;
+
+    private static long SizeOf(Reply reply) => reply is Reply.Bytes value ? value.Value.Length : 0;
 
     private static async Task<Outcome<Reply>> Run(KeyAccess keys, RespRequest request, Invocation part) =>
         keys.Find(request, part.Arguments[0]).TryGet(out var target, out var problem)
@@ -106,16 +132,16 @@ internal static class ScatterGather
         ? (KeyCommand)command
         : throw new InvalidOperationException($"A part of a command is invalid: {wrong.Text}");
 
-    /// <summary>Returns the number of keys to read concurrently, given the bytes already read.</summary>
-    private static int Room(KeyAccess keys, long taken) =>
-        (int)Math.Clamp((RespLimits.MaxReplyBytes - taken) / keys.Spaces.Gateway.Memory.ValueSizes.Bytes, 1, MaxWindow);
-
-    /// <summary>Runs the next items concurrently. An empty result means that none are left.</summary>
-    private static Task<TResult[]> Window<T, TResult>(IEnumerator<T> of, int count, Func<T, Task<TResult>> work)
+    /// <summary>Runs the next parts concurrently. An empty result means that none are left.</summary>
+    private static async Task<Outcome<Reply>[]> Window(
+        KeyAccess keys, bool needsTurn, IEnumerator<Invocation> parts, int count, Func<Invocation, long> sizeOf,
+        Func<Invocation, Task<Outcome<Reply>>> run)
     {
-        var started = new List<Task<TResult>>();
-        while (started.Count < count && of.MoveNext()) started.Add(work(of.Current));
-        return Task.WhenAll(started);
+        var window = new List<Invocation>();
+        for (var bytes = 0L; window.Count < count && bytes < WindowBytes && parts.MoveNext(); bytes += sizeOf(parts.Current))
+            window.Add(parts.Current);
+        if (needsTurn && window.Count > 0) await keys.Spaces.Gateway.NextWindow(window.Count);
+        return await Task.WhenAll(window.Select(run));
     }
 
     /// <summary>A leader can refuse a part with an error reply, which must not be gathered as a result.</summary>

@@ -11,6 +11,7 @@ using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
 using KvStore.Node.Routing;
+using KvStore.Node.Settings;
 using KvStore.Wire;
 
 namespace KvStore.Node.PartitionLogs;
@@ -61,7 +62,10 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
 
         if (call.Function is not RowRequest)
             context.Requests.OnRegister(result.Status, (result.Answer as StrongCommand.Decided)?.Outcome, clock() - since);
-        Messages.Tell(client, ReplyTo(request, result), sender: null);
+        var reply = ReplyTo(request, result);
+        if (call.Function.IsRead && reply is ClientProtocol.CommandDone done && ProcessMemory.Refuses(done.Answer.Length))
+            reply = new ClientProtocol.Busy(request.Request);
+        Messages.Tell(client, reply, sender: null);
     }
 
     public void Relay(LogEffect.Relay relay, RelayedCalls.Attempt? attempt = null)

@@ -6,7 +6,6 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Node.Calls;
-using KvStore.Node.Memory;
 using KvStore.Node.Settings;
 using KvStore.Node.Transactions;
 using KvStore.Wire;
@@ -26,7 +25,7 @@ internal sealed class ClientRead(
     public static IWireMessage Conclude(RequestContext node, ClientProtocol.Get get, GetOutcome outcome, TimeSpan took)
     {
         node.Requests.OnRead(outcome, took);
-        if (ProcessMemory.Guard is { } heap && outcome.State.ValueBytes() > RequestMemory.SmallBytes && heap.IsFull())
+        if (ProcessMemory.Guard is not null && ProcessMemory.Refuses(outcome.State.ValueBytes()))
         {
             RequestCounters.OnRefused("busy");
             return new ClientProtocol.Busy(get.Request);

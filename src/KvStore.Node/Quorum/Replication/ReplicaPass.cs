@@ -1,10 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Node.Actors;
 using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
+using KvStore.Node.Settings;
 using KvStore.Wire;
 using static KvStore.Wire.BatchProtocol;
 
@@ -53,16 +55,18 @@ internal sealed class ReplicaPass(NodeId self, IActorRef storage, NodeClock cloc
 
     public void Reply(Requester to, object reply)
     {
-        if (!to.IsEntry) _loneReplies.Add((to.ReplyTo, reply));
-        else
-            Add(
-                to.ReplyTo, new EntryReply(to.Index, reply),
-                reply is ReplicaProtocol.ReplicaRead read ? SiblingSetCodec.MaxSize(read.Answer.Set) : 0);
+        var bytes = reply is ReplicaProtocol.ReplicaRead read ? SiblingSetCodec.MaxSize(read.Answer.Set) : 0;
+        if (ProcessMemory.Refuses(bytes)) RefuseRead(to);
+        else if (to.IsEntry) Add(to.ReplyTo, new EntryReply(to.Index, reply), bytes);
+        else _loneReplies.Add((to.ReplyTo, reply));
     }
 
     /// <summary>Replies to an entry of <see cref="ReadKeys"/> with an undecoded state.</summary>
-    public void ReplyWithBytes(Requester to, ReadOnlyMemory<byte> stored, bool isChanging) =>
-        Add(to.ReplyTo, new EntryReply(to.Index, Message: null, stored) { IsChanging = isChanging }, stored.Length);
+    public void ReplyWithBytes(Requester to, ReadOnlyMemory<byte> stored, bool isChanging)
+    {
+        if (ProcessMemory.Refuses(stored.Length)) RefuseRead(to);
+        else Add(to.ReplyTo, new EntryReply(to.Index, Message: null, stored) { IsChanging = isChanging }, stored.Length);
+    }
 
     /// <summary>Sends what has been collected, and discards the reading of the clock.</summary>
     public void Flush()
@@ -81,6 +85,8 @@ internal sealed class ReplicaPass(NodeId self, IActorRef storage, NodeClock cloc
         _usedBatches = 0;
         _outbox.Flush();
     }
+
+    private void RefuseRead(Requester to) => Reply(to, new ReplicaProtocol.ReplicaRefused(self, Refusal.Busy, RingEpoch.None));
 
     /// <summary>An address may encode a large reply at once. If that fails, only this reply is lost.</summary>
     private void Send(IActorRef to, object reply)

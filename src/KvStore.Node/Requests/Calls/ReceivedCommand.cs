@@ -5,6 +5,8 @@ using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Node.Memory;
+using KvStore.Node.Settings;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 
@@ -16,9 +18,15 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     private static readonly Reply.Error TooLate = new(
         "TRYAGAIN", "the command timed out behind earlier commands; nothing was changed, try again");
 
+    private static readonly Reply.Error NoMemory = new(
+        "BUSY", "the key's leader has no memory for this command; nothing was changed, try again or work on less at a time");
+
     private static readonly Func<TimeSpan>? ProcessorTime = ThreadClock.IsSupported ? ThreadClock.Read : null;
 
     public Command Command => command;
+
+    /// <summary>Null if the heap has no limit.</summary>
+    public HeapGuard? Heap { get; init; } = ProcessMemory.Guard;
 
     public string Name => invocation.Name;
 
@@ -49,10 +57,21 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     /// <param name="values">The value of each key. On return, the new value, or null if it is unchanged.</param>
     /// <param name="at">The command's other inputs, such as the time.</param>
     /// <param name="evaluation">The number of this evaluation, from 1.</param>
-    public CommandResult Run(ReadOnlySpan<BucketKey> names, Span<KeyValue?> values, CommandContext at, int evaluation = 1) =>
-        command is KeyCommand one && !at.RecordsChanges
+    public CommandResult Run(ReadOnlySpan<BucketKey> names, Span<KeyValue?> values, CommandContext at, int evaluation = 1)
+    {
+        // A part of a committed transaction must be applied.
+        var heap = at.IsCommitted ? null : Heap;
+        if (heap is not null && command is not KeyCommand { ReadsMembers: false })
+            at = at with { Work = new WorkBudget { IsMemoryShort = heap.IsExhausted } };
+        var result = command is KeyCommand one && !at.RecordsChanges
             ? ResultOf(Run(one, ref values[0], at))
             : RunTogether(names, values, at, evaluation);
+        if (heap is null
+            || (at.Work?.LacksMemory != true && (result.Answer.Length <= RequestMemory.SmallBytes || !heap.IsFull())))
+            return result;
+        values.Clear();
+        return ResultOf(NoMemory);
+    }
 
     private static CommandResult ResultOf(Reply reply, CommandEffects? effects = null)
     {
@@ -72,7 +91,8 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     {
         // Each script has a time limit, but a batch may contain thousands of scripts, so check the deadline before each.
         var isLate = command is not KeyCommand && at.Clock?.Invoke() >= deadline;
-        var (first, all) = (keys[0], new KeyValues { Undeclared = new UndeclaredKeys(keys[0].Key.Memory) });
+        var first = keys[0];
+        var all = new KeyValues { Undeclared = new UndeclaredKeys(first.Key.Memory), Work = at.Work ?? new WorkBudget() };
         for (var i = 0; i < names.Length; i++) all.Add(names[i].Key.Memory, values[i]!.Value);
         at = at with { Database = Databases.NumberOf(first.Bucket), ProcessorTime = ProcessorTime };
         var answer = isLate ? TooLate : all.Run(command, invocation, at);

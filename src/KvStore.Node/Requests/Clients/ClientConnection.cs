@@ -4,6 +4,8 @@ using Akka.Event;
 using KvStore.Core.Health;
 using KvStore.Node.Coordination;
 using KvStore.Node.Memory;
+using KvStore.Node.Settings;
+using KvStore.Transport;
 using KvStore.Transport.Connections;
 using KvStore.Wire;
 
@@ -11,8 +13,8 @@ namespace KvStore.Node.Clients;
 
 /// <summary>
 /// The node's end of a client's direct connection. Forwards requests to the coordinator, and sends messages told to this ref back
-/// to the client. It answers pings itself, and refuses the requests that it reads after their deadline. After a large request, it
-/// stops reading until the node has memory for another. Thread-safe.
+/// to the client. It answers pings itself, and refuses the requests that it reads after their deadline. It reads a large request
+/// only when the node has memory for it. Thread-safe.
 /// </summary>
 /// <param name="connection">The connection.</param>
 /// <param name="coordinator">The actor that handles the requests.</param>
@@ -26,7 +28,10 @@ internal sealed class ClientConnection(
     Func<StorageHealth> storage, RequestMemory memory, ILoggingAdapter log)
     : MinimalActorRef
 {
-    private readonly LargeRequests _large = new(memory.Open(), time.Advanced);
+    /// <summary>The shared pool would keep larger arrays for each thread, outside any budget.</summary>
+    private const int MaxPooledBytes = 1 << 20;
+
+    private readonly ClientMemory _memory = new(memory.Open(), time.Advanced, connection.Cut);
     private bool _hasWarned;
 
     public override ActorPath Path { get; } = coordinator.Path / "line";
@@ -36,22 +41,40 @@ internal sealed class ClientConnection(
     /// <summary>Reads requests until either side closes the connection.</summary>
     public async Task Read()
     {
-        log.Debug("A client connection has closed: {0}", await connection.Read(OnFrame, _large.WaitForRoom));
-        _large.Close();
+        connection.ReportSent(_memory.OnSent);
+        var reason = await connection.Read(OnFrame, () => _memory.WaitForRoom(connection.ArrivingBytes));
+        log.Debug("A client connection has closed: {0}", reason);
+        _memory.Close();
     }
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is IWireMessage reply) connection.SendSoon(WireCodec.EncodeTransient(reply));
+        if (message is not IWireMessage reply) return;
+        var frame = WireCodec.EncodeTransient(reply);
+        var isLarge = frame.Length > RequestMemory.SmallBytes;
+        var read = isLarge ? reply as ClientProtocol.GetDone : null;
+        // The client then repeats its requests under the same ids.
+        if (isLarge && ProcessMemory.Guard?.IsExhausted() == true) connection.Cut();
+        else if (_memory.TryQueue(FrameReader.PrefixBytes + frame.Length, mayWithhold: read is not null))
+            connection.SendSoon(frame);
+        else
+        {
+            RequestCounters.OnRefused("busy");
+            Reply(new ClientProtocol.Busy(read!.Request));
+        }
     }
 
     private void Reply(IWireMessage reply) => connection.Send(WireCodec.EncodeTransient(reply));
 
-    /// <summary>Decodes a copy of the pooled frame, because a written value stays in memory for a long time.</summary>
+    /// <summary>Decodes a copy of a pooled frame, because a written value stays in memory for a long time.</summary>
     private void OnFrame(ArraySegment<byte> frame)
     {
-        ReadOnlyMemory<byte> bytes = frame.ToArray();
-        ArrayPool<byte>.Shared.Return(frame.Array!);
+        ReadOnlyMemory<byte> bytes = frame;
+        if (frame.Count <= MaxPooledBytes)
+        {
+            bytes = frame.ToArray();
+            ArrayPool<byte>.Shared.Return(frame.Array!);
+        }
         try
         {
             var message = WireCodec.DecodeNumbered(bytes);
@@ -61,9 +84,9 @@ internal sealed class ClientConnection(
             if (message is ClientConnectionProtocol.Ping ping)
                 Reply(new ClientConnectionProtocol.Pong(ping.SentAt, now, storage()));
             else if (!accepts(message)) Drop($"{message.GetType().Name} is not a request");
-            else if (timed is null) coordinator.Tell(message, _large.Charge(this, bytes.Length));
+            else if (timed is null) coordinator.Tell(message, _memory.Charge(this, bytes.Length));
             else if (now < timed.StartBy)
-                coordinator.Tell(ClientDeadline.Apply(message, timed.StartBy, now), _large.Charge(this, bytes.Length));
+                coordinator.Tell(ClientDeadline.Apply(message, timed.StartBy, now), _memory.Charge(this, bytes.Length));
             else
             {
                 RequestCounters.OnRefused("expired");
@@ -75,6 +98,7 @@ internal sealed class ClientConnection(
             if (ClientFilter.NotUnderstood(bytes) is { } reply) Reply(reply);
             else Drop(problem.Message);
         }
+        _memory.OnFrameHandled();
     }
 
     /// <summary>Warns once for each connection, so that a client cannot fill the log.</summary>

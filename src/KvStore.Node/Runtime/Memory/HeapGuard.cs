@@ -1,8 +1,8 @@
 namespace KvStore.Node.Memory;
 
 /// <summary>
-/// Detects that live objects nearly fill the heap. The size of a value is known only once it has been read, so many reads of
-/// large values can pass <see cref="RequestMemory"/> at once. They are then refused before the heap runs out. Thread-safe.
+/// Detects that live objects nearly fill the heap. A replica or a leader works for the clients of all nodes, which its own
+/// <see cref="RequestMemory"/> does not cover. It refuses large replies and long commands before the heap runs out. Thread-safe.
 /// </summary>
 /// <param name="limit">The limit on the heap.</param>
 /// <param name="used">Returns the bytes on the heap, including garbage.</param>
@@ -15,21 +15,25 @@ internal sealed class HeapGuard(long limit, Func<long> used, Action collect, Tim
 
     private readonly Lock _gate = new();
     private long? _collectedAt;
+    private long _live;
 
-    /// <summary>The rest is for fragmentation, and for the writes that have been admitted.</summary>
-    private bool IsAboveMark => used() > limit / 2;
+    /// <summary>The other half is for fragmentation, and for the work that has begun.</summary>
+    public bool IsFull() => IsAbove(limit / 2, needsProof: false);
 
-    public bool IsFull()
+    /// <summary>Whether even work that has begun must end. Garbage alone never causes that.</summary>
+    public bool IsExhausted() => IsAbove(limit / 3 * 2, needsProof: true);
+
+    private bool IsAbove(long mark, bool needsProof)
     {
-        if (!IsAboveMark) return false;
+        if (used() <= mark) return false;
         lock (_gate)
         {
-            if (_collectedAt is not { } last || time.GetElapsedTime(last) >= CollectEvery)
+            if (_collectedAt is not { } last || time.GetElapsedTime(last) >= CollectEvery || (needsProof && _live <= mark))
             {
                 collect();
-                _collectedAt = time.GetTimestamp();
+                (_collectedAt, _live) = (time.GetTimestamp(), used());
             }
-            return IsAboveMark;
+            return used() > mark;
         }
     }
 }

@@ -1,16 +1,17 @@
 namespace KvStore.Node.Memory;
 
 /// <summary>
-/// Limits the memory that the requests of all clients of a node hold. Each connection or HTTP request has a <see cref="Share"/>.
-/// Thread-safe.
+/// The memory that the requests of all clients of a node hold: their input, their parsed forms and their replies. Each
+/// connection or HTTP request has a <see cref="Share"/>. Thread-safe.
 /// <para>Invariants:
-/// 1. Waiting shares proceed in the order in which their requests began.
-/// 2. A share that holds nothing may always take a small amount, so large requests never block small ones.
-/// 3. The first waiter may exceed the limit once at most half of it is in use by shares that can release it. So a request larger
-///    than the limit runs, and requests that have partly arrived never deadlock.
-/// 4. Only one share at a time exceeds the limit with a request that is still arriving. It then goes first.</para>
+/// 1. Requests that are still arriving or are very large may fill half of the limit, and other large ones three quarters. The
+///    rest is for small ones.
+/// 2. A share that holds nothing may always take a small amount.
+/// 3. One share at a time has the overdraft, with which it finishes a request that does not fit. It goes to the oldest request
+///    that waits, so requests that have partly arrived never deadlock or starve.
+/// 4. The overdraft does not count against other shares. Its holder begins no further request until it has repaid it.</para>
 /// </summary>
-internal sealed class RequestMemory(long limit, int maxValueBytes = 1024 * 1024)
+internal sealed class RequestMemory(long limit)
 {
     /// <summary>The size of a small request. A connection has buffers of about this size anyway.</summary>
     public const int SmallBytes = 16 * 1024;
@@ -21,81 +22,98 @@ internal sealed class RequestMemory(long limit, int maxValueBytes = 1024 * 1024)
     /// </summary>
     public const int CopiesOfWrite = 4;
 
+    /// <summary>The time for which a client may neither send nor read while others need its memory.</summary>
+    public static readonly TimeSpan StallsWithin = TimeSpan.FromSeconds(10);
+
     private readonly Lock _lock = new();
-    private readonly SortedDictionary<long, Share> _waiting = [];
-    private long _held, _tickets, _refusals;
-
-    /// <summary>The input that waiting shares hold. They cannot release it until they proceed.</summary>
-    private long _parked;
-
-    /// <summary>The share whose input exceeds the limit, or null.</summary>
+    private readonly Lane _small = new(limit), _large = new(limit / 4 * 3), _bulk = new(limit / 2);
+    private long _held, _overdraft, _tickets, _refusals;
     private Share? _overdrawn;
 
     public long Limit => limit;
 
-    /// <summary>The size to reserve for a value that has not been read yet.</summary>
-    public ValueSizeEstimate ValueSizes { get; } = new(maxValueBytes);
+    /// <summary>The most that one request may need, which is less than half of the heap.</summary>
+    public long MaxRequestBytes { get; init; } = Math.Max(6 * limit, 72 << 20);
+
+    /// <summary>The time for which a request that can be refused waits.</summary>
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>The size of the node's recent replies, for connections that have had none.</summary>
+    public ReplyEstimate Replies { get; } = new(decay: 256);
 
     public long Held => Volatile.Read(ref _held);
 
-    /// <summary>The number of shares that are waiting.</summary>
+    /// <summary>The number of requests that are waiting.</summary>
     public int Waiting
     {
         get
         {
-            lock (_lock) return _waiting.Count;
+            lock (_lock) return WaiterCount;
         }
     }
+
+    private int WaiterCount => _small.Waiters.Count + _large.Waiters.Count + _bulk.Waiters.Count;
 
     /// <summary>Opens a share. Disposing of it releases all that it holds.</summary>
     public Share Open() => new(this);
 
-    /// <param name="bytes">The bytes to add.</param>
-    /// <param name="own">The bytes that the asking share cannot release, unless it is waiting.</param>
-    /// <param name="mayExceed">Whether the share may exceed the limit.</param>
-    private bool HasRoom(long bytes, long own, bool mayExceed) =>
-        _held + bytes <= limit || (mayExceed && _held - _parked - own <= limit / 2);
+    /// <summary>Returns the end of an error message about a request or reply beyond <see cref="MaxRequestBytes"/>.</summary>
+    public string NeedsTooMuch(string outcome) =>
+        $"needs more than the {MaxRequestBytes} bytes of memory that this node allows one request. {outcome}. "
+        + "Divide the request, or raise kv-store.limits.memory-bytes.";
 
-    /// <summary>The memory of one connection or request. Only one caller at a time may wait on it.</summary>
+    private Lane LaneOf(long bytes, long input) =>
+        bytes + input <= SmallBytes ? _small : input > SmallBytes || bytes > limit / 4 ? _bulk : _large;
+
+    /// <summary>The memory of one connection or request. Only one caller at a time may change its input.</summary>
     internal sealed class Share(RequestMemory all) : IDisposable
     {
         private long _held, _input, _ticket, _seenRefusals;
-        private (long Bytes, long Input) _wanted;
-        private TaskCompletionSource? _granted;
+        private Waiter? _reader, _writer;
         private bool _isDisposed;
+
+        public RequestMemory Node => all;
 
         public long Held => Volatile.Read(ref _held);
 
         /// <summary>The part of <see cref="Held"/> that is for a request that has not arrived completely.</summary>
         public long Input => Volatile.Read(ref _input);
 
-        /// <summary>Whether another share is waiting, or has been refused since <see cref="ForgetRefusals"/>.</summary>
-        public bool AreOthersShort
+        /// <summary>
+        /// Whether it holds more than a small amount while another share waits, or has been refused since
+        /// <see cref="ForgetRefusals"/>.
+        /// </summary>
+        public bool HoldsUpOthers
         {
             get
             {
-                lock (all._lock) return _seenRefusals != all._refusals || all._waiting.Count > (_granted is null ? 0 : 1);
+                lock (all._lock)
+                {
+                    var own = (_reader is null ? 0 : 1) + (_writer is null ? 0 : 1);
+                    return (_held > 4 * SmallBytes || all._overdrawn == this)
+                        && (_seenRefusals != all._refusals || all.WaiterCount > own);
+                }
             }
         }
 
-        private long Missing => _wanted.Bytes + _wanted.Input - _input;
-
-        private bool MayExceed => _wanted.Input <= _input || (all._overdrawn ?? this) == this;
-
-        /// <summary>Adds bytes to <see cref="Input"/> if it can do so without waiting.</summary>
-        public bool TryTake(long bytes)
+        /// <summary>Adds bytes to a request that has begun, if it can do so without waiting.</summary>
+        /// <param name="bytes">The bytes to add.</param>
+        /// <param name="mayOverdraw">Whether it may use the overdraft.</param>
+        public bool TryTake(long bytes, bool mayOverdraw = true)
         {
             lock (all._lock)
             {
-                if (IsSmall(bytes) || (all._waiting.Count == 0 && all.HasRoom(bytes, _held, mayExceed: true)))
+                var claim = new Claim(bytes, Input: null, Continues: mayOverdraw, all.LaneOf(bytes, 0));
+                if (!MayProceed(claim))
                 {
-                    if (_input == 0) _ticket = ++all._tickets;
-                    Add(bytes);
-                    _input += bytes;
-                    return true;
+                    all._refusals++;
+                    _seenRefusals++;
+                    if (!mayOverdraw || all._overdrawn is not null) return false;
+                    Overdraw();
                 }
-                all._refusals++;
-                return false;
+                Grant(claim);
+                Resume();
+                return true;
             }
         }
 
@@ -104,7 +122,7 @@ internal sealed class RequestMemory(long limit, int maxValueBytes = 1024 * 1024)
         {
             lock (all._lock)
             {
-                if (_input > 0 || all._waiting.Count > 0 || all._held + bytes > all.Limit / 2) return false;
+                if (_input > 0 || all._overdrawn == this || all._held - all._overdraft + bytes > all._bulk.Ceiling) return false;
                 Add(bytes);
                 return true;
             }
@@ -114,25 +132,27 @@ internal sealed class RequestMemory(long limit, int maxValueBytes = 1024 * 1024)
         /// <param name="bytes">The bytes of a request that is about to run.</param>
         /// <param name="input">The bytes of the requests that are still incomplete after it.</param>
         /// <param name="closed">Ends the wait. The share must then be disposed of.</param>
-        public ValueTask Take(long bytes, long input, CancellationToken closed)
+        public ValueTask Take(long bytes, long input, CancellationToken closed) =>
+            Ask(bytes, input, continues: Input > 0) is { } waiter ? new ValueTask(waiter.Task.WaitAsync(closed)) : default;
+
+        /// <summary>Like <see cref="Take"/>, for the reply that a connection sends next. Its reader may be waiting too.</summary>
+        public ValueTask TakeForReply(long bytes, CancellationToken closed) =>
+            Ask(bytes, input: null, continues: true) is { } waiter ? new ValueTask(waiter.Task.WaitAsync(closed)) : default;
+
+        /// <summary>
+        /// Like <see cref="Take"/>, for the share of a single request. Returns false after <see cref="MaxWait"/>.
+        /// </summary>
+        public async ValueTask<bool> TakeSoon(long bytes, long input, TimeProvider time)
         {
+            if (Ask(bytes, input, continues: true) is not { } waiter) return true;
+            _ = (await Task.WhenAny(waiter.Task.WaitAsync(all.MaxWait, time))).Exception;
             lock (all._lock)
             {
-                // A request keeps its place in the queue from its first byte to its last.
-                if (_input == 0) _ticket = ++all._tickets;
-                _wanted = (bytes, input);
-                if (_isDisposed) return ValueTask.CompletedTask;
-                if (Missing <= 0 || IsSmall(Missing) || (all._waiting.Count == 0 && all.HasRoom(Missing, _input, MayExceed)))
-                {
-                    Grant();
-                    Resume();
-                    return ValueTask.CompletedTask;
-                }
-                var granted = _granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                all._waiting.Add(_ticket, this);
-                all._parked += _input;
+                if (waiter.Task.IsCompleted) return waiter.Task.IsCompletedSuccessfully;
+                Dequeue(waiter);
+                all._refusals++;
                 Resume();
-                return new ValueTask(granted.Task.WaitAsync(closed));
+                return false;
             }
         }
 
@@ -146,58 +166,151 @@ internal sealed class RequestMemory(long limit, int maxValueBytes = 1024 * 1024)
             }
         }
 
+        /// <summary>Turns <see cref="Input"/> into bytes that the caller releases.</summary>
+        public long EndInput()
+        {
+            lock (all._lock) return Interlocked.Exchange(ref _input, 0);
+        }
+
         public void ForgetRefusals()
         {
             lock (all._lock) _seenRefusals = all._refusals;
+        }
+
+        /// <summary>Waits for an operation that only the client can complete. Returns true if it holds up others.</summary>
+        public async Task<bool> Stalls(Task operation, TimeSpan within, TimeProvider time)
+        {
+            while (!operation.IsCompleted)
+            {
+                ForgetRefusals();
+                _ = (await Task.WhenAny(operation.WaitAsync(within, time))).Exception;
+                if (!operation.IsCompleted && HoldsUpOthers) return true;
+            }
+            return false;
         }
 
         public void Dispose()
         {
             lock (all._lock)
             {
-                if (_granted is not null) StopWaiting().TrySetCanceled();
+                if (_reader is not null) Dequeue(_reader).SetCanceled();
+                if (_writer is not null) Dequeue(_writer).SetCanceled();
                 Add(-_held);
                 (_input, _isDisposed) = (0, true);
-                if (all._overdrawn == this) all._overdrawn = null;
                 Resume();
             }
         }
 
-        private bool IsSmall(long bytes) => _held == 0 && bytes <= SmallBytes;
+        /// <summary>Returns null if the claim is granted.</summary>
+        private Waiter? Ask(long bytes, long? input, bool continues)
+        {
+            lock (all._lock)
+            {
+                // A request keeps its place from its first byte to its last.
+                if (input is not null && (!continues || _ticket == 0)) _ticket = ++all._tickets;
+                var size = continues && input == 0 ? Math.Max(bytes, _held) : bytes;
+                var claim = new Claim(bytes, input, continues, all.LaneOf(size, input ?? 0));
+                if (MayProceed(claim))
+                {
+                    Grant(claim);
+                    Resume();
+                    return null;
+                }
+                var waiter = new Waiter(this, claim, input is null ? ++all._tickets : _ticket);
+                if (input is null) _writer = waiter;
+                else _reader = waiter;
+                claim.Lane.Waiters.Add(waiter);
+                Resume();
+                return waiter.Task.IsCompleted ? null : waiter;
+            }
+        }
+
+        private long MissingFor(in Claim claim) => claim.Bytes + (claim.Input ?? _input) - _input;
+
+        private bool MayProceed(in Claim claim)
+        {
+            var missing = MissingFor(claim);
+            return _isDisposed || missing <= 0 || (_held == 0 && missing <= SmallBytes)
+                || (all._overdrawn == this ? claim.Continues : all._held - all._overdraft + missing <= claim.Lane.Ceiling);
+        }
+
+        private void Grant(in Claim claim)
+        {
+            Add(MissingFor(claim));
+            _input = claim.Input ?? _input;
+        }
 
         private void Add(long bytes)
         {
             if (_isDisposed) return;
             _held += bytes;
             all._held += bytes;
+            if (all._overdrawn == this) all._overdraft = Math.Min(all._overdraft + Math.Max(bytes, 0), _held);
         }
 
-        private void Grant()
+        private void Overdraw() => (all._overdrawn, all._overdraft) = (this, _input);
+
+        private Waiter Dequeue(Waiter waiter)
         {
-            Add(Missing);
-            if (_wanted.Input > _input && all._held > all.Limit && all._overdrawn is null) (all._overdrawn, _ticket) = (this, 0);
-            _input = _wanted.Input;
-            if (_input == 0 && all._overdrawn == this) all._overdrawn = null;
+            waiter.Claim.Lane.Waiters.Remove(waiter);
+            if (waiter == _reader) _reader = null;
+            else _writer = null;
+            return waiter;
         }
 
-        private TaskCompletionSource StopWaiting()
-        {
-            all._waiting.Remove(_ticket);
-            all._parked -= _input;
-            (var granted, _granted) = (_granted!, null);
-            return granted;
-        }
-
-        /// <summary>Lets waiting shares proceed while there is room.</summary>
+        /// <summary>Ends a repaid overdraft, and lets waiting requests proceed while there is room.</summary>
         private void Resume()
         {
-            while (all._waiting.Count > 0 && all._waiting.Values.First() is var next
-                && all.HasRoom(next.Missing, own: 0, next.MayExceed))
+            while (true)
             {
-                var granted = next.StopWaiting();
-                next.Grant();
-                granted.SetResult();
+                if (all._overdrawn is { } holder
+                    && (holder._held <= SmallBytes || all._held <= (holder._input > 0 ? all._bulk : all._large).Ceiling))
+                    (all._overdrawn, all._overdraft) = (null, 0);
+                if (all.WaiterCount == 0) return;
+                var (large, bulk) = (FirstIn(all._large), FirstIn(all._bulk));
+                var next = IfReady(_reader) ?? IfReady(all._overdrawn?._writer) ?? IfReady(all._overdrawn?._reader)
+                    ?? IfReady(bulk) ?? IfReady(large) ?? IfReady(FirstIn(all._small));
+                if (next is null && all._overdrawn is null)
+                {
+                    next = large is null || bulk?.Ticket < large.Ticket ? bulk : large;
+                    next?.Share.Overdraw();
+                }
+                if (next is null) return;
+                next.Share.Grant(next.Claim);
+                next.Share.Dequeue(next).SetResult();
             }
         }
+
+        /// <summary>The next request of the overdraft's holder does not block its lane.</summary>
+        private Waiter? FirstIn(Lane lane) => lane.Waiters.Min is { } first && first.Share == all._overdrawn
+            ? lane.Waiters.ElementAtOrDefault(1)
+            : lane.Waiters.Min;
+
+        private static Waiter? IfReady(Waiter? waiter) =>
+            waiter is not null && waiter.Share.MayProceed(waiter.Claim) ? waiter : null;
+    }
+
+    /// <param name="Bytes">The bytes to add.</param>
+    /// <param name="Input">The share's new input; null to keep it.</param>
+    /// <param name="Continues">Whether it belongs to a request that has begun.</param>
+    /// <param name="Lane">The lane of its size.</param>
+    private readonly record struct Claim(long Bytes, long? Input, bool Continues, Lane Lane);
+
+    /// <summary>The waiting requests of one size, oldest first, and the total up to which they proceed.</summary>
+    private sealed class Lane(long ceiling)
+    {
+        public long Ceiling => ceiling;
+
+        public SortedSet<Waiter> Waiters { get; } = new(Comparer<Waiter>.Create((a, b) => a.Ticket.CompareTo(b.Ticket)));
+    }
+
+    private sealed class Waiter(Share share, Claim claim, long ticket)
+        : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public Share Share => share;
+
+        public Claim Claim => claim;
+
+        public long Ticket => ticket;
     }
 }

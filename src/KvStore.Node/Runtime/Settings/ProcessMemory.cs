@@ -23,6 +23,9 @@ internal static class ProcessMemory
     /// <summary>Null unless <see cref="LimitHeap"/> has been called.</summary>
     public static HeapGuard? Guard { get; private set; }
 
+    /// <summary>Whether a replica or a leader must refuse a reply of this size.</summary>
+    public static bool Refuses(long bytes) => bytes > RequestMemory.SmallBytes && Guard?.IsFull() == true;
+
     /// <summary>In a container, the heap's limit is three quarters of the memory, unless the operator has set it.</summary>
     public static long? LimitOf(long heapLimit, long physical) => heapLimit > 0 ? Math.Min(heapLimit / 3 * 4, physical) : null;
 

@@ -1,0 +1,16 @@
+using KvStore.Listeners.Runtime;
+using KvStore.Node.Memory;
+using Microsoft.AspNetCore.Http;
+
+namespace KvStore.Listeners.Http;
+
+/// <summary>Disconnects an HTTP client that neither sends nor reads while other requests need its memory.</summary>
+internal static class StalledClients
+{
+    /// <summary>Awaits a read or a write that only the client can complete.</summary>
+    public static async Task AwaitClient(this RequestMemory.Share share, Task operation, HttpContext context)
+    {
+        if (await share.Stalls(operation, RequestMemory.StallsWithin, ListenerRuntime.Machine.Time)) context.Abort();
+        await operation;
+    }
+}
