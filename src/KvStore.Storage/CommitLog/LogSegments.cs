@@ -19,6 +19,8 @@ namespace KvStore.Storage.CommitLog;
 /// </summary>
 internal sealed class LogSegments : IDisposable
 {
+    internal static readonly TimeSpan VouchAfter = TimeSpan.FromMilliseconds(100);
+
     private readonly StoreContext _context;
     private readonly TableCatalog _catalog;
     private readonly List<SegmentWriter> _older = [];
@@ -26,6 +28,7 @@ internal sealed class LogSegments : IDisposable
     private readonly Queue<FileNumber> _retired = new();
     private SegmentWriter? _spare;
     private bool _preparing;
+    private bool _vouchesLater;
     private volatile bool _spareFailed;
     private int _durableOlder;
 
@@ -102,6 +105,10 @@ internal sealed class LogSegments : IDisposable
 
         if (_durableOlder == _older.Count)
             Current.EarlierAreDurable();
+        if (_vouchesLater || _context.Closing)
+            return;
+        _vouchesLater = true;
+        _context.Scheduler.After(VouchAfter, JobLane.Commit, Vouch);
     }
 
     /// <summary>Retires the segments below this number, whose entries are in tables, unless a sync is using them.</summary>
@@ -136,6 +143,26 @@ internal sealed class LogSegments : IDisposable
             segment.Dispose();
         Current.Dispose();
         _spare?.Dispose();
+    }
+
+    /// <summary>
+    /// Records the last sync, because only a later record distinguishes damage from a torn write. This one is not synced.
+    /// </summary>
+    private void Vouch()
+    {
+        lock (_context.Gate)
+        {
+            _vouchesLater = false;
+            try
+            {
+                if (!_context.Closing && _context.Health.Failure is null)
+                    Current.Vouch();
+            }
+            catch (StorageIOException)
+            {
+                // It holds no data. The next write takes its place, and reports a failure that lasts.
+            }
+        }
     }
 
     private void Prepare()

@@ -15,7 +15,7 @@ internal enum SegmentEnd
     Clean,
 
     /// <summary>
-    /// A write that was incomplete, or had not reached the disk, at the time of a crash. It was never acknowledged as durable.
+    /// An unreadable record that no later one marks as durable. Almost always, a crash has interrupted it before its sync.
     /// </summary>
     Torn,
 }
@@ -26,7 +26,7 @@ internal enum SegmentEnd
 /// case:
 /// 1. A later valid record states that these bytes were durable before it was written.
 /// 2. Flipping one bit would make the record valid (<see cref="SingleBitDamage"/>), and it is not an end record.</para>
-/// <para>Otherwise they are a torn tail that was never acknowledged as durable, and are dropped.</para>
+/// <para>Otherwise they are taken for a torn tail, and are dropped.</para>
 /// </summary>
 internal ref struct SegmentReader
 {

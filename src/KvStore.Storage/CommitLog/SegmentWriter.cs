@@ -22,6 +22,9 @@ internal sealed class SegmentWriter : IDisposable
     private byte[] _buffer = new byte[4096];
     private long _durable;
 
+    /// <summary>The sequence number after the last batch; null before the first.</summary>
+    private SequenceNumber? _next;
+
     /// <summary>Starts a segment in a new or recycled file. The header is written but not synced.</summary>
     internal SegmentWriter(IWritableFile file, FileNumber number)
     {
@@ -61,6 +64,7 @@ internal sealed class SegmentWriter : IDisposable
         int size = CommitLogFormat.RecordHeaderSize + CommitLogFormat.BatchHeaderSize;
         size += Operations.Write(record[size..], kind, key, value);
         Append(record[..size]);
+        _next = sequence + 1;
     }
 
     /// <summary>Appends a batch whose operations are encoded already.</summary>
@@ -71,8 +75,16 @@ internal sealed class SegmentWriter : IDisposable
         WriteBatchHeader(record, first, count);
         operations.CopyTo(record[before..]);
         Append(record[..(before + operations.Length)]);
+        _next = first + (ulong)count;
         if (_buffer.Length > KeptBuffer)
             _buffer = new byte[4096];
+    }
+
+    /// <summary>Appends an empty batch, whose header states how much is durable.</summary>
+    internal void Vouch()
+    {
+        if (_next is { } next)
+            AppendBatch(next, 0, []);
     }
 
     /// <summary>

@@ -37,6 +37,9 @@ internal sealed class Recovery(StoreContext context) : IDisposable
 
     internal SequenceNumber LastSequence { get; private set; }
 
+    /// <summary>The file and offset from which the log was discarded as unfinished; null if nothing was.</summary>
+    internal string? DiscardedTail { get; private set; }
+
     /// <summary>Whether many short runs of the store have left the log as many small segments.</summary>
     internal bool HasManySegments => _keptLogs.Count >= ManySegments;
 
@@ -60,6 +63,8 @@ internal sealed class Recovery(StoreContext context) : IDisposable
         CheckTables(state);
         LastSequence = state.LastSequence;
         List<LogScan> logs = ReadLogs(names, state);
+        if (logs.Find(log => log.Dropped || log.Ending == SegmentEnd.Torn) is { } torn)
+            DiscardedTail = $"{context.PathOf(FileNames.CommitLog(torn.Number))} from offset {(torn.Dropped ? 0 : torn.End)}";
         Catalog = new TableCatalog(context, state);
         SealLogs(logs, rewrite: names.Contains(FileNames.Unsynced));
         foreach (string name in names)

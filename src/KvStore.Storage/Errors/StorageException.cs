@@ -22,7 +22,7 @@ public class StorageException : Exception
 public sealed class CorruptionException(string file, long offset, string detail)
     : StorageException(
         $"{file} is damaged at offset {offset}: {detail}. "
-        + "Nothing was changed; restore the file or let a replica refill the store.")
+        + "Nothing was changed; recover the data from a replica or a backup.")
 {
     public string File { get; } = file;
 

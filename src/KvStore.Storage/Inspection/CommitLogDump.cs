@@ -12,7 +12,7 @@ public static class CommitLogDump
     /// <param name="output">Receives the output.</param>
     /// <param name="operations">Whether to list each batch's operations.</param>
     /// <param name="fileSystem">The file system; null uses the operating system's.</param>
-    /// <returns>0 if the file is intact, even with a torn tail, which was never acknowledged as durable; 1 if it is damaged, of
+    /// <returns>0 if the file is intact, even with a torn tail, which no record marks as durable; 1 if it is damaged, of
     /// another format, or missing.</returns>
     public static int Run(string path, TextWriter output, bool operations = true, IFileSystem? fileSystem = null)
     {
@@ -45,7 +45,7 @@ public static class CommitLogDump
         string end = reader.End switch
         {
             SegmentEnd.Finished => "finished in order",
-            SegmentEnd.Torn => "ends in an unfinished write, which was not acknowledged as durable",
+            SegmentEnd.Torn => "ends in an unfinished write, which no later record marks as durable",
             _ => "ends cleanly",
         };
         report.Line($"segment {number}: {count} operations, {end} at {reader.Offset}");
