@@ -4,6 +4,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Core.Strong;
 using KvStore.Node;
 using Microsoft.AspNetCore.Http;
 
@@ -16,9 +17,9 @@ internal static class StrongCopies
     {
         var preferenceList = ring.PreferenceList(key, ring.CopiesOf(bucket));
         var copies = await StrongInspection.Ask(node, ring, preferenceList, key);
-        var versions = copies.Where(copy => copy.Refusal == Refusal.None).DistinctBy(copy => copy.Copy?.Version ?? 0).Count();
+        var contents = copies.Where(copy => copy.Refusal == Refusal.None).Select(copy => StrongCopy.ContentOf(copy.Copy));
         return KeyEndpoints.Explanation(
-            ring, bucket, key, preferenceList, equal: versions <= 1,
+            ring, bucket, key, preferenceList, equal: contents.Distinct().Count() <= 1,
             copies.Select(copy => new ExplainedCopy(copy.Node, AnswerOf(copy), Clock: "", VersionsOf(copy))));
     }
 

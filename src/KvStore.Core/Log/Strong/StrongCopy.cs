@@ -21,4 +21,7 @@ internal sealed record StrongCopy(
     public static StrongCopy Of(StrongValue value, long changedAt) => new(
         value.Version, value.Exists ? value.Type : null, value.Size, value.Members?.Count ?? 0, StableHash.Of(value.Bytes.Span),
         value.Bytes[..Math.Min(value.Bytes.Length, MaxStartBytes)], changedAt, value.ExpiresAt);
+
+    /// <summary>Returns a value that is equal for equal copies. After a fork, one version can have different contents.</summary>
+    public static StrongCopy? ContentOf(StrongCopy? copy) => copy is { Version: > 0 } ? copy with { Start = default } : null;
 }
