@@ -43,6 +43,9 @@ internal static class LogSamples
         Step("fetched", new LogMessage.Fetched(Position, [Batch, Batch], 44, Page: null)),
         Step("fetched-rows", new LogMessage.Fetched(Position, [], 41, new RowPage([5], [new Row([6], Data)], [7]))),
         Step("checksum", new LogMessage.Checksum(43, 0x0102_0304_0506_0708)),
+        Step("standing", new LogMessage.Standing(
+            Epoch, new LogState(Epoch) { History = new LogHistory(7, new byte[] { 1, 2 }), AbstainsSince = Epoch },
+            LogBatch.Of([], default, origin: new LogHistory(7, new byte[] { 1, 2 })), RefutedSlot: 43, WantsReply: true)),
         ("relayed", new LogProtocol.RelayedRequest(
             new ClientProtocol.RunCommand(new RequestId(0xABCDEF, 7), Name, Data, TimeSpan.FromSeconds(4)), FirstVersion: 9)),
         ("inspect-key", new LogProtocol.InspectKey(Epoch, Partition, Name)),

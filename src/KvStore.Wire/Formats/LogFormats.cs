@@ -197,6 +197,15 @@ internal static class LogFormats
                 writer.Number(checksum.Slot);
                 writer.Number(checksum.Hash);
                 break;
+            case LogMessage.Standing standing:
+                writer.Byte((byte)StepKind.Standing);
+                writer.Epoch(standing.Epoch);
+                writer.Bytes(standing.State.Encode().Span);
+                writer.Flag(standing.Open is not null);
+                if (standing.Open is { } open) writer.Bytes(open.Encoded.Span);
+                writer.Number(standing.RefutedSlot);
+                writer.Flag(standing.WantsReply);
+                break;
             default:
                 throw new UnreachableException();
         }
@@ -220,6 +229,8 @@ internal static class LogFormats
             reader.Position(), reader.List(WireLimits.MaxPage, itemSize: 2, static (ref WireReader source) => source.Batch()),
             reader.Number(), reader.Flag() ? reader.Page() : null),
         StepKind.Checksum => new LogMessage.Checksum(reader.Number(), reader.Number()),
+        StepKind.Standing => new LogMessage.Standing(
+            reader.Epoch(), reader.MemberState(), reader.Flag() ? reader.Batch() : null, reader.Number(), reader.Flag()),
         _ => throw new UnreachableException(),
     };
 
@@ -253,6 +264,9 @@ internal static class LogFormats
     private static LogBatch Batch(this ref WireReader reader) =>
         LogBatch.Decode(reader.Bytes(LogBatch.MaxBytes).ToArray()) ?? throw new WireFormatException("a log batch is malformed");
 
+    private static LogState MemberState(this ref WireReader reader) =>
+        LogState.Decode(reader.Bytes(2 * MaxRowKey).ToArray()) ?? throw new WireFormatException("a log's state is malformed");
+
     private static RowPage Page(this ref WireReader reader) => new(
         reader.RowKey(),
         reader.List(
@@ -274,5 +288,6 @@ internal static class LogFormats
         Fetch = 10,
         Fetched = 11,
         Checksum = 12,
+        Standing = 13,
     }
 }

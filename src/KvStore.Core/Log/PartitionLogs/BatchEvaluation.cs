@@ -1,4 +1,6 @@
 using KvStore.Core.Calls;
+using KvStore.Core.Paxos;
+using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 
 namespace KvStore.Core.PartitionLogs;
@@ -47,6 +49,11 @@ internal sealed class BatchEvaluation
     /// <summary>Whether it produces a batch even if no call changes anything.</summary>
     public bool NeedsBatch { get; init; }
 
+    /// <summary>Whether no batch could be chosen. It then skips the log's own work, and fails calls that need a batch.</summary>
+    public bool IsReadOnly { get; init; }
+
+    public Ballot Leader { get; init; }
+
     public OutboxPickup Pickup { get; init; } = OutboxPickup.Initial;
 
     /// <summary>The result of <see cref="Pickup"/>.</summary>
@@ -85,7 +92,15 @@ internal sealed class BatchEvaluation
             if (context.Bytes >= _options.BatchBytes || context.HasReadEnough) break;
         }
         context.Flush();
+        if (IsReadOnly)
+        {
+            if (context.Rows.IsEmpty && !context.ClosesSlot) return;
+            for (var i = 0; i < Results.Count; i++) Results[i] = LogResult.NotDone(CommandFailure.TooFewPrimaries);
+            return;
+        }
         PickedUp = Pickup.Run(context);
+        // A salvaged log only assumes that it has entries.
+        if (PickedUp is { Newest.Count: 0 }) context.Agenda = context.Agenda with { HasOutbox = false };
         var (agenda, wall) = (context.Agenda, _view.Time.WallMilliseconds);
         var isVerified = agenda.VerifyAt != 0 && agenda.VerifyAt <= wall;
         if (context.Rows.IsEmpty && agenda == _state.Agenda && !isVerified && !context.ClosesSlot) return;
@@ -98,7 +113,8 @@ internal sealed class BatchEvaluation
                 SweptAt = _state.Applied.Slot == 0 ? _view.Ring.Epoch : agenda.SweptAt,
                 VerifyAt = agenda.VerifyAt == 0 || isVerified ? NextVerification(wall) : agenda.VerifyAt,
             },
-            isVerified);
+            isVerified,
+            _view.Ring.Level < ClusterVersion.V5 ? default : _state.History.ContinuedBy(Leader, _state.Applied.Slot + 1));
     }
 
     /// <summary>Each partition has its own point in the interval, so that a node does not read all its rows at once.</summary>

@@ -89,6 +89,15 @@ internal sealed class CallQueue(LogOutput output)
         _waiting.Clear();
     }
 
+    /// <summary>Fails the waiting calls, except the reads that others have requested.</summary>
+    public void FailChanges(CommandFailure reason)
+    {
+        foreach (var call in _waiting.Where(MayChange)) output.Reply(call, call.Failure(reason));
+        _waiting.RemoveAll(MayChange);
+
+        static bool MayChange(LogCall call) => !call.Function.IsRead || call.Tag is null;
+    }
+
     public void RelayWaiting(NodeId to, bool includeRelayed)
     {
         foreach (var call in _waiting.Where(IsChosen)) output.Effects.Add(new LogEffect.Relay(call, to));

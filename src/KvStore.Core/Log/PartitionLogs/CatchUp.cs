@@ -14,6 +14,13 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     private TimeSpan _timeout = 4 * options.ResendAfter;
     private bool _holdsBudget;
     private long _replyStore;
+    private NodeId _targetNode;
+
+    /// <summary>The value of <see cref="LogMember.RenewedBy"/> when damage was last found.</summary>
+    private long? _damagedAt;
+
+    /// <summary>The slot up to which batches are fetched even into the reserve of a full disk.</summary>
+    private ulong _needed;
 
     /// <summary>A member other than the source that was ahead, and its slot.</summary>
     private (NodeId Node, ulong Slot) _alternative;
@@ -25,7 +32,10 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     public NodeId Source { get; private set; }
 
     /// <summary>Whether rows could not be read. The member keeps serving the others until a copy begins.</summary>
-    public bool IsDamaged { get; private set; }
+    public bool IsDamaged => _damagedAt == member.RenewedBy;
+
+    /// <summary>The number of consecutive requests that have brought no progress.</summary>
+    public int Failures { get; private set; }
 
     /// <summary>Whether a request is unanswered.</summary>
     public bool IsFetching { get; private set; }
@@ -49,6 +59,11 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
 
     private byte[]? CopyFrom => member.State.CopyFrom ?? (IsDamaged ? [] : null);
 
+    /// <summary>A damaged member that gets no newer batch asks for its last one again.</summary>
+    private LogMessage.Fetch Request => new(
+        IsDamaged && CopyFrom is [] && _target <= member.State.Applied.Slot ? member.State.Previous : member.State.Applied,
+        CopyFrom);
+
     /// <summary>Whether the member has been behind for so long that its calls should stop waiting.</summary>
     public bool IsOverdue(TimeSpan now) => now - BehindSince >= options.RelayAfter;
 
@@ -59,23 +74,36 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         if (!IsFetching && !IsBehind) _nextAt = TimeSpan.Zero;
         if (!IsFetching && slot >= _target) Source = node;
         if (node != Source) _alternative = (node, slot);
-        _target = Math.Max(_target, slot);
+        if (slot >= _target) (_target, _targetNode) = (slot, node);
     }
 
-    public void OnDamaged() => IsDamaged = true;
+    public void OnDamaged() => _damagedAt = member.RenewedBy;
+
+    /// <summary>A leader cannot do without this member's vote on the slot after this one.</summary>
+    public void OnNeeded(ulong slot)
+    {
+        _needed = slot;
+        if (!IsFetching) _nextAt = TimeSpan.Zero;
+    }
+
+    /// <summary>Forgets the slots that others have reported, because one of them has another history.</summary>
+    public void Restart() => (_target, _alternative, IsFetching) = (0, default, false);
 
     /// <summary>Applies a reply. Returns whether the member has made progress.</summary>
     public bool OnFetched(NodeId from, LogMessage.Fetched fetched, LogPosition keepAfter, in LogView view)
     {
         var (copyFrom, slot) = (CopyFrom, member.State.Applied.Slot);
-        var isApplied = member.Apply(fetched, copyFrom, keepAfter);
+        // A copy would not fit into the reserve.
+        var isApplied = !(view.IsDiskFull && fetched.Page is not null) && member.Apply(fetched, copyFrom, keepAfter, IsDamaged);
         var hasCopied = isApplied && fetched.Page is not null && fetched.SourceSlot == member.State.Applied.Slot;
-        if (hasCopied && fetched.Page!.From is []) IsDamaged = false;
-        _target = Math.Max(_target, fetched.SourceSlot);
+        if (fetched.SourceSlot >= _target) (_target, _targetNode) = (fetched.SourceSlot, from);
         if (!IsFetching || from != Source) return isApplied;
+        Failures = isApplied ? 0 : Failures + 1;
+        // No member has the slot: the one that reported it has lost it.
+        if (from == _targetNode && Failures > view.List.AllPrimaries.Length) _target = fetched.SourceSlot;
         (IsFetching, _replyStore, _timeout) = (false, member.Stores.Issued, 4 * options.ResendAfter);
         if (hasCopied || member.State.Applied.Slot > slot || !(IsBehind || IsDamaged))
-            (_nextAt, _pause) = (view.Now, options.ResendAfter);
+            (_nextAt, _pause, Failures) = (view.Now, options.ResendAfter, 0);
         else
         {
             (_nextAt, _pause) = (view.Now + _pause, options.Doubled(_pause));
@@ -86,6 +114,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
 
     public void Advance(in LogView view)
     {
+        if (IsDamaged && member.State is { Applied.Slot: 0, Abstains: false }) member.Clear();
         BehindSince = IsBehind ? BehindSince ?? view.Now : null;
         if (IsFetching && (view.Now >= _nextAt || !view.IsReachable(Source)))
         {
@@ -97,12 +126,13 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         if (_holdsBudget || !(IsBehind || IsDamaged) || view.Now < _nextAt) return;
         if (Source.IsNone || !view.IsReachable(Source)) ChooseNextSource(view);
         if (Source.IsNone) (_nextAt, _pause) = (view.Now + _pause, options.Doubled(_pause));
-        else if (view.IsDiskFull) _nextAt = view.Now + options.TakeOverAfter;
+        else if (view.IsDiskFull && (member.State.Applied.Slot >= _needed || CopyFrom is not null))
+            _nextAt = view.Now + options.TakeOverAfter;
         else if (member.IsDiskBehind(view) || !budget.TryTake()) _nextAt = view.Now + options.ResendAfter / 5;
         else
         {
             (IsFetching, _holdsBudget, _nextAt, _redirectAt) = (true, true, view.Now + _timeout, view.Now + options.RelayAfter);
-            output.Send(Source, new LogMessage.Fetch(member.State.Applied, CopyFrom));
+            output.Send(Source, Request);
         }
     }
 
@@ -119,7 +149,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         if (view.IsHealthy(_alternative.Node))
         {
             (Source, _redirectAt, _nextAt) = (_alternative.Node, null, view.Now + _timeout);
-            output.Send(Source, new LogMessage.Fetch(member.State.Applied, CopyFrom));
+            output.Send(Source, Request);
         }
         _alternative = default;
     }

@@ -17,6 +17,9 @@ namespace KvStore.Core.PartitionLogs;
 internal readonly record struct LogAgenda(
     RingEpoch Epoch, ulong Seal, RingEpoch SweptAt, long DueAt, long VerifyAt, bool HasOutbox)
 {
+    /// <summary>A time that has passed on every clock.</summary>
+    public const long AtOnce = 1;
+
     public static LogAgenda Read(ref FieldReader reader) =>
         new(reader.Epoch(), reader.Number(), reader.Epoch(), reader.Time(), reader.Time(), reader.Flag());
 

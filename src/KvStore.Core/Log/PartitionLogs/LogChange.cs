@@ -14,5 +14,8 @@ internal abstract record LogChange
     public sealed record PutBatch(ulong Slot, LogBatch Batch) : LogChange;
 
     /// <summary>Both slots are included.</summary>
-    public sealed record DeleteBatches(ulong First, ulong Last) : LogChange;
+    public sealed record DeleteBatches(ulong First, ulong Last) : LogChange
+    {
+        public static readonly DeleteBatches All = new(0, long.MaxValue);
+    }
 }

@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Rows;
 
 namespace KvStore.Core.PartitionLogs;
 
@@ -17,7 +18,12 @@ internal abstract record LogEffect
     /// <param name="Changes">The changes, in order.</param>
     /// <param name="State">The new state; null deletes it.</param>
     /// <param name="Synced">Whether the write must be on stable storage first, regardless of the sync setting.</param>
-    public sealed record Store(IReadOnlyList<LogChange> Changes, LogState? State, bool Synced) : LogEffect;
+    public sealed record Store(IReadOnlyList<LogChange> Changes, LogState? State, bool Synced) : LogEffect
+    {
+        /// <summary>Deletes a log of which nothing is known.</summary>
+        public static readonly Store Erasure =
+            new([new LogChange.WriteRows([RowWrite.Delete(RowRange.All)]), LogChange.DeleteBatches.All], null, Synced: true);
+    }
 
     /// <summary>Runs the evaluation on the stored rows, and passes it to <see cref="PartitionLog.OnEvaluated"/>.</summary>
     public sealed record Evaluate(BatchEvaluation Evaluation) : LogEffect;
@@ -36,6 +42,24 @@ internal abstract record LogEffect
 
     /// <summary>The members' rows differ at a slot. If this member is outvoted, it now takes a new copy.</summary>
     public sealed record ChecksumsDiffer(ulong Slot, bool IsOutvoted) : LogEffect;
+
+    /// <summary>Another member has applied different batches. Nothing has been changed.</summary>
+    public sealed record HistoriesDiffer(NodeId Member) : LogEffect;
+
+    /// <summary>
+    /// Keeps a checkpoint with all earlier stores. If the log still <see cref="PartitionLog.IsOutvoted"/> then, the driver closes
+    /// it, stores an <see cref="VoteRecovery.Abstention"/> and opens it again. The effect is repeated until that has happened.
+    /// </summary>
+    public sealed record KeepCheckpoint : LogEffect;
+
+    /// <summary>Proposes an unchanged ring, unless the epoch has ended. The effect is repeated until it has.</summary>
+    public sealed record EndEpoch(RingEpoch Epoch) : LogEffect;
+
+    /// <summary>The member will never again rely on what it stored before <see cref="PartitionLog.OnDamaged"/>.</summary>
+    public sealed record DamageContained : LogEffect;
+
+    /// <summary>The result of <see cref="PartitionLog.OnVerify"/>.</summary>
+    public sealed record Verified(bool IsSound) : LogEffect;
 
     /// <summary>The call has ended.</summary>
     public sealed record Reply(LogCall Call, LogResult Result) : LogEffect;

@@ -7,7 +7,8 @@ namespace KvStore.Core.PartitionLogs;
 /// Handles the proposals that reach a member. Those that it cannot accept yet wait while it catches up, so that it can close the
 /// gap to a leader that keeps proposing. Owned by a <see cref="PartitionLog"/>.
 /// </summary>
-internal sealed class LogFollower(LogMember member, CatchUp catchUp, PeerProgress peers, LogOptions options, LogOutput output)
+internal sealed class LogFollower(
+    LogMember member, CatchUp catchUp, PeerProgress peers, Standings standings, LogOptions options, LogOutput output)
 {
     private const int MaxDeferred = 64;
 
@@ -25,7 +26,11 @@ internal sealed class LogFollower(LogMember member, CatchUp catchUp, PeerProgres
         if (accept.Slot <= member.State.Applied.Slot)
             output.Send(leader, new LogMessage.Progress(member.State.Applied, member.State.IsComplete));
         else if (awaitsPage || !member.CanAccept(accept.Slot) || (leader != output.Self && member.IsDiskBehind(view)))
+        {
+            if (view.IsDiskFull && IsRepeated(accept)) catchUp.OnNeeded(accept.Slot - 1);
             Defer(leader, accept);
+        }
+        else if (!accept.Batch.Follows(member.State)) standings.OnDifference(leader, accept.Slot - 1, view);
         else if (leader == output.Self || !view.IsDiskFull || IsRepeated(accept))
             member.Accept(leader, accept, peers.KeepAfter(accept.KeepAfter, view.Now));
     }
@@ -38,7 +43,7 @@ internal sealed class LogFollower(LogMember member, CatchUp catchUp, PeerProgres
         for (var count = _deferred.Count; count > 0; count--)
         {
             var (leader, accept) = Dequeue();
-            if (accept.Slot > member.State.Applied.Slot) OnAccept(leader, accept, view);
+            if (accept.Slot > member.State.Applied.Slot && !standings.IsForeign(leader)) OnAccept(leader, accept, view);
         }
     }
 

@@ -81,7 +81,7 @@ internal sealed class LogLeader(
             || accepted.Applied.Slot + 1 != accept.Slot || !_round.Vote(from))
             return;
         member.Learn(accept.Slot, _ballot, view.Now);
-        peers.AnnounceAt(view.Now + options.CommitAfter);
+        peers.AnnounceAt(accept.Batch.IsVerified ? view.Now : view.Now + options.CommitAfter);
         Invariant.Check(member.State.Applied.Slot == accept.Slot);
         EndBatch(view.Now);
     }
@@ -217,11 +217,17 @@ internal sealed class LogLeader(
         var applied = member.State.Applied.Slot;
         var voters = _promises.Keys.Where(node => _promises[node].Applied.Slot <= applied).ToHashSet();
         if (!member.State.IsComplete || !LogQuorums.ToPrepare(view).IsMajority(voters)) return;
-        if (voters.Count < _promises.Count && !catchUp.IsOverdue(view.Now)) return;
+        if (voters.Count < _promises.Count && catchUp.IsBehind && !catchUp.IsOverdue(view.Now)) return;
         _inheritedSlot = voters.Max(node => _promises[node].Applied.Slot + (_promises[node].OpenBallot.IsNone ? 0u : 1u));
         var open = _promises.Values.Where(promise => promise.Applied.Slot == applied).MaxBy(promise => promise.OpenBallot)?.Open;
         _promises.Clear();
         _stage = Stage.Ready;
+        if (open?.Follows(member.State) == false)
+        {
+            // Its member has another history, which its next promise will show.
+            BackOff(view);
+            return;
+        }
         if (open is not null) Propose(open, view);
     }
 
@@ -229,14 +235,33 @@ internal sealed class LogLeader(
     {
         Invariant.Check(member.State.IsComplete, "calls run on complete rows");
         Invariant.Check(member.State.Applied.Slot >= _inheritedSlot, "calls run only after recovery");
+        // Reads would wait behind a batch that cannot be chosen.
+        var isReadOnly = !CanStore(view);
+        if (isReadOnly) Calls.FailChanges(CommandFailure.TooFewPrimaries);
+        if (!Calls.HasWaiting) return;
         var seal = ShouldSeal || LogQuorums.IsSealed(view, member.State) ? LogQuorums.SealOf(view.List) : 0;
         _evaluation = new BatchEvaluation(Calls.BeginBatch(options.MaxBatchCalls), member, view, seal, options)
         {
-            NeedsBatch = ShouldSeal,
+            NeedsBatch = ShouldSeal && !isReadOnly,
+            IsReadOnly = isReadOnly,
+            Leader = _ballot,
             Pickup = outbox.Pickup(view.Now),
         };
         _stage = Stage.Evaluating;
         output.Effects.Add(new LogEffect.Evaluate(_evaluation));
+    }
+
+    /// <summary>Whether a majority remains without the members whose full disks keep them from catching up.</summary>
+    private bool CanStore(in LogView view)
+    {
+        if (view.IsFull is not { } isFull) return true;
+        var (members, able) = (view.List.AllPrimaries, 0UL);
+        for (var i = 0; i < members.Length; i++)
+        {
+            var node = members[i];
+            if (node == output.Self || (view.IsReachable(node) && (!isFull(node) || peers.IsClose(node)))) able |= 1UL << i;
+        }
+        return LogQuorums.ToAccept(view, member.State).IsMajority(members, able);
     }
 
     private void Propose(LogBatch batch, in LogView view)

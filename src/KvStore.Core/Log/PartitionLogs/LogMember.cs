@@ -9,7 +9,7 @@ namespace KvStore.Core.PartitionLogs;
 /// <para>Invariants: (1) the rows contain only chosen batches, applied in order; (2) a member accepts a slot only if it is
 /// complete and has applied the previous one, so a majority has everything up to a chosen slot; (3) a promise or acceptance is on
 /// stable storage before it is reported; (4) a copy keeps the promise, and never lowers the applied slot; (5) ballots of an epoch
-/// below the node's ring are rejected.</para>
+/// below the node's ring are rejected; (6) a member that abstains reports no vote.</para>
 /// </summary>
 internal sealed class LogMember(LogState state, LogBatch? open, LogOptions options, LogOutput output)
 {
@@ -18,6 +18,11 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     private LogBatch? _open = open;
 
     public LogState State { get; private set; } = state;
+
+    public LogBatch? Open => _open;
+
+    /// <summary>The number of the last store that replaced the state and all batches, and gave up all earlier rows.</summary>
+    public long RenewedBy { get; private set; }
 
     /// <summary>The ballot that chose the last applied slot; none if it is unknown.</summary>
     public Ballot ChosenAt { get; private set; }
@@ -78,8 +83,11 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <param name="fetched">The reply, which may be an old one.</param>
     /// <param name="copyFrom">The key from which this member wants rows, or null.</param>
     /// <param name="keepAfter">The position after which other members need this one's batches.</param>
-    public bool Apply(LogMessage.Fetched fetched, byte[]? copyFrom, LogPosition keepAfter)
+    /// <param name="isDamaged">Whether the beginning of a copy must also replace the batches.</param>
+    public bool Apply(LogMessage.Fetched fetched, byte[]? copyFrom, LogPosition keepAfter, bool isDamaged = false)
     {
+        // A source without batches has no rows, and those of a member that has lost its state may be the only ones.
+        if (fetched.SourceSlot == 0 && State.Abstains) return false;
         var before = RowsVersion;
         if (fetched.Start.Slot > State.Applied.Slot)
         {
@@ -95,7 +103,10 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         }
         if (fetched.Page is { } page && fetched.SourceSlot == State.Applied.Slot && copyFrom is not null
             && page.From.AsSpan().SequenceEqual(copyFrom))
+        {
             Apply(page);
+            if (isDamaged && page.From is [] && fetched.Batches is [.., var last]) Renew(last);
+        }
         if (RowsVersion == before) return false;
         State = State with { Trimmed = Trim(keepAfter) };
         Store();
@@ -107,6 +118,43 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     {
         (State, RowsVersion) = (State with { CopyFrom = [] }, RowsVersion + 1);
         Store();
+    }
+
+    /// <summary>Replaces all that is stored of a log that has applied no batch, and so has no rows.</summary>
+    public void Clear()
+    {
+        Invariant.Check(State.Applied.Slot == 0);
+        Apply(new RowPage([], [], Next: null));
+        Renew(last: null);
+    }
+
+    /// <summary>
+    /// Continues with damaged rows, on an operator's decision. The last batch may be lost too, so a comparison becomes due, whose
+    /// batch takes its place.
+    /// </summary>
+    public void KeepDamagedRows()
+    {
+        State = State with { Trimmed = Trim(State.Previous), Agenda = State.Agenda with { VerifyAt = LogAgenda.AtOnce } };
+        RewriteVote();
+        RenewedBy = Stores.Issued;
+    }
+
+    /// <summary>Declares the rows complete, on an operator's decision. It skips a slot, so that all others take a copy.</summary>
+    public void Salvage()
+    {
+        SkipTo(State.Applied with { Slot = State.Applied.Slot + 1 });
+        var origin = State.History.ContinuedBy(Ballot.None with { Node = output.Self }, State.Applied.Slot);
+        var batch = LogBatch.Of([], State.Agenda with { DueAt = LogAgenda.AtOnce, HasOutbox = true }, origin: origin);
+        Apply(batch);
+        State = State with { CopyFrom = null };
+        Renew(batch);
+    }
+
+    /// <summary>Ends an abstention with the highest promise and acceptance of the other members.</summary>
+    public void Adopt(Ballot promised, Ballot accepted, LogBatch? batch)
+    {
+        (State, _open) = (State with { Promised = promised, Accepted = accepted, AbstainsSince = RingEpoch.None }, batch);
+        RewriteVote();
     }
 
     /// <summary>Deletes the rows, the batches and the vote. Invariant 5 takes the place of the promise.</summary>
@@ -133,6 +181,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         State = State with
         {
             Previous = State.Applied, Applied = State.Applied.After(batch), Accepted = Ballot.None, Agenda = batch.Agenda,
+            History = State.History.After(batch),
         };
         (_open, ChosenAt, RowsVersion) = (null, Ballot.None, RowsVersion + 1);
         if (!batch.IsVerified || !State.IsComplete) return;
@@ -152,6 +201,22 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         (State, RowsVersion) = (State with { CopyFrom = page.Next }, RowsVersion + 1);
     }
 
+    /// <summary>Replaces the stored batches, any of which may be damaged, with the last applied one and the open one.</summary>
+    private void Renew(LogBatch? last)
+    {
+        _writer.Add(LogChange.DeleteBatches.All);
+        if (last is not null) _writer.Add(new LogChange.PutBatch(State.Applied.Slot, last), last.Encoded.Length);
+        State = State with { Trimmed = State.Previous };
+        RewriteVote();
+        RenewedBy = Stores.Issued;
+    }
+
+    private void RewriteVote()
+    {
+        if (_open is not null) _writer.Add(new LogChange.PutBatch(State.Applied.Slot + 1, _open), _open.Encoded.Length);
+        Store(synced: true);
+    }
+
     /// <summary>Begins a copy at a later position.</summary>
     private void SkipTo(LogPosition position)
     {
@@ -169,13 +234,14 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         return keepAfter;
     }
 
-    private void Store(NodeId replyTo = default, LogMessage? reply = null)
+    private void Store(NodeId replyTo = default, LogMessage? reply = null, bool synced = false)
     {
+        Invariant.Check(reply is null || !State.Abstains, "a member that abstains reports no vote");
         Invariant.Check(State.Promised >= _lastStored.Promised, "a promise is never lowered");
         Invariant.Check(State.Applied.Slot >= _lastStored.Applied.Slot, "the applied slot is never lowered");
         Invariant.Check(State.Accepted <= State.Promised);
         Invariant.Check(State.Trimmed.Slot <= State.Previous.Slot && State.Previous.Slot <= State.Applied.Slot);
         (StoreAt, _lastStored) = (null, State);
-        _writer.Store(State, replyTo, reply);
+        _writer.Store(State, replyTo, reply, synced);
     }
 }

@@ -1,3 +1,4 @@
+using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
 using KvStore.Core.Rows;
 
@@ -57,6 +58,19 @@ internal abstract record LogMessage
 
     /// <summary>The checksum of the sender's rows as of a slot.</summary>
     public sealed record Checksum(ulong Slot, ulong Hash) : LogMessage;
+
+    /// <summary>The sender's state, for comparing histories and recovering a vote. From cluster version 5.</summary>
+    /// <param name="Epoch">The epoch of the sender's ring. It rejects the ballots of earlier ones.</param>
+    /// <param name="State">Its state.</param>
+    /// <param name="Open">The batch in its open slot, in a reply to a member that abstains.</param>
+    /// <param name="RefutedSlot">The receiver's applied slot when the sender found that their histories differ, or 0.</param>
+    /// <param name="WantsReply">Whether the receiver replies with its own standing.</param>
+    public sealed record Standing(RingEpoch Epoch, LogState State, LogBatch? Open, ulong RefutedSlot, bool WantsReply)
+        : LogMessage
+    {
+        /// <summary>Whether it includes the open batch, if there is one.</summary>
+        public bool HasVote => State.Accepted.IsNone || Open is not null;
+    }
 }
 
 /// <summary>All rows from a key up to the next page's first key, which is null after the last page.</summary>

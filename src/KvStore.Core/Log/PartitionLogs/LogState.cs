@@ -8,7 +8,7 @@ namespace KvStore.Core.PartitionLogs;
 /// <param name="Since">The <see cref="Placement.Ring.LogsSince"/> of the log that it belongs to.</param>
 internal sealed record LogState(RingEpoch Since)
 {
-    private const int Format = 1;
+    private const int Format = 1, FormatWithHistory = 2;
 
     /// <summary>Lower ballots are rejected, in every slot.</summary>
     public Ballot Promised { get; init; }
@@ -30,16 +30,24 @@ internal sealed record LogState(RingEpoch Since)
 
     public LogAgenda Agenda { get; init; }
 
+    public LogHistory History { get; init; }
+
+    /// <summary>The epoch in which the member lost its vote; none if it has one. See <see cref="VoteRecovery"/>.</summary>
+    public RingEpoch AbstainsSince { get; init; }
+
+    public bool Abstains => !AbstainsSince.IsNone;
+
     public bool IsComplete => CopyFrom is null;
 
     /// <summary>Whether the member has neither applied nor accepted a batch.</summary>
-    public bool IsEmpty => Applied.Slot == 0 && Accepted.IsNone;
+    public bool IsEmpty => Applied.Slot == 0 && Accepted.IsNone && !Abstains;
 
     /// <summary>Returns null if the bytes are malformed.</summary>
     public static LogState? Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new FieldReader(bytes);
-        reader.Require(reader.Count() == Format);
+        var format = reader.Count();
+        reader.Require(format is Format or FormatWithHistory);
         var state = new LogState(reader.Epoch())
         {
             Promised = ReadBallot(ref reader),
@@ -49,14 +57,32 @@ internal sealed record LogState(RingEpoch Since)
             Trimmed = new LogPosition(reader.Number(), reader.Number()),
             CopyFrom = reader.Flag() ? reader.Bytes().ToArray() : null,
             Agenda = LogAgenda.Read(ref reader),
+            History = format == FormatWithHistory ? LogHistory.Read(ref reader) : default,
+            AbstainsSince = format == FormatWithHistory ? reader.Epoch() : RingEpoch.None,
         };
         return reader.IsDone ? state : null;
     }
 
+    /// <summary>Whether the states show that their members have applied different batches in some slot.</summary>
+    public bool Contradicts(LogState other) => Applied.Slot == other.Applied.Slot
+        ? History.Hash != other.History.Hash
+        : History.DiffersAt(Math.Min(Applied.Slot, other.Applied.Slot), other.History);
+
+    /// <summary>Whether fetched batches belong to another history.</summary>
+    public bool Contradicts(LogMessage.Fetched fetched)
+    {
+        var (batches, known) = (fetched.Batches, (long)Applied.Slot - (long)fetched.Start.Slot);
+        if (batches.Count == 0 || known > batches.Count) return false;
+        return known < 0 ? History.DiffersAt(Applied.Slot, batches[0].Origin)
+            : known < batches.Count ? !batches[(int)known].Follows(this)
+            : batches[^1].Hash() != History.Hash;
+    }
+
     public ReadOnlyMemory<byte> Encode()
     {
-        var fields = new FieldBuffer(112);
-        fields.Count(Format);
+        var fields = new FieldBuffer(112 + History.MaxBytes);
+        var format = History.IsNone && !Abstains ? Format : FormatWithHistory;
+        fields.Count(format);
         fields.Epoch(Since);
         WriteBallot(fields, Promised);
         WriteBallot(fields, Accepted);
@@ -68,6 +94,9 @@ internal sealed record LogState(RingEpoch Since)
         fields.Flag(CopyFrom is not null);
         if (CopyFrom is not null) fields.Bytes(CopyFrom);
         Agenda.Write(fields);
+        if (format == Format) return fields.Written;
+        History.Write(fields);
+        fields.Epoch(AbstainsSince);
         return fields.Written;
     }
 

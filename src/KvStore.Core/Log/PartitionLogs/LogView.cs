@@ -26,10 +26,26 @@ internal readonly record struct LogView(
     /// <summary>Whether a node is known to be slow; null if none is.</summary>
     public Func<NodeId, bool>? IsSlow { get; init; }
 
+    /// <summary>Whether a node is known to have a full disk; null if none is.</summary>
+    public Func<NodeId, bool>? IsFull { get; init; }
+
     public TimeSpan Now => Time.Now;
 
     /// <summary>The members of the log are the partition's primaries, old and new.</summary>
     public PreferenceList List { get; } = Ring.PreferenceList(Partition, Ring.Replicas);
 
     public bool IsHealthy(NodeId node) => IsReachable(node) && IsSlow?.Invoke(node) != true;
+
+    /// <summary>Whether this node's disk is full, or full disks leave no reachable majority with space.</summary>
+    public bool LacksSpace()
+    {
+        if (IsDiskFull || IsFull is null) return IsDiskFull;
+        var (full, writable) = (0, 0);
+        foreach (var node in List.Primaries)
+        {
+            if (IsFull(node)) full++;
+            else if (IsReachable(node)) writable++;
+        }
+        return full > 0 && writable <= List.Primaries.Length / 2;
+    }
 }

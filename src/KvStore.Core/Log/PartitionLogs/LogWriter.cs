@@ -32,7 +32,7 @@ internal sealed class LogWriter(LogOutput output)
     }
 
     /// <summary>Stores the gathered changes. With a reply, the store is synced, and the reply is sent after it.</summary>
-    public void Store(LogState? state, NodeId replyTo = default, LogMessage? reply = null)
+    public void Store(LogState? state, NodeId replyTo = default, LogMessage? reply = null, bool synced = false)
     {
         // A vote waits for the store that contains it.
         Invariant.Check(reply is not LogMessage.Promise promise || promise.Ballot == state?.Promised);
@@ -40,7 +40,7 @@ internal sealed class LogWriter(LogOutput output)
         var pending = new Pending(_gathered, _gatheredBytes + StoreOverhead, replyTo, reply);
         (_gathered, _gatheredBytes, UnstoredBytes) = ([], 0, UnstoredBytes + pending.Bytes);
         _inFlight.Enqueue(pending);
-        output.Effects.Add(new LogEffect.Store(pending.Changes, state, Synced: reply is not null));
+        output.Effects.Add(new LogEffect.Store(pending.Changes, state, Synced: synced || reply is not null));
     }
 
     public void OnStored()

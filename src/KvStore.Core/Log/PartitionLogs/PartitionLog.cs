@@ -29,7 +29,13 @@ internal sealed class PartitionLog
     private readonly HeldReplies _held;
     private readonly DetachedReads _reads;
     private readonly ChecksumVote _checksums;
+    private readonly Standings _standings;
+    private readonly VoteRecovery _vote;
+    private readonly LogVerification _verification;
     private bool _isStepDue;
+
+    /// <summary>The <see cref="LogMember.RenewedBy"/> at <see cref="OnDamaged"/>, until the damage is contained.</summary>
+    private long? _containsAfter;
 
     /// <param name="state">The stored state, or a new one.</param>
     /// <param name="open">The batch in the open slot, if the state has one.</param>
@@ -42,13 +48,16 @@ internal sealed class PartitionLog
         _member = new LogMember(state, open, options, _output);
         _catchUp = new CatchUp(_member, fetches, options, _output);
         _peers = new PeerProgress(_member, options, _output);
-        _follower = new LogFollower(_member, _catchUp, _peers, options, _output);
+        _standings = new Standings(_member, options, _output);
+        _vote = new VoteRecovery(_member, _standings, _output);
+        _follower = new LogFollower(_member, _catchUp, _peers, _standings, options, _output);
         _outbox = new OutboxRelay(_member, options, _output);
         _held = new HeldReplies(_outbox, options, _output);
         _reads = new DetachedReads(_member, options, _output);
         _leader = new LogLeader(_member, _catchUp, _peers, ballots, _outbox, _held, options, _output);
         _duties = new LogDuties(_member, _leader, _peers, options, _output);
         _checksums = new ChecksumVote(ballots.Node);
+        _verification = new LogVerification(_member, _checksums, options, _output);
         // Either this member or another may have missed batches while this node was down.
         if (!state.IsEmpty) _peers.AnnounceAt(TimeSpan.Zero);
     }
@@ -64,9 +73,20 @@ internal sealed class PartitionLog
     /// <summary>The size of the outbox while this member leads; otherwise 0.</summary>
     public long OutboxBytes => State.Agenda.HasOutbox && _leader.IsLeading ? _outbox.Bytes : 0;
 
+    public LogHealth Health => _standings.IsDisputed || _checksums.IsSplit ? LogHealth.Diverged
+        : State.Abstains ? LogHealth.Abstaining
+        : _catchUp.IsDamaged ? LogHealth.Damaged
+        : State.IsComplete ? LogHealth.Intact
+        : LogHealth.Copying;
+
+    /// <summary>Whether a majority has another history than this member.</summary>
+    public bool IsOutvoted => _standings.IsOutvoted;
+
+    private bool TakesPart => !State.Abstains && !IsOutvoted;
+
     public void OnCall(LogCall call, in LogView view)
     {
-        if (call.Function.Evaluation == Evaluation.Unconfirmed && State.IsComplete && !_catchUp.IsDamaged
+        if (call.Function.Evaluation == Evaluation.Unconfirmed && State.IsComplete && !_catchUp.IsDamaged && TakesPart
             && (_leader.IsLeading || !_leader.CanWin(view)))
         {
             _reads.Start(call, view);
@@ -78,6 +98,7 @@ internal sealed class PartitionLog
 
     public void OnMessage(NodeId from, LogMessage message, in LogView view)
     {
+        if (_standings.IsForeign(from) && message is not LogMessage.Standing) return;
         // Confirming a leader changes nothing here, and neither does a confirmation after the majority's.
         if (message is LogMessage.Confirm confirm) OnConfirm(from, confirm, view);
         else if (message is not LogMessage.Confirmed || _leader.IsConfirming)
@@ -119,6 +140,38 @@ internal sealed class PartitionLog
         _catchUp.Advance(view);
         // Calls that may not be relayed run once more, and then fail.
         if (evaluation is not null) _leader.OnUnreadable(evaluation, canRelay: !wasDamaged && RelayTarget(view) is not null);
+        Step(view);
+    }
+
+    /// <summary>
+    /// The engine wants to drop a damaged block that may hold any part of the log. It must wait for
+    /// <see cref="LogEffect.DamageContained"/>, which follows once a copy has begun.
+    /// </summary>
+    /// <param name="acceptsRisk">Whether to continue without the block if no member offers a copy.</param>
+    /// <param name="view">The current view.</param>
+    public void OnDamaged(bool acceptsRisk, in LogView view)
+    {
+        var members = view.List.AllPrimaries;
+        if (_containsAfter is null) _catchUp.OnDamaged();
+        _containsAfter ??= _member.RenewedBy;
+        var isAlone = members.Count(view.IsReachable) == 1;
+        if (acceptsRisk && _containsAfter == _member.RenewedBy && (isAlone || _catchUp.Failures >= members.Length))
+        {
+            _member.KeepDamagedRows();
+            // A member that returns may still have a better copy.
+            if (!members.All(view.IsReachable)) _catchUp.OnDamaged();
+        }
+        Step(view);
+    }
+
+    /// <summary>Compares the members' rows now. The result is <see cref="LogEffect.Verified"/>.</summary>
+    /// <param name="acceptsRisk">See <see cref="VoteRecovery.AcceptRisk"/>.</param>
+    /// <param name="view">The current view.</param>
+    public void OnVerify(bool acceptsRisk, in LogView view)
+    {
+        if (acceptsRisk) _vote.AcceptRisk();
+        _standings.AskAgain();
+        _verification.Begin(_leader.Calls, view.Now);
         Step(view);
     }
 
@@ -174,6 +227,9 @@ internal sealed class PartitionLog
         _leader.Check(view);
         switch (message)
         {
+            case LogMessage.Accept accept when !TakesPart:
+                _catchUp.OnAhead(from, accept.Slot - 1);
+                break;
             case LogMessage.Accept accept:
                 _duties.OnLeaderHeard();
                 _follower.OnAccept(from, accept, view);
@@ -191,10 +247,16 @@ internal sealed class PartitionLog
             case LogMessage.Prepare prepare:
                 _duties.OnLeaderHeard();
                 _peers.AnnounceTo(from);
-                if (!_member.Rejects(from, prepare.Ballot, view) && !_member.IsDiskBehind(view))
+                _standings.Show(from, view);
+                if (TakesPart && !_member.Rejects(from, prepare.Ballot, view) && !_member.IsDiskBehind(view))
                     _member.Promise(from, prepare.Ballot);
                 break;
+            case LogMessage.Promise promise when promise.Applied.Slot == State.Applied.Slot
+                && promise.Open?.Follows(State) == false:
+                _standings.OnDifference(from, promise.Applied.Slot, view);
+                break;
             case LogMessage.Promise promise:
+                _peers.OnPromise(from, promise.Applied);
                 _catchUp.OnAhead(from, promise.Applied.Slot);
                 _leader.OnPromise(from, promise);
                 break;
@@ -209,7 +271,7 @@ internal sealed class PartitionLog
 
     private void OnConfirm(NodeId from, LogMessage.Confirm confirm, in LogView view)
     {
-        if (!_member.Rejects(from, confirm.Ballot, view))
+        if (TakesPart && !_member.Rejects(from, confirm.Ballot, view))
             _output.Send(from, new LogMessage.Confirmed(confirm.Ballot, confirm.Round));
     }
 
@@ -219,6 +281,8 @@ internal sealed class PartitionLog
         {
             case LogMessage.Commit commit:
                 if (State.IsComplete) _member.Learn(commit.Slot, commit.ChosenAt, view.Now);
+                // A batch that this member has accepted from the sender has shown that their histories are equal.
+                if (commit.ChosenAt.IsNone || commit.ChosenAt != _member.ChosenAt) _standings.Show(from, view);
                 _catchUp.OnAhead(from, commit.Slot);
                 _output.Send(from, new LogMessage.Progress(State.Applied, State.IsComplete));
                 break;
@@ -230,6 +294,14 @@ internal sealed class PartitionLog
                 _peers.OnFetch(from, fetch, view.Now);
                 _member.Flush();
                 _output.Effects.Add(new LogEffect.Serve(from, fetch, MayBeginCopy: !_catchUp.IsDamaged));
+                break;
+            case LogMessage.Standing standing:
+                _standings.OnStanding(from, standing, view);
+                if (standing.State.Abstains) _peers.Forget(from);
+                if (!_standings.IsForeign(from)) _catchUp.OnAhead(from, standing.State.Applied.Slot);
+                break;
+            case LogMessage.Fetched fetched when State.Contradicts(fetched):
+                _standings.OnDifference(from, fetched.SourceSlot, view);
                 break;
             case LogMessage.Fetched fetched:
                 var hasProgressed = _catchUp.OnFetched(from, fetched, _peers.KeepAfter(State.Previous, view.Now), view);
@@ -257,8 +329,15 @@ internal sealed class PartitionLog
             {
                 _duties.OnReply(reply.Call, reply.Result);
                 _outbox.OnReply(reply.Call, reply.Result, view.Now);
+                _verification.OnReply(reply.Call, reply.Result);
             }
+            Heal(view);
             _catchUp.Advance(view);
+            if (!TakesPart)
+            {
+                PassCallsOn(view);
+                continue;
+            }
             if (_leader.Calls.HasWaiting && RelayTarget(view) is { } target)
                 _leader.Calls.RelayWaiting(target, includeRelayed: false);
             _leader.Check(view);
@@ -272,11 +351,39 @@ internal sealed class PartitionLog
         while (_output.ToRead.TryDequeue(out var call)) _reads.Start(call, view);
         _held.Advance(view.Now);
         _peers.Advance(view);
+        _verification.Advance(Health, view);
         if (view.Now >= _member.StoreAt) _member.Flush();
         var relayAt = _leader.Calls.HasWaiting ? _catchUp.BehindSince + _options.RelayAfter : null;
         NextTick = Times.Earliest(
-            _leader.NextTick, _catchUp.NextTick, _peers.NextTick, _duties.NextTick, _outbox.NextTick, _member.StoreAt,
-            _held.NextTick, relayAt > view.Now ? relayAt : null);
+            _leader.NextTick, _catchUp.NextTick, _peers.NextTick, _standings.NextTick, _member.StoreAt, _held.NextTick,
+            TakesPart ? _duties.NextTick : null, TakesPart ? _outbox.NextTick : null, relayAt > view.Now ? relayAt : null);
+    }
+
+    private void Heal(in LogView view)
+    {
+        while (_standings.Found.TryDequeue(out var foreign))
+        {
+            _output.Effects.Add(new LogEffect.HistoriesDiffer(foreign));
+            _catchUp.Restart();
+            _peers.Forget(foreign);
+            _leader.StepDown();
+        }
+        _vote.Advance(view);
+        _standings.Advance(view);
+        if (!(_member.RenewedBy > _containsAfter) || _member.Stores.Completed < _member.RenewedBy) return;
+        _containsAfter = null;
+        _output.Effects.Add(new LogEffect.DamageContained());
+    }
+
+    /// <summary>A member that does not vote cannot lead. It relays its calls if the others are a majority.</summary>
+    private void PassCallsOn(in LogView view)
+    {
+        _leader.StepDown();
+        if (!_leader.Calls.HasWaiting) return;
+        var others = view.List.Primaries.Remove(_output.Self).Where(view.IsReachable).ToList();
+        if (others.Count > view.List.Primaries.Length / 2)
+            _leader.Calls.RelayWaiting(HealthyPeer(others[0], view), includeRelayed: false);
+        _leader.Calls.FailWaiting(CommandFailure.TooFewPrimaries);
     }
 
     /// <summary>Returns the member that should run this one's calls, or null if they can run here soon.</summary>

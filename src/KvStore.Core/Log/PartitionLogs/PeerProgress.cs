@@ -12,6 +12,7 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
 {
     private readonly Dictionary<NodeId, (LogPosition Applied, bool IsComplete)> _known = [];
     private readonly Dictionary<NodeId, (LogPosition After, TimeSpan Until)> _fetching = [];
+    private readonly Dictionary<NodeId, LogPosition> _promisedAt = [];
     private ImmutableArray<NodeId> _members = [];
     private TimeSpan _pause;
 
@@ -26,6 +27,18 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
 
     /// <summary>Discards what is known, because members may have deleted their copies since.</summary>
     public void Forget() => _known.Clear();
+
+    public void Forget(NodeId peer) => _known.Remove(peer);
+
+    public void OnPromise(NodeId peer, LogPosition applied) => _promisedAt[peer] = applied;
+
+    /// <summary>Whether the peer lacks so few batches that the reserve of a full disk can take them.</summary>
+    public bool IsClose(NodeId peer)
+    {
+        var (reported, promised) = (_known.GetValueOrDefault(peer).Applied, _promisedAt.GetValueOrDefault(peer));
+        var applied = reported.Slot > promised.Slot ? reported : promised;
+        return applied.Slot >= member.State.Previous.Slot || IsWithin(applied, options.BatchBytes);
+    }
 
     /// <summary>Keeps the batches that the peer's next fetch will ask for.</summary>
     public void OnFetch(NodeId peer, LogMessage.Fetch fetch, TimeSpan now)

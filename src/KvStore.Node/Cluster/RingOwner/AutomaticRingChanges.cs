@@ -47,6 +47,12 @@ internal sealed class AutomaticRingChanges(
             proposals.ProposeAutomatic(RingSteps.EndMigration(ring));
     }
 
+    public void EndEpoch(RingCommands.EndEpoch request)
+    {
+        if (rings is { Current: { } ring, IsProposing: false } && ring.Epoch == request.Epoch)
+            proposals.ProposeAutomatic(ring.Next());
+    }
+
     public void OnFenced(ReplicaProtocol.ReplicaFenced m) =>
         Run(effects => moves.OnFenced(m.Node, m.Partition, m.Epoch, members.IsLive, effects));
 

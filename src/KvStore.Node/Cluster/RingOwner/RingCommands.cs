@@ -111,6 +111,9 @@ internal static class RingCommands
         public static readonly EndMigration Instance = new();
     }
 
+    /// <summary>Proposes an unchanged ring, which voids the epoch's ballots. There is no reply; the sender repeats it.</summary>
+    internal sealed record EndEpoch(RingEpoch Epoch) : ILocalMessage;
+
     /// <summary>Resends the pending requests of a ring change, if this node directs one. There is no reply.</summary>
     public sealed class AdvanceMoves : ILocalMessage
     {

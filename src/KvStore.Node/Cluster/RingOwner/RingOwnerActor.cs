@@ -115,6 +115,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         Command<EpochConfirmations.TimedOut>(late => _confirmations.End(late.Epoch));
         Command<RingCommands.AdvanceMoves>(_ => _automatic.AdvanceMoves());
         Command<RingCommands.EndMigration>(_ => _automatic.EndMigration());
+        Command<RingCommands.EndEpoch>(_automatic.EndEpoch);
         Command<ReplicaProtocol.ReplicaFenced>(_automatic.OnFenced);
         Command<ReplicaProtocol.ReplicaFilled>(_automatic.OnFilled);
         Command<ReplicaProtocol.ReplicaRefused>(_ => { }); // retried at the next tick

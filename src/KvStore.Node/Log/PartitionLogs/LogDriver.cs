@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Calls;
@@ -6,6 +5,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Node.Actors;
@@ -45,6 +45,8 @@ internal sealed class LogDriver
     private readonly ClientCalls _clients;
     private readonly RelayedCalls _relayed = new();
     private readonly Func<NodeId, bool> _isReachable;
+    private readonly Func<NodeId, bool> _isFull;
+    private readonly LogRepairs _repairs;
     private readonly Queue<(object Message, IActorRef Sender)> _held = new();
     private LogDisk _disk = null!;
     private PostponedCalls _postponed = null!;
@@ -52,6 +54,9 @@ internal sealed class LogDriver
     private PartitionLog? _log;
     private bool _isOpening;
     private bool _isUnreadable;
+
+    /// <summary>The store with which the previous session has replaced the log, until this one has opened.</summary>
+    private LogEffect.Store? _replacement;
     private LogView _view;
     private RingEpoch? _sealRequest;
     private ulong _random;
@@ -70,6 +75,8 @@ internal sealed class LogDriver
         };
         // Reachability comes from gossip, not from link state, so that a reconnecting link does not fail requests.
         _isReachable = node => node == requests.Self || requests.Reachability.IsReachable(node);
+        _isFull = node => requests.Peers.Health.Slow.GetValueOrDefault(node) == SlowReason.DiskFull;
+        _repairs = new LogRepairs(shard, partition);
         _random = requests.Self.Low ^ (ulong)scheduler.Now.UtcTicks ^ ((ulong)partition.Value << 48);
         Open();
     }
@@ -84,6 +91,8 @@ internal sealed class LogDriver
 
     private NodeId Me => _context.Requests.Self;
 
+    private bool IsMember => _view.Ring.LogsSince is not null && _view.List.IsPrimary(Me);
+
     public void BeginPass(in ClockReading time)
     {
         IsInPass = true;
@@ -93,6 +102,7 @@ internal sealed class LogDriver
             IsDiskStalled = disk.IsBehind && !disk.IsFull,
             IsDiskFull = disk.IsFull,
             IsSlow = _context.Requests.IsSlow,
+            IsFull = _context.Requests.Peers.Health.Slow.IsEmpty ? null : _isFull,
         };
         if (_log?.IsObsolete(_view) == true) Close(CommandFailure.StaleRing, erase: true);
     }
@@ -101,6 +111,7 @@ internal sealed class LogDriver
     {
         IsInPass = false;
         Perform();
+        if (!_isOpening) _repairs.Report(_log?.Health ?? (_isUnreadable && IsMember ? LogHealth.Abstaining : LogHealth.Intact));
     }
 
     /// <summary>Discards the log without performing its effects. The clients of its calls time out.</summary>
@@ -119,7 +130,7 @@ internal sealed class LogDriver
     {
         switch (message)
         {
-            case LogProtocol.LogEnvelope or LogRequest or LogProtocol.InspectKey or ReplicaProtocol.MoveStrongData:
+            case LogProtocol.LogEnvelope or LogRequest or LogProtocol.InspectKey or ReplicaProtocol.MoveStrongData or ILogCommand:
                 OnRequest(message, sender);
                 break;
             case StorageProtocol.Committed committed when committed.WriterId == _disk.WriterId:
@@ -175,11 +186,14 @@ internal sealed class LogDriver
     {
         _isOpening = false;
         _counter.Reset(opened.Tally);
-        if (failure is not null && !_isUnreadable)
+        if (failure is not null && !_isUnreadable && IsMember)
             _shard.Logger.Error(
-                failure, "The log of {Partition} cannot be read. This node does not vote on its strong keys. "
-                + "If this persists, replace the node (kv replace)", _partition);
-        _isUnreadable = failure is not null;
+                failure, "The log of {Partition} cannot be read. This node does not vote on its strong data until it has "
+                + "recovered from the other primaries, which needs cluster version 5. See kv status", _partition);
+        var replacement = _replacement;
+        (_isUnreadable, _replacement) = (failure is not null, null);
+        if (replacement is { State: null } && !_isUnreadable) _repairs.Perform(new LogEffect.DamageContained(), _disk);
+        if (replacement is null && failure?.Problem == RowsProblem.Damaged && TryGiveUp(opened.State)) return;
         if (_isUnreadable) _timers.Start(nameof(Reopen), new Reopen(), ReopenAfter);
         else if (opened.State is { } state)
         {
@@ -190,7 +204,16 @@ internal sealed class LogDriver
         ReleaseHeld();
     }
 
-    private void Close(CommandFailure reason, bool erase)
+    /// <summary>Opens the log again without its vote, or deletes it if the node is no member.</summary>
+    private bool TryGiveUp(LogState? readable)
+    {
+        if (IsMember && _view.Ring.Level < ClusterVersion.V5) return false;
+        var replacement = IsMember ? VoteRecovery.Abstention(readable, _view.Ring) : LogEffect.Store.Erasure;
+        Close(CommandFailure.Unreachable, erase: false, replacement);
+        return true;
+    }
+
+    private void Close(CommandFailure reason, bool erase, LogEffect.Store? replacement = null)
     {
         _log?.Close(reason, erase);
         foreach (var call in _postponed.TakeAll()) _clients.Reply(call, call.Failure(reason));
@@ -201,6 +224,8 @@ internal sealed class LogDriver
                 _clients.Reply(reply.Call, reply.Result);
             else if (effect is LogEffect.Relay relay) Relay(relay);
         }
+        if (replacement is not null) Store(replacement);
+        _replacement = replacement;
         _courier.ReportSize(0);
         Open();
     }
@@ -212,7 +237,7 @@ internal sealed class LogDriver
     {
         if (_isOpening || (message as LogProtocol.IForLog)?.Epoch > _view.Ring.Epoch)
         {
-            if (message is not LogProtocol.IForLog || _held.Count < MaxHeld) _held.Enqueue((message, sender));
+            if (message is not (LogProtocol.IForLog or ILogCommand) || _held.Count < MaxHeld) _held.Enqueue((message, sender));
             return;
         }
         if (_log is null && !_isUnreadable && _view.Ring.LogsSince is { } since && _view.List.IsPrimary(Me))
@@ -232,6 +257,21 @@ internal sealed class LogDriver
             case LogProtocol.InspectKey inspect:
                 OnInspect(inspect.Key, sender);
                 break;
+            case ILogCommand command:
+                _repairs.OnCommand(command, sender);
+                OnCommand(command);
+                break;
+        }
+    }
+
+    private void OnCommand(ILogCommand command)
+    {
+        switch (command)
+        {
+            case LogDamaged damaged when _log is not null: _log.OnDamaged(damaged.AcceptsRisk, _view); break;
+            case LogDamaged: TryGiveUp(readable: null); break;
+            case VerifyLog verify when _log is not null: _log.OnVerify(verify.AcceptsRisk, _view); break;
+            case VerifyLog: _repairs.Perform(new LogEffect.Verified(IsSound: !IsMember), _disk); break;
         }
     }
 
@@ -241,7 +281,7 @@ internal sealed class LogDriver
             Relay(new LogEffect.Relay(call, other));
         else if (_log is null)
             _clients.Reply(call, call.Failure(_isUnreadable ? CommandFailure.TooFewPrimaries : CommandFailure.StaleRing));
-        else if (call.Function.MayStoreValue && _context.Requests.LacksDiskSpace(_view.List, _view.IsDiskFull))
+        else if (call.Function.MayStoreValue && _view.LacksSpace())
             _clients.Reply(call, call.Failure(CommandFailure.TooFewPrimaries));
         else _log.OnCall(call, _view);
     }
@@ -253,7 +293,7 @@ internal sealed class LogDriver
     {
         var others = _view.List.Primaries.Where(node => node != Me && _isReachable(node)).ToList();
         var slow = _context.Requests.Peers.Health.Slow;
-        if (!_isUnreadable) others.RemoveAll(node => slow.GetValueOrDefault(node) == SlowReason.DiskFull);
+        if (!_isUnreadable) others.RemoveAll(_isFull.Invoke);
         return others.Count > _view.List.Primaries.Length / 2 ? others.MinBy(slow.ContainsKey) : null;
     }
 
@@ -285,6 +325,10 @@ internal sealed class LogDriver
         else if (job is LogJob.Inspect inspect)
             inspect.Requester.Tell(
                 (IWireMessage?)inspect.Reply ?? new ReplicaProtocol.ReplicaRefused(Me, Refusal.Unreadable, _view.Ring.Epoch));
+        else if (job is LogJob.Checkpoint checkpoint)
+        {
+            if (_repairs.OnCheckpoint(checkpoint, failure, _log)) TryGiveUp(readable: null);
+        }
         else if (job is LogJob.Detached detached) OnRead(detached.Reading, failure);
         else if (failure is not null && job is LogJob.Evaluate { MayBlock: false } missed)
             _disk.Run(new LogJob.Evaluate(_disk, missed.Evaluation));
@@ -344,15 +388,7 @@ internal sealed class LogDriver
             case LogEffect.RefreshRing refresh:
                 _context.Requests.RingOwner.Tell(new RingCommands.AwaitEpoch(refresh.From, refresh.AtLeast));
                 break;
-            case LogEffect.ChecksumsDiffer difference:
-                _shard.Logger.Error(
-                    "The primaries of {Partition} have different rows at slot {Slot}. {Remedy}", _partition, difference.Slot,
-                    difference.IsOutvoted
-                        ? "This node is outvoted, and takes a new copy. Check its disk and memory"
-                        : "No majority agrees, so nothing was changed. Replace the faulty node, or restore a backup");
-                break;
-            default:
-                throw new UnreachableException();
+            default: _repairs.Perform(effect, _disk); break;
         }
     }
 

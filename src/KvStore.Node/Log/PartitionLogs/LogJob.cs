@@ -124,6 +124,20 @@ internal abstract class LogJob(LogDisk disk) : DiskJob(disk.Self, disk.Partition
         }
     }
 
+    public sealed class Checkpoint(LogDisk disk, LogContext context) : LogJob(disk)
+    {
+        /// <summary>Makes it wait for the log's earlier stores.</summary>
+        public override bool NeedsSnapshot => true;
+
+        public string Path { get; private set; } = "";
+
+        protected override (bool, long) Read(ILogReader log)
+        {
+            Path = context.Disk.Forks.Keep(context.Disk.Store, Partition, context.Requests.Ring.PartitionCount);
+            return (true, 0);
+        }
+    }
+
     public sealed class Inspect(LogDisk disk, BucketRows bucket, Key key, IActorRef requester) : LogJob(disk)
     {
         public override bool Scans => false;

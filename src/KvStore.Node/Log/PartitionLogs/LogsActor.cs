@@ -18,6 +18,7 @@ internal sealed class LogsActor : ReceiveActor
             [.. context.Requests.Ring.Partitions.Select(p => new PartitionAddress(shards[p.Value % shards.Length], p))];
         context.Requests.Logs.Publish(logs);
         Receive<LogRequest>(request => logs[request.Partition.Value].Forward(request));
+        Receive<ILogCommand>(command => logs[command.Partition.Value].Forward(command));
         Receive<LogProtocol.IForLog>(
             message => logs[message.Partition.Value].Forward(message), message => message.Partition.Value < logs.Length);
         Receive<ReplicaProtocol.MoveStrongData>(request => logs[request.Partition.Value].Forward(request));

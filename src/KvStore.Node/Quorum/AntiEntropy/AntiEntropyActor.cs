@@ -84,6 +84,8 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(ReplicaExchanges.Ended));
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
         _replicas.Tell(ReportIfIncomplete.Instance);
+        // The discarded writes are unreadable, so they may have belonged to any partition.
+        if (NodeDisk.Get(Context.System).HasDiscardedTail) MarkAll(_ => true);
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickEvery);
     }
 

@@ -3,7 +3,6 @@ using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Objects;
 using KvStore.Core.Causality;
-using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
@@ -139,10 +138,4 @@ internal sealed record RequestContext(
     {
         foreach (var observer in Observers) observer.OnAcknowledged(bucket, effects);
     }
-
-    /// <summary>Whether this node's disk is full, or so many of the primaries' that the others are no majority.</summary>
-    public bool LacksDiskSpace(PreferenceList preferenceList, bool isOwnDiskFull) => isOwnDiskFull
-        || (Peers.Health.Slow is { IsEmpty: false } slow
-            && preferenceList.Primaries.Count(node => slow.GetValueOrDefault(node) == SlowReason.DiskFull)
-                > (preferenceList.Primaries.Length - 1) / 2);
 }

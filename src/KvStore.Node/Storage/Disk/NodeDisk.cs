@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Akka.Actor;
+using Akka.Event;
 using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 using KvStore.Core.Counting;
@@ -97,6 +98,13 @@ public sealed class NodeDisk : IExtension
     /// <summary>Whether each replica last reported that it may lack keys, indexed by partition.</summary>
     internal bool[] Incomplete { get; } = new bool[PartitionId.MaxCount];
 
+    /// <summary>Whether this start has discarded the end of the commit log.</summary>
+    internal bool HasDiscardedTail => _data?.Store.DiscardedTail is not null;
+
+    internal LogHealthTable LogHealth { get; } = new();
+
+    internal ForkCheckpoints Forks { get; private set; } = null!;
+
     /// <summary>The current delays of writes and reads. Reading it never waits for the disk.</summary>
     internal StorageHealth Health
     {
@@ -128,6 +136,11 @@ public sealed class NodeDisk : IExtension
             CompactionDelay = bytes => Pace.Take(BackgroundWork.Compaction, bytes),
         };
         _data = DataSet.Open(settings.Storage.Directory, options, settings.Id, startup.FreshId, FreshBits(startup), mayBeEmpty);
+        if (HasDiscardedTail)
+            _system.Log.Warning(
+                "The end of the commit log is unreadable, and was discarded: {Place}. After a power failure this is normal. "
+                + "Otherwise check the disk. This node compares its data with the other copies", Store.DiscardedTail);
+        Forks = new ForkCheckpoints(startup.FileSystem, settings.Storage.Directory);
         _gauges = StorageMetrics.Observe(this);
         _system.RegisterOnTermination(Close);
         return _data;
