@@ -1,3 +1,4 @@
+using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.SortedRows;
 using KvStore.Core.Tests.Checking;
@@ -28,6 +29,25 @@ public sealed class LogHistorySpec
     public void Histories_are_linearizable_if_several_events_share_a_step() =>
         Seeds.Run(0, 30, fresh: 2_000, seed => Run(seed, sharesSteps: true));
 
+    [Fact]
+    public void Histories_are_linearizable_if_one_member_at_a_time_loses_its_vote_or_its_rows() =>
+        Seeds.Run(0, 40, fresh: 5_000, seed => Run(seed, sharesSteps: seed % 2 == 0, damages: true));
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void Five_hundred_histories_with_damage_are_linearizable() =>
+        Seeds.Run(1_000, 500, fresh: 500, seed => Run(seed, sharesSteps: seed % 2 == 0, damages: true));
+
+    [Theory]
+    [Trait("Run", "Planted")]
+    [InlineData("VoteFromOneMember")]
+    public void A_planted_bug_in_healing_is_caught(string bug)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(
+            Enumerable.Range(0, 3_000), seed => PlantedBug.IsDetectedBy(Record.Exception(() => Run(seed, damages: true))));
+    }
+
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("CommitNamesNoBallot")]
@@ -47,9 +67,10 @@ public sealed class LogHistorySpec
         Assert.Contains(Enumerable.Range(0, 3_000), seed => PlantedBug.IsDetectedBy(Record.Exception(() => Run(seed))));
     }
 
-    private static (LogWorld World, int Calls) Run(int seed, bool sharesSteps = false)
+    private static (LogWorld World, int Calls) Run(int seed, bool sharesSteps = false, bool damages = false)
     {
-        var world = new LogWorld(seed) { IsLossy = true, SharesSteps = sharesSteps };
+        var level = damages ? ClusterVersion.V5 : ClusterVersion.V4;
+        var world = new LogWorld(seed, level: level) { IsLossy = true, SharesSteps = sharesSteps };
         var (history, mover) = (new List<RegisterCall>(), new LogMover(world));
         var clients = Enumerable.Range(1, 4).Select(session => new LogClient(world, (ulong)session, history)).ToList();
         // Some logs begin during a move.
@@ -57,7 +78,8 @@ public sealed class LogHistorySpec
         for (var step = 0; step < 50; step++)
         {
             Disturb(world);
-            if (seed % 3 > 0) Move(world, mover);
+            if (damages) Damage(world);
+            if (seed % 3 > 0) Move(world, mover, fewest: damages ? 3 : 1);
             world.Run(world.Random.NextDouble() * 0.6);
         }
 
@@ -118,11 +140,21 @@ public sealed class LogHistorySpec
         other.Learn(world.Ring);
     }
 
-    private static void Move(LogWorld world, LogMover mover)
+    private static void Damage(LogWorld world)
+    {
+        var (node, choice) = (world.Members[world.Random.Next(world.Members.Count)], world.Random.Next(10));
+        if (node.Log is null || world.Nodes.Any(other => other != node
+            && (other.Disk.State is { Abstains: true } or { IsComplete: false } || other.Log?.Health > LogHealth.Intact)))
+            return;
+        if (choice < 3) node.LoseVote(keepsState: choice == 0);
+        else if (choice == 3) node.Do((log, view) => log.OnDamaged(acceptsRisk: false, view));
+    }
+
+    private static void Move(LogWorld world, LogMover mover, int fewest)
     {
         var choice = world.Random.Next(12);
         if (mover.Phase == MovePhase.None && choice < 6)
-            mover.Begin(world.Nodes.OrderBy(_ => world.Random.Next()).Take(choice == 0 ? 1 : choice == 1 ? 2 : 3)
+            mover.Begin(world.Nodes.OrderBy(_ => world.Random.Next()).Take(Math.Clamp(choice + 1, fewest, 3))
                 .Select(node => node.Id));
         else if (choice == 0) mover.Reverse();
         else if (choice == 1) mover.Cancel();

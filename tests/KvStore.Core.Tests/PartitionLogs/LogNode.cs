@@ -51,12 +51,21 @@ internal sealed class LogNode(LogWorld world, NodeId id)
     /// <summary>The number of calls that other nodes have relayed to this one.</summary>
     public int RelayedCalls { get; private set; }
 
+    /// <summary>The disks that it has kept before giving up an outvoted log.</summary>
+    public List<MemoryLog> Checkpoints { get; } = [];
+
+    public bool CanKeepCheckpoints { get; set; } = true;
+
+    /// <summary>The results of verifications and of reported damage.</summary>
+    public List<LogEffect> Reports { get; } = [];
+
     public LogView View => new(
         Ring, world.Partition, new ReplicaTime(world.Now, LogWorld.Epoch + (long)world.Now.TotalMilliseconds),
         (ulong)world.Random.NextInt64(), other => world.Reaches(id, other))
     {
         IsDiskFull = IsDiskFull,
         IsSlow = other => world[other].IsSlow,
+        IsFull = world.Nodes.Any(node => node.IsDiskFull) ? other => world[other].IsDiskFull : null,
     };
 
     /// <param name="keepsAll">Whether only the process fails, so that no write is lost.</param>
@@ -73,6 +82,22 @@ internal sealed class LogNode(LogWorld world, NodeId id)
         (IsUp, _ballots) = (true, new BallotSource(id, ++_start));
         if (Disk.State is { } state) Open(state, state.Accepted.IsNone ? null : Disk.ReadBatch(state.Applied.Slot + 1));
         Do((log, view) => log.OnTick(view));
+    }
+
+    /// <summary>Restarts with an unreadable state, or only an unreadable open batch.</summary>
+    public void LoseVote(bool keepsState = false)
+    {
+        Crash();
+        Reset(Disk.With(VoteRecovery.Abstention(keepsState ? Disk.State : null, Ring)));
+        Start();
+    }
+
+    /// <summary>Restarts from an earlier version of the disk.</summary>
+    public void Revert(MemoryLog snapshot)
+    {
+        Crash();
+        Reset(snapshot);
+        Start();
     }
 
     /// <summary>Changes the disk behind the log's back. No store may be in flight.</summary>
@@ -187,6 +212,33 @@ internal sealed class LogNode(LogWorld world, NodeId id)
                 break;
             case LogEffect.RefreshRing:
                 world.Transmit(() => Learn(world.Ring));
+                break;
+            default:
+                Repair(log, effect, snapshot);
+                break;
+        }
+    }
+
+    private void Repair(PartitionLog log, LogEffect effect, MemoryLog snapshot)
+    {
+        switch (effect)
+        {
+            case LogEffect.EndEpoch end when world.EndsEpochs:
+                world.Transmit(() => world.Publish(world.Ring.Epoch == end.Epoch ? world.Ring.Next() : world.Ring));
+                break;
+            case LogEffect.KeepCheckpoint when CanKeepCheckpoints:
+                world.After(MaxDiskDelay, () =>
+                {
+                    if (Log != log || !log.IsOutvoted) return;
+                    Checkpoints.Add(snapshot);
+                    LoseVote();
+                });
+                break;
+            case LogEffect.Verified or LogEffect.DamageContained:
+                Reports.Add(effect);
+                break;
+            case LogEffect.HistoriesDiffer:
+                world.Differences.Add((id, false));
                 break;
             case LogEffect.ChecksumsDiffer difference:
                 world.Differences.Add((id, difference.IsOutvoted));

@@ -32,14 +32,15 @@ internal sealed class LogWorld
     /// <param name="seed">The seed of all choices.</param>
     /// <param name="primaries">The number of nodes that own the partition at first.</param>
     /// <param name="options">Replaces the low limits.</param>
-    public LogWorld(int seed, int primaries = 3, LogOptions? options = null)
+    /// <param name="level">The cluster version.</param>
+    public LogWorld(int seed, int primaries = 3, LogOptions? options = null, int level = ClusterVersion.V4)
     {
         Random = new Random(seed);
         Options = options ?? new LogOptions
         {
             MaxRetainedBytes = 2000, FetchBytes = 1500, PageBytes = 200, VerifyInterval = TimeSpan.FromSeconds(20),
         };
-        Ring = RingOf(Enumerable.Range(1, primaries).Select(Rings.Node));
+        Ring = RingOf(Enumerable.Range(1, primaries).Select(Rings.Node), level);
         Partition = Ring.PartitionOf(KeyOf("a"));
         Nodes = [.. Enumerable.Range(1, 5).Select(number => new LogNode(this, Rings.Node(number)))];
         Destination = new OutboxDestination(this);
@@ -76,6 +77,9 @@ internal sealed class LogWorld
 
     /// <summary>Returns true for a message that is to be lost.</summary>
     public Func<LogNode, NodeId, LogMessage, bool> Drops { get; set; } = static (_, _, _) => false;
+
+    /// <summary>Whether the ring log decides the new epoch that a member asks for.</summary>
+    public bool EndsEpochs { get; set; } = true;
 
     public int Sent { get; private set; }
 
@@ -175,7 +179,8 @@ internal sealed class LogWorld
 
     public void AssertMembersAreEqual()
     {
-        Assert.All(Members, member => Assert.True(member.Disk.State is { IsComplete: true, Accepted.IsNone: true }));
+        Assert.All(
+            Members, member => Assert.True(member.Disk.State is { IsComplete: true, Abstains: false, Accepted.IsNone: true }));
         Assert.All(Members, member => Assert.Equal(Members[0].Disk.Listing, member.Disk.Listing));
     }
 }

@@ -1,0 +1,93 @@
+using KvStore.Core.Calls;
+using KvStore.Core.PartitionLogs;
+
+namespace KvStore.Core.Tests.PartitionLogs;
+
+public sealed class VoteRecoverySpec : LogScenario
+{
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_member_recovers_its_vote_without_a_request(int primaries)
+    {
+        World = WorldOf(primaries);
+        Settle(A, 2, times: 5);
+        B.LoseVote();
+        AssertHeals();
+        if (primaries == 3) C.Crash();
+        Assert.Equal(12, Add(B, 2));
+    }
+
+    [Fact]
+    public void A_member_without_its_vote_forms_no_majority_with_one_that_is_behind()
+    {
+        Settle(A, 2);
+        C.Crash();
+        Add(A, 2);
+        A.Crash();
+        B.LoseVote();
+        C.Start();
+        World.Run(30);
+        Assert.Equal((RequestResult.NotDone, LogHealth.Abstaining), (TryAdd(C, 0)!.Value.Status, B.Log!.Health));
+        A.Start();
+        AssertHeals();
+        Assert.Equal(4, Add(C, 0));
+    }
+
+    [Fact]
+    public void A_member_without_its_vote_confirms_no_former_leader()
+    {
+        Settle(A, 2);
+        (World.IsDetectorBlind, World.EndsEpochs) = (true, false);
+        World.Isolate(A);
+        Add(C, 2);
+        C.Crash();
+        B.LoseVote();
+        World.Cuts.Clear();
+        Assert.Equal(RequestResult.NotDone, TryAdd(A, 0)?.Status);
+    }
+
+    [Fact]
+    public void A_vote_is_not_recovered_before_a_new_epoch()
+    {
+        Settle(A, 2);
+        World.EndsEpochs = false;
+        B.LoseVote();
+        World.Run(30);
+        Assert.Equal((4, LogHealth.Abstaining), ((int)Add(B, 2), B.Log!.Health));
+        World.EndsEpochs = true;
+        AssertHeals();
+    }
+
+    [Fact]
+    public void A_recovered_vote_keeps_a_batch_that_is_only_in_an_open_slot()
+    {
+        Settle(B, 2);
+        World.Drops = (_, to, message) => to == C.Id && message is LogMessage.Accept;
+        Add(B, 2);
+        B.LoseVote();
+        World.Run(0.5);
+        Assert.Equal(LogHealth.Intact, B.Log!.Health);
+        A.Crash();
+        World.Drops = (_, _, _) => false;
+        Assert.Equal(4, Add(C, 0));
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(3, 2)]
+    [InlineData(3, 3)]
+    public void If_too_many_votes_are_lost_the_log_waits_for_an_operator(int primaries, int lost)
+    {
+        World = WorldOf(primaries);
+        Settle(A, 2, times: 5);
+        World.ChecksRows = false;
+        foreach (var member in World.Members.Take(lost)) member.LoseVote();
+        World.Run(30);
+        Assert.Equal(lost, World.Members.Count(member => member.Log!.Health == LogHealth.Abstaining));
+        foreach (var member in World.Members) member.Do((log, view) => log.OnVerify(acceptsRisk: true, view));
+        AssertHeals();
+        Assert.Equal(12, Add(A, 2));
+        Assert.False(A.Log!.State.Agenda.HasOutbox);
+    }
+}
