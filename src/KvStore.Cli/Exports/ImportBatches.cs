@@ -14,7 +14,7 @@ namespace KvStore.Cli.Exports;
 internal sealed class ImportBatches(Ring ring, Func<BucketName, RestoreBatch, Task> send)
 {
     /// <summary>A smaller import would have few keys for each partition.</summary>
-    public const int FromKeys = 1000;
+    public const int FromKeys = 500;
 
     /// <summary>The size of the groups of consecutive keys that are divided into batches.</summary>
     public const int GroupKeys = 8192, GroupBytes = 4 << 20;
