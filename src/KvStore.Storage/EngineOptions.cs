@@ -152,6 +152,12 @@ public sealed record EngineOptions
     /// <summary>Creates the store's scheduler, which the store then owns; null uses real threads.</summary>
     public Func<IEngineScheduler>? Scheduler { get; init; }
 
+    /// <summary>
+    /// Set by an owner that repairs damage. Any failed read then marks its table and calls this, on any thread and possibly under
+    /// a lock, and tables with damaged metadata still open.
+    /// </summary>
+    internal Action? OnDamage { get; init; }
+
     /// <exception cref="ArgumentException">An option is out of its range; the message names it.</exception>
     internal void Validate()
     {

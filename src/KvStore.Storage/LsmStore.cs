@@ -6,6 +6,7 @@ using KvStore.Storage.Format;
 using KvStore.Storage.Iterators;
 using KvStore.Storage.Manifests;
 using KvStore.Storage.Memory;
+using KvStore.Storage.Repairs;
 using KvStore.Storage.Tables;
 
 namespace KvStore.Storage;
@@ -48,6 +49,7 @@ public sealed class LsmStore : IDisposable
         _commits = new CommitQueue(context, _log, _views, _admission, recovery.LastSequence);
         _background = new BackgroundWork(context, _catalog, _views, _log, _commits, _admission, _space);
         _reclaimer = new SpaceReclaimer(context, _views, _commits, _admission, _background);
+        Repair = new StoreRepair(context, _catalog, _views, _commits, _admission, _background);
         _admission.Schedule = _background.Schedule;
         _space.Regained = _background.Look;
     }
@@ -57,6 +59,8 @@ public sealed class LsmStore : IDisposable
 
     /// <summary>The failure that has stopped writes, or null if the store is healthy.</summary>
     public StoreFailedException? Failure => _context.Health.Failure;
+
+    internal StoreRepair Repair { get; }
 
     /// <summary>Opens and recovers a store. Creates it if it does not exist and the options allow that.</summary>
     /// <exception cref="StoreLockedException">It is open elsewhere.</exception>
@@ -269,6 +273,7 @@ public sealed class LsmStore : IDisposable
             for (int i = 0; i < values.Length; i++)
             {
                 var sink = default(ArraySink);
+                snapshot?.Drops.ThrowIfDropped(keys[i], keys[i]);
                 PointReader.Get(_context.TableCache, view, keys[i], sequence, cachedOnly: false, ref sink);
                 values[i] = sink.Value;
             }
@@ -290,6 +295,7 @@ public sealed class LsmStore : IDisposable
         {
             SequenceNumber sequence = options.Snapshot?.Sequence ?? _commits.Visible;
             (byte[]? lower, byte[]? upper) = options.Bounds();
+            options.Snapshot?.Drops.ThrowIfDropped(lower, upper);
             return new StoreIterator(_context.Counters, view, ViewIterators.Entries(_context, view, options.FillCache),
                 ViewIterators.Ranges(_context, view), sequence, lower, upper);
         }
@@ -301,7 +307,7 @@ public sealed class LsmStore : IDisposable
     }
 
     /// <summary>Takes a snapshot of the current state, which stays readable until it is disposed.</summary>
-    public StoreSnapshot Snapshot() => new(_context.Snapshots.Take(() => _commits.Visible), _context.Snapshots.Release);
+    public StoreSnapshot Snapshot() => new(Repair.Drops, _context.Snapshots.Take(() => _commits.Visible), _context.Snapshots.Release);
 
     /// <summary>Makes all earlier writes durable, including those written with weaker durability.</summary>
     public void Sync()
@@ -469,6 +475,7 @@ public sealed class LsmStore : IDisposable
             // Take the view before the sequence number, so that nothing compaction dropped from the view is visible at that
             // number.
             SequenceNumber sequence = snapshot?.Sequence ?? _commits.Visible;
+            snapshot?.Drops.ThrowIfDropped(key, key);
             return PointReader.Get(_context.TableCache, view, key, sequence, cachedOnly, ref sink);
         }
         finally

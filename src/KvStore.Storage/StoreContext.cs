@@ -1,5 +1,6 @@
 using KvStore.Storage.Format;
 using KvStore.Storage.Memory;
+using KvStore.Storage.Repairs;
 using KvStore.Storage.Scheduling;
 using KvStore.Storage.Tables;
 using KvStore.Storage.Vfs;
@@ -24,6 +25,8 @@ internal sealed class StoreContext(string directory, EngineOptions options, IEng
     internal object Gate { get; } = new();
 
     internal StoreHealth Health { get; } = new();
+
+    internal DamagedTables Damage { get; } = new(options.OnDamage);
 
     internal Snapshots Snapshots { get; } = new(scheduler);
 
@@ -59,7 +62,10 @@ internal sealed class StoreContext(string directory, EngineOptions options, IEng
     {
         IEngineScheduler scheduler = options.Scheduler?.Invoke() ?? new ThreadedScheduler(options.CompactionThreads);
         var context = new StoreContext(directory, options, scheduler);
-        context.TableCache = new TableCache(context.Files, directory, options, context.Blocks);
+        context.TableCache = new TableCache(context.Files, directory, options, context.Blocks)
+        {
+            Damage = options.OnDamage is null ? null : context.Damage,
+        };
         return context;
     }
 

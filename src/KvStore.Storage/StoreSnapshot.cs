@@ -1,4 +1,5 @@
 using KvStore.Storage.Format;
+using KvStore.Storage.Repairs;
 
 namespace KvStore.Storage;
 
@@ -11,8 +12,9 @@ public sealed class StoreSnapshot : IDisposable
 {
     private Action<SequenceNumber, bool>? _release;
 
-    internal StoreSnapshot(SequenceNumber sequence, Action<SequenceNumber, bool> release)
+    internal StoreSnapshot(DropHistory drops, SequenceNumber sequence, Action<SequenceNumber, bool> release)
     {
+        Drops = drops;
         Sequence = sequence;
         _release = release;
     }
@@ -21,6 +23,8 @@ public sealed class StoreSnapshot : IDisposable
 
     /// <summary>Reads see the writes up to this number.</summary>
     public SequenceNumber Sequence { get; }
+
+    internal DropHistory Drops { get; }
 
     public void Dispose()
     {

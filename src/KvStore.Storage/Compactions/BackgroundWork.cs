@@ -12,8 +12,7 @@ namespace KvStore.Storage.Compactions;
 /// <para>Invariants:
 /// 1. One flush runs at a time, oldest memtable first.
 /// 2. No table is in two compactions at once.
-/// 3. A corrupt table, and the tables that would be merged with it, are excluded from further compactions and kept for a repair
-///    to replace.</para>
+/// 3. A damaged table is excluded from compactions until it is replaced. They continue around it.</para>
 /// </summary>
 internal sealed class BackgroundWork(
     StoreContext context,
@@ -26,11 +25,9 @@ internal sealed class BackgroundWork(
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
     private readonly HashSet<FileNumber> _busy = [];
-    private readonly HashSet<FileNumber> _quarantined = [];
     private readonly RateLimiter _limiter = new(
         context.Scheduler, context.Options.CompactionBytesPerSecond, () => context.Closing);
 
-    private readonly List<CorruptionException> _damage = [];
     private readonly FullCompactionProgress _full = new();
     private bool _flushing;
     private bool _manual;
@@ -47,19 +44,16 @@ internal sealed class BackgroundWork(
     internal bool IsFullAbandoned =>
         _full.IsAbandoned || (context.Health.Failure is not null && (_full.IsRequested || _full.IsRunning));
 
-    internal IReadOnlyList<CorruptionException> Damage
-    {
-        get
-        {
-            lock (context.Gate)
-                return [.. _damage];
-        }
-    }
+    internal IReadOnlyList<CorruptionException> Damage => context.Damage.In(catalog.Current).ConvertAll(found => found.Damage);
+
+    private HashSet<FileNumber> Quarantined => [.. context.Damage.In(catalog.Current).Select(found => found.Table.Number)];
 
     /// <summary>Starts the work that is due. REQUIRES: the gate is held.</summary>
     internal void Schedule()
     {
-        admission.Level0Tables = catalog.Current.Levels[0].Length;
+        // Writers do not wait for the tables from a damaged one on, which no compaction can remove.
+        HashSet<FileNumber> damaged = Quarantined;
+        admission.Level0Tables = catalog.Current.Levels[0].TakeWhile(table => !damaged.Contains(table.Number)).Count();
         if (context.Closing || context.Health.Failure is not null)
             return;
         if (_full.IsRequested && views.ImmutableCount == 0)
@@ -70,7 +64,7 @@ internal sealed class BackgroundWork(
             context.Scheduler.Enqueue(JobLane.Flush, Flush);
         }
 
-        while (!_manual && Running < context.Options.CompactionThreads && Pick() is { } compaction)
+        while (!_manual && Running < context.Options.CompactionThreads && Pick(damaged) is { } compaction)
         {
             Begin(compaction);
             context.Scheduler.Enqueue(JobLane.Compaction, () => Compact(compaction));
@@ -125,6 +119,36 @@ internal sealed class BackgroundWork(
         }
     }
 
+    /// <summary>
+    /// Keeps compactions from a table while the calling thread replaces it in its level. Returns false if it is in use or gone.
+    /// </summary>
+    internal bool TryReplace(TableInfo table, Action<int> replace)
+    {
+        Compaction claim;
+        lock (context.Gate)
+        {
+            int level = Array.FindIndex(catalog.Current.Levels, run => Array.IndexOf(run, table) >= 0);
+            if (level < 0 || _manual || _busy.Contains(table.Number))
+                return false;
+            Begin(claim = new Compaction(CompactionKind.Merge, level, level, [table], []));
+        }
+
+        try
+        {
+            replace(claim.Level);
+            return true;
+        }
+        finally
+        {
+            lock (context.Gate)
+            {
+                End(claim);
+                context.Scheduler.Wake(context.Gate);
+                Schedule();
+            }
+        }
+    }
+
     /// <summary>Waits until no background work is left that is due now.</summary>
     internal void WaitIdle()
     {
@@ -151,12 +175,13 @@ internal sealed class BackgroundWork(
         context.Scheduler.Wait(context.Gate, RetryPause);
     }
 
-    private Compaction? Pick()
+    private Compaction? Pick(HashSet<FileNumber> damaged)
     {
         SequenceNumber oldest = context.Snapshots.With(() => commits.Visible)[0];
         var avoid = new HashSet<FileNumber>(_busy);
-        avoid.UnionWith(_quarantined);
-        return CompactionPicker.Pick(catalog.Current, context.Options, avoid, oldest) ?? PickFullStep();
+        avoid.UnionWith(damaged);
+        return (damaged.Count > 0 ? CompactionPicker.PickAboveDamage(catalog.Current, context.Options, _busy, damaged) : null)
+            ?? CompactionPicker.Pick(catalog.Current, context.Options, avoid, oldest) ?? PickFullStep();
     }
 
     private FullCompaction NewFullCompaction() => new(commits.Visible, catalog.NewNumber(), catalog.Current.Depth);
@@ -185,7 +210,7 @@ internal sealed class BackgroundWork(
         if (!_full.IsRunning || !IsIdle)
             return null;
         // A quarantined table would block it forever.
-        if (_quarantined.Count > 0)
+        if (Quarantined.Count > 0)
             _full.Abandon();
         return _full.NextStep(catalog.Current);
     }
@@ -369,11 +394,9 @@ internal sealed class BackgroundWork(
 
     private void Quarantine(IEnumerable<TableInfo> inputs, CorruptionException damage)
     {
-        lock (context.Gate)
-        {
-            _damage.Add(damage);
-            foreach (TableInfo table in inputs)
-                _quarantined.Add(table.Number);
-        }
+        TableInfo[] all = [.. inputs];
+        TableInfo[] named = Array.FindAll(all, table => context.PathOf(FileNames.Table(table.Number)) == damage.File);
+        foreach (TableInfo table in named.Length > 0 ? named : all)
+            context.Damage.Add(table.Number, damage);
     }
 }

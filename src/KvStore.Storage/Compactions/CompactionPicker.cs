@@ -31,6 +31,20 @@ internal static class CompactionPicker
         return PickTombstones(tables, options, busy, oldestSnapshot);
     }
 
+    /// <summary>
+    /// Merges the newest tables of level 0 with each other if damage keeps them from moving down, so that they do not pile up.
+    /// </summary>
+    internal static Compaction? PickAboveDamage(
+        TableSet tables, EngineOptions options, IReadOnlySet<FileNumber> busy, IReadOnlySet<FileNumber> damaged)
+    {
+        TableInfo[] newest = [.. tables.Levels[0].TakeWhile(table => !damaged.Contains(table.Number))];
+        if (newest.Length < Math.Max(2, options.Level0CompactionTrigger) || newest.Any(table => busy.Contains(table.Number)))
+            return null;
+        bool isBlocked = newest.Length < tables.Levels[0].Length
+            || Build(tables, 0, 1, OldestOfLevel0(tables)).Overlapped.Any(table => damaged.Contains(table.Number));
+        return isBlocked ? Build(tables, 0, 0, WithoutLargeOldest(newest)) : null;
+    }
+
     /// <summary>Returns a level's size relative to its target. A score of 1 or more calls for compaction.</summary>
     internal static double Score(TableSet tables, EngineOptions options, int level)
     {

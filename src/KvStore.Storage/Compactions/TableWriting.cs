@@ -80,15 +80,19 @@ internal sealed class TableWriting(
 
     private void FinishTable(byte[]? cut)
     {
+        var pieces = new List<RangeTombstone>();
         foreach (RangeTombstone range in ranges)
         {
             byte[] begin = _cut is not null && ByteOrder.Instance.Compare(range.Begin, _cut) < 0 ? _cut : range.Begin;
             byte[] end = cut is not null && ByteOrder.Instance.Compare(range.End, cut) > 0 ? cut : range.End;
             if (ByteOrder.Instance.Compare(begin, end) < 0)
-                _builder!.AddRangeTombstone(begin, end, range.Sequence);
+                pieces.Add(new RangeTombstone(begin, end, range.Sequence));
         }
 
+        foreach (RangeTombstone piece in pieces)
+            _builder!.AddRangeTombstone(piece.Begin, piece.End, piece.Sequence);
         TableInfo table = _builder!.Finish();
+        table.KnownRanges = pieces;
         _file!.Sync();
         _builder.Dispose();
         _file.Dispose();

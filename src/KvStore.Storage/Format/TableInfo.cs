@@ -2,7 +2,7 @@ namespace KvStore.Storage.Format;
 
 /// <summary>
 /// The metadata of a finished table, kept in the manifest so that it is available without opening the file. Immutable, except for
-/// the cached reader and range tombstone set.
+/// what is cached about the file.
 /// </summary>
 public sealed class TableInfo
 {
@@ -39,4 +39,10 @@ public sealed class TableInfo
 
     /// <summary>The table's range tombstones, cut into fragments at the first read that needs them.</summary>
     internal Memory.RangeTombstoneSet? RangeSet;
+
+    /// <summary>The range tombstones as they were written or read, which replace a damaged block of them.</summary>
+    internal IReadOnlyList<RangeTombstone>? KnownRanges;
+
+    /// <summary>Whether the metadata is damaged in a way that opening the table does not detect.</summary>
+    internal bool NeedsSalvage;
 }

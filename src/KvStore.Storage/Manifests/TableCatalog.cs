@@ -54,6 +54,17 @@ internal sealed class TableCatalog : IDisposable
             BeginManifestLocked();
     }
 
+    /// <summary>Replaces the manifest of an open store, unless the disk is full.</summary>
+    internal void RenewManifest()
+    {
+        lock (_editing)
+        {
+            _context.Health.ThrowIfFailed();
+            ObjectDisposedException.ThrowIf(_context.Closing, typeof(LsmStore));
+            TryRollManifest();
+        }
+    }
+
     /// <summary>Makes an edit durable, then makes its set current.</summary>
     /// <exception cref="DiskFullException">Nothing changed.</exception>
     /// <exception cref="StoreFailedException">It is unknown whether the edit took effect; the store has stopped.</exception>
@@ -140,7 +151,11 @@ internal sealed class TableCatalog : IDisposable
         return whole;
     }
 
-    public void Dispose() => _manifest?.Dispose();
+    public void Dispose()
+    {
+        lock (_editing)
+            _manifest?.Dispose();
+    }
 
     /// <summary>Runs an action while no edit is in progress.</summary>
     internal T Quiet<T>(Func<T> action)
@@ -179,6 +194,7 @@ internal sealed class TableCatalog : IDisposable
     private void DeleteTable(FileNumber number)
     {
         _context.TableCache.Evict(number);
+        _context.Damage.Remove(number);
         try
         {
             _context.Files.Delete(_context.PathOf(FileNames.Table(number)));

@@ -31,11 +31,12 @@ internal static class BlockCodec
     /// The stored checksum of a block: over its bytes and the compression byte, then the table's number and the block's offset. A
     /// block that was written to or read from the wrong place does not match.
     /// </summary>
-    public static uint Checksum(ReadOnlySpan<byte> storedAndCompression, FileNumber number, long offset)
-    {
-        uint crc = Crc32C.Of(storedAndCompression);
-        return Crc32C.Mask(Crc32C.Append(Crc32C.Append(crc, number.Value), (ulong)offset));
-    }
+    public static uint Checksum(ReadOnlySpan<byte> storedAndCompression, FileNumber number, long offset) =>
+        Bind(Crc32C.Of(storedAndCompression), number, offset);
+
+    /// <summary>Completes a <see cref="Checksum"/> from the CRC of the bytes.</summary>
+    public static uint Bind(uint crc, FileNumber number, long offset) =>
+        Crc32C.Mask(Crc32C.Append(Crc32C.Append(crc, number.Value), (ulong)offset));
 
     /// <summary>
     /// Compresses the contents into <paramref name="stored"/>, as a four-byte length followed by the stream. Returns false if

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Storage.Format;
+using KvStore.Storage.Repairs;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Storage.Tables;
@@ -55,6 +56,9 @@ public sealed class TableCache(IFileSystem fileSystem, string directory, EngineO
         }
     }
 
+    /// <summary>Receives the failed reads, if the store has an owner that repairs damage.</summary>
+    internal DamagedTables? Damage { get; init; }
+
     private bool HasTooMany => _open.Count > options.MaxOpenTables
         || (options.CacheIncludesIndexes && _memorySize > Math.Max(MinIndexBytes, options.BlockCacheBytes / 4 * 3));
 
@@ -82,7 +86,7 @@ public sealed class TableCache(IFileSystem fileSystem, string directory, EngineO
         return false;
     }
 
-    /// <summary>Closes a table whose file is about to be deleted. It will not be leased again.</summary>
+    /// <summary>Closes a table whose file is about to be deleted, or must be opened anew.</summary>
     public void Evict(FileNumber number)
     {
         OpenTable? open;
@@ -120,7 +124,10 @@ public sealed class TableCache(IFileSystem fileSystem, string directory, EngineO
 
         // Opening reads from disk, so it runs outside the lock. If two threads race, the slower one discards its reader.
         string path = $"{directory}/{FileNames.Table(info.Number)}";
-        var opened = new OpenTable(TableReader.Open(fileSystem, path, info.Number, blocks), info);
+        TableReader reader = Damage is null
+            ? TableReader.Open(fileSystem, path, info.Number, blocks)
+            : TableReader.OpenOrSalvage(fileSystem.OpenRead(path), info, blocks, Damage);
+        var opened = new OpenTable(reader, info);
         lock (_lock)
         {
             if (_disposed)

@@ -21,6 +21,9 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
 
     public FileNumber Number => number;
 
+    /// <summary>Called before a read fails.</summary>
+    public Action<CorruptionException>? OnDamage { get; init; }
+
     /// <summary>Pins a block with restart points from the cache, or else reads it and optionally caches it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public BlockPin Pin(BlockLocation location, bool fillCache)
@@ -91,7 +94,16 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
     /// <summary>Fills the span from an offset of the file.</summary>
     public void ReadExactly(long offset, Span<byte> destination)
     {
-        int read = file.Read(offset, destination);
+        int read;
+        try
+        {
+            read = file.Read(offset, destination);
+        }
+        catch (StorageIOException e)
+        {
+            OnDamage?.Invoke(new CorruptionException(file.Path, offset, e.Message));
+            throw;
+        }
         if (read != destination.Length)
             throw Damaged(offset, $"the file ends after {read} of the {destination.Length} bytes that should be there");
     }
@@ -151,7 +163,12 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
         return false;
     }
 
-    public CorruptionException Damaged(long offset, string detail) => new(file.Path, offset, detail);
+    public CorruptionException Damaged(long offset, string detail)
+    {
+        var damage = new CorruptionException(file.Path, offset, detail);
+        OnDamage?.Invoke(damage);
+        return damage;
+    }
 
     public void Dispose() => file.Dispose();
 

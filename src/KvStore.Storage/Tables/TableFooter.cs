@@ -50,10 +50,7 @@ internal readonly record struct TableFooter(
         if (BinaryPrimitives.ReadUInt64LittleEndian(footer[MagicAt..]) != TableFormat.Magic)
             throw new UnsupportedFormatException(
                 path, "it does not end with an SSTable footer (it is foreign, cut off or damaged)");
-        uint version = BinaryPrimitives.ReadUInt32LittleEndian(footer[VersionAt..]);
-        if (version != TableFormat.Version)
-            throw new UnsupportedFormatException(
-                path, $"it has SSTable format version {version}, and this release reads version {TableFormat.Version}");
+        CheckVersion(footer, path);
         if (BinaryPrimitives.ReadUInt32LittleEndian(footer[ChecksumAt..]) != Crc32C.Mask(Crc32C.Of(footer[..ChecksumAt])))
             throw new CorruptionException(path, offset, "the footer's checksum does not match");
 
@@ -72,6 +69,27 @@ internal readonly record struct TableFooter(
             || read.IndexLevels is not (1 or 2))
             throw new CorruptionException(path, offset, "the footer points outside the file");
         return read;
+    }
+
+    /// <summary>Reads a footer that may be damaged. A location outside the file becomes absent.</summary>
+    /// <exception cref="UnsupportedFormatException">The table has another version.</exception>
+    public static TableFooter ReadUnchecked(byte[] footer, string path, long fileSize)
+    {
+        if (BinaryPrimitives.ReadUInt64LittleEndian(footer.AsSpan(MagicAt)) == TableFormat.Magic)
+            CheckVersion(footer, path);
+        return new TableFooter(
+            default, At(IndexAt), At(FilterAt), At(RangeTombstonesAt), At(PropertiesAt), footer[IndexLevelsAt]);
+
+        BlockLocation At(int field) =>
+            ReadLocation(footer.AsSpan(field)) is var location && location.FitsBefore(fileSize) ? location : BlockLocation.None;
+    }
+
+    private static void CheckVersion(ReadOnlySpan<byte> footer, string path)
+    {
+        uint version = BinaryPrimitives.ReadUInt32LittleEndian(footer[VersionAt..]);
+        if (version != TableFormat.Version)
+            throw new UnsupportedFormatException(
+                path, $"it has SSTable format version {version}, and this release reads version {TableFormat.Version}");
     }
 
     private static void WriteLocation(Span<byte> destination, BlockLocation location)

@@ -23,15 +23,13 @@ internal sealed unsafe class TableMetadata
     {
         TableFooter footer = ReadFooter(file);
         TableProperties properties = ReadBlock(file, footer.Properties, TableProperties.Read, "properties");
-        RangeTombstone[] tombstones = footer.RangeTombstones.IsNone
-            ? []
-            : ReadBlock(file, footer.RangeTombstones, ReadTombstones, "range tombstones");
+        RangeTombstone[] tombstones = footer.RangeTombstones.IsNone ? [] : ReadRanges(file, footer.RangeTombstones);
         (nint filter, uint lines) = ReadFilter(file, footer.Filter);
         try
         {
             return new TableMetadata
             {
-                Index = ReadBlock(file, footer.Index, block => RootIndex.Read(block, file.Length), "index"),
+                Index = ReadIndex(file, footer.Index),
                 IndexLevels = footer.IndexLevels,
                 Properties = properties,
                 RangeTombstones = tombstones,
@@ -45,6 +43,20 @@ internal sealed unsafe class TableMetadata
             throw;
         }
     }
+
+    /// <summary>Reads the metadata of an open table again, because it may have changed on the disk.</summary>
+    public static void Check(TableFile file)
+    {
+        TableMetadata again = Read(file);
+        again.Index.Dispose();
+        NativeMemory.AlignedFree(again.Filter);
+    }
+
+    public static RootIndex ReadIndex(TableFile file, BlockLocation location) =>
+        ReadBlock(file, location, block => RootIndex.Read(block, file.Length), "index");
+
+    public static RangeTombstone[] ReadRanges(TableFile file, BlockLocation location) =>
+        ReadBlock(file, location, ReadTombstones, "range tombstones");
 
     public static TableFooter ReadFooter(TableFile file)
     {
@@ -86,7 +98,7 @@ internal sealed unsafe class TableMetadata
         return whole ? [.. tombstones] : null;
     }
 
-    private static (nint Filter, uint Lines) ReadFilter(TableFile file, BlockLocation location)
+    public static (nint Filter, uint Lines) ReadFilter(TableFile file, BlockLocation location)
     {
         if (location.IsNone)
             return (0, 0);

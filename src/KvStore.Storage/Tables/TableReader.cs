@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Storage.Format;
 using KvStore.Storage.Iterators;
+using KvStore.Storage.Repairs;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Storage.Tables;
@@ -40,6 +41,8 @@ public sealed unsafe class TableReader : IDisposable
     public long MemorySize => _index.MemorySize + (long)_filterLines * BloomFilter.LineSize;
 
     internal TableProperties Properties { get; }
+
+    internal TableFile File => _file;
 
     /// <summary>
     /// Opens the table <paramref name="number"/>. Reading needs no options, because the file is self-describing.
@@ -145,6 +148,32 @@ public sealed unsafe class TableReader : IDisposable
         _index.Dispose();
         NativeMemory.AlignedFree(_filter);
         _file.Dispose();
+    }
+
+    /// <summary>Opens a table even if its metadata is damaged, and reports every read that fails, now or later.</summary>
+    internal static TableReader OpenOrSalvage(IRandomAccessFile source, TableInfo info, BlockCache? cache, DamagedTables damage)
+    {
+        var file = new TableFile(source, info.Number, cache) { OnDamage = found => damage.Add(info.Number, found) };
+        try
+        {
+            TableMetadata? metadata = null;
+            try
+            {
+                metadata = info.NeedsSalvage ? null : TableMetadata.Read(file);
+            }
+            catch (StorageException e)
+            {
+                damage.Add(info.Number, e as CorruptionException ?? new CorruptionException(file.Path, 0, e.Message));
+            }
+            metadata ??= TableSalvage.Read(file, info);
+            info.KnownRanges = metadata.RangeTombstones;
+            return new TableReader(file, metadata);
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
     }
 
     internal IndexCursor NewIndexCursor(bool fillCache) => new(_file, _index, _indexLevels, fillCache);

@@ -16,7 +16,7 @@ internal sealed unsafe class TableVerifier(TableFile file, TableReader table)
 
     public void Run()
     {
-        CheckMetadata();
+        TableMetadata.Check(file);
         long end = 0;
         IndexCursor index = table.NewIndexCursor(fillCache: false);
         try
@@ -36,14 +36,6 @@ internal sealed unsafe class TableVerifier(TableFile file, TableReader table)
             index.Dispose();
         }
         CheckProperties(end);
-    }
-
-    // The parts read at opening may have changed on the disk since.
-    private void CheckMetadata()
-    {
-        TableMetadata again = TableMetadata.Read(file);
-        again.Index.Dispose();
-        System.Runtime.InteropServices.NativeMemory.AlignedFree(again.Filter);
     }
 
     private void CheckBlock(BlockLocation location, ReadOnlySpan<byte> separator)
