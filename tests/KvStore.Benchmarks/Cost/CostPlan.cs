@@ -23,7 +23,7 @@ internal sealed class CostPlan(Options options)
         new("loads", "LIST", "pipelined", $"some of {string.Join(", ", Named.Keys)}"),
         new("quick", null, "off", "run without Valgrind, and show CPU time instead of instructions"),
         new("keys", "N", "100000", "uniformly distributed keys, which are written before the measurement"),
-        new("operations", "N", "18000", "measured operations of a pipelined load, times 15 with --quick. Other loads send fewer"),
+        new("operations", "N", "60000", "measured operations of a pipelined load, times 7 with --quick. Other loads send fewer"),
         new("functions", "N", "10", "the most expensive functions to list for each stage"),
         new("port-offset", "N", "700", "added to the ports of the nodes"),
     ];
@@ -40,7 +40,7 @@ internal sealed class CostPlan(Options options)
 
     public int PortOffset { get; } = options.Number("port-offset", 0, 50_000);
 
-    private int Operations { get; } = options.Number("operations", 100, 10_000_000) * (options.Flag("quick") ? 15 : 1);
+    private int Operations { get; } = options.Number("operations", 100, 10_000_000) * (options.Flag("quick") ? 7 : 1);
 
     /// <summary>Slower loads send fewer operations, so that all take a similar time.</summary>
     public int OperationsOf(Workload load) => Operations / (load.Depth > 1 ? 1 : load.Connections > 1 ? 3 : 10);

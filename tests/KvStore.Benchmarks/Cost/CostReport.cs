@@ -30,14 +30,17 @@ internal sealed record CostReport(Workload Load, int Operations, Usage Usage)
             + $"{Cost(Usage.Syncs):F3} syncs. In the whole run: {Usage.Total(Usage.Collections):N0} garbage collections, "
             + $"{Usage.Total(Usage.Exchanges):N0} anti-entropy exchanges, {Usage.Total(Usage.ReadRepairs):N0} read repairs.");
         if (Instructions is not { } all || Idle is not { } idle) return;
-        var rounds = string.Join("; ", Rounds.Select(round => $"{round.Total() * Rounds.Count / Operations:N0}"));
+        Console.WriteLine($"Instructions by round: {ByRound(round => round.Total())}.");
+        Console.WriteLine($"Outside the runtime and its garbage collector: {ByRound(round => round.OutsideRuntime)}.");
         Console.WriteLine(
-            $"Instructions by round: {rounds}. Idle nodes run {idle.Total() / idle.Seconds * all.Seconds / Operations:N0} of "
-            + $"them in the same time. Not included: {all.Metering / Operations:N0} of the stage meter, "
-            + $"{all.Compiling / Operations:N0} of the JIT compiler.");
+            $"Idle nodes run {idle.Total() / idle.Seconds * all.Seconds / Operations:N0} of them in the same time. Not included: "
+            + $"{all.Metering / Operations:N0} of the stage meter, {all.Compiling / Operations:N0} of the JIT compiler.");
         PrintFunctions(all, null, functions);
         foreach (var stage in Stages.Append(InstructionCounts.Background)) PrintFunctions(all, stage, functions);
     }
+
+    private string ByRound(Func<Profile, double> instructions) =>
+        string.Join("; ", Rounds.Select(round => $"{instructions(round) * Rounds.Count / Operations:N0}"));
 
     private double Cost(string counter, string? stage = null) => Usage.Total(counter, stage) / Operations;
 

@@ -8,7 +8,7 @@ namespace KvStore.Benchmarks.Cost;
 /// <summary>Owns three nodes that measure their stages, and sends them loads. Any failed request ends the run.</summary>
 internal sealed class MeteredCluster : IDisposable
 {
-    private const int Rounds = 3;
+    private const int Rounds = 5;
 
     /// <summary>One loop thread on any machine. A slow machine causes no hedged request, and no additional maintenance.</summary>
     private const string Settings = """

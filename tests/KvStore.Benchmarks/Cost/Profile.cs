@@ -3,7 +3,7 @@ namespace KvStore.Benchmarks.Cost;
 /// <summary>The instructions that the nodes ran in some time, by stage and function. Immutable.</summary>
 internal sealed class Profile
 {
-    private const string Compiler = "libclrjit.so";
+    private const string Compiler = "libclrjit.so", Runtime = "libcoreclr.so";
 
     private readonly Entry[] _entries;
 
@@ -24,6 +24,9 @@ internal sealed class Profile
 
     /// <summary>The instructions of the stage meter, which the totals leave out.</summary>
     public double Metering { get; }
+
+    /// <summary>The total without the runtime, whose few garbage collections fall unevenly into the rounds.</summary>
+    public double OutsideRuntime => _entries.Where(entry => entry.Function != Runtime).Sum(entry => entry.Instructions);
 
     /// <summary>Returns the instructions of one stage or of all.</summary>
     public double Total(string? stage = null) => Functions(stage).Sum(function => function.Instructions);
