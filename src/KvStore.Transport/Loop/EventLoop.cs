@@ -25,6 +25,9 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
     /// <summary>The number of items between two checks of the watchdog from which the loop counts as busy.</summary>
     private const int BusyItems = 200;
 
+    /// <summary>How often an iteration looks for more input before its deferred work.</summary>
+    private const int MaxLatePolls = 4;
+
     /// <summary>A thread loses its slot if the watchdog finds it in the same item twice.</summary>
     private static readonly TimeSpan WatchWhenBusy = TimeSpan.FromMilliseconds(10), WatchWhenIdle = TimeSpan.FromMilliseconds(50);
 
@@ -127,8 +130,8 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void RunIteration(Worker worker)
     {
-        var (began, shareAt) = (Stopwatch.GetTimestamp(), BacklogAfter);
-        while (worker.HasSlot && (_ready.TryDequeue(out var work) || _deferred.TryDequeue(out work)))
+        var (began, shareAt, polls) = (Stopwatch.GetTimestamp(), BacklogAfter, MaxLatePolls);
+        while (worker.HasSlot && NextItem(ref polls) is { } work)
         {
             StageMeter.Enter(Stage.Other);
             worker.Steps++;
@@ -144,6 +147,30 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
             while (_deferred.TryDequeue(out var overdue)) _ready.Enqueue(overdue);
             return;
         }
+    }
+
+    /// <summary>Input that arrived during the iteration precedes the deferred work, so that it shares the same batches.</summary>
+    private IThreadPoolWorkItem? NextItem(ref int polls)
+    {
+        if (_ready.TryDequeue(out var work)) return work;
+        if (polls > 0 && !_deferred.IsEmpty)
+        {
+            PollWithoutWaiting();
+            polls = _ready.TryDequeue(out work) ? polls - 1 : 0;
+        }
+        return work is not null || _deferred.TryDequeue(out work) ? work : null;
+    }
+
+    private void PollWithoutWaiting()
+    {
+        lock (_gate)
+        {
+            if (_isPolling) return;
+            _isPolling = true;
+        }
+        StageMeter.Enter(Stage.Loop);
+        Poller.Dispatch(Poller.Wait(mayBlock: false));
+        Volatile.Write(ref _isPolling, false);
     }
 
     /// <summary>Polls the sockets, unless another thread does. Returns false if the thread has no slot, and must park.</summary>

@@ -86,6 +86,27 @@ public sealed class LoopStreamSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Input_that_arrives_during_an_iteration_is_read_before_the_deferred_work()
+    {
+        List<bool> wasRead = [];
+        for (var round = 0; round < 100; round++)
+        {
+            var reading = _stream.ReadAsync(new byte[2], _tooLong.Token).AsTask();
+            var deferred = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            _loop.Post(new Work(() =>
+            {
+                _loop.Defer(new Work(() => deferred.SetResult(reading.IsCompleted)));
+                _peer.Send("x"u8);
+            }));
+            wasRead.Add(await deferred.Task.WaitAsync(_tooLong.Token));
+            Assert.Equal(1, await reading);
+        }
+
+        // An iteration that has reached its limit of time or of polls reads nothing more.
+        Assert.Contains(true, wasRead.Skip(1));
+    }
+
+    [Fact]
     public async Task A_reset_fails_the_pending_read()
     {
         var reading = _stream.ReadAsync(new byte[1], _tooLong.Token).AsTask();
