@@ -31,6 +31,7 @@ internal static class DataKeys
     private const byte MetaArea = 0x00;
     private const byte TreeArea = 0x01;
     private const byte HandoffArea = 0x02;
+    private const byte LostArea = 0x03;
     private const byte IngestionArea = 0x04;
     private const byte StateArea = 0x10;
     private const byte RegisterArea = 0x11;
@@ -52,6 +53,7 @@ internal static class DataKeys
     private static readonly byte[] GenerationKey = [NodeSpace, 0x05];
     private static readonly byte[] TurnedAwayKey = [NodeSpace, 0x06];
     private static readonly byte[] FirstRingKey = [NodeSpace, 0x07];
+    private static readonly byte[] ScrubKey = [NodeSpace, 0x08];
 
     /// <summary>The identity of the data set: an <see cref="IdentityRecord"/>.</summary>
     public static ReadOnlySpan<byte> Identity => IdentityKey;
@@ -72,6 +74,9 @@ internal static class DataKeys
 
     /// <summary>The first ring of a cluster that this node has founded without a member list.</summary>
     public static ReadOnlySpan<byte> FirstRing => FirstRingKey;
+
+    /// <summary>The time and progress of the last scrub.</summary>
+    public static ReadOnlySpan<byte> Scrub => ScrubKey;
 
     /// <summary>All <see cref="PeerStart"/> keys.</summary>
     public static byte[] PeerStarts() => [NodeSpace, PeerArea];
@@ -133,6 +138,9 @@ internal static class DataKeys
 
     /// <summary>A replica's hash tree. It is valid only if the clean-stop marker was present.</summary>
     public static byte[] Tree(PartitionId partition) => InPartition(partition, TreeArea);
+
+    /// <summary>The <see cref="LostRange"/> of a replica that has not been compared since a block was dropped.</summary>
+    public static byte[] Lost(PartitionId partition) => InPartition(partition, LostArea);
 
     /// <summary>
     /// The counts of a partition's states, by bucket. Present only if no state has changed since a graceful shutdown.
@@ -222,6 +230,17 @@ internal static class DataKeys
         name.Key.Span.CopyTo(key.AsSpan(start.Length + sizeof(uint)));
         BinaryPrimitives.WriteInt64BigEndian(key.AsSpan(^sizeof(long)), page);
         return key;
+    }
+
+    /// <summary>The prefix of a partition's pages.</summary>
+    public static byte[] Pages(PartitionId partition) => InPartition(partition, PageArea);
+
+    /// <summary>Copies the object's name from a key with the prefix <see cref="Pages"/>.</summary>
+    public static bool TryReadPage(ReadOnlySpan<byte> key, out BucketKey name)
+    {
+        var rest = key[PartitionHeader..^sizeof(long)];
+        var lengthAt = rest.IndexOf((byte)0) + 1;
+        return TryReadName([.. rest[..lengthAt], .. rest[(lengthAt + sizeof(uint))..]], out name);
     }
 
     /// <summary>Marks a large object that has <see cref="StagedPages"/>.</summary>

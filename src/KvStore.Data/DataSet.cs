@@ -110,6 +110,10 @@ public sealed class DataSet : IDisposable
         Identity = joined;
     }
 
+    /// <summary>Adds the identity and the start number to a batch, to replace records that may be damaged.</summary>
+    internal void RewriteIdentity(WriteBatch batch) =>
+        batch.Put(DataKeys.Identity, Identity.ToBytes()).Put(DataKeys.StartNumber, Bytes(StartNumber));
+
     /// <summary>The last start seen of each other node.</summary>
     public IReadOnlyList<(NodeId Peer, PeerStartRecord Last)> PeerStarts()
     {

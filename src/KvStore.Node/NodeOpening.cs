@@ -6,11 +6,14 @@ using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
+using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Node.Embedding;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
+using KvStore.Node.Persistence;
 using KvStore.Node.Settings;
+using KvStore.Storage;
 using KvStore.Storage.Vfs;
 using KvStore.Transport;
 using KvStore.Wire;
@@ -32,7 +35,7 @@ internal static class NodeOpening
                 [$"kv-store.node.id: is not set, and {settings.Storage.Directory} is empty, so there is no id. "
                     + "Set it to the id that this node has in kv-store.cluster.members"]);
         // A founder's directory may be empty only when the cluster is new.
-        var data = disk.Open(settings, startup, mayBeEmpty: startup.Init || settings.Cluster.Members.Count == 0);
+        var data = OpenData(disk, settings, startup, mayBeEmpty: startup.Init || settings.Cluster.Members.Count == 0);
         settings = settings.Of(data.Identity.Node);
         var network = startup.Network?.Invoke(system) ?? new RemotingNetwork(system, settings.Links);
         var own = network.Self;
@@ -75,6 +78,25 @@ internal static class NodeOpening
         if (SocketTransport.Of(system)?.Tls is { } tls)
             context.Accounts.Changed += () => _ = tls.Trusted.OnRevocations(context.Accounts.IsRevoked);
         return context;
+    }
+
+    private static DataSet OpenData(NodeDisk disk, NodeSettings settings, NodeStartup startup, bool mayBeEmpty)
+    {
+        try
+        {
+            var data = disk.Open(settings, startup, mayBeEmpty);
+            // No other node can replace the range tombstones, which an iterator loads, or this node's votes on the ring.
+            data.Store.NewIterator().Dispose();
+            JournalReads.CheckReadable(data.Store, RingRecord.Journal);
+            return data;
+        }
+        catch (CorruptionException damage)
+        {
+            throw new StorageException(
+                $"{damage.File} is damaged at offset {damage.Offset}: {damage.Detail}. This node cannot start without that data. "
+                + "No data was changed. Replace it by a node with a new id and an empty data directory (kv replace). "
+                + "If no other node has a copy, restore a backup.", damage);
+        }
     }
 
     private static NodeStartup Completed(ActorSystem system, NodeSettings settings, NodeStartup startup)

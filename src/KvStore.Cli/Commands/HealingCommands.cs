@@ -13,9 +13,9 @@ internal static class HealingCommands
         HttpVerb.Create("hints", "Show the hints that each node holds for unreachable nodes.", Hints),
         HttpVerb.Create("anti-entropy", "Show the progress of anti-entropy on each node.", context => HttpVerb.ShowAll(
             context, HttpMethod.Get, "/v1/anti-entropy",
-            "pairs", "equal", "differing", "failing", "done", "failed", "keys_sent", "keys_received", "tombstones", "reaped")),
-        HttpVerb.Create("repair", "Start anti-entropy for all partitions. kv anti-entropy shows the progress.", context =>
-            HttpVerb.ShowAll(context, HttpMethod.Post, "/v1/repair", "pairs")),
+            "pairs", "equal", "differing", "failing", "done", "failed", "keys_sent", "keys_received", "tombstones", "reaped",
+            "repair")),
+        RepairCommand.Create(),
         HttpVerb.Create("stats", "Show summary statistics for each node.", context => HttpVerb.ShowAll(
             context, HttpMethod.Get, "/v1/stats", "keys", "bytes", "tables", "requests", "writes", "log_syncs", "remote_messages",
             "remote_items", "redis_connections", "cache_hits", "cache_misses", "damage", "cpu_milliseconds", "memory_bytes",

@@ -56,9 +56,13 @@ internal static class HttpVerb
     }
 
     /// <summary>Queries every node and prints a row for each. Returns exit code 1 if any node does not respond.</summary>
-    public static async Task<int> ShowAll(VerbContext context, HttpMethod method, string path, params string[] fields)
+    public static async Task<int> ShowAll(VerbContext context, HttpMethod method, string path, params string[] fields) =>
+        WriteAll(context, await context.Cluster.AskAll(method, path, context.Cancelled), fields);
+
+    /// <summary>Prints a row for each node, or one JSON document, and returns the exit code.</summary>
+    public static int WriteAll(
+        VerbContext context, IReadOnlyList<(NodeTarget Node, JsonElement? Answer)> answers, string[] fields)
     {
-        var answers = await context.Cluster.AskAll(method, path, context.Cancelled);
         if (context.WantsJson) return WriteJson(answers);
         var table = new TextTable(["node", "state", .. fields.Select(field => field.Replace('_', ' '))]);
         foreach (var (node, answer) in answers)

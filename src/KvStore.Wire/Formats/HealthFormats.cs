@@ -5,6 +5,8 @@ namespace KvStore.Wire.Formats;
 /// <summary>Probes for slow nodes: numbers 110 and 111.</summary>
 internal static class HealthFormats
 {
+    private const ulong Full = 1, Damaged = 2;
+
     public static readonly MessageFormat[] All =
     [
         new MessageFormat<HealthProtocol.Probe>(
@@ -31,12 +33,18 @@ internal static class HealthFormats
     {
         writer.Duration(storage.WriteDelay);
         writer.Duration(storage.ReadDelay);
-        writer.Flag(storage.IsFull);
+        writer.Number((storage.IsFull ? Full : 0) | (storage.IsDamaged ? Damaged : 0));
         writer.Duration(storage.RecentWrite);
     }
 
-    public static StorageHealth Storage(this ref WireReader reader) =>
-        new(reader.Duration(), reader.Duration(), reader.Flag()) { RecentWrite = reader.Duration() };
+    public static StorageHealth Storage(this ref WireReader reader)
+    {
+        var (writeDelay, readDelay, flags) = (reader.Duration(), reader.Duration(), reader.Number(Full | Damaged));
+        return new(writeDelay, readDelay, (flags & Full) != 0)
+        {
+            RecentWrite = reader.Duration(), IsDamaged = (flags & Damaged) != 0,
+        };
+    }
 
     /// <summary>Writes a non-negative duration in ticks of 100 ns.</summary>
     public static void Duration(this WireWriter writer, TimeSpan value) => writer.Number((ulong)Math.Max(0, value.Ticks));

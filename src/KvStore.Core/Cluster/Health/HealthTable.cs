@@ -7,9 +7,9 @@ namespace KvStore.Core.Health;
 /// One node's view of which nodes are slow, including itself. Heartbeats detect a node that is down within seconds. This table
 /// detects, within a fraction of a second, a node that delays requests. A peer is probed while a request to it is overdue, and
 /// its reply reports the state of its storage. Owned by the health actor; not thread-safe.
-/// <para>Invariants: (1) apart from a full disk, a node is slow only if it is much worse than the others, so a cluster that is
-/// overloaded as a whole has no slow node; (2) time for which this node was paused is no evidence; (3) an idle, healthy cluster
-/// sends no probes once the round trips are known.</para>
+/// <para>Invariants: (1) apart from a full or damaged disk, a node is slow only if it is much worse than the others, so a
+/// cluster that is overloaded as a whole has no slow node; (2) time for which this node was paused is no evidence; (3) an idle,
+/// healthy cluster sends no probes once the round trips are known.</para>
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="slowAfter">The delay at which a node is slow.</param>

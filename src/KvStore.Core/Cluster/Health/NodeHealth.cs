@@ -101,6 +101,8 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     public void OnProbeReply(TimeSpan sentAt, StorageHealth storage, TimeSpan now)
     {
         (Storage, _unansweredSince) = (storage, null);
+        // A damaged node also reports without a probe.
+        if (storage.IsDamaged) return;
         _roundTrip.Add(now - sentAt, now);
     }
 
@@ -129,11 +131,12 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
         LateShare *= decay;
         UsualLateShare *= Math.Exp(-elapsed / LongMemory);
         PeakDelay = _delay > PeakDelay * decay ? _delay : PeakDelay * decay;
-        if (_delay <= LateAfter && !Storage.IsFull) return;
+        if (_delay <= LateAfter && !Storage.IsFull && !Storage.IsDamaged) return;
         LateShare += 1 - Math.Exp(-observed / Memory);
         if (Reason == SlowReason.None) UsualLateShare += 1 - Math.Exp(-observed / LongMemory);
         _watchedUntil = now + Memory;
         _cause = Storage.IsFull ? SlowReason.DiskFull
+            : Storage.IsDamaged ? SlowReason.Damaged
             : silence > storage.Delay ? (silence >= slowAfter / 2 ? SlowReason.NoReply : SlowReason.SlowReplies)
             : storage.WriteDelay >= storage.ReadDelay ? SlowReason.SlowWrites
             : SlowReason.SlowReads;
@@ -147,7 +150,7 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
         // An overload stretches every pause, such as a garbage collection.
         var maxDelay = (slowAfter * (1 + others.UsualLateShare)) + RoundTrip;
         var maxLateShare = (limit * MaxLateShare) + (2 * Math.Max(others.LateShare, others.UsualLateShare));
-        var isBad = Storage.IsFull
+        var isBad = Storage.IsFull || Storage.IsDamaged
             || (_delay >= limit * maxDelay && _delay >= OutlierFactor * others.PeakDelay)
             // On the minority side of a network partition, most nodes are silent.
             || (_delay >= 3 * (slowAfter + RoundTrip) && _delay >= OutlierFactor * others.FastestReply)

@@ -20,4 +20,7 @@ internal enum SlowReason : byte
 
     /// <summary>Its disk is full.</summary>
     DiskFull = 5,
+
+    /// <summary>It has damaged data that has not healed yet.</summary>
+    Damaged = 6,
 }

@@ -201,6 +201,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
     public void OnStorageLost(ReplicaMeta reloaded, List<ReplicaEffect> effects)
     {
         Replies.Clear();
+        _exchangedWith.Clear();
         Meta = reloaded with { Term = Terms.Promised };
         Tree.Rebuild(Role, effects);
         EndIncarnation(effects);

@@ -32,7 +32,11 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         Receive<Tick>(_ => OnTick());
         Receive<Wake>(_ => OnWake());
         Receive<HealthProtocol.Probe>(OnProbe);
-        Receive<HealthProtocol.ProbeReply>(reply => _table.OnProbeReply(reply.From, reply.SentAt, reply.Storage, Now));
+        Receive<HealthProtocol.ProbeReply>(reply =>
+        {
+            _table.OnProbeReply(reply.From, reply.SentAt, reply.Storage, Now);
+            if (reply.Storage.IsDamaged) OnWake();
+        });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;

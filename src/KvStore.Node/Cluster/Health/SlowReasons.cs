@@ -13,6 +13,7 @@ internal static class SlowReasons
         SlowReason.SlowWrites => "slow_writes",
         SlowReason.SlowReads => "slow_reads",
         SlowReason.DiskFull => "disk_full",
+        SlowReason.Damaged => "damaged",
         _ => throw new ArgumentOutOfRangeException(nameof(reason)),
     };
 
@@ -24,6 +25,7 @@ internal static class SlowReasons
         SlowReason.SlowWrites => "its disk writes are slow",
         SlowReason.SlowReads => "its disk reads are slow",
         SlowReason.DiskFull => "its disk is full",
+        SlowReason.Damaged => "it is healing damaged data",
         _ => throw new ArgumentOutOfRangeException(nameof(reason)),
     };
 }

@@ -76,7 +76,14 @@ internal sealed class PeerAddress(NodeId node, Address address)
     /// <summary>
     /// Restores <see cref="Starts"/> from disk, so that an older process of the peer, or one with different data, is rejected.
     /// </summary>
-    internal void Remember(PeerStartRecord last) => Starts.Admit(node, last.DataSet, last.Start, last.Process);
+    internal void Remember(PeerStartRecord last)
+    {
+        Starts.Admit(node, last.DataSet, last.Start, last.Process);
+        StartRecord = last.ToBytes();
+    }
+
+    /// <summary>The stored form of the peer's last start, from which a damaged record is rewritten.</summary>
+    internal byte[]? StartRecord { get; set; }
 
     /// <summary>The send time of the link's oldest unanswered request, or null. Only the link's actor sets it.</summary>
     internal TimeSpan? OldestRequestAt

@@ -326,7 +326,8 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     /// </summary>
     private void SavePeerStart(PeerIdentity peer) =>
         _dispatcher.Storage?.Tell(new StorageProtocol.WriteRecord(new StorageProtocol.DataWrite(
-            DataKeys.PeerStart(peer.Node), new PeerStartRecord(peer.DataSet, peer.Start, peer.Process).ToBytes())));
+            DataKeys.PeerStart(peer.Node),
+            _peer.StartRecord = new PeerStartRecord(peer.DataSet, peer.Start, peer.Process).ToBytes())));
 
     private static PeerIdentity IdentityOf(NodeProtocol.Hello m) =>
         new(m.Cluster, m.Node, m.DataSet, m.Start, m.Process, m.MaxClusterVersion, m.Features);

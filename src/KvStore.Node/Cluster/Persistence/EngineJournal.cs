@@ -5,6 +5,7 @@ using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using KvStore.Node.Disk;
+using KvStore.Node.Membership;
 using KvStore.Storage;
 
 namespace KvStore.Node.Persistence;
@@ -36,6 +37,7 @@ internal sealed class EngineJournal : AsyncWriteJournal
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
         _warning.OnUsedBy(persistenceId); // every persistent actor calls this when it starts
+        if (persistenceId != RingRecord.Journal) NodeDisk.Get(_system).Damage.HasLocalEvents = true;
         return Task.FromResult(HighestOf(persistenceId));
     }
 
@@ -43,19 +45,31 @@ internal sealed class EngineJournal : AsyncWriteJournal
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
         Action<IPersistentRepresentation> recoveryCallback)
     {
-        using var events = _store.NewIterator(new IterateOptions
+        try
         {
-            LowerBound = PersistenceKeys.Event(persistenceId, fromSequenceNr),
-            UpperBound = After(persistenceId, toSequenceNr),
-        });
-        for (events.SeekToFirst(); events.Valid && max > 0; events.Next(), max--)
+            using var events = _store.NewIterator(new IterateOptions
+            {
+                LowerBound = PersistenceKeys.Event(persistenceId, fromSequenceNr),
+                UpperBound = After(persistenceId, toSequenceNr),
+            });
+            for (events.SeekToFirst(); events.Valid && max > 0; events.Next())
+                Replay(PersistenceKeys.SequenceNrOf(events.Key), events.Value.ToArray());
+        }
+        catch (StorageException)
         {
-            var record = PersistedRecord.Read(_system, events.Value.ToArray());
-            recoveryCallback(new Persistent(
-                record.Payload, PersistenceKeys.SequenceNrOf(events.Key), persistenceId, record.EventManifest, isDeleted: false,
-                ActorRefs.NoSender, record.WriterGuid, record.Timestamp));
+            var rest = JournalReads.Events(_store, persistenceId, fromSequenceNr, toSequenceNr);
+            foreach (var (sequenceNr, bytes) in rest.TakeWhile(_ => max > 0)) Replay(sequenceNr, bytes);
         }
         return Task.CompletedTask;
+
+        void Replay(long sequenceNr, byte[] bytes)
+        {
+            var record = PersistedRecord.Read(_system, bytes);
+            recoveryCallback(new Persistent(
+                record.Payload, sequenceNr, persistenceId, record.EventManifest, isDeleted: false, ActorRefs.NoSender,
+                record.WriterGuid, record.Timestamp));
+            (fromSequenceNr, max) = (sequenceNr + 1, max - 1);
+        }
     }
 
     protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(
@@ -109,8 +123,7 @@ internal sealed class EngineJournal : AsyncWriteJournal
         return null;
     }
 
-    private long HighestOf(string persistenceId) =>
-        _store.Get(PersistenceKeys.Highest(persistenceId)) is { } bytes ? BinaryPrimitives.ReadInt64BigEndian(bytes) : 0;
+    private long HighestOf(string persistenceId) => JournalReads.HighestOf(_store, persistenceId);
 
     /// <summary>The key just after an event's.</summary>
     private static byte[] After(string persistenceId, long sequenceNr) =>

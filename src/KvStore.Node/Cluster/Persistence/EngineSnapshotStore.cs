@@ -31,16 +31,33 @@ internal sealed class EngineSnapshotStore : SnapshotStore
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
         _warning.OnUsedBy(persistenceId);
-        using var snapshots = All(persistenceId);
-        for (snapshots.SeekToLast(); snapshots.Valid; snapshots.Prev())
+        try
         {
-            var sequenceNr = PersistenceKeys.SequenceNrOf(snapshots.Key);
-            if (sequenceNr > criteria.MaxSequenceNr || sequenceNr < criteria.MinSequenceNr) continue;
-            var record = PersistedRecord.Read(_system, snapshots.Value.ToArray());
-            var metadata = MetadataOf(persistenceId, sequenceNr, record);
-            if (Fits(criteria, metadata)) return Task.FromResult(new SelectedSnapshot(metadata, record.Payload));
+            return Task.FromResult(FirstMatch(Scan()));
         }
-        return Task.FromResult<SelectedSnapshot>(null!);
+        catch (StorageException)
+        {
+            return Task.FromResult(FirstMatch(JournalReads.Snapshots(_store, persistenceId)));
+        }
+
+        IEnumerable<(long, byte[])> Scan()
+        {
+            using var snapshots = All(persistenceId);
+            for (snapshots.SeekToLast(); snapshots.Valid; snapshots.Prev())
+                yield return (PersistenceKeys.SequenceNrOf(snapshots.Key), snapshots.Value.ToArray());
+        }
+
+        SelectedSnapshot FirstMatch(IEnumerable<(long, byte[])> newestFirst)
+        {
+            foreach (var (sequenceNr, bytes) in newestFirst)
+            {
+                if (sequenceNr > criteria.MaxSequenceNr || sequenceNr < criteria.MinSequenceNr) continue;
+                var record = PersistedRecord.Read(_system, bytes);
+                var metadata = MetadataOf(persistenceId, sequenceNr, record);
+                if (Fits(criteria, metadata)) return new SelectedSnapshot(metadata, record.Payload);
+            }
+            return null!;
+        }
     }
 
     protected override Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)

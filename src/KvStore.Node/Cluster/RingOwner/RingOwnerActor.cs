@@ -68,6 +68,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         Command<NodeProtocol.AskEpoch>(m => Await(m.From, m.AtLeast, isPeer: true));
         Command<RoundTimer>(timer => Run(effects => _rings.OnTimer(timer.Number, effects)));
         Command<Tick>(_ => OnTick());
+        Command<RewriteRecords>(_ => OnRewrite(Sender));
         Command<SaveSnapshotSuccess>(saved =>
         {
             DeleteMessages(saved.Metadata.SequenceNr);
@@ -264,10 +265,21 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         _isWriting = true;
         Persist(record, _ =>
         {
+            _vote = record as RingRecord.Voted;
             _isWriting = false;
             if (++_sinceSnapshot >= RecordsBetweenSnapshots && record is RingRecord.Decided && !_abstains) TakeSnapshot(record);
             PerformPending();
         });
+    }
+
+    /// <summary>Appends the whole state atomically, so that a recovery needs no earlier record.</summary>
+    private void OnRewrite(IActorRef requester)
+    {
+        if (_rings.Current is not { } ring) return;
+        List<RingRecord> records = [new RingRecord.Decided(ring)];
+        if (_abstains) records.Add(new RingRecord.Abstains());
+        if (_vote is not null) records.Add(_vote);
+        PersistAll(records, _ => requester.Tell(new RecordsRewritten()));
     }
 
     /// <summary>
@@ -297,6 +309,14 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[(NodeId.Size + sizeof(uint))..], ++_randomCounter);
         return StableHash.Of(bytes);
     }
+
+    /// <summary>Rewrites the journal from memory, because it is damaged. The reply is <see cref="RecordsRewritten"/>.</summary>
+    public sealed class RewriteRecords : ILocalMessage
+    {
+        public static readonly RewriteRecords Instance = new();
+    }
+
+    public sealed class RecordsRewritten : ILocalMessage;
 
     private sealed record RoundTimer(int Number) : ILocalMessage;
 

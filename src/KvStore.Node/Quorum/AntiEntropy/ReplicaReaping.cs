@@ -45,6 +45,9 @@ internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings sett
         else Scan(_pass, from: null);
     }
 
+    /// <summary>Makes the next pass begin with a scan, because entries of the index may be lost.</summary>
+    public void DistrustIndex() => _scannedAt = null;
+
     /// <summary>Ends the pass and drops pending proposals, when the replica stops, reopens or deletes a bucket.</summary>
     public void Abort()
     {

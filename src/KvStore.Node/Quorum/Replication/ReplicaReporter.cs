@@ -26,7 +26,13 @@ internal sealed class ReplicaReporter(PartitionId partition, NodeDisk disk, IAct
         // Neighboring entries belong to other shards, so needless writes would contend for their cache lines.
         if (disk.Incomplete[partition.Value] == isComplete) disk.Incomplete[partition.Value] = !isComplete;
         if (disk.Keys[partition.Value] != replica.Tree.Keys) disk.Keys[partition.Value] = replica.Tree.Keys;
-        if (_wasReady || !isReady) return;
+        if (isReady) ReportReady();
+    }
+
+    /// <summary>Also called for a replica that damage keeps closed, which must not keep the node from starting.</summary>
+    public void ReportReady()
+    {
+        if (_wasReady) return;
         _wasReady = true;
         parent.Tell(new ReplicaMessages.ReplicaReady(partition));
     }

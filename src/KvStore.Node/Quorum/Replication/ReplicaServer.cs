@@ -54,6 +54,7 @@ internal sealed class ReplicaServer
     private readonly ReplicaFetches _fetches;
     private readonly ReplicaFill _fill;
     private readonly CellSources _sources;
+    private readonly ReplicaRepair _repair;
     private PreferenceList? _primaries;
     private Requester _from;
     private bool _isExpiryScheduled;
@@ -77,6 +78,7 @@ internal sealed class ReplicaServer
         _reaping = new ReplicaReaping(_host, context.Settings.AntiEntropy);
         _retirement = new ReplicaRetirement(_host, context.Settings.AntiEntropy);
         _fetches = new ReplicaFetches(_host, context, Self, _host.WritePages);
+        _repair = new ReplicaRepair(context, partition, _disk, _driver, _timers);
         _sources = new CellSources(_host, context.Disk.Store);
     }
 
@@ -98,6 +100,7 @@ internal sealed class ReplicaServer
         _sources.ReleaseAll();
         _reaping.Abort();
         _counts.OnOpening();
+        _repair.OnOpening();
         _disk.Open();
     }
 
@@ -154,6 +157,8 @@ internal sealed class ReplicaServer
             case StorageProtocol.ReplicaOpened m when m.WriterId == _disk.WriterId: OnOpened(m); break;
             case NamesRead m when m.WriterId == _disk.WriterId && !_lifecycle.IsClosing: _names.OnRead(m); break;
             case StorageProtocol.StorageRestarted: Open(); break;
+            case ReplicaRepair.Suspend when !_lifecycle.IsClosing && _repair.OnSuspend(Sender): Suspend(); break;
+            case ReplicaRepair.Resume when _repair.IsHeld: Open(); break;
             case CloseReplica: OnClose(); break;
             case FollowRing: WhenOpen(ApplyRing); break;
             case ReplicaProtocol.CountReplica m: OnCount(m); break;
@@ -189,8 +194,15 @@ internal sealed class ReplicaServer
 
     private void OnOpened(StorageProtocol.ReplicaOpened opened)
     {
+        if (_repair.OnOpened(opened) is not { } meta)
+        {
+            _reporter.ReportReady();
+            _reporter.RepeatIncomplete();
+            _reaping.DistrustIndex();
+            _lifecycle.ReleaseQueued();
+            return;
+        }
         _lifecycle.EndOpening();
-        var meta = opened.Meta ?? _context.Ring.InitialMeta(_partition, _context.Self);
         _disk.Generation = opened.Generation;
         foreach (var write in opened.StagedPageDeletes) _disk.Write(write);
         _counts.OnOpened(opened.Counts, opened.Totals);
@@ -205,6 +217,16 @@ internal sealed class ReplicaServer
         // notification is sent.
         if (_context.Ring.Epoch.Generation > Replica.Fence.Generation) WhenOpen(ApplyRing);
         _lifecycle.ReleaseQueued();
+    }
+
+    /// <summary>Ends the calls in flight, as a restart of storage does.</summary>
+    private void Suspend()
+    {
+        _exchanges.EndAll();
+        _reaping.Abort();
+        if (!_lifecycle.IsOpening) _driver.Reopen(Replica.Meta);
+        _driver.Perform();
+        Open();
     }
 
     private void Begin(ReplicaMeta meta, StorageProtocol.ReplicaOpened opened)
@@ -225,7 +247,7 @@ internal sealed class ReplicaServer
 
     private void OnMint(MintReplica m)
     {
-        if (!Admits(m, isWrite: true, m.Write.IsDelete)) return;
+        if (!Admits(m, isWrite: true, m.Write.IsDelete) || (_repair.IsLost(m.Key) && !Refuse(Refusal.NotReady))) return;
         Replica.OnCoordinate(_calls.Add(_from), Renewed(m.Epoch), m.Key, m.Write, m.FallbackFor, Now, Effects);
         Perform();
     }
@@ -233,13 +255,14 @@ internal sealed class ReplicaServer
     private void OnBatch(RunBatch m)
     {
         if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && !m.Batch.MayStoreValue)) return;
+        if (_repair.IsLost(m.Batch) && !Refuse(Refusal.NotReady)) return;
         Replica.OnBatch(_calls.Add(_from, m.Batch.MayRunLong), Renewed(m.Epoch), m.Batch, Now, Effects);
         Perform();
     }
 
     private void OnStore(ReplicaProtocol.StoreReplica m)
     {
-        if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && OnlyDeletes(m))) return;
+        if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && m.OnlyDeletes())) return;
         var (call, from) = (_calls.Add(_from), new Replicated(m.Term, m.Answers) { ReadClocks = m.ReadClocks });
         if (m.Others.IsEmpty) Replica.OnMerge(call, Renewed(m.Epoch), m.Key, m.Set, m.FallbackFor, Now, Effects, from);
         else
@@ -250,7 +273,7 @@ internal sealed class ReplicaServer
 
     private void OnRead(ReplicaProtocol.ReadReplica m)
     {
-        if (!Admits(m, isWrite: false) || !AdmitsTerm(m)) return;
+        if (!Admits(m, isWrite: false) || !AdmitsTerm(m) || (_repair.IsLost(m.Key) && !Refuse(Refusal.Unreadable))) return;
         if (m.Repeats.IsEmpty && m.RepeatedWrite.IsNone && Replica.CanReadDirectly(m.Epoch, m.Key)
             && _disk.TryRead(m.Key) is { } held)
         {
@@ -411,7 +434,7 @@ internal sealed class ReplicaServer
         if (!_lifecycle.IsOpening) ApplyRing();
         if (!_lifecycle.IsOpen)
         {
-            if (!_lifecycle.TryQueue(request, Sender)) Refuse(Refusal.NotReady);
+            if (_repair.IsHeld || !_lifecycle.TryQueue(request, Sender)) Refuse(Refusal.NotReady);
             return false;
         }
         if (!isWrite || !_context.Disk.IsBehind || (isDelete && _context.Disk.IsFull)) return true;
@@ -423,19 +446,6 @@ internal sealed class ReplicaServer
     private RingEpoch Renewed(RingEpoch epoch) =>
         Replica.Fence is var fence && epoch < fence && _context.Current.History!.AreEquivalent(_partition, epoch, fence)
             ? fence : epoch;
-
-    /// <summary>A state without a live value is small, and frees the space of the value that it replaces.</summary>
-    private static bool OnlyDeletes(ReplicaProtocol.StoreReplica store) =>
-        store.OnlyRemoves || (IsDeleted(store.Set) && store.Others.All(static other => IsDeleted(other.Set)));
-
-    private static bool IsDeleted(SiblingSet set)
-    {
-        foreach (var sibling in set.Siblings)
-        {
-            if (!sibling.IsTombstone && !sibling.IsTotal) return false;
-        }
-        return true;
-    }
 
     private void Reply(object reply) => _slot.Pass.Reply(_from, reply);
 
@@ -571,6 +581,7 @@ internal sealed class ReplicaServer
             _isExpiryScheduled = true;
             _timers.Start(ExpireOverdue.Instance, ExpireOverdue.Instance, ExpireEvery);
         }
+        _repair.OnPerformed();
         _reporter.Report(Replica, isReady: !_disk.HasUnsyncedMeta);
         if (_lifecycle.IsOpen && Replica.Meta.IsWhole) _names.BuildIfLarge(Replica.Tree.Keys);
         if (_lifecycle.IsOpen || Replica.PendingCalls > 0) return;

@@ -68,6 +68,8 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<HandoffMessages.MarkFilled>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaMessages.DropCopy>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaExchanges.Start>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaRepair.Suspend>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaRepair.Resume>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaReaping.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<AntiEntropyActor.ReportIfIncomplete>(request =>
         {

@@ -32,6 +32,9 @@ public sealed record StorageSettings(
     /// <summary>False if the operator has set the cache's size, which then applies only to blocks.</summary>
     internal bool CacheIncludesIndexes { get; init; }
 
+    /// <summary>The time between the starts of two scrubs; zero if there are none.</summary>
+    internal TimeSpan ScrubInterval { get; init; }
+
     internal static StorageSettings Read(SettingsReader reader, MemoryBudget memory)
     {
         var directory = reader.Text($"{Section}.directory");
@@ -54,6 +57,7 @@ public sealed record StorageSettings(
             InMemory = reader.Flag($"{Section}.in-memory"),
             Compressions = ReadCompressions(reader),
             CacheIncludesIndexes = cacheBytes is null,
+            ScrubInterval = reader.Duration($"{Section}.scrub-interval", TimeSpan.Zero, TimeSpan.FromDays(365)),
         }.OnPlatform(OperatingSystem.IsLinux());
     }
 

@@ -91,6 +91,13 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
     {
         if (ready.Generation != _generation || _snapshot is not null) return;
         _snapshot = _context.Disk.Store.Snapshot();
+        // A damaged block may have been dropped since the replica replied. The receiver asks again.
+        var damage = _context.Disk.Damage;
+        if (damage.IsSuspended(_handoff.Partition) || damage.LossOf(_handoff.Partition) != ReplicaLoss.None)
+        {
+            Context.Stop(Self);
+            return;
+        }
         Do(() => _sender.OnSnapshot(ready.Generation, ready.Seen, _effects));
     }
 

@@ -50,6 +50,8 @@ public sealed class NodeDisk : IExtension
 
     internal BackgroundPace Pace { get; }
 
+    internal DiskDamage Damage { get; } = new();
+
     public StorageSettings Settings { get; private set; } = null!;
 
     /// <summary>Whether acknowledged writes are on disk.</summary>
@@ -115,6 +117,7 @@ public sealed class NodeDisk : IExtension
             return new StorageHealth(_writeTimer?.Delay ?? TimeSpan.Zero, readDelay, IsFull)
             {
                 RecentWrite = _writeTimer?.RecentDuration ?? TimeSpan.Zero,
+                IsDamaged = Damage.YieldsLeadership,
             };
         }
     }
@@ -134,6 +137,7 @@ public sealed class NodeDisk : IExtension
         var options = settings.Storage.EngineOptions(startup) with
         {
             CompactionDelay = bytes => Pace.Take(BackgroundWork.Compaction, bytes),
+            OnDamage = Damage.WakeHealer,
         };
         _data = DataSet.Open(settings.Storage.Directory, options, settings.Id, startup.FreshId, FreshBits(startup), mayBeEmpty);
         if (HasDiscardedTail)

@@ -51,7 +51,8 @@ internal sealed class ReaderActor : ReceiveActor
     private void OnOpen(Open open)
     {
         var request = open.Request;
-        var bytes = Read(DataKeys.Meta(request.Partition));
+        var metaLookup = _disk.TryReadRecord(DataKeys.Meta(request.Partition), mayWait: true, out var bytes);
+        if (_disk.TryReadRecord(DataKeys.Lost(request.Partition), mayWait: true, out var lost) != RecordLookup.Done) lost = [];
         var meta = bytes is not null && ReplicaMetaCodec.TryRead(bytes, out var read) ? read : null;
         byte[]? counts = null;
         if (request.Counts is { } key && _disk.TryReadRecord(key, mayWait: true, out counts) != RecordLookup.Done) counts = [];
@@ -59,6 +60,8 @@ internal sealed class ReaderActor : ReceiveActor
             new StorageProtocol.ReplicaOpened(
                 request.WriterId, open.Generation, meta, Read(DataKeys.Tree(request.Partition)), counts)
             {
+                IsMetaUnreadable = metaLookup != RecordLookup.Done,
+                Lost = lost is null ? null : LostRange.Read(lost),
                 Totals = CountRecords.Read(_disk.Store, request.Partition),
                 HasNameIndex = NamePage.HasIndex(_disk.Store, request.Partition),
                 Floor = RegisterRecords.FloorOf(_disk, request.Partition),
@@ -76,8 +79,7 @@ internal sealed class ReaderActor : ReceiveActor
         }
         catch (StorageException)
         {
-            // Corruption or an I/O error. Null is safe: a replica without metadata is incomplete, and one without a tree
-            // rebuilds it.
+            // Corruption or an I/O error. Null is safe: a replica without a tree rebuilds it.
             return null;
         }
     }

@@ -86,6 +86,14 @@ internal static class StorageProtocol
     public sealed record ReplicaOpened(long WriterId, long Generation, ReplicaMeta? Meta, byte[]? Tree, byte[]? Counts = null)
         : ILocalMessage
     {
+        public bool IsMetaUnreadable { get; init; }
+
+        /// <summary>The records that were dropped since the replica was last complete, or null.</summary>
+        public Data.LostRange? Lost { get; init; }
+
+        /// <summary>Whether the records that depend on the lost ones have been deleted.</summary>
+        public bool IsCleanedUp { get; init; }
+
         /// <summary>The floor of the partition's strong keys, or null if it is unreadable.</summary>
         public RegisterFloor? Floor { get; init; } = RegisterFloor.None;
 

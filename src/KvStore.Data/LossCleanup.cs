@@ -1,0 +1,64 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+using KvStore.Storage;
+
+namespace KvStore.Data;
+
+/// <summary>Finds the records of a replica that depend on dropped ones. The replica must have no write in flight.</summary>
+internal static class LossCleanup
+{
+    /// <summary>Deletes the hash tree, the counts and the mark of the name index, so that they are built again.</summary>
+    public static void DeleteDerived(WriteBatch batch, PartitionId partition)
+    {
+        var (begin, end) = DataKeys.TotalsOf(partition);
+        batch.Delete(DataKeys.Tree(partition)).Delete(DataKeys.StateCounts(partition)).Delete(DataKeys.NameIndexMark(partition))
+            .DeleteRange(begin, end);
+    }
+
+    /// <summary>Deletes the pages of the objects that have lost their record.</summary>
+    public static void DeleteOrphanedPages(WriteBatch batch, LsmStore store, PartitionId partition)
+    {
+        using var pages = store.NewIterator(new IterateOptions { Prefix = DataKeys.Pages(partition), FillCache = false });
+        pages.SeekToFirst();
+        while (pages.Valid && DataKeys.TryReadPage(pages.Key, out var name))
+        {
+            if (!store.Contains(DataKeys.State(partition, name))) DeletePages(batch, partition, name);
+            pages.Seek(DataKeys.Page(partition, name, long.MaxValue));
+        }
+    }
+
+    /// <summary>Deletes the objects that have lost a page. No exchange would repair them, because their records match.</summary>
+    public static void DeleteBrokenObjects(WriteBatch batch, DataSet data, PartitionId partition, LostRange lost)
+    {
+        if (!lost.ReachesPages(partition)) return;
+        var pages = new StoredPages(data.Store, data.Identity.Node, partition);
+        using var states = data.Store.NewIterator(new IterateOptions { Prefix = DataKeys.States(partition), FillCache = false });
+        for (states.SeekToFirst(); states.Valid; states.Next())
+        {
+            if (!SiblingSetCodec.TryRead(states.Value.ToArray(), out var set) || !set.Cells.IsLarge
+                || !DataKeys.TryReadState(states.Key, out _, out var name) || !lost.ReachesPages(partition, name)
+                || HasAllPages(set.Cells.On(pages, name)))
+                continue;
+            batch.Delete(states.Key);
+            DeletePages(batch, partition, name);
+        }
+    }
+
+    private static void DeletePages(WriteBatch batch, PartitionId partition, BucketKey name) =>
+        batch.DeleteRange(DataKeys.Page(partition, name, 0), DataKeys.Page(partition, name, long.MaxValue));
+
+    private static bool HasAllPages(CellMap cells)
+    {
+        try
+        {
+            for (var tree = 0; tree < CellMap.Trees; tree++)
+                _ = new CellTree(cells.RootAt(tree), cells.Pages).From(0).LongCount();
+            return true;
+        }
+        catch (CellsException)
+        {
+            return false;
+        }
+    }
+}

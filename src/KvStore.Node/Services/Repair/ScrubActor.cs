@@ -1,0 +1,181 @@
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Data;
+using KvStore.Node.Actors;
+using KvStore.Node.Disk;
+using KvStore.Node.PartitionLogs;
+using KvStore.Node.Settings;
+using KvStore.Wire;
+using static KvStore.Node.Repair.RepairProgress;
+
+namespace KvStore.Node.Repair;
+
+/// <summary>
+/// /user/kv/scrub: runs a <see cref="Scrub"/> in each scrub interval. On an operator's request it runs one now, waits for the
+/// healer, and verifies this node's logs. It blocks on the disk. A child of the node supervisor; after a restart it resumes the
+/// scrub from its record.
+/// </summary>
+internal sealed class ScrubActor : ReceiveActor, IWithTimers
+{
+    private const int LogsAtOnce = 4;
+
+    /// <summary>A log that is still taking a copy is verified again.</summary>
+    private const int AttemptsForLog = 3;
+
+    private static readonly TimeSpan FirstCheck = TimeSpan.FromMinutes(1), CheckEvery = TimeSpan.FromHours(1);
+    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan VerifyTimeout = TimeSpan.FromMinutes(1), HealingTimeout = TimeSpan.FromMinutes(10);
+
+    private readonly RepairContext _context;
+    private readonly RepairControl _control;
+    private readonly Queue<(PartitionId Partition, int Attempts)> _logs = new();
+    private readonly Dictionary<PartitionId, (int Attempts, TimeSpan Deadline)> _verifying = [];
+    private RepairProgress _progress = Idle;
+    private Scrub? _scrub;
+    private StartRepair? _request;
+    private TimeSpan _healingUntil;
+
+    public ScrubActor(RepairContext context, RepairControl control)
+    {
+        (_context, _control) = (context, control);
+        Receive<Tick>(_ => Continue());
+        Receive<StartRepair>(request =>
+        {
+            Begin(new ScrubRecord(WallClock, NextTable: 0), request);
+            control.OnStarted();
+        });
+        Receive<HealerActor.HealNow>(_ => Continue());
+        Receive<LogVerified>(verified =>
+        {
+            OnVerified(verified.Partition, verified.IsSound);
+            if (verified.IsSound) Continue();
+        });
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    private static long WallClock => Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
+
+    private NodeDisk Disk => _context.Disk;
+
+    private IEnumerable<PartitionId> Partitions => _context.Ring.PartitionsOf(_context.Self, _context.Ring.Replicas);
+
+    public static Props Props(RepairContext context, RepairControl control) =>
+        LocalProps.Of(() => new ScrubActor(context, control)).WithDispatcher(StorageSettings.ScanDispatcher);
+
+    protected override void PreStart() => ContinueAfter(FirstCheck);
+
+    private void ContinueAfter(TimeSpan delay)
+    {
+        _control.Progress = _progress;
+        if (delay > TimeSpan.Zero) Timers.StartSingleTimer(Tick.Instance, Tick.Instance, delay);
+        else Self.Tell(Tick.Instance);
+    }
+
+    private void Continue()
+    {
+        switch (_progress.Current)
+        {
+            case Step.Scrubbing: ScrubMore(_scrub!); break;
+            case Step.Healing: AwaitHealing(); break;
+            case Step.Verifying: VerifyMore(); break;
+            default: BeginIfDue(); break;
+        }
+    }
+
+    private void BeginIfDue()
+    {
+        var interval = Disk.Settings.ScrubInterval;
+        if (interval == TimeSpan.Zero) return;
+        Disk.TryReadRecord(DataKeys.Scrub, mayWait: true, out var bytes);
+        var fresh = new ScrubRecord(WallClock, NextTable: 0);
+        // A clock that was ahead must not postpone the scrub.
+        var last = ScrubRecord.Read(bytes) is { } stored && stored.BeganAt <= fresh.BeganAt ? stored : fresh;
+        if (last == fresh) Scrub.Save(Disk.Store, fresh);
+        var left = interval - TimeSpan.FromMilliseconds(fresh.BeganAt - last.BeganAt);
+        if (last.NextTable > 0) Begin(last, request: null);
+        else if (left <= TimeSpan.Zero) Begin(fresh, request: null);
+        else ContinueAfter(left < CheckEvery ? left : CheckEvery);
+    }
+
+    private void Begin(ScrubRecord from, StartRepair? request)
+    {
+        _logs.Clear();
+        _verifying.Clear();
+        (_scrub, _request) = (new Scrub(Disk, from, isRequested: request is not null), request);
+        _progress = new RepairProgress(Step.Scrubbing) { RemainingBytes = _scrub.RemainingBytes };
+        ContinueAfter(TimeSpan.Zero);
+    }
+
+    private void ScrubMore(Scrub scrub)
+    {
+        var delay = scrub.Step();
+        _progress = _progress with { ScrubbedBytes = scrub.ReadBytes, RemainingBytes = scrub.RemainingBytes };
+        if (delay is not null) ContinueAfter(delay.Value);
+        else if (_request is null) End();
+        else
+        {
+            (_progress, _healingUntil) = (_progress with { Current = Step.Healing }, Now + HealingTimeout);
+            Disk.Damage.Healer.Tell(new HealerActor.HealNow(_request.AcceptsRisk));
+            ContinueAfter(VerifyTimeout);
+        }
+    }
+
+    private void AwaitHealing()
+    {
+        var damage = Disk.Damage;
+        var isHealing = damage.Found.Obstacle is null && (damage.Blocks > 0
+            || Partitions.Where(damage.Affects).Concat(Disk.LogHealth.Problems.Select(static log => log.Partition))
+                .Any(AreAllReachable));
+        if (isHealing && Now < _healingUntil)
+        {
+            ContinueAfter(PollEvery);
+            return;
+        }
+        foreach (var partition in Partitions.Where(partition => _context.MayHave(new LogKeys(partition).State)))
+            _logs.Enqueue((partition, 0));
+        _progress = _progress with { Current = Step.Verifying };
+        VerifyMore();
+    }
+
+    private void VerifyMore()
+    {
+        foreach (var (partition, _) in _verifying.Where(log => Now >= log.Value.Deadline).ToList())
+            OnVerified(partition, isSound: false);
+        while (_verifying.Count < LogsAtOnce && _logs.TryDequeue(out var next))
+        {
+            _verifying.Add(next.Partition, (next.Attempts + 1, Now + VerifyTimeout));
+            if (AreAllReachable(next.Partition)) _context.Logs.Tell(new VerifyLog(next.Partition));
+            else OnVerified(next.Partition, isSound: false);
+        }
+        _progress = _progress with { RemainingLogs = _logs.Count + _verifying.Count };
+        if (_progress.RemainingLogs > 0) ContinueAfter(PollEvery);
+        else End();
+    }
+
+    private void OnVerified(PartitionId partition, bool isSound)
+    {
+        if (!_verifying.Remove(partition, out var log)) return;
+        if (isSound) _progress = _progress with { SoundLogs = _progress.SoundLogs + 1 };
+        else if (log.Attempts < AttemptsForLog) _logs.Enqueue((partition, log.Attempts));
+        else _progress = _progress with { UnverifiedLogs = _progress.UnverifiedLogs + 1 };
+    }
+
+    private bool AreAllReachable(PartitionId partition) => _context.PeersOf(partition).All(_context.Node.IsReachable);
+
+    private void End()
+    {
+        (_progress, _scrub) = (_progress with { Current = Step.Idle }, null);
+        ContinueAfter(FirstCheck);
+    }
+
+    /// <param name="AcceptsRisk">Whether to drop the damage that the scrub finds even if no other copy is reachable.</param>
+    public sealed record StartRepair(bool AcceptsRisk) : ILocalMessage;
+
+    private sealed class Tick : ILocalMessage
+    {
+        public static readonly Tick Instance = new();
+    }
+}
