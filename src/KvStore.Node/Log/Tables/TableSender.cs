@@ -50,7 +50,8 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
 
     public async Task<CallReply> Send(PartitionId partition, TableCall call, TimeSpan deadline)
     {
-        if (context.Ring.Buckets.Find(TableBucket.Name) is null) await CreateBucketOnce();
+        if (context.Ring.Buckets.Find(TableBucket.Name) is null && await ReplyWithoutBucket(call, deadline) is { } empty)
+            return empty;
         var session = call is RecordedCall ? LazyInitializer.EnsureInitialized(ref _sessions[partition.Value]) : null;
         var (key, encoded) = (PartitionKeys.Of(partition, PartitionCount), call.Encode());
         var id = session is null ? AnyRequest : new RequestId(process + (ulong)partition.Value, session.Begin());
@@ -91,6 +92,22 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
         var pending = new PendingReply(context.Alarms, coordinator, timeout);
         recipient.Tell(request, pending);
         return pending.Reply;
+    }
+
+    /// <summary>Answers a read if there are no tables. Returns null once the bucket exists, which other calls create.</summary>
+    private async Task<CallReply?> ReplyWithoutBucket(TableCall call, TimeSpan deadline)
+    {
+        if (context.Ring.Level < ClusterVersion.V4 || EmptyCatalogue.ReplyTo(call) is not { } reply)
+        {
+            await CreateBucketOnce();
+            return null;
+        }
+        for (var attempts = 1; context.Ring is var ring && ring.Buckets.Find(TableBucket.Name) is null; attempts++)
+        {
+            if (await EmptyCatalogue.IsConfirmed(context, ring, (link, probe) => Ask(link, probe, deadline - Now))) return reply;
+            if (!await Pause(attempts, deadline)) throw TableFailures.TimedOut();
+        }
+        return null;
     }
 
     private Task CreateBucketOnce()
