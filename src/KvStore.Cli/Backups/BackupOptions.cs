@@ -9,6 +9,9 @@ internal sealed record BackupOptions
     /// <summary>Whether to fail if the backup might not contain every acknowledged write.</summary>
     public bool IsStrict { get; init; }
 
+    /// <summary>Whether to save the other partitions if some have no complete copy.</summary>
+    public bool AcceptsGaps { get; init; }
+
     /// <summary>Whether to trust the files already in the directory without reading them.</summary>
     public bool IsQuick { get; init; }
 

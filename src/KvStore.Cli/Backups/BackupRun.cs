@@ -59,9 +59,10 @@ internal sealed class BackupRun(IBackupSource source, BackupWriter writer, Backu
 
     private BackupCoverage RequireEnough(ClusterCheckpoints taken)
     {
-        var reached = taken.Parts.Where(part => !_away.ContainsKey(part.Node));
+        var reached = taken.Parts.Where(part => !_away.ContainsKey(part.Node)).ToList();
         var coverage = BackupCoverage.Of(taken.Ring, reached.Select(part => (part.Node, part.WholePartitions)));
-        if (coverage.Gaps.Count > 0) throw TooFew(coverage.Gaps);
+        if (options.AcceptsGaps && reached.Count > 0) return coverage with { Doubts = [.. coverage.Gaps, .. coverage.Doubts] };
+        if (coverage.Gaps.Count > 0) throw TooFew([.. coverage.Gaps, "--accept-risk saves the rest."]);
         return options.IsStrict && coverage.Doubts.Count > 0 ? throw TooFew(coverage.Doubts) : coverage;
     }
 

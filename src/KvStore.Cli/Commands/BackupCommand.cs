@@ -25,6 +25,11 @@ internal sealed class BackupCommand
     {
         Description = "fail if the backup might miss an acknowledged write",
     };
+    private readonly Option<bool> _risk = new("--accept-risk")
+    {
+        Description = "save the other partitions even if some have no complete copy",
+    };
+
     private readonly Option<bool> _quick = new("--quick")
     {
         Description = "trust the files already in the directory, without reading them",
@@ -41,7 +46,7 @@ internal sealed class BackupCommand
         var verb = new BackupCommand();
         var command = new Command("backup", "Back up the running cluster to a directory. Later backups copy only what is new.")
         {
-            verb._folder, verb._rate, verb._keep, verb._strict, verb._quick, verb._list, verb._yes,
+            verb._folder, verb._rate, verb._keep, verb._strict, verb._risk, verb._quick, verb._list, verb._yes,
         };
         verb._cluster.AddTo(command);
         command.SetAction(verb.Run);
@@ -82,12 +87,15 @@ internal sealed class BackupCommand
         {
             BytesPerSecond = ByteSize.Parse(rate ?? ""),
             IsStrict = parsed.GetValue(_strict),
+            AcceptsGaps = parsed.GetValue(_risk),
             IsQuick = parsed.GetValue(_quick),
         };
         var wrong = string.IsNullOrWhiteSpace(parsed.GetValue(_folder)) ? "the folder needs a name"
             : rate is not null && options.BytesPerSecond is not >= LowestRate
                 ? $"--rate must be bytes per second, 1K or more, such as 500K or 50M, not '{rate}'"
             : keep < 1 ? "--keep must be 1 or more"
+            : options.AcceptsGaps && (keep is not null || options.IsStrict || parsed.GetValue(_list))
+                ? "--accept-risk cannot be used with --keep, --strict or --list"
             : parsed.GetValue(_list) && (keep is not null || options != new BackupOptions())
                 ? "--list cannot be used with --keep, --rate, --strict or --quick"
             : null;

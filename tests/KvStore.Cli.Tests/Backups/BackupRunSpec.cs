@@ -103,6 +103,15 @@ public sealed class BackupRunSpec
     }
 
     [Fact]
+    public async Task With_the_risk_accepted_a_partition_without_a_copy_does_not_prevent_saving_the_others()
+    {
+        using var cluster = new DiskCluster(1);
+        cluster.Nodes[0].Data.Store.Put(DataKeys.Meta(DiskCluster.Partition), ReplicaMetaCodec.Write(ReplicaMeta.ToBeFilled));
+        await cluster.Backup(new BackupOptions { AcceptsGaps = true });
+        Assert.Equal(["There is no complete copy of 1 partition of bucket default."], cluster.Folder.Read().Doubts);
+    }
+
+    [Fact]
     public async Task A_table_that_is_damaged_at_its_node_does_not_get_into_a_backup()
     {
         using var cluster = new DiskCluster(3);
