@@ -26,6 +26,12 @@ internal static class NodeGauges
         Gauge("kv.ring.members", "{node}", "Members of the ring", n => n.Ring.Value?.Members.Length ?? 0);
         Gauge("kv.ring.moving", "{partition}", "Partitions that are moving to new primaries", n => Moving(n.Ring.Value));
         Gauge("kv.members.unreachable", "{node}", "Members that this node cannot reach", Unreachable);
+        Gauge("kv.data.risk", "{level}", "0 if the data is safe, 1 if it is degraded, and 2 if it is at risk",
+            n => n.Ring.Value is null ? 0 : (long)NodeSafety.Of(n).Level);
+        Gauge("kv.data.copies", "{copy}", "The intact copies of the partition that has the fewest",
+            n => n.Ring.Value is null ? 0 : NodeSafety.Of(n).Copies.Min(count => count.Intact));
+        Counter("kv.data.repairs", "Damaged blocks and logs that were healed",
+            n => n.Disk.Damage.Healed + n.Disk.LogHealth.Repairs, "{repair}");
         Gauge("kv.hints.waiting", "{hint}", "Hints stored for other nodes", n => n.Healing.Hints);
         Gauge("kv.hints.size", "By", "The size of the hinted data", n => n.Healing.HintBytes);
         Gauge("kv.tombstones.waiting", "{key}", "Deleted and expired keys that are not yet reaped", n => n.Healing.Tombstones);
@@ -57,9 +63,10 @@ internal static class NodeGauges
             name, () => observed.TryGetTarget(out var target) ? [new Measurement<long>(value(target), tag)] : Nothing, unit,
             description);
 
-        void Counter(string name, string description, Func<NodeContext, long> value) => meter.CreateObservableCounter(
-            name, () => observed.TryGetTarget(out var target) ? [new Measurement<long>(value(target), tag)] : Nothing,
-            "{message}", description);
+        void Counter(string name, string description, Func<NodeContext, long> value, string unit = "{message}") =>
+            meter.CreateObservableCounter(
+                name, () => observed.TryGetTarget(out var target) ? [new Measurement<long>(value(target), tag)] : Nothing,
+                unit, description);
     }
 
     private static IEnumerable<Measurement<long>> Slow(NodeContext node, KeyValuePair<string, object?> tag) =>

@@ -22,6 +22,8 @@ public sealed class UpgradeVerdictSpec
             ("transfers", Well with { Transfers = 1 }), ("incomplete", Well with { IncompletePartitions = 1 }),
             ("hints", Well with { Hints = 1 }), ("disk_full", Well with { IsDiskFull = true }),
             ("damage", Well with { IsDamaged = true }),
+            ("damage", Well with { Problems = [new("abstaining", "", "has lost its votes", "Run kv repair.")] }),
+            ("incomplete", Well with { Problems = [new("incomplete", "", "is catching up", "Wait.")] }),
         ];
         Assert.All(troubles, trouble =>
         {

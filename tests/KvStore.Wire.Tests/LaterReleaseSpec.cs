@@ -140,6 +140,9 @@ public sealed class LaterReleaseSpec
         writer.Text("redis:1");
         writer.Text("http:1");
         writer.Text("redis:2");
+        writer.Bytes([]);
+        writer.Bytes([]);
+        writer.Count(0);
         writer.Text("dynamo:1");
     }
 

@@ -13,6 +13,18 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} cannot reach {{ $value }} other nodes" }
 
+      - alert: KvDataAtRisk
+        expr: max(kv_data_risk) == 2
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "at most half of the copies of some data are intact; kv status names the fix" }
+
+      - alert: KvDataDegraded
+        expr: max(kv_data_risk) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "not all copies of the data are intact; kv status names the fix" }
+
       - alert: KvNodeSlow
         # The window bridges short recoveries, and short changes of the reason.
         expr: max by (member, reason) (max_over_time(kv_members_slow[1m])) > 0
@@ -51,8 +63,9 @@ groups:
         expr: >
           max by (instance) (kv_storage_damage) > 0 or sum by (instance) (increase(kv_replica_damaged_total[1h])) > 0
           or sum by (instance) (kv_replica_damaged_total unless kv_replica_damaged_total offset 1h) > 0
+          or sum by (instance) (increase(kv_data_repairs_total[1h])) > 0
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.instance }} has read corrupt data from its disk" }
+        annotations: { summary: "{{ $labels.instance }} has read corrupt data from its disk; run kv repair, and check the disk" }
 
       - alert: KvHintsWait
         expr: max by (instance) (kv_hints_waiting) > 0

@@ -9,8 +9,8 @@ namespace KvStore.Cli.Commands;
 
 /// <summary>
 /// kv status: shows the status that each node of the local cluster reports. With --node, shows that node's view of itself and the
-/// others. The exit code is 1 if a member does not respond, is unreachable from that node, or is not ready. Slow nodes and
-/// readiness faults are reported on standard error, and do not affect the exit code.
+/// others. The exit code is 1 if a member does not respond, is unreachable from that node, is not ready, or has damaged
+/// data. Standard error has the data's safety, and slow nodes and readiness faults, which do not affect the exit code.
 /// </summary>
 internal static class StatusCommand
 {
@@ -23,10 +23,11 @@ internal static class StatusCommand
         var answers = await context.Cluster.AskAll(HttpMethod.Get, "/v1/status", context.Cancelled);
         var healthy = answers.All(answer => answer.Answer is { } status ? IsReady(status) : !answer.Node.Local!.IsAdmitted);
         var statuses = answers.Select(answer => answer.Answer).OfType<JsonElement>().ToList();
+        healthy &= !CopyProblem.In(statuses).Any(problem => problem.IsDamage);
         if (context.WantsJson)
         {
             var nodes = answers.Select(a => new { index = a.Node.Local!.Index, up = a.Answer is not null, status = a.Answer });
-            Json.Write(new { schema = 1, healthy, nodes, slow_nodes = SlowNodesOf(statuses) });
+            Json.Write(new { schema = 1, healthy, nodes, slow_nodes = SlowNodesOf(statuses), safety = Worst(statuses) });
             return healthy ? ExitCode.Done : ExitCode.Failed;
         }
         var table = NewTable();
@@ -42,11 +43,12 @@ internal static class StatusCommand
     {
         var (endpoint, status) = await context.Cluster.AnyNode(context.Cancelled);
         endpoint.Dispose();
-        var healthy = IsReady(status) && status.Items("members").All(member => member.Is("reachable"));
+        var healthy = IsReady(status) && status.Items("members").All(member => member.Is("reachable"))
+            && !CopyProblem.In(status).Any(problem => problem.IsDamage);
         if (context.WantsJson)
         {
             var nodes = new[] { new { node = endpoint.Place, up = true, status } };
-            Json.Write(new { schema = 1, healthy, nodes, slow_nodes = SlowNodesOf([status]) });
+            Json.Write(new { schema = 1, healthy, nodes, slow_nodes = SlowNodesOf([status]), safety = Worst([status]) });
             return healthy ? ExitCode.Done : ExitCode.Failed;
         }
         var table = NewTable();
@@ -62,9 +64,16 @@ internal static class StatusCommand
     private static IEnumerable<object> SlowNodesOf(List<JsonElement> statuses) =>
         SlowNode.In(statuses).Select(node => node.ToJson());
 
+    /// <summary>Returns the worst safety that a node reports, or null if none does.</summary>
+    private static string? Worst(List<JsonElement> statuses) =>
+        Array.Find<string>(["at_risk", "degraded", "safe"], level => statuses.Exists(status => status.Text("safety") == level));
+
     private static void Remark(VerbContext context, List<JsonElement> statuses)
     {
         if (statuses.Count == 0) return;
+        if (Worst(statuses) is { } worst)
+            HttpVerb.Remark(statuses.Find(status => status.Text("safety") == worst).Text("safety_summary"));
+        foreach (var problem in CopyProblem.In(statuses)) HttpVerb.Remark(problem.Describe(context.Cluster.NameOf(problem.Node)));
         RemarkCopies(statuses[0]);
         RemarkVersion(statuses[0]);
         foreach (var node in SlowNode.In(statuses)) HttpVerb.Remark(node.Describe(context.Cluster.NameOf));

@@ -1,3 +1,5 @@
+using KvStore.Cli.Nodes;
+
 namespace KvStore.Cli.Upgrades;
 
 /// <summary>The state that a cluster's members reported in one poll.</summary>
@@ -49,4 +51,7 @@ internal sealed record NodeFacts(Version Release, int ReleaseClusterVersion, str
     public bool IsDiskFull { get; init; }
 
     public bool IsDamaged { get; init; }
+
+    /// <summary>The problems of its own copies.</summary>
+    public IReadOnlyList<CopyProblem> Problems { get; init; } = [];
 }

@@ -88,6 +88,7 @@ internal sealed class ClusterSurvey(ClusterAccess cluster, bool asksOthers)
             Hints = hints.Number("hints"),
             IsDiskFull = stats.Is("disk_full"),
             IsDamaged = stats.Number("damage") > 0,
+            Problems = [.. CopyProblem.In(status).Where(problem => problem.Node == status.Text("node_id"))],
         };
     }
 

@@ -32,10 +32,14 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
                 "incomplete",
                 $"{node} has partitions that may lack keys ({reported.IncompletePartitions}). "
                 + "Wait until the others have filled them.");
+        else if (reported.Problems.FirstOrDefault(problem => problem.Kind == "incomplete") is { } behind)
+            yield return new("incomplete", behind.Describe(member.Name));
         if (reported.Hints > 0)
             yield return new("hints", $"{node} holds hints for other nodes ({reported.Hints}). Wait until they are delivered.");
         if (reported.IsDiskFull) yield return new("disk_full", $"the disk of {node} is full. Make room on it.");
-        if (reported.IsDamaged)
+        var damage = reported.Problems.Where(problem => problem.IsDamage).ToList();
+        foreach (var problem in damage) yield return new("damage", problem.Describe(member.Name)) { IsRisk = true };
+        if (reported.IsDamaged && damage.Count == 0)
             yield return new("damage", $"{node} has read damaged data. Run {kv} repair and check its disk, or replace the node.")
             {
                 IsRisk = true,

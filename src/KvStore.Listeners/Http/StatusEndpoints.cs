@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node;
@@ -39,7 +40,9 @@ internal static class StatusEndpoints
             ? Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable)
             : Results.Text(node.Settings.Storage.MemoryWarning is { } warning ? $"ok\n{warning}" : "ok");
 
-    internal static IResult Status(KvNode node, Address address) => Results.Json(new
+    internal static IResult Status(KvNode node, Address address) => Status(node, address, node.Safety);
+
+    private static IResult Status(KvNode node, Address address, DataSafety safety) => Results.Json(new
     {
         schema = 1,
         node_id = node.Settings.Id.ToString(),
@@ -67,6 +70,18 @@ internal static class StatusEndpoints
         quorum = NumbersOf(QuorumOf(node.Ring)),
         quorum_now = NumbersOf(node.Ring.InForce(QuorumOf(node.Ring))),
         clock = ClockOf(NodeClock.Get(node.Disk.ActorSystem).Cluster),
+        safety = safety.Label,
+        safety_summary = safety.Summary,
+        copies = safety.Copies.Select(count => new
+        {
+            data = count.IsStrong ? "strong" : "keys",
+            wanted = count.Wanted,
+            intact = count.Intact,
+            degraded_partitions = count.Degraded,
+            partitions_at_risk = count.WithoutMajority,
+        }),
+        problems = safety.Problems.Select(
+            problem => new { kind = problem.Kind, node_id = problem.Node.ToString(), what = problem.What, fix = problem.Remedy }),
         members = node.Ring.Members.Select(member => new
         {
             node_id = member.Id.ToString(),

@@ -35,7 +35,7 @@ internal sealed class ClusterView
         var looked = NodeId.TryParse(focus ?? "", out var id) ? id : _node.Settings.Id;
         await _reports.Refresh(_node.Ring.Members.Select(member => member.Id), looked);
         var ring = _node.Ring;
-        var rights = login.Rights;
+        var (rights, safety) = (login.Rights, _node.Safety);
         return WebUiResponses.Of(new
         {
             self = _node.Settings.Id,
@@ -43,6 +43,7 @@ internal sealed class ClusterView
             account = new { name = login.Account, role = rights.Role.Name() },
             ring = epoch == $"{ring.Cluster}/{ring.Epoch}" ? null : Shown(ring, rights),
             nodes = ring.Members.Select(member => Shown(member.Id, member.Id == looked)),
+            safety = new { level = safety.Label, safety.Summary, safety.Problems },
             playground = rights.Allows(Access.Of(Role.Admin))
                 ? _playground?.Show(member => _node.IsReachable(member) && !_reports.Of(member).IsSilent)
                 : null,

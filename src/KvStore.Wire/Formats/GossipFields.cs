@@ -1,6 +1,8 @@
 using System.Diagnostics;
+using System.Numerics;
 using KvStore.Core.Clocks;
 using KvStore.Core.Gossip;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
@@ -136,6 +138,11 @@ internal static class GossipFields
         writer.Text(beat.Description.Redis);
         writer.Text(beat.Description.Http);
         writer.Text(beat.Description.RedisCluster);
+        if (beat.Description.Copies is not { Faults: not CopyFaults.None } copies)
+            return;
+        writer.Bytes(copies.Keys.ToByteArray(isUnsigned: true));
+        writer.Bytes(copies.Logs.ToByteArray(isUnsigned: true));
+        writer.Count((int)copies.Faults);
     }
 
     private static Heartbeat Heartbeat(this ref WireReader reader) => new(
@@ -148,8 +155,14 @@ internal static class GossipFields
             Redis = reader.Text(),
             Http = reader.Text(),
             RedisCluster = reader.HasMore ? reader.Text() : "",
+            Copies = reader.HasMore
+                ? new CopyReport(reader.PartitionBits(), reader.PartitionBits(), (CopyFaults)reader.Count(int.MaxValue))
+                : default,
         },
     };
+
+    private static BigInteger PartitionBits(this ref WireReader reader) =>
+        new(reader.Bytes(PartitionId.MaxCount / 8).Span, isUnsigned: true);
 
     private enum GossipKind : byte
     {

@@ -10,6 +10,7 @@ const owners = Array.from({ length: PARTITIONS }, (_, partition) => [0, 1, 2].ma
 /** The hardest case: every response has a new ring. @param {number} beat @param {string} focus @returns {Snapshot} */
 const snapshot = (beat, focus) => ({
   self: ids[0], version: '0.0.0', account: { name: 'default', role: 'admin' }, playground: null,
+  safety: { level: 'safe', summary: 'The data is safe.', problems: [] },
   ring: {
     cluster: ids[7], epoch: `1.${beat}`, replicas: 3, changing: isChanging, quorum: { n: 3, r: 2, w: 2 }, databases: [], owners, moved: 37,
     buckets: [{ name: 'default', strong: false, spare: 1 }, { name: 'strict', strong: false, spare: 0 }],
@@ -28,13 +29,13 @@ const snapshot = (beat, focus) => ({
 /** @param {string} site */
 export async function simulatedClusters(site) {
   let beat = 0;
-  /** @type {(nodes: Contact[]) => void} */
+  /** @type {(nodes: Contact[], safety: Safety) => void} */
   let trouble = () => {};
   await page.goto('about:blank');
   await page.clock.install();
   await page.route('**/page/api/cluster?*', route => {
     const json = snapshot(++beat, new URL(route.request().url()).searchParams.get('focus') || ids[0]);
-    trouble(json.nodes);
+    trouble(json.nodes, json.safety);
     return route.fulfill({ json });
   });
   await page.goto(`${site}/page/`);
@@ -93,16 +94,17 @@ export async function simulatedClusters(site) {
     await page.clock.pauseAt(Date.now() + 3_600_000);
     await page.reload();
     await sees('99 of 100');
-    trouble = nodes => {
+    trouble = (nodes, safety) => {
+      safety.problems.push({ kind: 'damaged', node: ids[22], what: 'has damaged data', remedy: 'Run kv repair.' });
       for (const place of [1, 2, 3]) Object.assign(nodes[place], { reachable: false, report: null });
       nodes[10].silent = true;
-      [{ isFull: true }, { free: 1 }, { damaged: 1 }, { incomplete: 1 }].forEach((disk, place) => Object.assign(nodes[20 + place].report?.disk ?? {}, disk));
+      [{ isFull: true }, { free: 1 }].forEach((disk, place) => Object.assign(nodes[20 + place].report?.disk ?? {}, disk));
       nodes[30].report?.unreachable.push(ids[31]);
     };
     await page.clock.runFor(1000);
     await sees('Act now', card('Verdict'));
     const said = await card('Verdict').innerText();
-    for (const words of ['are unreachable', 'No copy of 41 of 4,096', 'not answering', 'has a full disk', 'less than 10 %', 'damaged data', 'may lack keys',
+    for (const words of ['are unreachable', 'No copy of 41 of 4,096', 'not answering', 'has a full disk', 'less than 10 %', 'damaged data', 'Run kv repair',
       'cannot reach all', 'may fail already: strict.']) assert.ok(said.includes(words), words);
   });
 

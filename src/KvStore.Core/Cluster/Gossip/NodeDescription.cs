@@ -1,3 +1,4 @@
+using KvStore.Core.Health;
 using KvStore.Core.Placement;
 
 namespace KvStore.Core.Membership;
@@ -24,4 +25,7 @@ public sealed record NodeDescription
 
     /// <summary>The advertised HOST:PORT of its Redis Cluster port, or empty.</summary>
     public string RedisCluster { get; init; } = "";
+
+    /// <summary>Its copies that are not intact, from cluster version 5.</summary>
+    internal CopyReport Copies { get; init; }
 }

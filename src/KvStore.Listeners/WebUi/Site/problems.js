@@ -1,6 +1,6 @@
 // Health checks. Each problem has a description and a suggested action.
 
-import { coverage } from './cluster.js';
+import { coverage, nameOf } from './cluster.js';
 import { samples } from './history.js';
 import { capital, count, duration, names, number, sum } from './words.js';
 
@@ -19,9 +19,6 @@ const OF_NODES = [
   ['warn', missesOthers, 'cannot reach all nodes that this one reaches.', 'Check the network between them. The Ring view shows the broken links.'],
   ['bad', node => node.report?.disk.isFull, 'has/have a full disk, and cannot take writes.', 'Free some space there, or add a node.'],
   ['warn', lacksSpace, 'has/have less than 10 % of the disk free.', 'Free some space there, or add a node.'],
-  ['bad', node => node.report?.disk.damaged, 'has/have found damaged data.', 'Other nodes repair it. Check the disk: it may be failing.'],
-  ['warn', (node, { ring }) => !ring.changing && node.report?.disk.incomplete, 'may lack keys of some partitions.',
-    'They are being repaired from other nodes. Do not stop another node until that has finished.'],
   ['note', (node, { ring }) => !ring.changing && node.state === 'up' && node.report && node.report.epoch !== ring.epoch,
     'has/have reported a different ring epoch.', 'This normally resolves in seconds. If it persists, check the network.'],
   ['note', node => node.report?.staged, 'has/have a staged change of the ring.', 'Commit or discard it under Operations, in the web UI of that node.'],
@@ -29,7 +26,8 @@ const OF_NODES = [
 
 /** @param {Cluster} cluster @returns {Problem[]} */
 export function problemsOf(cluster) {
-  return [...ofNodes(cluster), ...ofCopies(cluster), ...ofRequests()].sort((a, b) => WORST_FIRST.indexOf(a.tone) - WORST_FIRST.indexOf(b.tone));
+  return [...ofNodes(cluster), ...ofData(cluster), ...ofCopies(cluster), ...ofRequests()]
+    .sort((a, b) => WORST_FIRST.indexOf(a.tone) - WORST_FIRST.indexOf(b.tone));
 }
 
 /** @param {Problem[]} problems @returns {{ tone: Tone, text: string }} */
@@ -59,6 +57,13 @@ function* ofNodes(cluster) {
     const advice = 'Other nodes lead its partitions if they can. Check its disk, its load and the network.';
     yield { tone: 'warn', what: `${capital(node.name)} is slow: ${node.slow}.`, advice };
   }
+}
+
+/** Unreachable nodes and full disks have their own entries. @param {Cluster} cluster @returns {Problem[]} */
+function ofData(cluster) {
+  const { level, problems } = cluster.safety;
+  return problems.filter(({ kind }) => kind !== 'unreachable' && kind !== 'disk_full')
+    .map(({ node, what, remedy }) => ({ tone: level === 'at_risk' ? 'bad' : 'warn', what: `${capital(nameOf(cluster, node))} ${what}.`, advice: remedy }));
 }
 
 /** @param {Cluster} cluster @returns {Generator<Problem>} */

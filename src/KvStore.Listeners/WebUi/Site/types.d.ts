@@ -50,7 +50,8 @@ interface Ring {
 interface Contact { reachable: boolean; silent: boolean; slow: string; http: string; report: NodeReport | null }
 interface PlayNode { id: string; number: number; process: 'running' | 'frozen' | 'stopped'; apart: boolean; stalls: boolean; slowDisk: boolean }
 interface Account { name: string; role: 'read' | 'write' | 'admin' }
-interface Snapshot { self: string; version: string; account: Account; ring: Ring | null; nodes: Contact[]; playground: PlayNode[] | null }
+interface Safety { level: string; summary: string; problems: { kind: string; node: string; what: string; remedy: string }[] }
+interface Snapshot { self: string; version: string; account: Account; ring: Ring | null; nodes: Contact[]; safety: Safety; playground: PlayNode[] | null }
 
 interface Version {
   dot: string;
@@ -115,6 +116,6 @@ interface Member extends RingMember, Contact {
   owed: number;
   play?: PlayNode;
 }
-interface Cluster { self: Member; version: string; ring: Ring; members: Member[]; playground: PlayNode[] | null }
+interface Cluster { self: Member; version: string; ring: Ring; members: Member[]; safety: Safety; playground: PlayNode[] | null }
 interface Problem { tone: Tone; what: string; advice: string }
 interface KeyName { bucket: string; hex: string }

@@ -7,6 +7,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Clocks;
 using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Clocks;
 using KvStore.Node.Health;
@@ -52,7 +53,8 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
         Receive<CurrentRing.RingChanged>(changed => _table.OnRing(changed.Ring, Now));
         Receive<Beat>(_ => Do(() =>
         {
-            _table.OnDescribed(_descriptions.Own, _effects);
+            var copies = node.Ring.Value!.Level >= ClusterVersion.V5 ? NodeSafety.OwnCopies(node) : default;
+            _table.OnDescribed(_descriptions.Own with { Copies = copies }, _effects);
             _table.OnTick(Now, NextRandom(), _effects);
             _table.OfferTo(_clocks.Unread, _effects);
             _clocks.Compare(_table.Reachability);

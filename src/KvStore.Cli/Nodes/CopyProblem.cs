@@ -1,0 +1,18 @@
+using System.Text.Json;
+using KvStore.Cli.Output;
+
+namespace KvStore.Cli.Nodes;
+
+/// <summary>A reason why the data is not safe, as a node's status reports it. Release 0.3.0 reports none.</summary>
+internal sealed record CopyProblem(string Kind, string Node, string What, string Fix)
+{
+    /// <summary>Whether stored data is wrong or unreadable, and not merely away or behind.</summary>
+    public bool IsDamage => Kind is not ("unreachable" or "incomplete" or "disk_full");
+
+    public static IEnumerable<CopyProblem> In(params IEnumerable<JsonElement> statuses) => statuses
+        .SelectMany(status => status.Items("problems"))
+        .Select(one => new CopyProblem(one.Text("kind"), one.Text("node_id"), one.Text("what"), one.Text("fix")))
+        .DistinctBy(problem => (problem.Kind, problem.Node));
+
+    public string Describe(string name) => $"node {name} {What}. {Fix}";
+}

@@ -1,0 +1,104 @@
+using System.Numerics;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Health;
+
+/// <summary>
+/// Whether the cluster's data is safe, as one node sees it. Every interface shows this one result. A copy is intact if its
+/// primary is reachable, and reports nothing against it. Immutable.
+/// </summary>
+/// <param name="Copies">The counts for each kind of data that the cluster has.</param>
+/// <param name="Problems">The reasons, each with its remedy.</param>
+internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList<SafetyProblem> Problems)
+{
+    private static readonly (CopyFaults Fault, string Kind, string What, string Remedy)[] Faults =
+    [
+        (CopyFaults.Unrepairable, "unrepairable", "has damaged data of which no other copy is available",
+            "Start the other nodes. If there are none, run kv repair --accept-risk, and then kv restore."),
+        (CopyFaults.Diverged, "diverged", "has strong data that differs from the other copies",
+            "Start all nodes, and run kv repair. If it persists, run kv replace on the node whose disk was reverted."),
+        (CopyFaults.Forked, "forked", "had strong writes that the other nodes have lost",
+            "Read them with kv dump in the folder forks of its data directory, and then delete that folder."),
+        (CopyFaults.Abstaining, "abstaining", "has lost its votes on some strong data",
+            "Start all nodes, and run kv repair. If another copy is lost as well, add --accept-risk."),
+        (CopyFaults.Damaged, "damaged", "has damaged data", "Run kv repair, and check the disk."),
+        (CopyFaults.DiskFull, "disk_full", "has a full disk, and misses writes", "Free space, or add a node with kv join."),
+        (CopyFaults.Incomplete, "incomplete", "is catching up with the other copies", "Wait, or run kv repair."),
+    ];
+
+    public SafetyLevel Level =>
+        Copies.Any(count => count.WithoutMajority > 0) ? SafetyLevel.AtRisk
+        : Problems.Count > 0 ? SafetyLevel.Degraded
+        : SafetyLevel.Safe;
+
+    /// <summary>The level's name in JSON.</summary>
+    public string Label => Level switch { SafetyLevel.Safe => "safe", SafetyLevel.Degraded => "degraded", _ => "at_risk" };
+
+    public string Summary =>
+        $"The data is {Label.Replace('_', ' ')}. Intact copies: " + string.Join("; ", Copies.Select(one => one.Describe())) + ".";
+
+    /// <param name="ring">The ring.</param>
+    /// <param name="reportOf">Returns a member's report, or null if it is unreachable.</param>
+    public static DataSafety Of(Ring ring, Func<NodeId, CopyReport?> reportOf)
+    {
+        var reports = ring.Members.ToDictionary(member => member.Id, member => reportOf(member.Id));
+        var copies = ring.Buckets.Definitions.Select(bucket => (bucket.IsStrong, Copies: ring.CopiesOf(bucket))).Distinct()
+            .OrderBy(kind => kind.IsStrong).ThenByDescending(kind => kind.Copies)
+            .Select(kind => Count(ring, kind.IsStrong, kind.Copies, reports));
+        var down = ring.Members.Select(member => member.Id).Where(node => reports[node] is null).ToHashSet();
+        var problems = ring.Members.SelectMany(member => reports[member.Id] is { } report
+            ? Faults.Where(one => report.Faults.HasFlag(one.Fault))
+                .Select(one => new SafetyProblem(one.Kind, member.Id, one.What, one.Remedy))
+            : [new SafetyProblem("unreachable", member.Id, "is unreachable", RemedyOfLoss(ring, member.Id, down))]);
+        return new DataSafety([.. copies], [.. problems]);
+    }
+
+    private static CopyCount Count(Ring ring, bool isStrong, int copies, Dictionary<NodeId, CopyReport?> reports)
+    {
+        var counts = (
+            from partition in ring.Partitions
+            let primaries = ring.PreferenceList(partition, copies).Primaries
+            let intact = primaries.Count(node => reports[node] is { } report && !CopyReport.Has(SetIn(report), partition))
+            select (Wanted: primaries.Length, Intact: intact)).ToList();
+        return new CopyCount(
+            isStrong, counts.Min(one => one.Wanted), counts.Min(one => one.Intact), counts.Count(one => one.Intact < one.Wanted),
+            counts.Count(one => one.Intact <= one.Wanted / 2));
+
+        BigInteger SetIn(CopyReport report) => isStrong ? report.Logs : report.Keys;
+    }
+
+    private static string RemedyOfLoss(Ring ring, NodeId node, HashSet<NodeId> down) =>
+        ring.IsLost(node) ? "Its copies are being rebuilt: see kv transfers."
+        : ring.Voters().Count(voter => !down.Contains(voter)) < ring.Majority
+            ? "Start it. If the unreachable nodes are lost, stop the others and run kv recover."
+            : $"Start it. If it is lost, run kv {(ring.IsChanging ? "remove" : "replace")} {node.Short()}.";
+}
+
+/// <summary>The values are those of the metric.</summary>
+internal enum SafetyLevel
+{
+    Safe = 0,
+
+    /// <summary>A node has a problem, but most copies of every partition are intact.</summary>
+    Degraded = 1,
+    AtRisk = 2,
+}
+
+/// <summary>The copies of the logs, or of the quorum buckets with one N.</summary>
+/// <param name="IsStrong">Whether they are those of the logs.</param>
+/// <param name="Wanted">The number of a partition's primaries.</param>
+/// <param name="Intact">The number of intact copies of the partition that has the fewest.</param>
+/// <param name="Degraded">The number of partitions with a copy that is not intact.</param>
+/// <param name="WithoutMajority">The number of partitions of which at most half of the copies are intact.</param>
+internal sealed record CopyCount(bool IsStrong, int Wanted, int Intact, int Degraded, int WithoutMajority)
+{
+    public string Describe() => $"{Intact} of {Wanted} for {(IsStrong ? "strong keys, tables and journals" : "keys")}"
+        + (Degraded == 0 ? "" : $" ({Degraded} {(Degraded == 1 ? "partition" : "partitions")} affected)");
+}
+
+/// <param name="Kind">One word for scripts.</param>
+/// <param name="Node">The affected member.</param>
+/// <param name="What">A phrase that follows the node's name.</param>
+/// <param name="Remedy">Sentences that name the command to run.</param>
+internal sealed record SafetyProblem(string Kind, NodeId Node, string What, string Remedy);

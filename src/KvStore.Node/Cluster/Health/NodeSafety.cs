@@ -1,0 +1,39 @@
+using KvStore.Core.Health;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Node.Membership;
+
+namespace KvStore.Node.Health;
+
+/// <summary>Computes the <see cref="DataSafety"/> from this node's disk and the others' heartbeats. Thread-safe.</summary>
+internal static class NodeSafety
+{
+    public static DataSafety Of(ClusterContext node) => DataSafety.Of(node.Ring.Value!, member =>
+        member == node.Self.Id ? OwnCopies(node) : node.IsReachable(member) ? node.Descriptions.Of(member)?.Copies : null);
+
+    /// <summary>A new primary that is still being filled is not a copy yet, so it is not reported.</summary>
+    public static CopyReport OwnCopies(ClusterContext node)
+    {
+        var (ring, disk) = (node.Ring.Value!, node.Disk);
+        var incomplete = CopyReport.SetOf(ring.Partitions.Where(one => disk.Incomplete[one.Value] && Serves(one)));
+        var damaged = CopyReport.SetOf(ring.Partitions.Where(one => disk.Damage.Affects(one) && Serves(one)));
+        var logs = disk.LogHealth.Problems.Where(log => Serves(log.Partition)).ToList();
+        var faults = logs.Aggregate(CopyFaults.None, (all, log) => all | FaultOf(log.Health));
+        if (!incomplete.IsZero) faults |= CopyFaults.Incomplete;
+        if (disk.Damage.NeedsOperator) faults |= CopyFaults.Unrepairable;
+        else if (disk.Damage.Blocks > 0 || !damaged.IsZero) faults |= CopyFaults.Damaged;
+        if (disk.Forks.Exist) faults |= CopyFaults.Forked;
+        if (disk.IsFull) faults |= CopyFaults.DiskFull;
+        return new CopyReport(incomplete | damaged, CopyReport.SetOf(logs.Select(log => log.Partition)) | damaged, faults);
+
+        bool Serves(PartitionId partition) => ring.PreferenceList(partition, ring.Replicas).Primaries.Contains(node.Self.Id);
+    }
+
+    private static CopyFaults FaultOf(LogHealth health) => health switch
+    {
+        LogHealth.Damaged => CopyFaults.Damaged,
+        LogHealth.Abstaining => CopyFaults.Abstaining,
+        LogHealth.Diverged => CopyFaults.Diverged,
+        _ => CopyFaults.Incomplete,
+    };
+}
