@@ -216,7 +216,7 @@ public sealed class MixedVersionSpec
     [Theory]
     [InlineData(ClusterVersion.Objects, 1, true)]
     [InlineData(ClusterVersion.Objects, 3, true)]
-    [InlineData(Later, 3, false)]
+    [InlineData(Earlier, 3, false)]
     public void A_refusal_because_of_a_strong_bucket_says_how_to_save_its_data(int version, int copies, bool needsRollback)
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));

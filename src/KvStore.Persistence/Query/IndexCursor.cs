@@ -15,7 +15,7 @@ internal sealed class IndexCursor(OpenJournal journal, Key index, Offset? start,
     private static readonly byte[] AfterChunks = [JournalKeys.ChunkArea + 1];
 
     private readonly BucketKey _index = new(journal.Store.Bucket, index);
-    private readonly Queue<(int Slice, IndexEntry Entry)> _unfetched = new();
+    private readonly Queue<Listed> _unfetched = new();
 
     /// <summary>The offset up to which the index has been read; null before the first read.</summary>
     private long? _position;
@@ -29,23 +29,21 @@ internal sealed class IndexCursor(OpenJournal journal, Key index, Offset? start,
     {
         _position ??= await Begin();
         if (_unfetched.Count == 0) await ReadIndex(_position.Value);
-        var (page, bytes) = (new List<(int Slice, IndexEntry Entry)>(), 0L);
+        var (page, bytes) = (new List<Listed>(), 0L);
         while (page.Count < PageEvents && bytes < PageBytes && _unfetched.TryDequeue(out var next))
         {
             page.Add(next);
             bytes += next.Entry.Bytes;
         }
-        if (index == JournalKeys.PersistenceIds)
-            return page.ConvertAll(listed => new FoundEvent(listed.Entry.Offset, listed.Entry.Id, default));
         var fetched = await Task.WhenAll(
-            page.GroupBy(listed => listed.Slice, listed => listed.Entry).Select(entries => Fetch(entries.Key, [.. entries])));
+            page.GroupBy(listed => listed.Slice).Select(entries => Fetch(entries.Key, [.. entries])));
         return [.. fetched.SelectMany(events => events).OrderBy(found => found.Offset)];
     }
 
-    private static List<(int Slice, IndexEntry Entry)> EntriesOf(Core.Rows.Row row)
+    private static List<Listed> EntriesOf(Core.Rows.Row row)
     {
         var chunk = IndexChunk.Decode(row.Value, JournalKeys.NumberOf(row.Key));
-        return chunk.Entries.ConvertAll(entry => (chunk.Slice, entry));
+        return chunk.Entries.ConvertAll(entry => new Listed(chunk.Slice, chunk.Number, entry));
     }
 
     /// <summary>Returns the offset after which the query begins.</summary>
@@ -72,6 +70,8 @@ internal sealed class IndexCursor(OpenJournal journal, Key index, Offset? start,
         if (offset <= await LastOffset()) return;
         // After a restore, an index without entries begins above the floor.
         if (offset <= JournalKeys.ReadCounter(await journal.Get(journal.Slice(0), JournalKeys.OffsetFloor))) return;
+        // So does the next entry after a rewind, which may have lost the last ones.
+        if ((await journal.Client.RequireRing(isFresh: true, CancellationToken.None)).Rewinds.Count > 0) return;
         await AwaitSlices();
         if (await LastOffset() is var last && offset > last)
             throw new KvException(
@@ -118,14 +118,24 @@ internal sealed class IndexCursor(OpenJournal journal, Key index, Offset? start,
         if (isLive && _position == after) await ICursor.Rest(journal.Client, readAt);
     }
 
-    /// <summary>An entry without an event belongs to one that has just been deleted.</summary>
-    private async Task<IEnumerable<FoundEvent>> Fetch(int slice, IndexEntry[] entries)
+    /// <summary>
+    /// An entry without an event belongs to one that has just been deleted, or that a rewind has lost. A later event may then
+    /// have the same sequence number, but not the same chunk.
+    /// </summary>
+    private async Task<List<FoundEvent>> Fetch(int slice, Listed[] entries)
     {
-        var request = new GetRows(
-            journal.Slice(slice), Array.ConvertAll(entries, entry => JournalKeys.Event(entry.Id, entry.SequenceNr)));
-        return entries.Zip(GetRows.ReadReply(await journal.Send(request)))
-            .Where(pair => pair.Second is not null)
-            .Select(pair => new FoundEvent(
-                pair.First.Offset, pair.First.Id, JournalEvent.Decode(pair.First.SequenceNr, pair.Second, out _)));
+        var (listsIds, found) = (index == JournalKeys.PersistenceIds, new List<FoundEvent>(entries.Length));
+        var keys = Array.ConvertAll(
+            entries, one => listsIds ? JournalKeys.Head(one.Entry.Id) : JournalKeys.Event(one.Entry.Id, one.Entry.SequenceNr));
+        foreach (var (listed, row) in entries.Zip(GetRows.ReadReply(await journal.Send(new GetRows(journal.Slice(slice), keys)))))
+        {
+            if (row is null) continue;
+            var chunk = listsIds ? JournalHead.Decode(row).FirstChunk : 0;
+            var stored = listsIds ? default : JournalEvent.Decode(listed.Entry.SequenceNr, row, out chunk);
+            if (chunk == listed.Chunk) found.Add(new FoundEvent(listed.Entry.Offset, listed.Entry.Id, stored));
+        }
+        return found;
     }
+
+    private readonly record struct Listed(int Slice, long Chunk, IndexEntry Entry);
 }

@@ -63,4 +63,7 @@ internal enum CallOutcome : byte
 
     TooManyStreams = 16,
     NoReceipt = 17,
+
+    /// <summary>The catalogue may lack tables until its repair after a rewind has ended.</summary>
+    Repairing = 18,
 }

@@ -16,7 +16,8 @@ internal sealed record FindTable(string Name, bool IsConsistent) : TableCall
 
     protected override LogResult Run(TableBatch tables, in CallIdentity call)
     {
-        if (new CatalogueRows(tables).Find(Name) is not { } entry) return Reply(CallOutcome.NoSuchTable);
+        if (new CatalogueRows(tables).Find(Name) is not { } entry)
+            return Reply(CatalogueRepair.Of(tables) is null ? CallOutcome.NoSuchTable : CallOutcome.Repairing);
         var reply = BeginReply();
         entry.Write(reply);
         return Reply(reply.Written);
@@ -47,6 +48,7 @@ internal sealed record ListTables(string After, int Limit) : TableCall
 
     protected override LogResult Run(TableBatch tables, in CallIdentity call)
     {
+        if (CatalogueRepair.Of(tables) is not null) return Reply(CallOutcome.Repairing);
         var rows = tables.Rows.Scan(tables.Keys.Names with { Begin = [.. tables.Keys.Name(After), 0] }).Take(Limit + 1).ToList();
         var reply = BeginReply();
         reply.Count(Math.Min(rows.Count, Limit));
@@ -68,6 +70,7 @@ internal sealed record CreateTable(TableDefinition Table) : RecordedCall
     protected override LogResult Change(TableBatch tables)
     {
         var catalogue = new CatalogueRows(tables);
+        if (CatalogueRepair.Of(tables) is not null) return Reply(CallOutcome.Repairing);
         if (catalogue.Find(Table.Name) is not null) return Reply(CallOutcome.NameInUse);
         if (new StreamCatalogue(tables).Refuses(Table)) return Reply(CallOutcome.TooManyStreams);
         if (catalogue.Create(Table) is not { } created) return Reply(CallOutcome.TooManyTables);
@@ -90,6 +93,7 @@ internal sealed record ChangeTable(TableDefinition Table) : RecordedCall
     protected override LogResult Change(TableBatch tables)
     {
         var catalogue = new CatalogueRows(tables);
+        if (CatalogueRepair.Of(tables) is not null) return Reply(CallOutcome.Repairing);
         if (catalogue.Find(Table.Id) is not { Table.Status: not TableStatus.Deleting } entry
             || entry.Table.Version != Table.Version)
             return Reply(CallOutcome.Outdated);

@@ -32,6 +32,8 @@ internal abstract record TableChange : DeferredChange
         ChangeKind.AppendRecord => new AppendRecord(ShardId.Read(ref reader), reader.Bytes()),
         ChangeKind.EndRecords => new EndRecords(ShardId.Read(ref reader)),
         ChangeKind.CloseShard => new CloseShard(ShardId.Read(ref reader), (int)reader.Count(PartitionId.MaxCount)),
+        ChangeKind.ReportFragment =>
+            new ReportFragment(reader.Partition(), reader.Flag() ? DefinitionCodec.Read(ref reader) : null),
         _ => null,
     };
 
@@ -55,6 +57,7 @@ internal abstract record TableChange : DeferredChange
             AppendRecord => ChangeKind.AppendRecord,
             EndRecords => ChangeKind.EndRecords,
             CloseShard => ChangeKind.CloseShard,
+            ReportFragment => ChangeKind.ReportFragment,
             _ => throw new UnreachableException(),
         };
         fields.Count((int)kind);
@@ -78,6 +81,7 @@ internal abstract record TableChange : DeferredChange
         AppendRecord = 9,
         EndRecords = 10,
         CloseShard = 11,
+        ReportFragment = 12,
     }
 }
 
@@ -132,7 +136,8 @@ internal sealed record RequestSchema(ulong Table, PartitionId Partition) : Table
 {
     protected override void Apply(TableBatch tables)
     {
-        if (!new CatalogueRows(tables).Enroll(Table, Partition))
+        // During a repair, a table that the catalogue has lost may still be reported.
+        if (!new CatalogueRows(tables).Enroll(Table, Partition) && CatalogueRepair.Of(tables)?.MayLack(Table) != true)
             tables.Batch.Outbox.Add(Partition, new DropFragment(Table, SchemaVersion: 0));
     }
 

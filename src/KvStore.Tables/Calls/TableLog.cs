@@ -1,7 +1,9 @@
 using KvStore.Core.Binary;
+using KvStore.Core.Buckets;
 using KvStore.Core.Counting;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
+using KvStore.Tables.Catalogue;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Partitions;
 using KvStore.Tables.Streams;
@@ -26,6 +28,16 @@ internal sealed class TableLog : ILogExtension
         FragmentTask.RunDue(tables);
         new Ledger(tables).Sweep();
         StreamTask.RunDue(tables);
+        FragmentReports.Continue(tables);
+        CatalogueRepair.Of(tables)?.Continue();
+    }
+
+    public void Resume(BatchContext batch)
+    {
+        if (!(batch.Ring.Buckets.Find(TableBucket.Name)?.CreatedAt < batch.Ring.Rewinds.Epoch)) return;
+        var tables = TableBatch.Of(batch)!;
+        if (batch.Partition == CatalogueRows.Partition) CatalogueRepair.Begin(tables);
+        FragmentReports.Begin(tables);
     }
 
     public IEnumerable<(byte[] Key, RowCounts Counts)> Totals(IRowReader rows, BucketRows bucket)

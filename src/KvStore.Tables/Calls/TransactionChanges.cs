@@ -8,7 +8,11 @@ namespace KvStore.Tables.Calls;
 /// <summary>From the decider: applies one action. With its indexes, a whole transaction might not fit into a batch.</summary>
 internal sealed record CommitIntent(ulong Table, TransactionId Transaction, int Action) : TableChange
 {
-    protected override void Apply(TableBatch tables) => Intents.Commit(tables.FragmentOf(Table), Transaction, Action);
+    protected override void Apply(TableBatch tables)
+    {
+        Intents.WarnIfSplit(tables.FragmentOf(Table), Transaction, isCommitted: true);
+        Intents.Commit(tables.FragmentOf(Table), Transaction, Action);
+    }
 
     protected override void WriteFields(FieldBuffer fields)
     {
@@ -41,7 +45,11 @@ internal sealed record AskDecision(ulong Table, TransactionId Transaction, Parti
 /// <summary>From the decider: the answer to <see cref="AskDecision"/>.</summary>
 internal sealed record ReleaseIntents(ulong Table, TransactionId Transaction) : TableChange
 {
-    protected override void Apply(TableBatch tables) => Intents.Release(tables.FragmentOf(Table), Transaction);
+    protected override void Apply(TableBatch tables)
+    {
+        Intents.WarnIfSplit(tables.FragmentOf(Table), Transaction, isCommitted: false);
+        Intents.Release(tables.FragmentOf(Table), Transaction);
+    }
 
     protected override void WriteFields(FieldBuffer fields)
     {

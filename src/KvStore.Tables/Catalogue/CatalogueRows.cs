@@ -17,6 +17,8 @@ internal sealed class CatalogueRows(TableBatch tables)
 {
     public static readonly PartitionId Partition = new(0);
 
+    public ulong LastId => ReadHead().LastId;
+
     public CatalogueEntry? Find(string name) =>
         tables.Rows.TryGet(tables.Keys.Name(name), out var id) ? Find(new FieldReader(id).Number()) : null;
 
@@ -34,12 +36,35 @@ internal sealed class CatalogueRows(TableBatch tables)
         var (lastId, count) = ReadHead();
         if (count >= TableLimits.Tables) return null;
         var table = new StreamCatalogue(tables).Begin(DefinitionChanges.Created(requested, lastId + 1, tables.Now));
-        WriteHead(table.Id, count + 1);
+        SkipIdsTo(table.Id);
+        return Add(table).Table;
+    }
+
+    /// <summary>Adds a table that has an id, and whose name is free.</summary>
+    public CatalogueEntry Add(TableDefinition table)
+    {
+        var (lastId, count) = ReadHead();
+        WriteHead(lastId, count + 1);
         var id = new FieldBuffer();
         id.Number(table.Id);
         tables.Rows.Put(tables.Keys.Name(table.Name), id.Written);
-        Store(new CatalogueEntry(table, PartitionSet.Empty, PartitionSet.Empty));
-        return table;
+        var entry = new CatalogueEntry(table, PartitionSet.Empty, PartitionSet.Empty);
+        Store(entry);
+        return entry;
+    }
+
+    public void Remove(TableDefinition table)
+    {
+        var (lastId, count) = ReadHead();
+        WriteHead(lastId, count - 1);
+        tables.Rows.Delete(tables.Keys.Name(table.Name));
+        tables.Rows.Delete(tables.Keys.Entry(table.Id));
+    }
+
+    public void SkipIdsTo(ulong id)
+    {
+        var (lastId, count) = ReadHead();
+        WriteHead(Math.Max(lastId, id), count);
     }
 
     /// <summary>Stores and returns the next version of a definition. A changed schema goes to the enrolled partitions.</summary>
@@ -81,16 +106,10 @@ internal sealed class CatalogueRows(TableBatch tables)
     {
         if (!entry.Pending.IsEmpty) Store(entry);
         else if (entry.Table.Status != TableStatus.Deleting) Store(entry with { Table = DefinitionChanges.Settled(entry.Table) });
-        else
-        {
-            var (lastId, count) = ReadHead();
-            WriteHead(lastId, count - 1);
-            tables.Rows.Delete(tables.Keys.Name(entry.Table.Name));
-            tables.Rows.Delete(tables.Keys.Entry(entry.Table.Id));
-        }
+        else Remove(entry.Table);
     }
 
-    private void Store(CatalogueEntry entry)
+    public void Store(CatalogueEntry entry)
     {
         var fields = new FieldBuffer(256);
         entry.Write(fields);

@@ -21,18 +21,25 @@ internal static class SchemaChange
     public static void Begin(Fragment fragment, TableDefinition schema)
     {
         var previous = fragment.Schema;
+        // A rewound catalogue may enroll a partition a second time.
+        if (schema.SchemaVersion <= previous?.SchemaVersion) return;
         if (previous is null)
         {
             // Index entries may have arrived before the schema.
             if (fragment.Exists)
                 RemoveDeleted(fragment, schema, Enumerable.Range(1, (int)schema.LastIndexId).Select(id => (uint)id));
             fragment.SetSchema(schema);
+            // The catalogue waits for a partition that has lost its fragment like for any other.
+            if (fragment.Tables.Batch is { Ring.Rewinds.Count: > 0 } batch && schema.SchemaVersion > 1)
+                batch.Outbox.Add(CatalogueRows.Partition, new ConfirmSchema(schema.Id, batch.Partition, schema.SchemaVersion));
             return;
         }
         var state = fragment.State;
         if (schema.Stream != previous.Stream) StreamSource.End(fragment);
         fragment.SetSchema(schema);
-        RemoveDeleted(fragment, schema, previous.Indexes.Select(index => index.Id));
+        // A fragment that has lost versions may have entries of indexes that it never knew.
+        var skipped = Enumerable.Range(1, (int)schema.LastIndexId).Select(id => (uint)id).Where(id => id > previous.LastIndexId);
+        RemoveDeleted(fragment, schema, previous.Indexes.Select(index => index.Id).Concat(skipped));
         var added = schema.Indexes.Select(index => index.Id).Where(id => id > previous.LastIndexId).ToList();
         if (schema.TimeToLiveAttribute != previous.TimeToLiveAttribute)
         {

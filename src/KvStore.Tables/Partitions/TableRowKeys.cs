@@ -22,6 +22,7 @@ internal sealed class TableRowKeys(BucketRows bucket)
     private const byte StreamTaskArea = 0x0A;
     private const byte ShardArea = 0x0B;
     private const byte ReceiptArea = 0x0C;
+    private const byte RewindArea = 0x0D;
 
     private const byte SchemaPart = 0x00;
     private const byte StatePart = 0x01;
@@ -57,6 +58,12 @@ internal sealed class TableRowKeys(BucketRows bucket)
 
     public byte[] ReceiptsHead => [.. _prefix, ReceiptArea];
 
+    /// <summary>After a rewind, the next table that the partition reports to the catalogue.</summary>
+    public byte[] ReportCursor => [.. _prefix, RewindArea, 0];
+
+    /// <summary>After a rewind, the progress of the catalogue's repair.</summary>
+    public byte[] RepairProgress => [.. _prefix, RewindArea, 1];
+
     /// <summary>The id of the table with this name.</summary>
     public byte[] Name(string name) => [.. _prefix, NameArea, .. Encoding.UTF8.GetBytes(name)];
 
@@ -82,9 +89,9 @@ internal sealed class TableRowKeys(BucketRows bucket)
     public ulong ReadFragment(byte[] key) => RowKeys.ReadNumber(key, _prefix.Length + 1);
 
     /// <summary>Enumerates the tables that have a fragment.</summary>
-    public IEnumerable<ulong> TablesIn(IRowReader rows)
+    public IEnumerable<ulong> TablesIn(IRowReader rows, ulong from = 0)
     {
-        for (var rest = Fragments; rows.Scan(rest).FirstOrDefault().Key is { } first;)
+        for (var rest = Fragments with { Begin = Fragment(from).Begin }; rows.Scan(rest).FirstOrDefault().Key is { } first;)
         {
             var table = ReadFragment(first);
             rest = rest with { Begin = Fragment(table).End };

@@ -7,7 +7,8 @@ namespace KvStore.Tables.Streams;
 /// <summary>
 /// The records of one shard, in the partition that stores it. A shard without rows is open and empty. Valid within one call.
 /// <para>Invariants: (1) records are numbered consecutively from 1, so each is read without a scan; (2) a shard closes only after
-/// the last record of every source; (3) it has one task exactly if it has records or is closed.</para>
+/// the last record of every source, except after a rewind;
+/// (3) it has one task exactly if it has records or is closed.</para>
 /// </summary>
 internal sealed class StreamShard
 {
@@ -56,6 +57,7 @@ internal sealed class StreamShard
 
     public void Append(ReadOnlyMemory<byte> record)
     {
+        if (IsClosed) return;
         if (First == Next) StreamTask.Schedule(_tables, _tables.Now + Retention, _id);
         var fields = new FieldBuffer(record.Length + 16);
         fields.Count(_tables.Now);
@@ -102,7 +104,7 @@ internal sealed class StreamShard
 
     private void CloseIfComplete()
     {
-        if (_endedSources == _sources)
+        if (!IsClosed && _endedSources >= _sources)
         {
             _closedAt = _tables.Now;
             if (First == Next) StreamTask.Schedule(_tables, _closedAt + ClosedRetention, _id);

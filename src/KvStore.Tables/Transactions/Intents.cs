@@ -86,6 +86,25 @@ internal static class Intents
         fragment.State.Prepared.Remove(part);
     }
 
+    /// <summary>Reports a decision on a transaction of which a rewind may have lost the commit or the intents.</summary>
+    public static void WarnIfSplit(Fragment fragment, TransactionId transaction, bool isCommitted)
+    {
+        var batch = fragment.Tables.Batch;
+        if (transaction.StartedAt * 1000 > batch.RewindFloor || fragment.Schema is not { } schema) return;
+        var part = Find(fragment, transaction);
+        if (isCommitted && part is null) batch.Warn($"A committed transaction has lost its change of an item in {schema.Name}");
+        if (isCommitted || part is null) return;
+        List<ReadOnlyMemory<byte>> names = [.. schema.Key.Parts.Select(key => key.Attribute.Utf8Name)];
+        foreach (var (action, _) in part.Locks)
+        {
+            if (!batch.Rows.TryGet(KeyOf(fragment, transaction, action), out var row)) continue;
+            var (position, item) = Intent.Decode(row);
+            batch.Warn(
+                $"A transaction has no decision, so its change of {(item ?? fragment.Find(position))?.Only(names)} in "
+                + $"{schema.Name} is discarded. Its other changes may have been applied");
+        }
+    }
+
     /// <summary>Asks for the decisions that are overdue, and schedules the next check.</summary>
     public static void Recover(Fragment fragment)
     {

@@ -9,7 +9,7 @@ namespace KvStore.Wire.Formats;
 /// <summary>
 /// Encodes a ring as <c>cluster | epoch | replicas | members | Q | primary of each partition | changing (1 byte) | [next
 /// primaries | phase of each partition] | removed | buckets | dropped buckets | [cluster version | placement of each bucket |
-/// [strong epochs | accounts]]</c>.
+/// [strong epochs | accounts | [limits | rewinds]]]</c>.
 /// Primaries are varint indexes into the member list: a ring of 256 partitions and 10 nodes takes about 1 KB.
 /// <para>The same bytes are stored on disk. Every release must be able to parse as far as the cluster version, to report that it
 /// does not support it. So existing fields keep their positions and values, and new attributes of members, partitions or buckets
@@ -53,8 +53,10 @@ internal static class RingFields
         writer.Epoch(ring.StrongEpochs.FirstBucket);
         writer.Epoch(ring.StrongEpochs.Migration);
         writer.Accounts(accounts);
-        if (ring.Level >= ClusterVersion.V5)
-            writer.Limits(accounts.Limits);
+        if (ring.Level < ClusterVersion.V5)
+            return;
+        writer.Limits(accounts.Limits);
+        writer.Rewinds(ring.Rewinds);
     }
 
     public static Ring Ring(this ref WireReader reader)
@@ -77,7 +79,10 @@ internal static class RingFields
         var strongEpochs = clusterVersion < ClusterVersion.V4 ? default : new StrongEpochs(reader.Epoch(), reader.Epoch());
         var accounts = clusterVersion < ClusterVersion.V4 ? AccountCatalogue.Empty : reader.Accounts();
         if (clusterVersion >= ClusterVersion.V5)
+        {
             accounts = accounts.With(reader.Limits());
+            strongEpochs = strongEpochs with { Rewinds = reader.Rewinds() };
+        }
         try
         {
             return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)
@@ -141,6 +146,27 @@ internal static class RingFields
             new RingChange.Replace(reader.Node(), reader.Member()) { Level = reader.Count(ClusterVersion.Most) },
         _ => throw new UnreachableException(),
     };
+
+    private static void Rewinds(this WireWriter writer, LogRewinds rewinds)
+    {
+        writer.Count(rewinds.Count);
+        if (rewinds.Count == 0)
+            return;
+        writer.List(rewinds.Groups, static (target, group) =>
+        {
+            target.Epoch(group.Epoch);
+            target.Flag(!group.OnlySurvivor.IsNone);
+            if (!group.OnlySurvivor.IsNone)
+                target.Node(group.OnlySurvivor);
+            target.List(group.Partitions, static (list, partition) => list.Partition(partition));
+        });
+    }
+
+    private static LogRewinds? Rewinds(this ref WireReader reader) => reader.Count(LogRewinds.MaxCount) is > 0 and var count
+        ? new LogRewinds(count, reader.List(PartitionId.MaxCount, 1, static (ref WireReader source) => new RewoundLogs(
+            source.Epoch(), source.Flag() ? source.Node() : NodeId.None,
+            source.List(PartitionId.MaxCount, 1, static (ref WireReader list) => list.Partition()))))
+        : null;
 
     private static ImmutableArray<NodeId> Owners(this ref WireReader reader, int count, ImmutableArray<RingMember> members)
     {

@@ -17,7 +17,7 @@ internal sealed class JournalRows(int level = ClusterVersion.Highest)
 {
     public static readonly JournalLayout Layout = new(Slices: 4, IndexesAll: true);
 
-    private readonly Ring _ring = LogWorld.RingOf([Rings.Node(1)], level);
+    private Ring _ring = LogWorld.RingOf([Rings.Node(1)], level);
     private readonly Dictionary<PartitionId, (MemoryLog Disk, LogAgenda Agenda)> _partitions = [];
     private ulong _requests;
 
@@ -65,6 +65,31 @@ internal sealed class JournalRows(int level = ClusterVersion.Highest)
             deliveries.ForEach(Apply);
             deliveries.ForEach(Confirm);
         }
+    }
+
+    /// <summary>Replaces the rows of each partition, and resumes it.</summary>
+    public void Rewind(Func<PartitionId, MemoryLog> survivorOf)
+    {
+        _ring = LogRewinds.Rewind(_ring, _ring.Next(), [.. _ring.Partitions]);
+        foreach (var partition in _ring.Partitions)
+        {
+            _partitions[partition] = (survivorOf(partition), default);
+            Run(partition, batch =>
+            {
+                batch.Agenda = batch.Agenda with { HasOutbox = batch.Outbox.Bytes > 0 };
+                LogResumption.Run(batch);
+                return 0;
+            });
+        }
+    }
+
+    /// <summary>Delivers the outboxes, and runs each scheduled sweep once. Returns whether there was one.</summary>
+    public bool Sweep()
+    {
+        DeliverAll();
+        var due = _partitions.Keys.Where(partition => _partitions[partition].Agenda.DueAt != 0).ToList();
+        due.ForEach(partition => Run(partition, batch => Core.Strong.StrongSweep.Instance.Run(batch, default)));
+        return due.Count > 0;
     }
 
     public List<IndexEntry> Index(Key index) =>

@@ -32,6 +32,13 @@ internal sealed class MemoryPartition : IRowReader
         }
     }
 
+    public MemoryPartition Copy()
+    {
+        var copy = new MemoryPartition { Agenda = Agenda };
+        foreach (var (key, value) in _values) (_, copy._values[key]) = (copy._keys.Add(key), value);
+        return copy;
+    }
+
     public void Apply(BatchContext batch)
     {
         if (batch.Rows.IsEmpty && batch.Agenda == Agenda) return;

@@ -27,6 +27,7 @@ internal sealed class MemoryTables : ITableSender
 
     private readonly MemoryPartition[] _partitions = [.. Ring.Partitions.Select(_ => new MemoryPartition())];
     private ulong _requests;
+    private Ring _ring = Ring;
 
     public static BucketRows Bucket { get; } = new(Ring.Buckets.Find(TableBucket.Name)!);
 
@@ -43,6 +44,8 @@ internal sealed class MemoryTables : ITableSender
 
     /// <summary>Runs before each call.</summary>
     public Action<TableCall>? BeforeCall { get; set; }
+
+    public List<string> Warnings { get; } = [];
 
     public int Calls { get; private set; }
 
@@ -148,6 +151,23 @@ internal sealed class MemoryTables : ITableSender
         }
     }
 
+    public MemoryPartition[] Copy() => Array.ConvertAll(_partitions, partition => partition.Copy());
+
+    /// <summary>Replaces the partitions for which the function returns earlier rows, and resumes all.</summary>
+    public void Rewind(Func<PartitionId, MemoryPartition?> survivorOf)
+    {
+        _ring = LogRewinds.Rewind(_ring, _ring.Next(), [.. Ring.Partitions]);
+        foreach (var partition in Ring.Partitions)
+        {
+            if (survivorOf(partition) is { } rows) _partitions[partition.Value] = rows.Copy();
+            InBatch(partition, batch =>
+            {
+                LogResumption.Run(batch);
+                return 0;
+            });
+        }
+    }
+
     public int CountRows(RowRange range) => _partitions.Sum(partition => partition.Scan(range).Count());
 
     public static PartitionId PartitionOf(ulong table, string partitionKey) =>
@@ -173,11 +193,12 @@ internal sealed class MemoryTables : ITableSender
     private T InBatch<T>(PartitionId partition, Func<BatchContext, T> function)
     {
         var rows = _partitions[partition.Value];
-        var view = new LogView(Ring, partition, new ReplicaTime(Now, Wall), 1, _ => true);
+        var view = new LogView(_ring, partition, new ReplicaTime(Now, Wall), 1, _ => true);
         var batch = new BatchContext(new RowDraft(rows), view, rows.Agenda, Options);
         var result = function(batch);
         batch.Flush();
         rows.Apply(batch);
+        Warnings.AddRange(batch.Warnings ?? []);
         return result;
     }
 }

@@ -16,10 +16,10 @@ public abstract class ApplicationScript
 
     private protected List<SimulatedMachine> Nodes => [.. Enumerable.Range(0, Cluster.Count).Select(Cluster.Machine)];
 
-    private protected void Run(Func<Application, Task> script)
+    private protected void Run(Func<Application, Task> script, int nodes = 3)
     {
         using var world = World = new World(new SimulationOptions());
-        ApplicationSimulation.Run(world, nodes: 3, cluster =>
+        ApplicationSimulation.Run(world, nodes, cluster =>
         {
             Cluster = cluster;
             return script(NewApplication());

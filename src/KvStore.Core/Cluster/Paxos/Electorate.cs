@@ -12,11 +12,13 @@ internal sealed class Electorate
 {
     private readonly ImmutableArray<NodeId> _old;
     private readonly ImmutableArray<NodeId> _new;
+    private readonly bool _isUnanimous;
 
-    private Electorate(ImmutableArray<NodeId> old, ImmutableArray<NodeId> next)
+    private Electorate(ImmutableArray<NodeId> old, ImmutableArray<NodeId> next, bool isUnanimous = false)
     {
         _old = old;
         _new = next;
+        _isUnanimous = isUnanimous;
         Voters = old == next ? old : [.. old.Union(next)];
     }
 
@@ -28,6 +30,9 @@ internal sealed class Electorate
     /// <summary>The primaries of a partition; fallbacks never vote.</summary>
     public static Electorate Of(PreferenceList list) => new(list.OldPrimaries, list.NewPrimaries);
 
+    /// <summary>Voters of which only all count as a majority. If there are none, nothing does.</summary>
+    public static Electorate OfAll(ImmutableArray<NodeId> voters) => new(voters, voters, isUnanimous: true);
+
     /// <summary>Whether these are a majority of each set.</summary>
     public bool IsMajority(IReadOnlySet<NodeId> nodes) => HasMajority(_old, nodes) && HasMajority(_new, nodes);
 
@@ -38,22 +43,24 @@ internal sealed class Electorate
     /// <summary>Whether a majority is impossible once these nodes have refused.</summary>
     public bool IsBlockedBy(IReadOnlySet<NodeId> refusing) => IsBlocked(_old, refusing) || IsBlocked(_new, refusing);
 
-    private static bool HasMajority(ImmutableArray<NodeId> set, IReadOnlySet<NodeId> nodes)
+    private int Needed(ImmutableArray<NodeId> set) => _isUnanimous ? Math.Max(set.Length, 1) : (set.Length / 2) + 1;
+
+    private bool HasMajority(ImmutableArray<NodeId> set, IReadOnlySet<NodeId> nodes)
     {
         var votes = 0;
         foreach (var node in set) votes += nodes.Contains(node) ? 1 : 0;
-        return votes >= set.Length / 2 + 1;
+        return votes >= Needed(set);
     }
 
-    private static bool HasMajority(ImmutableArray<NodeId> set, ImmutableArray<NodeId> nodes, ulong bits)
+    private bool HasMajority(ImmutableArray<NodeId> set, ImmutableArray<NodeId> nodes, ulong bits)
     {
         for (var i = 0; set != nodes && i < nodes.Length; i++)
         {
             if (!set.Contains(nodes[i])) bits &= ~(1UL << i);
         }
-        return BitOperations.PopCount(bits) >= set.Length / 2 + 1;
+        return BitOperations.PopCount(bits) >= Needed(set);
     }
 
-    private static bool IsBlocked(ImmutableArray<NodeId> set, IReadOnlySet<NodeId> refusing) =>
-        set.Length - set.Count(refusing.Contains) < set.Length / 2 + 1;
+    private bool IsBlocked(ImmutableArray<NodeId> set, IReadOnlySet<NodeId> refusing) =>
+        set.Length - set.Count(refusing.Contains) < Needed(set);
 }

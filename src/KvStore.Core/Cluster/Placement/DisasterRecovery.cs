@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Placement;
@@ -60,6 +61,28 @@ internal static class DisasterRecovery
             _ => MovePhase.Waiting,
         });
         return resumed.With(epoch, survivors, resumed.Owners, resumed.NextOwners, [.. phases]);
+    }
+
+    /// <summary>Like <see cref="Recover"/>, and rewinds all logs if that is possible.</summary>
+    public static Ring RecoverAtRisk(Ring ring, IReadOnlySet<NodeId> lost) =>
+        CanRewind(ring) ? LogRewinds.Rewind(ring, Recover(ring, lost), [.. ring.Partitions]) : Recover(ring, lost);
+
+    /// <summary>Whether there is strong data, and all of it is in logs.</summary>
+    public static bool CanRewind(Ring ring) => ring.LogsSince is not null && !ring.IsMigrating;
+
+    /// <summary>Tells an operator what a ring's rewind may cost. Empty unless this ring begins one.</summary>
+    public static IEnumerable<string> ConsequencesOfRewind(Ring ring)
+    {
+        if (ring.Rewinds.Epoch != ring.Epoch) yield break;
+        var logs = ring.Rewinds.Groups.Where(group => group.Epoch == ring.Epoch).Sum(group => group.Partitions.Length);
+        var strong = ring.Buckets.Definitions.Where(bucket => bucket.IsStrong).Select(bucket => bucket.Name).ToList();
+        yield return $"The strong data of {logs} partitions continues from its best surviving copy, or starts empty.";
+        if (strong.Remove(TableBucket.Name))
+            yield return "Tables may lack their latest writes, and parts of their latest transactions. "
+                + "Global indexes are rebuilt, and each stream is replaced by a new one.";
+        if (strong.Count > 0)
+            yield return $"The latest keys, locks and journal events may be missing in: {string.Join(", ", strong)}. "
+                + "Restart the applications that hold locks or run persistent actors.";
     }
 
     /// <summary>Whether the running cluster cannot remove these members: it has no majority, or its change cannot end.</summary>

@@ -74,8 +74,9 @@ internal static class InterruptedChange
     {
         if (!next.Members.Any(member => member.Stays) || next.Partitions.Any(partition => MovesToLostOnly(next, partition)))
             return new Attempt(RingRefusal.NoSurvivingPrimary, null);
-        if (LostMembers.BlocksStrongKeys(next))
+        if (LostMembers.WithRewinds(ring, next) is not { } rewound)
             return new Attempt(RingRefusal.StrongKeysLost, null);
+        next = rewound;
         var finished = next.With(
             next.Epoch, next.Members, next.Owners, next.NextOwners,
             [.. next.Phases.Select(phase => phase == MovePhase.None ? phase : MovePhase.Done)]);
@@ -93,6 +94,7 @@ internal static class InterruptedChange
     private sealed record Attempt(RingRefusal? Refusal, RingPlan? Plan)
     {
         /// <summary>Lower is better. Of two refusals, the one that dropping a bucket resolves comes first.</summary>
-        public int Rank => Plan is not null ? (Plan.IsAtRisk ? 1 : 0) : Refusal == RingRefusal.StrongKeysLost ? 2 : 3;
+        public int Rank =>
+            Plan is not null ? (Plan.Rewinds ? 2 : Plan.IsAtRisk ? 1 : 0) : Refusal == RingRefusal.StrongKeysLost ? 3 : 4;
     }
 }

@@ -19,15 +19,29 @@ internal static class LostMembers
     public static IEnumerable<NodeId> SurvivingPrimaries(this Ring ring, PartitionId partition) =>
         ring.PreferenceList(partition, ring.Replicas).WriteTargets.Where(node => !ring.IsLost(node));
 
-    /// <summary>
-    /// Whether the change cannot end, because strong keys would have to move without a majority of their primaries.
-    /// </summary>
-    public static bool BlocksStrongKeys(Ring ring) =>
-        ring.Buckets.HasStrong && ring.Partitions.Any(partition =>
-            !HasMajority(ring, [.. ring.NextPrimaries(partition)])
+    /// <summary>The partitions whose strong data would have to move without a majority of their primaries.</summary>
+    public static IEnumerable<PartitionId> LogsWithoutMajority(Ring ring) => !ring.Buckets.HasStrong
+        ? []
+        : ring.Partitions.Where(partition =>
+            !ring.HasMajority([.. ring.NextPrimaries(partition)])
             || (ring.PhaseOf(partition) is MovePhase.Waiting or MovePhase.WriteBothReadOld
-                && !HasMajority(ring, [.. ring.OldOrder(partition).Take(ring.Replicas)])));
+                && !ring.HasMajority([.. ring.OldOrder(partition).Take(ring.Replicas)])));
 
-    private static bool HasMajority(Ring ring, NodeId[] primaries) =>
-        primaries.Count(node => !ring.IsLost(node)) > primaries.Length / 2;
+    /// <summary>Whether the change cannot end, because such a log has not been rewound.</summary>
+    public static bool BlocksStrongKeys(Ring ring) =>
+        LogsWithoutMajority(ring).Any(partition => ring.Rewinds.Of(partition) is null);
+
+    /// <summary>Rewinds the logs without a majority in a planned ring. Returns null if the cluster cannot do that.</summary>
+    public static Ring? WithRewinds(Ring ring, Ring next)
+    {
+        if (LogsWithoutMajority(next).ToList() is not [_, ..] partitions) return next;
+        return ring.Level >= ClusterVersion.V5 && !ring.IsMigrating ? LogRewinds.Rewind(ring, next, partitions) : null;
+    }
+
+    public static bool HasMajority(this Ring ring, ReadOnlySpan<NodeId> primaries)
+    {
+        var left = 0;
+        foreach (var node in primaries) left += ring.IsLost(node) ? 0 : 1;
+        return left > primaries.Length / 2;
+    }
 }

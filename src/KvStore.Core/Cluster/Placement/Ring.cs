@@ -110,6 +110,8 @@ public sealed class Ring
 
     internal StrongEpochs StrongEpochs { get; init; }
 
+    internal LogRewinds Rewinds => StrongEpochs.Rewinds ?? LogRewinds.None;
+
     /// <summary>The accounts and revoked certificates, from cluster version 4. A client's copy of the ring has none.</summary>
     internal AccountCatalogue Accounts { get; init; } = AccountCatalogue.Empty;
 

@@ -25,5 +25,8 @@ internal sealed record RingPlan(
     public long Bytes => Moves.Sum(move => move.Bytes);
 
     /// <summary>Whether acknowledged writes may be lost: such a plan is committed only when the operator accepts that.</summary>
-    public bool IsAtRisk => Moves.Any(move => move.IsAtRisk);
+    public bool IsAtRisk => Rewinds || Moves.Any(move => move.IsAtRisk);
+
+    /// <summary>Whether it lets logs continue without a majority of their members.</summary>
+    public bool Rewinds => Next.Rewinds.Count > Base.Rewinds.Count;
 }

@@ -56,8 +56,8 @@ internal static class RingPlanner
         ImmutableArray<RingMember> members = [.. MembersAfter(ring, changes).OrderBy(member => member.Id)];
         if (!members.Any(member => member.Stays) || members.Length > Ring.MaxMembers)
             return RingRefusal.ImpossibleSize;
-        var next = WithMoves(ring.With(ring.Epoch.Next(), members, ring.Owners), PrimariesAfter(ring, changes, members));
-        if (LostMembers.BlocksStrongKeys(next))
+        var moving = WithMoves(ring.With(ring.Epoch.Next(), members, ring.Owners), PrimariesAfter(ring, changes, members));
+        if (LostMembers.WithRewinds(ring, moving) is not { } next)
             return RingRefusal.StrongKeysLost;
         var moves = MovesOf(next, partitionBytes);
         plan = new RingPlan(ring, [.. changes], next, moves, Warnings(next, moves));
@@ -190,6 +190,7 @@ internal static class RingPlanner
         var atRisk = moves.Where(move => move.IsAtRisk).DistinctBy(move => move.Partition).Count();
         if (atRisk > 0)
             warnings.Add($"{atRisk} partitions have lost so many copies that confirmed writes may be lost.");
+        warnings.AddRange(DisasterRecovery.ConsequencesOfRewind(ring));
         return warnings.DrainToImmutable();
     }
 

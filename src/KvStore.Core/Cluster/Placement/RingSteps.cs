@@ -51,6 +51,9 @@ internal static class RingSteps
         cancelled = null;
         if (ring.Phases.Any(phase => phase is MovePhase.WriteBothReadNew or MovePhase.Done))
             return RingRefusal.TooLateToCancel;
+        // The lost members of a rewound log must never vote again.
+        if (LostMembers.LogsWithoutMajority(ring).Any(partition => ring.Rewinds.Of(partition) is not null))
+            return RingRefusal.TooLateToCancel;
         var members = ring.Members
             .Where(
                 member => member.Status is RingMemberStatus.Valid or RingMemberStatus.Leaving || ring.Owners.Contains(member.Id))
@@ -87,7 +90,8 @@ internal static class RingSteps
                 "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.");
         var isFirstStrong = ring.Level >= ClusterVersion.V4 && buckets.HasStrong && !ring.Buckets.HasStrong;
         next = ring.Next(
-            buckets: buckets, strongEpochs: isFirstStrong ? ring.StrongEpochs with { FirstBucket = ring.Epoch.Next() } : null);
+            buckets: buckets,
+            strongEpochs: isFirstStrong ? ring.StrongEpochs with { FirstBucket = ring.Epoch.Next(), Rewinds = null } : null);
         return null;
     }
 

@@ -5,4 +5,8 @@ namespace KvStore.Core.Placement;
 /// <summary>The ring's record of how strong keys are stored, from cluster version 4. Either epoch may be none.</summary>
 /// <param name="FirstBucket">The last epoch in which a strong bucket was created in a cluster that had none.</param>
 /// <param name="Migration">While registers are being migrated, the epoch in which they were frozen.</param>
-internal readonly record struct StrongEpochs(RingEpoch FirstBucket, RingEpoch Migration);
+internal readonly record struct StrongEpochs(RingEpoch FirstBucket, RingEpoch Migration)
+{
+    /// <summary>Null if no log has been rewound since <see cref="FirstBucket"/>.</summary>
+    public LogRewinds? Rewinds { get; init; }
+}

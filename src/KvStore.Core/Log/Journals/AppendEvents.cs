@@ -73,6 +73,11 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
         private readonly IndexUpdates _updates = new(JournalKeys.SliceNumberOf(slice)!.Value, indexesAll);
         private readonly bool _isOutboxFull = batch.Agenda.HasOutbox && batch.Outbox.IsFull;
         private readonly JournalTotals _totals = new(batch, bucket);
+        private readonly JournalReindex? _reindex = JournalReindex.Of(batch, bucket);
+
+        /// <summary>Chunks and generations continue above it. It is scaled down, because they have 48 bits.</summary>
+        private readonly long _floor = batch.RewindFloor / 16;
+
         private long? _chunk;
         private int _entries;
 
@@ -93,12 +98,15 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
                 return (AppendOutcome.Done, head.Highest);
             }
             if (exists && !isOwner) return (AppendOutcome.Fenced, head.Highest);
+            // An actor that recovered before a rewind may know events that are lost.
+            if (exists && head.Generation < _floor) return (AppendOutcome.Fenced, head.Highest);
             if (write.First <= head.Highest) return (AppendOutcome.Conflict, head.Highest);
             if (_isOutboxFull) return (AppendOutcome.IndexBehind, head.Highest);
             if (!exists)
             {
                 head = head with { FirstChunk = NextEntry(), Generation = GenerationAfter(head) };
-                _updates.Add(JournalKeys.PersistenceIds, head.FirstChunk, new IndexEntry(write.Id, SequenceNr: 0, Bytes: 0));
+                if (_reindex?.WillReach(key) != true)
+                    _updates.Add(JournalKeys.PersistenceIds, head.FirstChunk, new IndexEntry(write.Id, SequenceNr: 0, Bytes: 0));
             }
             foreach (var appended in write.Events) Store(write.Id, appended);
             batch.Rows.Put(key, (head with { Highest = write.Last, LastWrite = write.WriteId }).Encode());
@@ -112,14 +120,16 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
             return _updates.Send(batch, bucket, removes: false);
         }
 
-        private long GenerationAfter(JournalHead head) => batch.Ring.Level >= ClusterVersion.V5 ? head.Generation + 1 : 0;
+        private long GenerationAfter(JournalHead head) =>
+            batch.Ring.Level >= ClusterVersion.V5 ? Math.Max(head.Generation, _floor) + 1 : 0;
 
         private void Store(Key id, JournalEvent appended)
         {
             var chunk = NextEntry();
             var value = appended.Encode(chunk);
-            _totals.Add(bucket.Sorted(slice, JournalKeys.Event(id, appended.SequenceNr)), value);
-            _updates.AddEvent(chunk, id, appended, value.Length);
+            var key = bucket.Sorted(slice, JournalKeys.Event(id, appended.SequenceNr));
+            _totals.Add(key, value);
+            if (_reindex?.WillReach(key) != true) _updates.AddEvent(chunk, id, appended, value.Length);
         }
 
         /// <summary>Returns the number of the chunk that takes the next entry.</summary>
@@ -127,7 +137,7 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
         {
             _chunk ??= JournalKeys.ReadCounter(
                 batch.Rows.TryGet(bucket.Sorted(slice, JournalKeys.Counter), out var counter) ? counter : default);
-            if (_entries++ % IndexChunk.MaxEvents == 0) _chunk++;
+            if (_entries++ % IndexChunk.MaxEvents == 0) _chunk = Math.Max(_chunk.Value, _floor) + 1;
             return _chunk.Value;
         }
     }

@@ -1,6 +1,6 @@
 using KvStore.Core.Binary;
+using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Rows;
 
 namespace KvStore.Core.Journals;
 
@@ -14,6 +14,12 @@ namespace KvStore.Core.Journals;
 /// <param name="Floor">The slice's <see cref="JournalKeys.OffsetFloor"/>.</param>
 internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chunks, bool Removes, long Floor) : DeferredChange
 {
+    /// <summary>Whether the index may have some of the entries, or others of their chunks. It adds only the rest.</summary>
+    public bool MayRepeat { get; init; }
+
+    /// <summary>The index may have lost earlier entries, which these must not overtake.</summary>
+    public override bool IsSentAgainAfterRewind => !Removes;
+
     public static IndexChange Read(ref FieldReader reader, bool removes)
     {
         var (prefix, floor, chunks) = (reader.Bytes().ToArray(), reader.Count(long.MaxValue), new IndexChunk[reader.Items()]);
@@ -26,43 +32,68 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
         var rows = batch.Rows;
         if (Removes)
         {
-            foreach (var chunk in Chunks) Remove(rows, chunk);
+            foreach (var chunk in Chunks) Remove(batch, chunk);
             return;
         }
         var counterKey = KeyOf(JournalKeys.Counter);
         var offset = Math.Max(Floor, JournalKeys.ReadCounter(rows.TryGet(counterKey, out var counter) ? counter : default));
+        offset = Math.Max(offset, batch.RewindFloor);
         foreach (var chunk in Chunks)
         {
-            var placed = chunk with { Entries = chunk.Entries.ConvertAll(entry => entry with { Offset = ++offset }) };
+            var offsetKey = KeyOf(JournalKeys.ChunkOffset(chunk.Slice, chunk.Number));
+            var earlier = MayRepeat && rows.TryGet(offsetKey, out var stored) ? stored : default;
+            var entries = earlier.IsEmpty ? chunk.Entries : Missing(batch, chunk, earlier);
+            if (entries.Count == 0) continue;
+            var placed = chunk with { Entries = entries.ConvertAll(entry => entry with { Offset = ++offset }) };
             rows.Put(KeyOf(JournalKeys.Chunk(offset)), placed.Encode(offset));
-            rows.Put(KeyOf(JournalKeys.ChunkOffset(chunk.Slice, chunk.Number)), JournalKeys.EncodeCounter(offset));
+            var place = JournalKeys.EncodeCounter(offset);
+            rows.Put(offsetKey, earlier.IsEmpty ? place : (byte[])[.. earlier.Span, .. place]);
         }
         rows.Put(counterKey, JournalKeys.EncodeCounter(offset));
     }
 
     protected override void Write(FieldBuffer fields)
     {
-        fields.Count((int)(Removes ? Kind.UnindexEvents : Kind.IndexEvents));
+        fields.Count((int)(Removes ? Kind.UnindexEvents : MayRepeat ? Kind.ReindexEvents : Kind.IndexEvents));
         fields.Bytes(Prefix);
         fields.Count(Floor);
         fields.Count(Chunks.Count);
         foreach (var chunk in Chunks) chunk.Write(fields, lastOffset: 0);
     }
 
-    private void Remove(RowDraft rows, IndexChunk removed)
+    private static (Key, long) EventOf(IndexEntry entry) => (entry.Id, entry.SequenceNr);
+
+    private List<IndexEntry> Missing(BatchContext batch, IndexChunk chunk, ReadOnlyMemory<byte> offsets) =>
+        [.. chunk.Entries.ExceptBy(PiecesAt(batch, offsets).SelectMany(piece => piece.Chunk.Entries).Select(EventOf), EventOf)];
+
+    private void Remove(BatchContext batch, IndexChunk removed)
     {
-        var offsetKey = KeyOf(JournalKeys.ChunkOffset(removed.Slice, removed.Number));
-        if (!rows.TryGet(offsetKey, out var stored)) return;
-        var lastOffset = JournalKeys.ReadCounter(stored);
-        var chunkKey = KeyOf(JournalKeys.Chunk(lastOffset));
-        var chunk = IndexChunk.Decode(rows.TryGet(chunkKey, out var value) ? value : default, lastOffset);
-        var events = removed.Entries.Select(entry => (entry.Id, entry.SequenceNr)).ToHashSet();
-        chunk.Entries.RemoveAll(entry => events.Contains((entry.Id, entry.SequenceNr)));
-        if (chunk.Entries.Count > 0) rows.Put(chunkKey, chunk.Encode(lastOffset));
-        else
+        var (rows, offsetKey) = (batch.Rows, KeyOf(JournalKeys.ChunkOffset(removed.Slice, removed.Number)));
+        if (!rows.TryGet(offsetKey, out var offsets)) return;
+        var (events, left) = (removed.Entries.Select(EventOf).ToHashSet(), new List<byte>());
+        foreach (var (lastOffset, chunk) in PiecesAt(batch, offsets))
         {
-            rows.Delete(chunkKey);
-            rows.Delete(offsetKey);
+            var isChanged = chunk.Entries.RemoveAll(entry => events.Contains(EventOf(entry))) > 0;
+            if (chunk.Entries.Count == 0) rows.Delete(KeyOf(JournalKeys.Chunk(lastOffset)));
+            else
+            {
+                left.AddRange(JournalKeys.EncodeCounter(lastOffset));
+                if (isChanged) rows.Put(KeyOf(JournalKeys.Chunk(lastOffset)), chunk.Encode(lastOffset));
+            }
+        }
+        if (left.Count == 0) rows.Delete(offsetKey);
+        else if (left.Count < offsets.Length) rows.Put(offsetKey, left.ToArray());
+    }
+
+    /// <summary>Reads the rows of a chunk. It has several only if its events were sent again.</summary>
+    private IEnumerable<(long LastOffset, IndexChunk Chunk)> PiecesAt(BatchContext batch, ReadOnlyMemory<byte> offsets)
+    {
+        for (var at = 0; at < offsets.Length; at += sizeof(long))
+        {
+            var lastOffset = JournalKeys.ReadCounter(offsets.Slice(at, sizeof(long)));
+            var row = batch.Rows.TryGet(KeyOf(JournalKeys.Chunk(lastOffset)), out var value) ? value : default;
+            batch.BytesRead += row.Length;
+            yield return (lastOffset, IndexChunk.Decode(row, lastOffset));
         }
     }
 

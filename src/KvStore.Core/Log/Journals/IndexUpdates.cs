@@ -5,7 +5,7 @@ using KvStore.Core.Rows;
 namespace KvStore.Core.Journals;
 
 /// <summary>Collects the entries of one slice's events for each index that lists them. Not thread-safe.</summary>
-internal sealed class IndexUpdates(int slice, bool indexesAll)
+internal sealed class IndexUpdates(int slice, bool indexesAll, bool mayRepeat = false)
 {
     private readonly OrderedDictionary<Key, List<IndexChunk>> _indexes = [];
 
@@ -25,7 +25,7 @@ internal sealed class IndexUpdates(int slice, bool indexesAll)
         else if (indexesAll) Add(JournalKeys.AllEvents, chunk, entry);
     }
 
-    /// <summary>The entries of one chunk must be added consecutively.</summary>
+    /// <summary>The entries of one chunk must be added consecutively, unless they may repeat.</summary>
     public void Add(Key index, long chunk, IndexEntry entry)
     {
         if (!_indexes.TryGetValue(index, out var chunks)) _indexes[index] = chunks = [];
@@ -44,7 +44,7 @@ internal sealed class IndexUpdates(int slice, bool indexesAll)
         var floor = _indexes.Count > 0 && batch.Rows.TryGet(floorKey, out var stored) ? JournalKeys.ReadCounter(stored) : 0;
         foreach (var (index, chunks) in _indexes)
         {
-            var change = new IndexChange(bucket.Sorted(index, []), chunks, removes, floor);
+            var change = new IndexChange(bucket.Sorted(index, []), chunks, removes, floor) { MayRepeat = mayRepeat };
             var destination = batch.Ring.PartitionOf(bucket.Bucket.TokenOf(index));
             if (destination == batch.Partition) change.Apply(batch);
             else marks.Add(batch.Outbox.Add(destination, change));

@@ -15,6 +15,7 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
     private Outbox? _outbox;
     private ulong _randomCount;
     private long _charged;
+    private long? _rewindFloor;
 
     /// <summary>The rows. The records of <see cref="Keys"/> are written to them by <see cref="Flush"/>.</summary>
     public RowDraft Rows => rows;
@@ -54,6 +55,23 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
 
     /// <summary>The earliest time for work that is not urgent.</summary>
     public long NextRegularSweep => Time.WallMilliseconds + (long)options.SweepInterval.TotalMilliseconds;
+
+    /// <summary>
+    /// The time at which the log resumed after the last rewind, in microseconds since 1970; 0 if there was none. No counter grows
+    /// that fast, so numbers above it were never given out by a lost batch.
+    /// </summary>
+    public long RewindFloor
+    {
+        get => _rewindFloor ??= Ring.Rewinds.Count > 0 && rows.TryGet(RowKeys.RewindFloor, out var stored)
+            ? (long)RowKeys.ReadNumber(stored.ToArray(), 0)
+            : 0;
+        set => _rewindFloor = value;
+    }
+
+    /// <summary>What the leader logs for the operator once the batch is chosen; null if there is nothing.</summary>
+    public List<string>? Warnings { get; private set; }
+
+    public void Warn(string message) => (Warnings ??= []).Add(message);
 
     public ulong NextRandom() => Mix64.Fold(_seed, ++_randomCount);
 

@@ -33,6 +33,7 @@ internal sealed class BatchEvaluation
             MayRunLong |= calls[i].Function.MayRunLong;
         }
         (_unstored, _state, RowsVersion) = (member.UnstoredRows(), member.State, member.RowsVersion);
+        Scans |= LogResumption.IsDue(view.Ring, _state.Agenda);
         (_view, Seal, _options) = (view, seal, options);
     }
 
@@ -62,6 +63,9 @@ internal sealed class BatchEvaluation
     /// <summary>The results of the first calls. The other calls did not fit into the batch.</summary>
     public List<LogResult> Results { get; }
 
+    /// <inheritdoc cref="BatchContext.Warnings"/>
+    public List<string>? Warnings { get; private set; }
+
     /// <summary>The batch to propose; null if nothing has changed.</summary>
     public LogBatch? Batch { get; private set; }
 
@@ -84,6 +88,7 @@ internal sealed class BatchEvaluation
         Results.Clear();
         Batch = null;
         var context = new BatchContext(new RowDraft(rows), _view, _state.Agenda, _options) { ClosesSlot = NeedsBatch };
+        if (!IsReadOnly && LogResumption.IsDue(_view.Ring, _state.Agenda)) LogResumption.Run(context);
         foreach (var (function, identity) in _calls.AsSpan(0, maxCalls))
         {
             Results.Add(function.Evaluation == Evaluation.InBatch ? function.Run(context, identity) : DetachedRead.Admitted);
@@ -92,6 +97,7 @@ internal sealed class BatchEvaluation
             if (context.Bytes >= _options.BatchBytes || context.HasReadEnough) break;
         }
         context.Flush();
+        Warnings = context.Warnings;
         if (IsReadOnly)
         {
             if (context.Rows.IsEmpty && !context.ClosesSlot) return;

@@ -14,6 +14,8 @@ internal abstract record DeferredChange
         IndexEvents = 1,
         UnindexEvents = 2,
         Extension = 3,
+        ReindexEvents = 4,
+        ReindexLayout = 5,
     }
 
     /// <inheritdoc cref="IRowFunction.MayStoreValue"/>
@@ -21,6 +23,9 @@ internal abstract record DeferredChange
 
     /// <inheritdoc cref="IRowFunction.Scans"/>
     public virtual bool Scans => false;
+
+    /// <summary>Whether an entry from before a rewind is dropped, because its source sends the change again.</summary>
+    public virtual bool IsSentAgainAfterRewind => false;
 
     /// <summary>Returns null if the bytes are malformed.</summary>
     public static DeferredChange? Decode(ReadOnlyMemory<byte> bytes, ILogExtension? extension)
@@ -32,6 +37,8 @@ internal abstract record DeferredChange
             Kind.IndexEvents => IndexChange.Read(ref reader, removes: false),
             Kind.UnindexEvents => IndexChange.Read(ref reader, removes: true),
             Kind.Extension => extension?.ReadChange(ref reader),
+            Kind.ReindexEvents => IndexChange.Read(ref reader, removes: false) with { MayRepeat = true },
+            Kind.ReindexLayout => ReindexLayout.Read(ref reader),
             _ => null,
         };
         return reader.IsDone ? change : null;

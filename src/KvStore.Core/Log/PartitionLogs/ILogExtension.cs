@@ -19,6 +19,9 @@ internal interface ILogExtension
     /// <summary>Does a limited part of the work that is due, and schedules the rest. It is part of every sweep.</summary>
     void Sweep(BatchContext batch);
 
+    /// <summary>Begins the repairs that follow a rewind. It is part of the <see cref="LogResumption"/>.</summary>
+    void Resume(BatchContext batch);
+
     /// <summary>Enumerates the rows of a bucket that hold totals.</summary>
     IEnumerable<(byte[] Key, RowCounts Counts)> Totals(IRowReader rows, BucketRows bucket);
 

@@ -36,7 +36,8 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
     }
 
     /// <summary>Whether this member knows that the new primaries have every batch, and will get every later one.</summary>
-    public bool IsSealed(RingEpoch epoch, in LogView view) => member.State.IsEmpty
+    public bool IsSealed(RingEpoch epoch, in LogView view) =>
+        (member.State.IsEmpty && !LogQuorums.IsRewinding(view, member.State))
         || (member.State.Agenda.Epoch >= epoch && member.State.Agenda.Seal == LogQuorums.SealOf(view.List));
 
     public void OnReply(LogCall call, LogResult result)
@@ -55,8 +56,9 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
         NextTick = null;
         leader.ShouldSeal = ShouldSeal(view);
         var state = member.State;
-        if (_call is not null || state.IsEmpty || !state.IsComplete) return;
-        var dueIn = TimeToSweep(view);
+        var mustResume = LogResumption.IsDue(view.Ring, state.Agenda);
+        if (_call is not null || (state.IsEmpty && !mustResume) || !state.IsComplete) return;
+        var dueIn = mustResume ? TimeSpan.Zero : TimeToSweep(view);
         var isSweepDue = dueIn <= TimeSpan.Zero;
         if (!isSweepDue && !leader.ShouldSeal && (leader.IsActive || (state.Accepted.IsNone && !state.Agenda.HasOutbox)))
         {

@@ -12,6 +12,9 @@ internal abstract record LogEffect
 
     public sealed record Send(NodeId To, LogMessage Message) : LogEffect;
 
+    /// <summary>Log what a chosen batch has found after a rewind.</summary>
+    public sealed record Warn(IReadOnlyList<string> Messages) : LogEffect;
+
     /// <summary>
     /// Writes the changes and the state atomically, after all earlier stores, and then calls <see cref="PartitionLog.OnStored"/>.
     /// </summary>

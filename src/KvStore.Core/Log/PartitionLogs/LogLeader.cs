@@ -205,7 +205,7 @@ internal sealed class LogLeader(
         (_ballot, _preparedAt) = (ballots.Next(view.Ring.Epoch, seen), view.Now);
         (_inheritedSlot, _proposedSlot) = (0, 0);
         Invariant.Check(_promises.Count == 0, "promises count only for their own ballot");
-        Begin(Stage.Preparing, new LogMessage.Prepare(_ballot), LogQuorums.ToPrepare(view), bytes: 0, view);
+        Begin(Stage.Preparing, new LogMessage.Prepare(_ballot), LogQuorums.ToPrepare(view, member.State), bytes: 0, view);
     }
 
     /// <summary>
@@ -216,7 +216,7 @@ internal sealed class LogLeader(
     {
         var applied = member.State.Applied.Slot;
         var voters = _promises.Keys.Where(node => _promises[node].Applied.Slot <= applied).ToHashSet();
-        if (!member.State.IsComplete || !LogQuorums.ToPrepare(view).IsMajority(voters)) return;
+        if (!member.State.IsComplete || !LogQuorums.ToPrepare(view, member.State).IsMajority(voters)) return;
         if (voters.Count < _promises.Count && catchUp.IsBehind && !catchUp.IsOverdue(view.Now)) return;
         _inheritedSlot = voters.Max(node => _promises[node].Applied.Slot + (_promises[node].OpenBallot.IsNone ? 0u : 1u));
         var open = _promises.Values.Where(promise => promise.Applied.Slot == applied).MaxBy(promise => promise.OpenBallot)?.Open;
@@ -289,6 +289,7 @@ internal sealed class LogLeader(
         if (_evaluation is not null)
         {
             (_backoff, _retryAt) = (TimeSpan.Zero, TimeSpan.Zero);
+            if (_evaluation.Warnings is { } warnings) output.Effects.Add(new LogEffect.Warn(warnings));
             outbox.OnBatch(_evaluation, now);
             held.OnBatch(_evaluation.Batch, Calls, now);
         }

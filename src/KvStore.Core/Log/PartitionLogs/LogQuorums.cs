@@ -1,4 +1,5 @@
 using KvStore.Core.Causality;
+using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 
@@ -20,13 +21,27 @@ internal static class LogQuorums
 
     /// <summary>Returns the voters of phase 1. Every batch is on a majority of the primaries that serve reads.</summary>
     public static Electorate ToPrepare(in LogView view) =>
-        IsSecondPhase(view) ? Electorate.Of(view.List) : Electorate.Of(view.List.OldPrimaries);
+        Surviving(view, IsSecondPhase(view) ? Electorate.Of(view.List) : Electorate.Of(view.List.OldPrimaries));
+
+    /// <summary>Until a rewound log has a new batch, any survivor may be the only one that has the last ones.</summary>
+    public static Electorate ToPrepare(in LogView view, LogState state) => IsRewinding(view, state)
+        ? Electorate.OfAll(view.List.AllPrimaries.RemoveAll(view.Ring.IsLost))
+        : ToPrepare(view);
+
+    /// <summary>Whether the log was rewound after the last batch that a member has applied.</summary>
+    public static bool IsRewinding(in LogView view, LogState state) =>
+        view.Ring.Rewinds.Of(view.Partition) is { } rewound && state.Agenda.Epoch < rewound.Epoch;
+
+    /// <summary>Whether a node is a lost member whose batches a rewind has given up. It may still be running.</summary>
+    public static bool Excludes(in LogView view, NodeId node) =>
+        view.Ring.Rewinds.Of(view.Partition) is not null && view.Ring.IsLost(node)
+        && (LacksMajority(view) || !view.List.IsPrimary(node));
 
     /// <summary>Returns the voters on the slot after the applied ones, for a batch with this seal or for a read.</summary>
     public static Electorate ToAccept(in LogView view, LogState state, ulong seal = 0) =>
         IsSealed(view, state) || (seal != 0 && seal == SealOf(view.List))
-            ? Electorate.Of(view.List)
-            : Electorate.Of(view.List.OldPrimaries);
+            ? Surviving(view, Electorate.Of(view.List))
+            : Surviving(view, Electorate.Of(view.List.OldPrimaries));
 
     /// <summary>
     /// Whether the next batch needs both majorities. Old primaries that have no log let the move proceed without a seal, so a log
@@ -35,6 +50,15 @@ internal static class LogQuorums
     /// </summary>
     public static bool IsSealed(in LogView view, LogState state) =>
         view.List.IsMoving && (IsSecondPhase(view) || state.Applied.Slot < 2 || state.Agenda.Seal == SealOf(view.List));
+
+    /// <summary>While a rewound log has no majority, all its surviving voters take the place of one.</summary>
+    private static Electorate Surviving(in LogView view, Electorate usual) =>
+        view.Ring.Rewinds.Of(view.Partition) is not null && LacksMajority(view)
+            ? Electorate.OfAll(usual.Voters.RemoveAll(view.Ring.IsLost))
+            : usual;
+
+    private static bool LacksMajority(in LogView view) =>
+        !view.Ring.HasMajority(view.List.OldPrimaries.AsSpan()) || !view.Ring.HasMajority(view.List.NewPrimaries.AsSpan());
 
     private static bool IsSecondPhase(in LogView view) => view.Ring.PhaseOf(view.Partition) == MovePhase.WriteBothReadNew;
 }

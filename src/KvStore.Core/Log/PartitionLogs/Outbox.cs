@@ -8,6 +8,8 @@ namespace KvStore.Core.PartitionLogs;
 /// The one way from a partition to another. An entry is a change for its destination, and is written in the same batch as the
 /// change that causes it. It stays until the destination has applied it. The entries of a destination are numbered consecutively,
 /// so that no operation needs a scan. Owned by a <see cref="BatchContext"/>.
+/// <para>A destination may have applied entries that a rewind has lost, so each rewind begins a new range of numbers. Where a
+/// queue continues in a later range, a <em>jump</em> takes the place of the next entry.</para>
 /// </summary>
 internal sealed class Outbox
 {
@@ -16,6 +18,10 @@ internal sealed class Outbox
 
     private const int DeliveryBytes = 256 << 10;
     private const int MaxRemovals = 4096;
+    private const int RangeBits = 48;
+
+    /// <summary>The first byte of a jump, with which no change begins. The next number follows.</summary>
+    private const byte Jump = 0xFF;
 
     private readonly BatchContext _batch;
     private readonly SortedList<PartitionId, (ulong First, ulong Last)> _queues = [];
@@ -51,15 +57,23 @@ internal sealed class Outbox
         }
     }
 
+    /// <summary>Returns the number of rewinds that preceded an entry.</summary>
+    public static int RewindsBefore(ulong sequence) => (int)(sequence >> RangeBits);
+
     /// <summary>Whether an entry is still stored. If not, its destination has applied it.</summary>
     public bool Holds(OutboxMark mark) => _queues.TryGetValue(mark.Destination, out var queue) && queue.First <= mark.Sequence;
 
     public OutboxMark Add(PartitionId destination, DeferredChange change)
     {
-        _sequence++;
+        _sequence = Math.Max(_sequence, (ulong)_batch.Ring.Rewinds.Count << RangeBits) + 1;
         var (first, last) = _queues.TryGetValue(destination, out var queue)
             ? (queue.First, queue.Last + 1)
             : (_sequence, _sequence);
+        if (RewindsBefore(last) < RewindsBefore(_sequence))
+        {
+            _batch.Rows.Put(RowKeys.OutboxEntry(destination, last), (byte[])[Jump, .. RowKeys.BigEndian(_sequence)]);
+            last = _sequence;
+        }
         var entry = change.Encode();
         _batch.Rows.Put(RowKeys.OutboxEntry(destination, last), entry);
         (_queues[destination], _bytes, _isChanged) = ((first, last), _bytes + entry.Length, true);
@@ -75,7 +89,9 @@ internal sealed class Outbox
             var (next, end) = (first, Math.Min(last, delivered.GetValueOrDefault(destination)));
             for (; next <= end && left > 0 && !_batch.HasReadEnough; next++, left--)
             {
-                _bytes -= Read(destination, next).Length;
+                var place = next;
+                _bytes -= Read(destination, ref next).Length;
+                if (place != next) _batch.Rows.Delete(RowKeys.OutboxEntry(destination, place));
                 _batch.Rows.Delete(RowKeys.OutboxEntry(destination, next));
                 _isChanged = true;
             }
@@ -90,7 +106,8 @@ internal sealed class Outbox
         var (entries, bytes, (first, last)) = (new List<OutboxEntry>(), 0L, _queues[destination]);
         for (var next = Math.Max(first, after + 1); next <= last && bytes < DeliveryBytes; next++)
         {
-            entries.Add(new OutboxEntry(next, Read(destination, next)));
+            var change = Read(destination, ref next);
+            entries.Add(new OutboxEntry(next, change));
             bytes += entries[^1].Change.Length + sizeof(ulong);
         }
         return new OutboxDelivery(_batch.Ring.LogsSince!.Value, _batch.Partition, destination, entries);
@@ -113,12 +130,15 @@ internal sealed class Outbox
         (_batch.Agenda, _isChanged) = (_batch.Agenda with { HasOutbox = _queues.Count > 0 }, false);
     }
 
-    private ReadOnlyMemory<byte> Read(PartitionId destination, ulong sequence)
+    /// <summary>Follows a jump, and then changes the number to that of the entry.</summary>
+    private ReadOnlyMemory<byte> Read(PartitionId destination, ref ulong sequence)
     {
         if (!_batch.Rows.TryGet(RowKeys.OutboxEntry(destination, sequence), out var entry))
             throw new RowsUnavailableException(RowsProblem.Damaged);
         _batch.BytesRead += entry.Length;
-        return entry;
+        if (entry.Span is not [Jump, ..]) return entry;
+        sequence = RowKeys.ReadNumber(entry.ToArray(), 1);
+        return Read(destination, ref sequence);
     }
 }
 

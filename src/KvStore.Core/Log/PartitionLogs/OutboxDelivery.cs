@@ -43,6 +43,9 @@ internal sealed record OutboxDelivery(
     public override LogResult Run(BatchContext batch, in CallIdentity call)
     {
         if (batch.Ring.LogsSince != Since || batch.Partition != Destination) return LogResult.NotDone(CommandFailure.StaleRing);
+        var rewinds = batch.Ring.Rewinds.Count;
+        if (Entries is [.., var last] && Outbox.RewindsBefore(last.Sequence) > rewinds)
+            return LogResult.NotDone(CommandFailure.StaleRing);
         var markKey = RowKeys.DeliveryMark(Source);
         var mark = batch.Rows.TryGet(markKey, out var stored) ? RowKeys.ReadNumber(stored.ToArray(), 0) : 0;
         var changes = Entries.Where(entry => entry.Sequence > mark)
@@ -51,7 +54,7 @@ internal sealed record OutboxDelivery(
         var left = changes.Count;
         foreach (var change in changes)
         {
-            change.Apply(batch);
+            if (!change.IsSentAgainAfterRewind || Outbox.RewindsBefore(Entries[^left].Sequence) == rewinds) change.Apply(batch);
             if (--left > 0 && (batch.Bytes >= batch.Options.BatchBytes || batch.HasReadEnough)) break;
         }
         if (changes.Count > 0) batch.Rows.Put(markKey, RowKeys.BigEndian(Entries[^(left + 1)].Sequence));

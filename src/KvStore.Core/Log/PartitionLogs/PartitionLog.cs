@@ -99,6 +99,7 @@ internal sealed class PartitionLog
     public void OnMessage(NodeId from, LogMessage message, in LogView view)
     {
         if (_standings.IsForeign(from) && message is not LogMessage.Standing) return;
+        if (LogQuorums.Excludes(view, from)) return;
         // Confirming a leader changes nothing here, and neither does a confirmation after the majority's.
         if (message is LogMessage.Confirm confirm) OnConfirm(from, confirm, view);
         else if (message is not LogMessage.Confirmed || _leader.IsConfirming)

@@ -29,7 +29,14 @@ internal sealed class VoteRecovery(LogMember member, Standings standings, LogOut
     public void Advance(in LogView view)
     {
         if (member.State.Abstains && member.State.AbstainsSince < view.Ring.Epoch) Recover(view);
+        else if (member.State is { Abstains: false, IsComplete: false } && LogQuorums.IsRewinding(view, member.State)
+            && SurvivedAloneAt(view) is not null)
+            member.Salvage();
     }
+
+    /// <summary>The epoch of a rewind that only this member survived, or null. The other members began without rows.</summary>
+    private RingEpoch? SurvivedAloneAt(in LogView view) =>
+        view.Ring.Rewinds.Of(view.Partition) is { } rewound && rewound.OnlySurvivor == output.Self ? rewound.Epoch : null;
 
     /// <summary>Every chosen batch is on a majority of the primaries that serve reads.</summary>
     private void Recover(in LogView view)
@@ -43,10 +50,10 @@ internal sealed class VoteRecovery(LogMember member, Standings standings, LogOut
         }
         var voters = heard.Keys.Where(node => !heard[node].State.Abstains).ToHashSet();
         var isSafe = Electorate.Of(view.List.Primaries).IsBlockedBy(voters);
-        var isForced = _acceptsRisk && hasHeardAll;
+        var isForced = (_acceptsRisk || member.State.AbstainsSince < SurvivedAloneAt(view)) && hasHeardAll;
         if (!isSafe && !isForced) return;
         if (heard.Values.Any(other => other.State.Applied.Slot > member.State.Applied.Slot)) return;
-        if (isSafe && member.State.Applied.Slot == 0) member.Clear();
+        if (isSafe && member.State.Applied.Slot == 0 && SurvivedAloneAt(view) is null) member.Clear();
         else if (!member.State.IsComplete && isForced && HasBestRows(heard)) member.Salvage();
         if (!member.State.IsComplete) return;
         var open = heard.Values.Where(other => other.State.Applied.Slot == member.State.Applied.Slot)

@@ -21,6 +21,12 @@ internal static class RowKeys
     /// <summary>The size of the outbox, and the numbers of its entries.</summary>
     public static readonly byte[] OutboxTotals = [PartitionSpace, 0x02];
 
+    /// <summary>The number above which versions and offsets continue after a rewind.</summary>
+    public static readonly byte[] RewindFloor = [PartitionSpace, 0x04];
+
+    /// <summary>The progress of the journals that send their events to their indexes again.</summary>
+    public static readonly RowRange Reindexes = RowRange.WithPrefix([PartitionSpace, 0x05]);
+
     public static readonly RowRange Outbox = RowRange.WithPrefix([OutboxSpace]);
 
     public static readonly RowRange Replies = RowRange.WithPrefix([ReplySpace]);

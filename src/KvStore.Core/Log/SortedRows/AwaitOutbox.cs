@@ -1,5 +1,7 @@
 using KvStore.Core.Binary;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
 
@@ -16,6 +18,7 @@ internal sealed record AwaitOutbox(BucketKey PartitionKey, Key Destination) : So
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
+        if (JournalReindex.Of(batch, bucket) is not null) return LogResult.NotDone(CommandFailure.Contention);
         var destination = batch.Ring.PartitionOf(PartitionKey with { Key = Destination });
         return Reply(default) with
         {

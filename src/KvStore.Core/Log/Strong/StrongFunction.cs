@@ -50,7 +50,7 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
 
             foreach (var key in keys)
             {
-                if (key.Value.IsExpiredAt(batch.Time.ExpiryTime)) key.Set(new StrongValue(key.Value.Version + 1, Exists: false));
+                if (key.Value.IsExpiredAt(batch.Time.ExpiryTime)) key.Expire(batch);
             }
 
             var changes = new StrongValue?[keys.Length];
@@ -73,7 +73,8 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
     protected virtual LogAnswer AnswerOf(RecordedReply recorded) => new LogAnswer.Encoded(recorded.Reply);
 
     /// <summary>Returns the version below which a key's next one must not be.</summary>
-    protected static ulong FloorOf(BatchContext batch, in StrongValue value) => value.Version == 0 ? batch.Keys.Floor : 0;
+    protected static ulong FloorOf(BatchContext batch, in StrongValue value) =>
+        Math.Max(value.Version == 0 ? batch.Keys.Floor : 0, (ulong)batch.RewindFloor);
 
     private static Postponed? Postponement(BatchContext batch, StrongBucketKeys stored, StrongKey[] keys)
     {

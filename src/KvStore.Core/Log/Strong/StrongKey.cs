@@ -60,6 +60,10 @@ internal sealed class StrongKey
     public void Set(in StrongValue value, RecentReplies? replies = null) =>
         (Value, Replies, HasRecord, IsChanged) = (value, replies ?? Replies, true, true);
 
+    /// <summary>Replaces the value with a tombstone.</summary>
+    public void Expire(BatchContext batch) =>
+        Set(new StrongValue(Math.Max(Value.Version, (ulong)batch.RewindFloor) + 1, Exists: false));
+
     /// <summary>Removes the tombstone.</summary>
     public void Forget() => (Value, Replies, HasRecord, IsChanged) = (default, new RecentReplies(), false, true);
 

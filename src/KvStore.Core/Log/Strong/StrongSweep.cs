@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
 
@@ -33,6 +34,7 @@ internal sealed class StrongSweep : IRowFunction
             else batch.Rows.Delete(rows);
         }
         SweepReplies(batch);
+        JournalReindex.Continue(batch);
         batch.Options.Extension?.Sweep(batch);
         if (keysLeft == 0 || batch.HasReadEnough) batch.Agenda = batch.Agenda with { DueAt = batch.Time.WallMilliseconds };
         return LogResult.Done();
@@ -52,7 +54,7 @@ internal sealed class StrongSweep : IRowFunction
                 break;
             }
             var key = bucket[name];
-            if (key.Value.Exists) key.Set(new StrongValue(key.Value.Version + 1, Exists: false));
+            if (key.Value.Exists) key.Expire(batch);
             else
             {
                 batch.Keys.RaiseFloor(key.Value.Version);

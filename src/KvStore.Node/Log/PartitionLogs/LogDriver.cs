@@ -110,6 +110,8 @@ internal sealed class LogDriver
     public void EndPass()
     {
         IsInPass = false;
+        // After a rewind, a log has work to do even if it has never had a request.
+        if (_log is null && !_isOpening && _view.Ring.Rewinds.Count > 0) CreateIfMissing()?.OnTick(_view);
         Perform();
         if (!_isOpening) _repairs.Report(_log?.Health ?? (_isUnreadable && IsMember ? LogHealth.Abstaining : LogHealth.Intact));
     }
@@ -117,6 +119,8 @@ internal sealed class LogDriver
     /// <summary>Discards the log without performing its effects. The clients of its calls time out.</summary>
     public void Stop()
     {
+        // Its pass may still end, and must not create a log.
+        _isOpening = true;
         _log?.Abandon();
         _log = null;
         _timers.CancelAll();
@@ -230,6 +234,11 @@ internal sealed class LogDriver
         Open();
     }
 
+    private PartitionLog? CreateIfMissing() => _log ??=
+        !_isUnreadable && _view.Ring.LogsSince is { } since && _view.List.IsPrimary(Me)
+            ? NewLog(new LogState(since), open: null)
+            : null;
+
     private PartitionLog NewLog(LogState state, LogBatch? open) =>
         new(state, open, _context.Requests.Ballots, _context.Fetches, _context.Options);
 
@@ -240,8 +249,7 @@ internal sealed class LogDriver
             if (message is not (LogProtocol.IForLog or ILogCommand) || _held.Count < MaxHeld) _held.Enqueue((message, sender));
             return;
         }
-        if (_log is null && !_isUnreadable && _view.Ring.LogsSince is { } since && _view.List.IsPrimary(Me))
-            _log = NewLog(new LogState(since), open: null);
+        CreateIfMissing();
         switch (message)
         {
             case LogRequest run when _clients.Begin(run, sender) is { } call:
@@ -385,6 +393,9 @@ internal sealed class LogDriver
             case LogEffect.Deliver deliver: _courier.Send(deliver.Delivery); break;
             case LogEffect.Serve serve: _disk.Run(new LogJob.Serve(_disk, serve, _context.Options)); break;
             case LogEffect.ComputeChecksum checksum: _disk.Run(new LogJob.Checksum(_disk, checksum.Slot)); break;
+            case LogEffect.Warn warn:
+                foreach (var message in warn.Messages) _shard.Logger.Warning("After the loss of nodes: {Finding}", message);
+                break;
             case LogEffect.RefreshRing refresh:
                 _context.Requests.RingOwner.Tell(new RingCommands.AwaitEpoch(refresh.From, refresh.AtLeast));
                 break;

@@ -54,6 +54,7 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(AvailabilityChanged));
         Context.System.EventStream.Subscribe(Self, typeof(StorageProtocol.StorageRestarted));
         FindStored();
+        OpenAfterRewind();
         _storage.Flush();
     }
 
@@ -101,7 +102,10 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
         {
             case Wake: OnWake(); break;
             case FindLogs.Found found: found.Partitions.ForEach(partition => LogOf(partition)); break;
-            case CurrentRing.RingChanged or AvailabilityChanged: DeliverToAll(message); break;
+            case CurrentRing.RingChanged or AvailabilityChanged:
+                DeliverToAll(message);
+                OpenAfterRewind();
+                break;
             case StorageProtocol.StorageRestarted:
                 DeliverToAll(message);
                 FindStored();
@@ -165,6 +169,15 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
         _logs[log.Partition.Value] = null;
         log.Stop();
         LogOf(log.Partition);
+    }
+
+    /// <summary>Every log must resume, also one of which this node has nothing on disk.</summary>
+    private void OpenAfterRewind()
+    {
+        var (ring, self) = (_shard.Context.Requests.Ring, _shard.Context.Requests.Self);
+        if (ring.Rewinds.Count == 0) return;
+        foreach (var partition in _partitions.Where(one => ring.PreferenceList(one, ring.Replicas).IsPrimary(self)))
+            LogOf(partition);
     }
 
     private void FindStored() => _storage.Tell(new FindLogs(Self, _partitions), ActorRefs.NoSender);

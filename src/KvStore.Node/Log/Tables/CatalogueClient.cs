@@ -121,7 +121,15 @@ internal sealed class CatalogueClient(ITableSender sender)
     private static TableDefinition Limited(TableDefinition table) =>
         DefinitionCodec.Encode(table).Length <= TableLimits.DefinitionBytes ? table : throw TableFailures.DefinitionTooLarge();
 
-    private Task<CallReply> Send(TableCall call, TimeSpan deadline) => sender.Send(CatalogueRows.Partition, call, deadline);
+    private async Task<CallReply> Send(TableCall call, TimeSpan deadline)
+    {
+        for (var attempts = 1; ; attempts++)
+        {
+            var reply = await sender.Send(CatalogueRows.Partition, call, deadline);
+            if (reply.Outcome != CallOutcome.Repairing) return reply;
+            if (!await sender.Pause(attempts, deadline)) throw TableFailures.Repairing();
+        }
+    }
 
     private async Task AwaitCompletion(TableDefinition table, TimeSpan until)
     {

@@ -26,6 +26,8 @@ internal static class TableFailures
 
     public static TableException OutboxFull() => Throttled("The global secondary indexes or the stream are too far behind.");
 
+    public static TableException Repairing() => Throttled("The list of tables is being repaired after the loss of nodes.");
+
     public static TableException TooManyLocks() => Throttled("Too many transactions are in progress in one partition.");
 
     public static TableException Aborted() => Throttled("The transaction has taken too long, and was aborted.");
