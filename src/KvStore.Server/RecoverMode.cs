@@ -26,9 +26,9 @@ internal static class RecoverMode
         }
         await using var recovery = await RingRecovery.Open(configuration.Settings, settings, startup);
         if (lost.Count > 0) lost = DisasterRecovery.AllLost(recovery.Ring, lost, recovery.Node);
-        var refusal = lost.Count == 0 ? null : recovery.Refusal(lost);
-        var next = refusal is null && lost.Count > 0 ? recovery.After(lost) : null;
-        if (next is not null && arguments.IsConfirmed) next = await recovery.Begin(lost);
+        var refusal = lost.Count == 0 ? null : recovery.Refusal(lost, arguments.AcceptsRisk);
+        var next = refusal is null && lost.Count > 0 ? recovery.After(lost, arguments.AcceptsRisk) : null;
+        if (next is not null && arguments.IsConfirmed) next = await recovery.Begin(next);
         var risk = DisasterRecovery.RiskOf(recovery.Ring, lost);
         Console.WriteLine(JsonSerializer.Serialize(new
         {
@@ -45,6 +45,8 @@ internal static class RecoverMode
             next_epoch = next?.Epoch.ToString(),
             gone = risk.Gone,
             doubtful = risk.Doubtful,
+            consequences = next is null ? [] : DisasterRecovery.ConsequencesOfRewind(next),
+            raises_level = next?.Level > recovery.Ring.Level,
             written = next is not null && arguments.IsConfirmed,
         }));
         return refusal is null ? ExitCode.Stopped : ExitCode.HadToStop;

@@ -15,19 +15,22 @@ internal sealed record ServerArguments(string? ConfigFile, bool Init, IReadOnlyL
     /// <summary>Whether the operator has confirmed continuing without the lost nodes.</summary>
     public bool IsConfirmed { get; init; }
 
+    /// <summary>Whether strong data may continue without its latest writes.</summary>
+    public bool AcceptsRisk { get; init; }
+
     public const string Usage = """
         usage: KvStore.Server [--config FILE] [--set PATH=VALUE]... [--init]    runs one node in the foreground
           --config FILE      the settings file. hocon/reference.conf has all settings
           --set PATH=VALUE   a setting. It overrides the file and the environment: --set kv-store.quorum.r=1
           --init             only at the first start of a new cluster: the empty data directory is correct
-          --recover [--lost ID]... [--confirmed]    used by kv recover. It does not start a node
+          --recover [--lost ID]... [--accept-risk] [--confirmed]    used by kv recover. It does not start a node
         """;
 
     /// <summary>Parses the arguments. Returns null if they are invalid.</summary>
     public static ServerArguments? Parse(IReadOnlyList<string> args)
     {
         var (file, init, given, lost) = ((string?)null, false, new List<string>(), new List<string>());
-        var (recover, confirmed) = (false, false);
+        var (recover, confirmed, risk) = (false, false, false);
         // --config=FILE is --config FILE.
         args = [.. args.SelectMany(arg =>
             arg.StartsWith("--config=", StringComparison.Ordinal) || arg.StartsWith("--set=", StringComparison.Ordinal)
@@ -59,11 +62,17 @@ internal sealed record ServerArguments(string? ConfigFile, bool Init, IReadOnlyL
                 case "--confirmed" when !confirmed:
                     confirmed = true;
                     break;
+                case "--accept-risk" when !risk:
+                    risk = true;
+                    break;
                 default:
                     return null;
             }
         }
-        if ((lost.Count > 0 || confirmed) && !recover) return null;
-        return new ServerArguments(file, init, given) { Recover = recover, Lost = lost, IsConfirmed = confirmed };
+        if ((lost.Count > 0 || confirmed || risk) && !recover) return null;
+        return new ServerArguments(file, init, given)
+        {
+            Recover = recover, Lost = lost, IsConfirmed = confirmed, AcceptsRisk = risk,
+        };
     }
 }

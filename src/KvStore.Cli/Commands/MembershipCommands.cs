@@ -17,13 +17,17 @@ internal static class MembershipCommands
     [
         HttpVerb.Create("join", "Start one more node on this machine. It waits until kv commit adds it.", Join),
         Stage("leave", "Remove a running node. It hands off its data first."),
-        Stage("remove", "Remove a lost node. The other nodes rebuild its replicas."),
+        Stage("remove", "Remove a lost node. The other nodes rebuild its replicas.", new Option<bool>("--accept-risk")
+        {
+            Description = "commit the staged changes at once, even if acknowledged writes may be lost",
+        }),
         Replace(),
     ];
 
-    private static Command Stage(string verb, string description)
+    private static Command Stage(string verb, string description, Option<bool>? risk = null)
     {
         var node = NodeArgument();
+        Symbol[] symbols = risk is null ? [node] : [node, risk];
         return HttpVerb.Create(verb, $"{description} Nothing moves before kv commit.", async context =>
         {
             var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
@@ -31,9 +35,10 @@ internal static class MembershipCommands
             {
                 var id = context.Cluster.IdOf(context.Parsed.GetValue(node)!, await endpoint.Get("/v1/ring", context.Cancelled));
                 var answer = await endpoint.Send(HttpMethod.Post, $"/v1/ring/{verb}?id={id}", context.Cancelled);
+                if (risk is not null && context.Parsed.GetValue(risk)) return await RingCommands.CommitAtRisk(context, endpoint);
                 return HttpVerb.Say(context, answer, _ => $"staged: {verb} {context.Cluster.NameOf(id)} ({id}); {NotYet}");
             }
-        }, node);
+        }, symbols);
     }
 
     private static Command Replace()

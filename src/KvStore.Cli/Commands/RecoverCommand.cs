@@ -16,7 +16,6 @@ internal static class RecoverCommand
         var lost = new Option<string[]>("--lost")
         {
             Description = "a lost node: its number, its id, or four or more digits of the id. Can be given several times",
-            Required = true,
             AllowMultipleArgumentsPerToken = true,
         };
         var config = new Option<FileInfo>("--config")
@@ -24,23 +23,41 @@ internal static class RecoverCommand
             Description = "the settings file of a surviving node (default: the cluster on this machine)",
         };
         config.AcceptExistingOnly();
+        var node = new Option<DirectoryInfo>("--directory")
+        {
+            Description = "the data directory of a surviving node without a settings file, such as an embedded one",
+        };
+        node.AcceptExistingOnly();
+        var risk = new Option<bool>("--accept-risk")
+        {
+            Description = "continue even if strong keys, tables and journals may lack their latest writes",
+        };
         var data = DataOption.Create();
         var command = new Command(
             "recover", "Recover a cluster that has permanently lost most of its nodes. Stop the others first.")
         {
-            lost, config, data,
+            lost, config, node, risk, data,
         };
         command.SetAction(async (parsed, cancelled) =>
         {
-            var named = parsed.GetValue(lost)!;
-            if (parsed.GetValue(config) is { } file) return await Recover(file.FullName, named, null, null, cancelled);
+            var (named, acceptsRisk) = (parsed.GetValue(lost) ?? [], parsed.GetValue(risk));
+            var given = (parsed.GetValue(config), parsed.GetValue(node)) switch
+            {
+                (null, null) => null,
+                ({ } file, null) => RecoveryProgram.OfSettings(file.FullName),
+                (null, { } folder) => RecoveryProgram.OfDirectory(folder.FullName),
+                _ => throw new CliException(ExitCode.Usage, "give either --config or --directory; nothing was done."),
+            };
+            if (given is not null) return await Recover(given.Accepting(acceptsRisk), named, null, null, cancelled);
+            if (named.Length == 0) throw new CliException(ExitCode.Usage, "--lost is required; nothing was done.");
             var directory = ClusterDirectory.At(parsed.GetValue(data));
             var layout = directory.Load()
                 ?? throw new CliException(
                     ExitCode.NothingThere,
                     $"there is no cluster in {directory.Path}; nothing was done. "
                     + "--config FILE names the settings file of a surviving node.");
-            return await Recover(await Newest(directory, layout, named, cancelled), named, directory, layout, cancelled);
+            var newest = RecoveryProgram.OfSettings(await Newest(directory, layout, named, cancelled));
+            return await Recover(newest.Accepting(acceptsRisk), named, directory, layout, cancelled);
         });
         return command;
     }
@@ -59,7 +76,7 @@ internal static class RecoverCommand
             var file = directory.ConfigFile(node);
             try
             {
-                found.Add((file, await RecoveryProgram.Run(file, [], confirmed: false, cancelled)));
+                found.Add((file, await RecoveryProgram.OfSettings(file).Run([], confirmed: false, cancelled)));
             }
             catch (CliException) when (!node.IsAdmitted)
             {
@@ -74,11 +91,16 @@ internal static class RecoverCommand
     }
 
     private static async Task<int> Recover(
-        string file, string[] named, ClusterDirectory? directory, ClusterLayout? layout, CancellationToken cancelled)
+        RecoveryProgram program, string[] named, ClusterDirectory? directory, ClusterLayout? layout, CancellationToken cancelled)
     {
-        var ring = await RecoveryProgram.Run(file, [], confirmed: false, cancelled);
+        var ring = await program.Run([], confirmed: false, cancelled);
+        if (named.Length == 0)
+            throw new CliException(
+                ExitCode.Usage,
+                $"--lost is required; nothing was changed. Node {ring.Text("node_id")} has ring {ring.Text("epoch")}, with:"
+                + string.Concat(ring.Items("members").Select(one => $"\n  {one.Text("node_id")} {one.Text("address")}")));
         var lost = named.Select(name => IdOf(name, ring, layout)).Distinct().ToList();
-        var shown = await RecoveryProgram.Run(file, lost, confirmed: false, cancelled);
+        var shown = await program.Run(lost, confirmed: false, cancelled);
         if (shown.Text("refusal") is { Length: > 0 } why) throw new CliException(ExitCode.Failed, $"{why} Nothing was changed.");
         lost = [.. lost.Union(shown.Items("lost").Select(id => id.GetString()!))];
         Explain(shown, lost);
@@ -87,7 +109,7 @@ internal static class RecoverCommand
         if ((await Console.In.ReadLineAsync(cancelled))?.Trim() != sentence)
             throw new CliException(ExitCode.Failed, "the confirmation was not typed; nothing was changed.");
 
-        var done = await RecoveryProgram.Run(file, lost, confirmed: true, cancelled);
+        var done = await program.Run(lost, confirmed: true, cancelled);
         if (!done.Is("written"))
             throw new CliException(ExitCode.Unknown, $"the new ring may or may not have been written: {done.Text("refusal")}");
         if (layout is not null)
@@ -97,7 +119,7 @@ internal static class RecoverCommand
             });
         Console.WriteLine(
             $"the ring is {done.Text("next_epoch")} from the next start of {done.Text("node_id")} on. "
-            + "Start the nodes that are left now (kv up)");
+            + $"Start the nodes that are left now{(layout is null ? "" : " (kv up)")}");
         return ExitCode.Done;
     }
 
@@ -108,8 +130,12 @@ internal static class RecoverCommand
               {lost.Count} of {ring.Items("members").Count()} members are removed permanently: {string.Join(", ", lost)}
               {ring.Text("gone")} of {ring.Text("partitions")} partitions have no copy left. Their data is lost
               {ring.Text("doubtful")} more may have lost acknowledged writes
-            Do this on one node only, the one with the newest ring. The others learn of it. Never start the lost nodes again.
             """);
+        foreach (var consequence in ring.Items("consequences")) Console.Error.WriteLine($"  {consequence}");
+        if (ring.Is("raises_level"))
+            Console.Error.WriteLine("  The cluster version rises: all nodes must run this release, without a max-level.");
+        Console.Error.WriteLine(
+            "Do this on one node only, the one with the newest ring. The others learn of it. Never start the lost nodes again.");
     }
 
     private static bool IsNamed(LocalNode node, string name) =>

@@ -79,19 +79,30 @@ internal static class RingCommands
         return HttpVerb.Create("commit", "Start the change that kv plan has shown.", async context =>
         {
             var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
-            using (endpoint)
-            {
-                var path = context.Parsed.GetValue(risk) ? "/v1/ring/commit?acceptRisk=true" : "/v1/ring/commit";
-                var answer = await endpoint.Send(HttpMethod.Post, path, context.Cancelled);
-                await Follow(context, endpoint);
-                HttpVerb.Say(context, answer, reply => $"committed: the ring is {reply.Text("epoch")}"
-                    + (context.Parsed.GetValue(wait) ? "" : ". Partitions are moving, kv transfers --watch shows the progress"));
-                if (!context.Parsed.GetValue(wait)) return ExitCode.Done;
-                await TransfersCommand.Watch(context, endpoint);
-                await Follow(context, endpoint);
-                return ExitCode.Done;
-            }
+            using (endpoint) return await Commit(context, endpoint, context.Parsed.GetValue(risk), context.Parsed.GetValue(wait));
         }, risk, wait);
+    }
+
+    /// <summary>Plans the staged changes, prints the warnings, and commits despite them.</summary>
+    internal static async Task<int> CommitAtRisk(VerbContext context, NodeHttpClient endpoint)
+    {
+        var plan = await endpoint.Get("/v1/ring/plan", context.Cancelled);
+        HttpVerb.Remark(string.Join(", ", plan.Items("changes")));
+        foreach (var warning in plan.Items("warnings")) HttpVerb.Remark($"warning: {warning}");
+        return await Commit(context, endpoint, acceptsRisk: true, waits: false);
+    }
+
+    private static async Task<int> Commit(VerbContext context, NodeHttpClient endpoint, bool acceptsRisk, bool waits)
+    {
+        var path = acceptsRisk ? "/v1/ring/commit?acceptRisk=true" : "/v1/ring/commit";
+        var answer = await endpoint.Send(HttpMethod.Post, path, context.Cancelled);
+        await Follow(context, endpoint);
+        HttpVerb.Say(context, answer, reply => $"committed: the ring is {reply.Text("epoch")}"
+            + (waits ? "" : ". Partitions are moving, kv transfers --watch shows the progress"));
+        if (!waits) return ExitCode.Done;
+        await TransfersCommand.Watch(context, endpoint);
+        await Follow(context, endpoint);
+        return ExitCode.Done;
     }
 
     private static async Task<int> Cancel(VerbContext context)

@@ -81,7 +81,7 @@ internal static class HelpExamples
         ["backup"] = ["backup backups --keep 7 --rate 50M", "backup backups --list"],
         ["verify"] = ["verify .kv/1/data", "verify backups"],
         ["dump"] = ["dump .kv/1/data", "dump .kv/1/data --partition 165 --json"],
-        ["recover"] = ["recover --lost 3 4 5"],
+        ["recover"] = ["recover --lost 3 4 5", "recover --lost 2 3 --accept-risk"],
         ["cert"] = ["cert ca", "cert node --name node1 --host 192.0.2.2"],
         ["cert ca"] = ["cert ca --out tls"],
         ["cert node"] = ["cert node --name node1 --host 192.0.2.2 --host localhost"],

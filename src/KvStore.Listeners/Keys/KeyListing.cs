@@ -14,7 +14,9 @@ internal sealed class KeyListing(KeySpaces spaces)
 {
     private const int MaxTries = 3;
 
-    /// <summary>The number of partitions that <see cref="Walk"/> scans concurrently. Their pages are in memory together.</summary>
+    /// <summary>
+    /// The number of partitions that <see cref="Walk"/> scans concurrently. Their pages are in memory together.
+    /// </summary>
     private const int SideBySide = 4;
 
     /// <summary>The page size of a full scan.</summary>

@@ -37,14 +37,14 @@ internal sealed class RingRecovery : IAsyncDisposable
     public static async Task<RingRecovery> Open(Config config, NodeSettings settings, NodeStartup startup)
     {
         var directory = settings.Storage.Directory;
-        if (!Directory.Exists(directory))
-            throw new DataSetException($"{directory} does not exist, so it has no node's data. Nothing was changed.");
+        if (!Directory.Exists(directory) || !Directory.EnumerateFiles(directory, "MANIFEST*").Any())
+            throw new DataSetException($"{directory} does not exist, or has no node's data. Nothing was changed.");
         // No remoting and no cluster: other nodes must not see this node before it is started.
         var system = ActorSystem.Create(
             settings.Cluster.Name, ConfigurationFactory.ParseString("akka.actor.provider = local").WithFallback(config));
         try
         {
-            var data = NodeDisk.Get(system).Open(settings, startup);
+            var data = NodeDisk.Get(system).Open(settings, startup, mayBeEmpty: false);
             var journal = system.ActorOf(RingRecoveryActor.Props(), "recovery");
             var found = await journal.Ask<RingRecoveryActor.Found>(RingRecoveryActor.GetRing.Instance, Timeout);
             if (found.Ring is not { } ring)
@@ -64,9 +64,9 @@ internal sealed class RingRecovery : IAsyncDisposable
     }
 
     /// <summary>Returns the reason that recovery without the lost nodes is refused, or null if it is allowed.</summary>
-    public string? Refusal(IReadOnlySet<NodeId> lost) => Refusal(Ring, Node, lost);
+    public string? Refusal(IReadOnlySet<NodeId> lost, bool acceptsRisk) => Refusal(Ring, Node, lost, acceptsRisk);
 
-    internal static string? Refusal(Ring ring, NodeId self, IReadOnlySet<NodeId> lost)
+    internal static string? Refusal(Ring ring, NodeId self, IReadOnlySet<NodeId> lost, bool acceptsRisk = false)
     {
         var rest = ring.Members.Count(member => !lost.Contains(member.Id));
         if (lost.Count == 0) return "No lost node was given.";
@@ -74,8 +74,11 @@ internal sealed class RingRecovery : IAsyncDisposable
             return $"{stranger} is not a member of the ring.";
         if (lost.Contains(self)) return "This node itself was given as lost. Run kv recover on a surviving node.";
         if (!ring.Contains(self)) return "This node is not a member of its ring any more.";
-        if (!DisasterRecovery.IsNeeded(ring, lost))
+        // Below this version, a running cluster cannot rewind a log, and its lost members keep the version from rising.
+        var rewinds = acceptsRisk && DisasterRecovery.CanRewind(ring);
+        if (!DisasterRecovery.IsNeeded(ring, lost) && !(rewinds && ring.Level < ClusterVersion.V5))
             return $"{rest} of {ring.Members.Length} members are left, which is a majority. Use kv remove or kv replace instead.";
+        if (rewinds) return null;
         var after = DisasterRecovery.Recover(ring, lost);
         var strong = ring.Buckets.Definitions.FirstOrDefault(bucket =>
             bucket.IsStrong && !(DisasterRecovery.KeepsStrongKeys(ring, after, ring.CopiesOf(bucket))
@@ -83,17 +86,19 @@ internal sealed class RingRecovery : IAsyncDisposable
         return strong is null
             ? null
             : $"Bucket '{strong.Name}' is strong, and the remaining nodes may lack the latest values of its keys. "
-                + "Bring a lost node back, or run kv backup on the remaining nodes and restore it into a new cluster. "
+                + (DisasterRecovery.CanRewind(ring) ? "Add --accept-risk to continue with what they have. " : "")
+                + "You can bring a lost node back, or run kv backup on the others and restore it into a new cluster. "
                 + "Do not wipe them: see \"Back up the survivors\" in docs/operations/disaster-recovery.md.";
     }
 
     /// <summary>Returns the ring that recovery would produce.</summary>
-    public Ring After(IReadOnlySet<NodeId> lost) => DisasterRecovery.Recover(Ring, lost);
+    public Ring After(IReadOnlySet<NodeId> lost, bool acceptsRisk) =>
+        acceptsRisk ? DisasterRecovery.RecoverAtRisk(Ring, lost) : DisasterRecovery.Recover(Ring, lost);
 
     /// <summary>Persists the recovered ring. It is durable on return, and takes effect at the node's next start.</summary>
     /// <exception cref="StorageException">The ring was not written.</exception>
-    public async Task<Ring> Begin(IReadOnlySet<NodeId> lost) =>
-        (await _journal.Ask<RingRecoveryActor.Found>(new RingRecoveryActor.Begin(After(lost)), Timeout)).Ring!;
+    public async Task<Ring> Begin(Ring recovered) =>
+        (await _journal.Ask<RingRecoveryActor.Found>(new RingRecoveryActor.Begin(recovered), Timeout)).Ring!;
 
     /// <summary>
     /// Closes the data. If the node had stopped cleanly, the marker is restored so that the next start needs no scan.

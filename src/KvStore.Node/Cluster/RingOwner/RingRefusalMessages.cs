@@ -31,8 +31,9 @@ internal static class RingRefusalMessages
             "Acknowledged writes may be lost: too many copies of some partitions are gone. Nothing was changed. "
             + "Bring a lost node back, or accept the risk (--accept-risk).",
         RingRefusal.TooLateToCancel =>
-            "Some partitions are served by their new nodes already. Nothing was changed. Let the change finish, "
-            + "then reverse it with a new one. If it waits for a node that is lost permanently, run kv remove on that node.",
+            "Some partitions are served by their new nodes already, or without their lost ones. Nothing was changed. "
+            + "Let the change finish, then reverse it with a new one. "
+            + "If it waits for a node that is lost permanently, run kv remove on that node.",
         RingRefusal.TooOld =>
             "A new node runs an older release than the members, and does not support the cluster version. Nothing was changed. "
             + "Clear what is staged, and start that node with the release of the members.",
@@ -40,7 +41,7 @@ internal static class RingRefusalMessages
             "Some strong keys cannot move, because half of their copies or more are lost. "
             + "Nothing was changed. Bring a lost node back. "
             + "Otherwise drop the strong buckets (kv bucket drop), make the change, and restore them from a backup. "
-            + "If one cannot be dropped, such as that of the tables, restore the backup into a new cluster.",
+            + "At cluster version 4, you can instead stop all nodes and run kv recover --accept-risk.",
         RingRefusal.NoSurvivingPrimary =>
             "Too many nodes are lost to finish or reverse the current change. Nothing was changed. "
             + "Bring a lost node back, or stop the other nodes and run kv recover.",
