@@ -137,7 +137,8 @@ internal sealed record RequestSchema(ulong Table, PartitionId Partition) : Table
     protected override void Apply(TableBatch tables)
     {
         // During a repair, a table that the catalogue has lost may still be reported.
-        if (!new CatalogueRows(tables).Enroll(Table, Partition) && CatalogueRepair.Of(tables)?.MayLack(Table) != true)
+        if (CatalogueRepair.Of(tables)?.MayLack(Table) == true && new CatalogueRows(tables).Find(Table) is null) return;
+        if (!new CatalogueRows(tables).Enroll(Table, Partition))
             tables.Batch.Outbox.Add(Partition, new DropFragment(Table, SchemaVersion: 0));
     }
 
