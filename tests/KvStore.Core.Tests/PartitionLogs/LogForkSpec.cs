@@ -19,6 +19,7 @@ public sealed class LogForkSpec : LogScenario
         World.Run(0.2);
         Assert.Equal(rows, Assert.Single(A.Checkpoints).Listing);
         AssertHeals();
+        Assert.Equal(1, World.Ring.Rewinds.Count);
         B.Crash();
         Assert.Equal(2 + 4 * later, Add(A, 0));
     }

@@ -224,7 +224,9 @@ internal sealed class LogNode(LogWorld world, NodeId id)
         switch (effect)
         {
             case LogEffect.EndEpoch end when world.EndsEpochs:
-                world.Transmit(() => world.Publish(world.Ring.Epoch == end.Epoch ? world.Ring.Next() : world.Ring));
+                world.Transmit(() => world.Publish(world.Ring.Epoch != end.Epoch ? world.Ring
+                    : end.Rewinds ? LogRewinds.ResumeAll(world.Ring)
+                    : world.Ring.Next()));
                 break;
             case LogEffect.KeepCheckpoint when CanKeepCheckpoints:
                 world.After(MaxDiskDelay, () =>

@@ -88,6 +88,6 @@ public sealed class VoteRecoverySpec : LogScenario
         foreach (var member in World.Members) member.Do((log, view) => log.OnVerify(acceptsRisk: true, view));
         AssertHeals();
         Assert.Equal(12, Add(A, 2));
-        Assert.False(A.Log!.State.Agenda.HasOutbox);
+        Assert.Equal((1, false), (World.Ring.Rewinds.Count, A.Log!.State.Agenda.HasOutbox));
     }
 }

@@ -55,10 +55,19 @@ internal sealed class LogRewinds : IEquatable<LogRewinds>
             .RemoveAll(node => !after.Contains(node) || after.IsLost(node)) is [var only] ? only : NodeId.None;
     }
 
+    /// <summary>Returns the next ring, with a rewind that names no log. All logs resume, and keep their voters.</summary>
+    public static Ring ResumeAll(Ring ring)
+    {
+        var groups = ring.Rewinds.Groups.RemoveAll(group => group.Partitions.IsEmpty)
+            .Add(new RewoundLogs(ring.Epoch.Next(), NodeId.None, []));
+        return ring.Next(strongEpochs: ring.StrongEpochs with { Rewinds = new LogRewinds(ring.Rewinds.Count + 1, groups) });
+    }
+
     /// <summary>Returns the last rewind of a partition's log, or null.</summary>
     public RewoundLogs? Of(PartitionId partition) => Count == 0 ? null : _byPartition.GetValueOrDefault(partition);
 
-    public bool Equals(LogRewinds? other) => Count == other?.Count && Entries().SequenceEqual(other.Entries());
+    public bool Equals(LogRewinds? other) =>
+        Count == other?.Count && Epoch == other.Epoch && Entries().SequenceEqual(other.Entries());
 
     public override bool Equals(object? obj) => Equals(obj as LogRewinds);
 

@@ -55,8 +55,10 @@ internal abstract record LogEffect
     /// </summary>
     public sealed record KeepCheckpoint : LogEffect;
 
-    /// <summary>Proposes an unchanged ring, unless the epoch has ended. The effect is repeated until it has.</summary>
-    public sealed record EndEpoch(RingEpoch Epoch) : LogEffect;
+    /// <summary>Proposes a ring with the same members, unless the epoch has ended. It is repeated until then.</summary>
+    /// <param name="Epoch">The epoch.</param>
+    /// <param name="Rewinds">Whether chosen batches may be lost, so that every log needs a <see cref="LogResumption"/>.</param>
+    public sealed record EndEpoch(RingEpoch Epoch, bool Rewinds) : LogEffect;
 
     /// <summary>The member will never again rely on what it stored before <see cref="PartitionLog.OnDamaged"/>.</summary>
     public sealed record DamageContained : LogEffect;

@@ -16,6 +16,7 @@ internal sealed class Standings(LogMember member, LogOptions options, LogOutput 
     private readonly Dictionary<NodeId, (ulong Slot, TimeSpan At)> _foreign = [];
     private RingEpoch _askedIn;
     private TimeSpan _pause;
+    private RingEpoch? _rewindAfter;
 
     public TimeSpan? NextTick { get; private set; }
 
@@ -70,16 +71,27 @@ internal sealed class Standings(LogMember member, LogOptions options, LogOutput 
     /// <summary>Asks the other members at the next step, if their standings are needed.</summary>
     public void AskAgain() => NextTick = null;
 
+    /// <summary>Returns whether the ring has a rewind after the epoch. If not, it asks for one.</summary>
+    public bool RequireRewind(RingEpoch after, in LogView view)
+    {
+        if (view.Ring.Rewinds.Epoch > after) return true;
+        if (_rewindAfter != after) AskAgain();
+        _rewindAfter = after;
+        return false;
+    }
+
     public void Advance(in LogView view)
     {
         if (_foreign.Count == 0 && !member.State.Abstains)
         {
-            (NextTick, IsDisputed, IsOutvoted) = (null, false, false);
+            (NextTick, IsDisputed, IsOutvoted, _rewindAfter) = (null, false, false, null);
             _latest.Clear();
             return;
         }
         var wasOutvoted = IsOutvoted;
         Judge(view);
+        // Other partitions have seen the outbox entries of the history that is given up.
+        var mayGiveUp = IsOutvoted && RequireRewind(member.State.Agenda.Epoch, view);
         if (NextTick is null || _askedIn != view.Ring.Epoch || (IsOutvoted && !wasOutvoted)) _pause = options.ResendAfter;
         else if (view.Now < NextTick) return;
         (NextTick, _pause, _askedIn) = (view.Now + _pause, options.Doubled(_pause), view.Ring.Epoch);
@@ -87,8 +99,10 @@ internal sealed class Standings(LogMember member, LogOptions options, LogOutput 
         {
             if (view.IsReachable(node)) Send(node, view, wantsReply: true, open: null);
         }
-        if (member.State.AbstainsSince >= view.Ring.Epoch) output.Effects.Add(new LogEffect.EndEpoch(view.Ring.Epoch));
-        if (!IsOutvoted) return;
+        var rewinds = view.Ring.Rewinds.Epoch <= _rewindAfter;
+        if (rewinds || member.State.AbstainsSince >= view.Ring.Epoch)
+            output.Effects.Add(new LogEffect.EndEpoch(view.Ring.Epoch, rewinds));
+        if (!mayGiveUp) return;
         member.Flush();
         output.Effects.Add(new LogEffect.KeepCheckpoint());
     }

@@ -51,7 +51,7 @@ internal sealed class VoteRecovery(LogMember member, Standings standings, LogOut
         var voters = heard.Keys.Where(node => !heard[node].State.Abstains).ToHashSet();
         var isSafe = Electorate.Of(view.List.Primaries).IsBlockedBy(voters);
         var isForced = (_acceptsRisk || member.State.AbstainsSince < SurvivedAloneAt(view)) && hasHeardAll;
-        if (!isSafe && !isForced) return;
+        if (!isSafe && !(isForced && standings.RequireRewind(member.State.AbstainsSince, view))) return;
         if (heard.Values.Any(other => other.State.Applied.Slot > member.State.Applied.Slot)) return;
         if (isSafe && member.State.Applied.Slot == 0 && SurvivedAloneAt(view) is null) member.Clear();
         else if (!member.State.IsComplete && isForced && HasBestRows(heard)) member.Salvage();

@@ -50,7 +50,7 @@ internal sealed class AutomaticRingChanges(
     public void EndEpoch(RingCommands.EndEpoch request)
     {
         if (rings is { Current: { } ring, IsProposing: false } && ring.Epoch == request.Epoch)
-            proposals.ProposeAutomatic(ring.Next());
+            proposals.ProposeAutomatic(request.Rewinds ? LogRewinds.ResumeAll(ring) : ring.Next());
     }
 
     public void OnFenced(ReplicaProtocol.ReplicaFenced m) =>

@@ -111,8 +111,8 @@ internal static class RingCommands
         public static readonly EndMigration Instance = new();
     }
 
-    /// <summary>Proposes an unchanged ring, which voids the epoch's ballots. There is no reply; the sender repeats it.</summary>
-    internal sealed record EndEpoch(RingEpoch Epoch) : ILocalMessage;
+    /// <summary>Proposes the next epoch, which voids the ballots of this one. There is no reply; the sender repeats it.</summary>
+    internal sealed record EndEpoch(RingEpoch Epoch, bool Rewinds) : ILocalMessage;
 
     /// <summary>Resends the pending requests of a ring change, if this node directs one. There is no reply.</summary>
     public sealed class AdvanceMoves : ILocalMessage

@@ -50,7 +50,7 @@ internal sealed class LogRepairs(LogShard shard, PartitionId partition)
                 _awaitsVerification = null;
                 break;
             case LogEffect.EndEpoch end:
-                shard.Context.Requests.RingOwner.Tell(new RingCommands.EndEpoch(end.Epoch));
+                shard.Context.Requests.RingOwner.Tell(new RingCommands.EndEpoch(end.Epoch, end.Rewinds));
                 break;
             case LogEffect.KeepCheckpoint:
                 if (_checkpointing != disk) disk.Run(new LogJob.Checkpoint(disk, shard.Context));
