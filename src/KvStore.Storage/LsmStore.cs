@@ -3,6 +3,7 @@ using KvStore.Storage.CommitLog;
 using KvStore.Storage.Commits;
 using KvStore.Storage.Compactions;
 using KvStore.Storage.Format;
+using KvStore.Storage.Ingestion;
 using KvStore.Storage.Iterators;
 using KvStore.Storage.Manifests;
 using KvStore.Storage.Memory;
@@ -34,6 +35,7 @@ public sealed class LsmStore : IDisposable
     private readonly CommitQueue _commits;
     private readonly BackgroundWork _background;
     private readonly SpaceReclaimer _reclaimer;
+    private readonly TableInstaller _installer;
     private int _disposed;
 
     private LsmStore(StoreContext context, IDisposable held, Recovery recovery)
@@ -50,6 +52,7 @@ public sealed class LsmStore : IDisposable
         _background = new BackgroundWork(context, _catalog, _views, _log, _commits, _admission, _space);
         _reclaimer = new SpaceReclaimer(context, _views, _commits, _admission, _background);
         Repair = new StoreRepair(context, _catalog, _views, _commits, _admission, _background);
+        _installer = new TableInstaller(context, _catalog, _views, _commits, _background);
         _admission.Schedule = _background.Schedule;
         _space.Regained = _background.Look;
     }
@@ -431,6 +434,9 @@ public sealed class LsmStore : IDisposable
                 "The store was closed while a reader was open: its memory was not freed. Dispose iterators before the store.");
         _context.Dispose();
     }
+
+    /// <summary>Begins a table for a key range in which the store has nothing. The caller must dispose the result.</summary>
+    internal TableIngestion BeginIngestion() => _installer.Begin();
 
     /// <summary>Closes a store that failed to open, ignoring errors so that the original failure is reported.</summary>
     private void Abandon()

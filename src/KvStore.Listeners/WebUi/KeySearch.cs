@@ -28,7 +28,7 @@ internal static class KeySearch
             || from > ScanPosition.MaxValue)
             return Wrong("The parameter from must be 0, or the 'next' value of the previous response.");
 
-        var (listing, keys, began) = (new KeyListing(spaces), new List<string>(), spaces.Gateway.Time.GetTimestamp());
+        var (listing, keys, began) = (new KeyListing(spaces), new List<Key>(), spaces.Gateway.Time.GetTimestamp());
         var isFiltered = pattern.Length > 0 || !access.Login.Rights.Keys.IsAll;
         ScanPosition? next = new ScanPosition(from);
         while (next is { } position && keys.Count < Enough && spaces.Gateway.Time.GetElapsedTime(began) < Longest)
@@ -37,13 +37,19 @@ internal static class KeySearch
                 bucket, position, isFiltered ? 10 * Enough : Enough, request.HttpContext.RequestAborted);
             if (!listed.TryGet(out var page, out var problem)) return ValueResponses.Of(problem);
             keys.AddRange(page.Keys.Where(key => pattern.Length == 0 || GlobPattern.Matches(pattern, key.Span))
-                .Where(key => access.Login.Rights.Allows(Access.ToKey(Role.Read, bucket, key.Span)))
-                .Select(key => Convert.ToHexStringLower(key.Span)));
+                .Where(key => access.Login.Rights.Allows(Access.ToKey(Role.Read, bucket, key.Span))));
             next = page.Next;
+        }
+        // A page of a large bucket has more keys than a browser should show.
+        if (keys.Count > 10 * Enough && spaces.Bucket(bucket).TryGet(out var rules, out _))
+        {
+            var end = ScanPosition.Of(rules.TokenOf(keys[10 * Enough]));
+            keys.RemoveAll(key => ScanPosition.Of(rules.TokenOf(key)) >= end);
+            next = end;
         }
         return WebUiResponses.Of(new
         {
-            keys,
+            keys = keys.ConvertAll(key => Convert.ToHexStringLower(key.Span)),
             next = next?.ToString(),
             searched = (double)(next?.Value ?? ScanPosition.MaxValue) / ScanPosition.MaxValue,
         });

@@ -25,6 +25,7 @@ internal sealed class BackgroundWork(
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
     private readonly HashSet<FileNumber> _busy = [];
+    private readonly List<Compaction> _begun = [];
     private readonly RateLimiter _limiter = new(
         context.Scheduler, context.Options.CompactionBytesPerSecond, () => context.Closing);
 
@@ -149,6 +150,37 @@ internal sealed class BackgroundWork(
         }
     }
 
+    /// <summary>
+    /// Changes the tables while no compaction starts. The change is given those that are running. Returns its result, or false
+    /// without running it if other work has the tables to itself.
+    /// </summary>
+    internal bool TryWithoutNewCompactions(Func<Compaction[], bool> change)
+    {
+        Compaction[] running;
+        lock (context.Gate)
+        {
+            if (_manual || context.Closing)
+                return false;
+            (_manual, running) = (true, _begun.ToArray());
+        }
+
+        try
+        {
+            return change(running);
+        }
+        finally
+        {
+            lock (context.Gate)
+            {
+                _manual = false;
+                if (!context.Closing)
+                    views.Publish();
+                context.Scheduler.Wake(context.Gate);
+                Schedule();
+            }
+        }
+    }
+
     /// <summary>Waits until no background work is left that is due now.</summary>
     internal void WaitIdle()
     {
@@ -217,6 +249,7 @@ internal sealed class BackgroundWork(
 
     private void Begin(Compaction compaction)
     {
+        _begun.Add(compaction);
         Running++;
         foreach (TableInfo table in compaction.All)
             _busy.Add(table.Number);
@@ -224,6 +257,7 @@ internal sealed class BackgroundWork(
 
     private void End(Compaction compaction)
     {
+        _begun.Remove(compaction);
         Running--;
         foreach (TableInfo table in compaction.All)
             _busy.Remove(table.Number);
