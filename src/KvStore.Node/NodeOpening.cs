@@ -97,6 +97,12 @@ internal static class NodeOpening
                 + "No data was changed. Replace it by a node with a new id and an empty data directory (kv replace). "
                 + "If no other node has a copy, restore a backup.", damage);
         }
+        catch (UnsupportedFormatException unknown)
+        {
+            throw new StorageException(
+                $"{unknown.Message} If a newer release wrote the file, use that release. "
+                + "Otherwise it is damaged: replace this node (kv replace).", unknown);
+        }
     }
 
     private static NodeStartup Completed(ActorSystem system, NodeSettings settings, NodeStartup startup)

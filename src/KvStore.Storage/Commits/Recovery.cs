@@ -2,6 +2,7 @@ using KvStore.Storage.CommitLog;
 using KvStore.Storage.Format;
 using KvStore.Storage.Manifests;
 using KvStore.Storage.Memory;
+using KvStore.Storage.Tables;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Storage.Commits;
@@ -63,6 +64,8 @@ internal sealed class Recovery(StoreContext context) : IDisposable
         CheckTables(state);
         LastSequence = state.LastSequence;
         List<LogScan> logs = ReadLogs(names, state);
+        if (state.IsTorn)
+            CheckNoFlushIsLost(names, state, current!.Value);
         if (logs.Find(log => log.Dropped || log.Ending == SegmentEnd.Torn) is { } torn)
             DiscardedTail = $"{context.PathOf(FileNames.CommitLog(torn.Number))} from offset {(torn.Dropped ? 0 : torn.End)}";
         Catalog = new TableCatalog(context, state);
@@ -104,6 +107,37 @@ internal sealed class Recovery(StoreContext context) : IDisposable
             if (file.Length != table.FileSize)
                 throw new CorruptionException(
                     path, Math.Min(file.Length, table.FileSize), $"it has {file.Length} bytes instead of {table.FileSize}");
+        }
+    }
+
+    /// <summary>
+    /// A flush keeps its log until its edit is durable. So if an unlisted table has writes that the log lacks, the last edit was
+    /// complete, and has been damaged since.
+    /// </summary>
+    private void CheckNoFlushIsLost(IReadOnlyList<string> names, ManifestState state, FileNumber manifest)
+    {
+        if (names.Contains(FileNames.CommitLog(state.FirstLog)))
+            return;
+        foreach (string name in names.Except(state.Tables.All.Select(table => FileNames.Table(table.Number))))
+        {
+            if (FileNames.TryParse(name, out StoreFileKind kind, out FileNumber number) && kind == StoreFileKind.Table
+                && LargestSequenceOf(name, number) > LastSequence)
+                throw new CorruptionException(
+                    context.PathOf(FileNames.Manifest(manifest)), 0, $"its last edit, which adds {name}, is unreadable");
+        }
+    }
+
+    /// <summary>Returns zero for a table that was never finished.</summary>
+    private SequenceNumber LargestSequenceOf(string name, FileNumber number)
+    {
+        try
+        {
+            using var file = new TableFile(context.Files.OpenRead(context.PathOf(name)), number, cache: null);
+            return new SequenceNumber(TableMetadata.ReadProperties(file, TableMetadata.ReadFooter(file)).LargestSequence);
+        }
+        catch (StorageException e) when (e is not StorageIOException)
+        {
+            return SequenceNumber.Zero;
         }
     }
 

@@ -6,7 +6,11 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Storage.Manifests;
 
 /// <summary>The state that a manifest records.</summary>
-internal sealed record ManifestState(TableSet Tables, FileNumber NextFile, SequenceNumber LastSequence, FileNumber FirstLog);
+internal sealed record ManifestState(TableSet Tables, FileNumber NextFile, SequenceNumber LastSequence, FileNumber FirstLog)
+{
+    /// <summary>Whether an unreadable last edit was dropped.</summary>
+    internal bool IsTorn { get; init; }
+}
 
 /// <summary>
 /// Reads the manifest that CURRENT names. A torn last edit never took effect and is dropped. Anything else that is unreadable
@@ -47,7 +51,8 @@ internal static class ManifestReader
             throw new CorruptionException(path, 0, "CURRENT names it, but it does not exist");
         var state = new ManifestState(TableSet.Empty, new FileNumber(1), SequenceNumber.Zero, new FileNumber(0));
         int edits = 0;
-        foreach ((long offset, ManifestEdit edit) in Edits(ReadAll(files, path), number, path))
+        byte[] bytes = ReadAll(files, path);
+        foreach ((long offset, ManifestEdit edit) in Edits(bytes, number, path))
         {
             try
             {
@@ -55,7 +60,11 @@ internal static class ManifestReader
                     state.Tables.With(edit),
                     edit.NextFile ?? state.NextFile,
                     edit.LastSequence ?? state.LastSequence,
-                    edit.FirstLog ?? state.FirstLog);
+                    edit.FirstLog ?? state.FirstLog)
+                {
+                    IsTorn = HasRoom(bytes, (int)offset, out int length)
+                        && offset + ManifestFormat.RecordHeaderSize + length < bytes.Length,
+                };
             }
             catch (InvalidDataException e)
             {

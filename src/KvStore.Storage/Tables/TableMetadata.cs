@@ -22,7 +22,7 @@ internal sealed unsafe class TableMetadata
     public static TableMetadata Read(TableFile file)
     {
         TableFooter footer = ReadFooter(file);
-        TableProperties properties = ReadBlock(file, footer.Properties, TableProperties.Read, "properties");
+        TableProperties properties = ReadProperties(file, footer);
         RangeTombstone[] tombstones = footer.RangeTombstones.IsNone ? [] : ReadRanges(file, footer.RangeTombstones);
         (nint filter, uint lines) = ReadFilter(file, footer.Filter);
         try
@@ -51,6 +51,9 @@ internal sealed unsafe class TableMetadata
         again.Index.Dispose();
         NativeMemory.AlignedFree(again.Filter);
     }
+
+    public static TableProperties ReadProperties(TableFile file, TableFooter footer) =>
+        ReadBlock(file, footer.Properties, TableProperties.Read, "properties");
 
     public static RootIndex ReadIndex(TableFile file, BlockLocation location) =>
         ReadBlock(file, location, block => RootIndex.Read(block, file.Length), "index");

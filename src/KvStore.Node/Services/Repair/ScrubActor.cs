@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
 using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.Disk;
@@ -23,7 +24,7 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
     private const int AttemptsForLog = 3;
 
     private static readonly TimeSpan FirstCheck = TimeSpan.FromMinutes(1), CheckEvery = TimeSpan.FromHours(1);
-    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250), VoteTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan VerifyTimeout = TimeSpan.FromMinutes(1), HealingTimeout = TimeSpan.FromMinutes(10);
 
     private readonly RepairContext _context;
@@ -33,7 +34,7 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
     private RepairProgress _progress = Idle;
     private Scrub? _scrub;
     private StartRepair? _request;
-    private TimeSpan _healingUntil;
+    private TimeSpan _healingSince;
 
     public ScrubActor(RepairContext context, RepairControl control)
     {
@@ -117,7 +118,7 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
         else if (_request is null) End();
         else
         {
-            (_progress, _healingUntil) = (_progress with { Current = Step.Healing }, Now + HealingTimeout);
+            (_progress, _healingSince) = (_progress with { Current = Step.Healing }, Now);
             Disk.Damage.Healer.Tell(new HealerActor.HealNow(_request.AcceptsRisk));
             ContinueAfter(VerifyTimeout);
         }
@@ -126,10 +127,11 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
     private void AwaitHealing()
     {
         var damage = Disk.Damage;
+        // A log with any other problem may be waiting for the operator's decision, which its verification carries.
+        var logs = Disk.LogHealth.Problems.Where(log => log.Health == LogHealth.Copying || Now - _healingSince < VoteTimeout);
         var isHealing = damage.Found.Obstacle is null && (damage.Blocks > 0
-            || Partitions.Where(damage.Affects).Concat(Disk.LogHealth.Problems.Select(static log => log.Partition))
-                .Any(AreAllReachable));
-        if (isHealing && Now < _healingUntil)
+            || Partitions.Where(damage.Affects).Concat(logs.Select(static log => log.Partition)).Any(AreAllReachable));
+        if (isHealing && Now - _healingSince < HealingTimeout)
         {
             ContinueAfter(PollEvery);
             return;
@@ -147,7 +149,8 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
         while (_verifying.Count < LogsAtOnce && _logs.TryDequeue(out var next))
         {
             _verifying.Add(next.Partition, (next.Attempts + 1, Now + VerifyTimeout));
-            if (AreAllReachable(next.Partition)) _context.Logs.Tell(new VerifyLog(next.Partition));
+            if (AreAllReachable(next.Partition))
+                _context.Logs.Tell(new VerifyLog(next.Partition) { AcceptsRisk = _request!.AcceptsRisk });
             else OnVerified(next.Partition, isSound: false);
         }
         _progress = _progress with { RemainingLogs = _logs.Count + _verifying.Count };
