@@ -310,7 +310,8 @@ public sealed class LsmStore : IDisposable
     }
 
     /// <summary>Takes a snapshot of the current state, which stays readable until it is disposed.</summary>
-    public StoreSnapshot Snapshot() => new(Repair.Drops, _context.Snapshots.Take(() => _commits.Visible), _context.Snapshots.Release);
+    public StoreSnapshot Snapshot() =>
+        new(Repair.Drops, _context.Snapshots.Take(() => _commits.Visible), _context.Snapshots.Release);
 
     /// <summary>Makes all earlier writes durable, including those written with weaker durability.</summary>
     public void Sync()

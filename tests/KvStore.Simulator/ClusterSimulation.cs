@@ -69,7 +69,8 @@ internal static class ClusterSimulation
                 if (objects is not null) await objects.Fill();
                 if (tables is not null) await tables.Fill();
                 var faults = scenario.Faults(world, cluster);
-                await Task.WhenAll(clients.Run(OperationsPerClient), strong?.Run(OperationsPerClient) ?? Task.CompletedTask,
+                var operations = (scenario.HasDiskFaults ? 2 : 1) * OperationsPerClient;
+                await Task.WhenAll(clients.Run(operations), strong?.Run(operations) ?? Task.CompletedTask,
                     commands?.Run(2 * OperationsPerClient) ?? Task.CompletedTask, objects?.Run(faults) ?? Task.CompletedTask,
                     transfers?.Run(OperationsPerClient) ?? Task.CompletedTask, tables?.Run(faults) ?? Task.CompletedTask);
                 await faults;
@@ -81,7 +82,8 @@ internal static class ClusterSimulation
                 if (transfers is not null) await transfers.ReadEverything();
                 if (commands is not null)
                     violations.AddRange(CommandChecker.Check(commands.History, await commands.ReadEverything()));
-                if (scenario.Heals) violations.AddRange(await Convergence.Check(world, cluster, clients.AllKeys));
+                if (scenario.Heals && !cluster.NeedsReplacement)
+                    violations.AddRange(await Convergence.Check(world, cluster, clients.AllKeys));
                 if (objects is not null)
                     violations.AddRange([.. await StoredObjects.Check(world, cluster), .. await objects.Check()]);
                 if (tables is not null) violations.AddRange(await tables.Check());
@@ -96,7 +98,10 @@ internal static class ClusterSimulation
         if (transfers?.History.TrueForAll(call => call.Balances is null) == true) violations.Add("no transfer was answered");
         if (strong?.History.TrueForAll(call => call.Value is null) == true)
             violations.Add("no operation on a strong key was answered");
-        return new SimulationResult(options, clients.History, violations, world.Now, world.Steps, world.TraceHash);
+        return new SimulationResult(options, clients.History, violations, world.Now, world.Steps, world.TraceHash)
+        {
+            NeedsReplacement = cluster.NeedsReplacement,
+        };
     }
 
     /// <summary>Ends when the migration begins, so that it runs under the load and the faults.</summary>

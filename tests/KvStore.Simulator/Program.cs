@@ -56,6 +56,7 @@ internal static class Program
                     operations += result.Operations;
                     virtualTime += result.VirtualTime;
                     if (count == 1) Console.WriteLine($"{scenario.Name}: {result.Steps} steps, trace {result.TraceHash:x16}");
+                    if (result.NeedsReplacement) Console.WriteLine($"seed {seed + (ulong)i}: a node asks to be replaced");
                     if (result.Violations.Count == 0) continue;
                     Console.WriteLine($"{string.Join('\n', result.Violations.Take(5))}\n  options: {result.Options}");
                     Console.WriteLine($"  replay:  ./kv sim --seed 0x{seed + (ulong)i:x16} --scenario {scenario.Name}");

@@ -63,6 +63,9 @@ internal sealed class SimulatedCluster
     /// </summary>
     public bool HasLostVotes { get; private set; }
 
+    /// <summary>Whether a damaged node has refused to start, and stays down.</summary>
+    public bool NeedsReplacement { get; set; }
+
     /// <summary>The period of each <see cref="Flush"/>, which ends when all nodes know of it.</summary>
     public List<(TimeSpan Began, TimeSpan Ended)> Flushes { get; } = [];
 
@@ -79,6 +82,8 @@ internal sealed class SimulatedCluster
     public Ring? Ring(int index) => _nodes[index] is { Serves: true, Node: { } node } ? node.Ring : null;
 
     public SimulatedMachine Machine(int index) => _nodes[index].Machine;
+
+    public MemoryFileSystem Files(int index) => _nodes[index].Files;
 
     /// <summary>Returns a node's coordinator; null while the node is down or starting.</summary>
     public IActorRef? Coordinator(int index) => _nodes[index] is { Serves: true, Node: { } node } ? node.Coordinator : null;

@@ -10,5 +10,8 @@ internal sealed record SimulationResult(
     SimulationOptions Options, History History, IReadOnlyList<string> Violations, TimeSpan VirtualTime, long Steps,
     ulong TraceHash)
 {
+    /// <inheritdoc cref="SimulatedCluster.NeedsReplacement"/>
+    public bool NeedsReplacement { get; init; }
+
     public int Operations { get; init; } = History.Operations.Count;
 }

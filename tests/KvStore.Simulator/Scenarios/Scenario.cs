@@ -33,6 +33,9 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     /// </summary>
     public bool Heals { get; init; } = true;
 
+    /// <summary>Whether files are damaged. Healing takes longer than other faults, and compares the replicas itself.</summary>
+    public bool HasDiskFaults { get; init; }
+
     /// <summary>Whether clients also delete what they have read.</summary>
     public bool HasDeletes { get; init; }
 
@@ -80,7 +83,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     public string Settings =>
         (HasStrictQuorums ? "kv-store.quorum.sloppy = off\n" : "")
         + (HasNoTerms ? "kv-store.quorum { n = 5, r = 3, w = 3 }\n" : "")
-        + (HasDeletes ? "kv-store.anti-entropy { interval = 8s, reap-interval = 6s }\n" : "");
+        + (HasDeletes && !HasDiskFaults ? "kv-store.anti-entropy { interval = 8s, reap-interval = 6s }\n" : "");
 
     public static IReadOnlyList<Scenario> All { get; } =
     [
@@ -203,7 +206,10 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
 
     /// <summary>The scenarios of <see cref="All"/>, and those that run only when they are named.</summary>
     public static IEnumerable<Scenario> Known =>
-        [.. All, .. ObjectScenarios.All, .. TableScenarios.All, .. ApplicationScenarios.All, .. RedisScenarios.All];
+    [
+        .. All, .. ObjectScenarios.All, .. TableScenarios.All, .. ApplicationScenarios.All, .. RedisScenarios.All,
+        .. DiskScenarios.All,
+    ];
 
     public static Scenario? Named(string name) => Known.FirstOrDefault(scenario => scenario.Name == name);
 

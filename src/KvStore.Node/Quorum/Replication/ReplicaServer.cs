@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Calls;
-using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Elections;
