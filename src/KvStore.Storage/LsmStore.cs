@@ -43,6 +43,7 @@ public sealed class LsmStore : IDisposable
         _context = context;
         _lock = held;
         _catalog = recovery.Catalog;
+        DiscardedTail = recovery.DiscardedTail;
         _space = new DiskSpace(context);
         _log = new LogSegments(context, _catalog, recovery.KeptLogs);
         (List<MemTable> full, MemTable active) = recovery.Divide(_log.Current.Number);
@@ -62,6 +63,9 @@ public sealed class LsmStore : IDisposable
 
     /// <summary>The failure that has stopped writes, or null if the store is healthy.</summary>
     public StoreFailedException? Failure => _context.Health.Failure;
+
+    /// <inheritdoc cref="Recovery.DiscardedTail"/>
+    internal string? DiscardedTail { get; }
 
     internal StoreRepair Repair { get; }
 

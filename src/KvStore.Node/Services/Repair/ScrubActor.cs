@@ -49,7 +49,7 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
         Receive<LogVerified>(verified =>
         {
             OnVerified(verified.Partition, verified.IsSound);
-            if (verified.IsSound) Continue();
+            if (verified.IsSound && _progress.Current == Step.Verifying) VerifyMore();
         });
     }
 
@@ -127,7 +127,9 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
     private void AwaitHealing()
     {
         var damage = Disk.Damage;
-        // A log with any other problem may be waiting for the operator's decision, which its verification carries.
+        foreach (var log in Disk.LogHealth.Problems.Where(_ => _request!.AcceptsRisk))
+            _context.Logs.Tell(new VerifyLog(log.Partition) { AcceptsRisk = true });
+        // A log that is not taking a copy may be waiting for an operator.
         var logs = Disk.LogHealth.Problems.Where(log => log.Health == LogHealth.Copying || Now - _healingSince < VoteTimeout);
         var isHealing = damage.Found.Obstacle is null && (damage.Blocks > 0
             || Partitions.Where(damage.Affects).Concat(logs.Select(static log => log.Partition)).Any(AreAllReachable));
