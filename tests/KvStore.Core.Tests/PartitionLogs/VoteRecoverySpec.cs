@@ -29,7 +29,7 @@ public sealed class VoteRecoverySpec : LogScenario
         C.Start();
         World.Run(30);
         Assert.Equal((RequestResult.NotDone, LogHealth.Abstaining), (TryAdd(C, 0)!.Value.Status, B.Log!.Health));
-        A.Start();
+        World.Heal();
         AssertHeals();
         Assert.Equal(4, Add(C, 0));
     }
