@@ -8,6 +8,7 @@ using KvStore.Core.Routing;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Clients;
+using KvStore.Node.Overload;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Routing;
 using KvStore.Tables.Calls;
@@ -22,8 +23,10 @@ namespace KvStore.Node.Tables;
 /// </summary>
 /// <param name="context">The coordinator's context.</param>
 /// <param name="coordinator">The coordinator.</param>
+/// <param name="gate">Counts the calls as load.</param>
 /// <param name="process">A number that no other process has.</param>
-internal sealed class TableSender(RequestContext context, RequestBatcher coordinator, ulong process) : ITableSender
+internal sealed class TableSender(RequestContext context, RequestBatcher coordinator, AdmissionGate gate, ulong process)
+    : ITableSender
 {
     /// <summary>For callers that start over with a new call, such as after a change of the table.</summary>
     private static readonly RetrySchedule Retries = new(MaxAttempts: int.MaxValue, ImmediateRetries: 2, MaxDoublings: 4);
@@ -34,6 +37,7 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
     /// <summary>Each partition has its own session, so that a stuck one does not make the others keep their replies.</summary>
     private readonly SessionNumbers?[] _sessions = new SessionNumbers?[context.Ring.PartitionCount];
 
+    private readonly CountedCoordinator _counted = new(coordinator, gate);
     private readonly Lock _gate = new();
     private Task? _bucketCreation;
     private ulong _transactions;
@@ -63,7 +67,7 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
             while (attempts.Begin(Now) is { } budget)
             {
                 var command = attempts.CommandFor(new(id, key, encoded, budget) { Settled = session?.Settled ?? 0 }, budget);
-                reply = await Ask(coordinator, new InternalCommand(command), budget + RequestAttempts.Grace) as IWireMessage;
+                reply = await Ask(_counted, new InternalCommand(command), budget + RequestAttempts.Grace) as IWireMessage;
                 if (attempts.OnReply(RoutedReplies.KindOf(reply), Now) is not { } pause) break;
                 await Delay(pause);
             }
