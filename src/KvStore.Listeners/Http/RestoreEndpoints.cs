@@ -5,7 +5,6 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.SortedRows;
 using KvStore.DynamoDb.Administration;
 using KvStore.Listeners.Keys;
-using KvStore.Node.Memory;
 using KvStore.Node.Tables;
 using KvStore.Tables.Errors;
 using KvStore.Tables.Restoring;
@@ -27,7 +26,6 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
         Problem.Wrong(
             "the body is not what kv restore of this release sends. Nothing was changed. Use the kv of the node's release.");
 
-    private readonly RequestMemory _held = new(4L * RequestMemory.CopiesOfWrite * RestoreBatch.MaxBytes);
     private readonly RestoredKeys _keys = new(spaces);
     private readonly ExistingJournals _journals = new(spaces);
 
@@ -88,7 +86,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
 
     private async Task<IResult> Change(HttpRequest request)
     {
-        using var share = _held.Open();
+        using var share = spaces.Gateway.Memory.Open();
         if (!(await ValueBody.Read(request, MaxChangeBytes, share)).TryGet(out var body, out var problem)) return Answer(problem);
         if (!RestoreCodec.TryReadChange(body, out var change)) return Answer(Unreadable);
         RequestAccess.Of(request).Detail = $"name={change.Name} change={change.GetType().Name.ToLowerInvariant()}";
@@ -101,7 +99,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
     {
         if (!BucketName.TryCreate(bucket, out var name, out var wrong))
             return Answer(Problem.Wrong($"{wrong} Nothing was changed."));
-        using var share = _held.Open();
+        using var share = spaces.Gateway.Memory.Open();
         if (!(await ValueBody.Read(request, RestoreBatch.MaxBytes, share)).TryGet(out var body, out var problem))
             return Answer(problem);
         if (!RestoreCodec.TryRead(body, out var batch)) return Answer(Unreadable);
@@ -112,7 +110,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
 
     private async Task<IResult> WriteItems(HttpRequest request)
     {
-        using var share = _held.Open();
+        using var share = spaces.Gateway.Memory.Open();
         if (!(await ValueBody.Read(request, RestoreBatch.MaxBytes, share)).TryGet(out var body, out var problem))
             return Answer(problem);
         try
@@ -137,7 +135,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
 
     private async Task<IResult> WriteRows(HttpRequest request)
     {
-        using var share = _held.Open();
+        using var share = spaces.Gateway.Memory.Open();
         if (!(await ValueBody.Read(request, RestoreBatch.MaxBytes, share)).TryGet(out var body, out var problem))
             return Answer(problem);
         if (RowRequest.Decode(body) is not WriteRows { Conditions: [], Deferred: [], PartitionKey.Bucket.IsReserved: false } rows)

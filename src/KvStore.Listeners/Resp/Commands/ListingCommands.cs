@@ -30,7 +30,7 @@ internal static class ListingCommands
         [
             Listing(RespCommandGroup.Generic, "KEYS", 2,
                 $"Scans the whole bucket and returns the matching keys, unordered. Fails above {MaxKeys} keys.",
-                request => Keys(listing, request)) with { Tips = $"{AllShards} {OrderVaries}" },
+                request => Keys(spaces, listing, request)) with { Tips = $"{AllShards} {OrderVaries}" },
             Listing(RespCommandGroup.Generic, "SCAN", -2,
                 "Returns one page of keys and the cursor for the next. [MATCH pattern] [COUNT n] [TYPE t]",
                 request => Scan(spaces, listing, request)) with { Tips = $"{Varies} {SpecialRequest} {SpecialResponse}" },
@@ -54,20 +54,22 @@ internal static class ListingCommands
             name, -1, CommandFlags.Removes | CommandFlags.TouchesAnyKey, summary, request => Flush(spaces, request))
             with { InEventual = RedisCompatibility.Exact, Tips = $"{AllShards} {AllSucceeded}" };
 
-    private static async ValueTask<RespResult> Keys(KeyListing listing, RespRequest request)
+    private static async ValueTask<RespResult> Keys(KeySpaces spaces, KeyListing listing, RespRequest request)
     {
         var pattern = request.Arguments[0];
         if (pattern.Length > GlobPattern.MaxBytes) return RespArguments.PatternTooLong;
         var found = new List<RespReply>();
-        long bytes = 0;
+        using var gathered = new GatheredReply(spaces.Gateway.Memory, request.IsRepeat);
+        var (bytes, fits) = (0L, true);
         bool IsTooMuch() => found.Count > MaxKeys || bytes > RespLimits.MaxReplyBytes;
         var problem = await listing.Each(request.Bucket, keys =>
         {
-            var before = found.Count;
+            var (before, charged) = (found.Count, bytes);
             Add(found, Readable(request, keys), pattern);
             for (var i = before; i < found.Count; i++) bytes += found[i].Size;
-            return !IsTooMuch();
+            return !IsTooMuch() && (fits = gathered.TryAdd(bytes - charged));
         }, request.Cancelled, request.Session.Share());
+        if (!fits) problem = GatheredReply.NoMemory;
         return problem is not null ? RespArguments.Error(problem) : IsTooMuch() ? TooMany : new RespReply.Array(found);
     }
 
