@@ -13,6 +13,9 @@ internal sealed class CallQueue(LogOutput output)
     private readonly List<LogCall> _running = [];
     private TimeSpan _firstDeadline = TimeSpan.MaxValue;
 
+    /// <summary>The calls that wait. Only this queue changes the list.</summary>
+    public List<LogCall> Waiting => _waiting;
+
     public bool HasWaiting => _waiting.Count > 0;
 
     /// <summary>Whether calls of other members wait, and none that a client has sent to this one.</summary>

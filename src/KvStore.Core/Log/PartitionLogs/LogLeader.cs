@@ -1,5 +1,6 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.Paxos;
 
 namespace KvStore.Core.PartitionLogs;
@@ -23,6 +24,7 @@ internal sealed class LogLeader(
     private static readonly TimeSpan DiskPause = TimeSpan.FromMilliseconds(20);
 
     private readonly Dictionary<NodeId, LogMessage.Promise> _promises = [];
+    private AppendGathering? _appends;
     private Stage _stage;
     private Ballot _ballot;
     private Ballot _highest;
@@ -83,6 +85,7 @@ internal sealed class LogLeader(
         member.Learn(accept.Slot, _ballot, view.Now);
         peers.AnnounceAt(accept.Batch.IsVerified ? view.Now : view.Now + options.CommitAfter);
         Invariant.Check(member.State.Applied.Slot == accept.Slot);
+        _appends?.OnChosen(view.Now);
         EndBatch(view.Now);
     }
 
@@ -162,8 +165,7 @@ internal sealed class LogLeader(
         if (_stage is Stage.Preparing or Stage.Recovering && !Calls.HasWaiting) StepDown();
         if (_stage == Stage.Following && Calls.HasWaiting && view.Now >= _retryAt) Prepare(view);
         if (_stage == Stage.Recovering) Recover(view);
-        if (_stage == Stage.Ready && Calls.HasWaiting && !member.IsDiskBehind(view)) Evaluate(view);
-        if (_stage == Stage.Ready && Calls.HasWaiting) _retryAt = view.Now + DiskPause;
+        if (_stage == Stage.Ready && Calls.HasWaiting) BeginBatch(view);
         if (view.Now >= _round?.NextTick) _round.Send(view, options, output);
     }
 
@@ -229,6 +231,19 @@ internal sealed class LogLeader(
             return;
         }
         if (open is not null) Propose(open, view);
+    }
+
+    private void BeginBatch(in LogView view)
+    {
+        if (Calls.Waiting[0].Function is AppendEvents) _appends ??= new AppendGathering();
+        if (member.IsDiskBehind(view)) _retryAt = view.Now + DiskPause;
+        // The replies of the awaited sources may depend on this batch's pickup.
+        else if (_appends?.DelayOf(Calls.Waiting, view.Now) is { } until && !outbox.HasMoreToSend) _retryAt = until;
+        else
+        {
+            _appends?.OnBegun(Calls.Waiting, view.Now);
+            Evaluate(view);
+        }
     }
 
     private void Evaluate(in LogView view)

@@ -29,7 +29,8 @@ internal sealed class OutboxRelay(LogMember member, LogOptions options, LogOutpu
     /// <summary>The size of the outbox at the last pickup.</summary>
     public long Bytes { get; private set; }
 
-    private bool HasMoreToSend => _sentAt.Count < OutboxPickup.MaxDeliveries
+    /// <summary>Whether entries wait for the pickup of the next batch.</summary>
+    public bool HasMoreToSend => _sentAt.Count < OutboxPickup.MaxDeliveries
         && _newest.Any(mark => !HasDelivered(mark) && !IsBusy(mark.Destination));
 
     public bool HasDelivered(OutboxMark mark) => _delivered.GetValueOrDefault(mark.Destination) >= mark.Sequence;
