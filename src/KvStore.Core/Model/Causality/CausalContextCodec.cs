@@ -1,5 +1,7 @@
+using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
+using System.Text;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Causality;
@@ -111,16 +113,16 @@ internal sealed class CausalContextCodec
     private void ComputeSeal(BucketKey key, ReadOnlySpan<byte> body, Span<byte> seal)
     {
         var hmac = Hmac();
-        Span<byte> bucket = stackalloc byte[1 + BucketName.MaxLength];
         var name = key.Bucket.Value;
-        bucket[0] = (byte)name.Length;
-        for (var i = 0; i < name.Length; i++)
-            bucket[1 + i] = (byte)name[i];
-        hmac.AppendData(bucket[..(1 + name.Length)]);
-        Span<byte> keyLength = [(byte)(key.Key.Length >> 8), (byte)key.Key.Length];
-        hmac.AppendData(keyLength);
-        hmac.AppendData(key.Key.Span);
-        hmac.AppendData(body);
+        // Each call of the native library costs more than hashing these few bytes.
+        var size = 3 + name.Length + key.Key.Length + body.Length;
+        var signed = size <= 512 ? stackalloc byte[size] : new byte[size];
+        signed[0] = (byte)name.Length;
+        Encoding.ASCII.GetBytes(name, signed[1..]);
+        BinaryPrimitives.WriteUInt16BigEndian(signed[(1 + name.Length)..], (ushort)key.Key.Length);
+        key.Key.Span.CopyTo(signed[(3 + name.Length)..]);
+        body.CopyTo(signed[^body.Length..]);
+        hmac.AppendData(signed);
         Span<byte> whole = stackalloc byte[SHA256.HashSizeInBytes];
         hmac.GetHashAndReset(whole);
         whole[..SealSize].CopyTo(seal);
