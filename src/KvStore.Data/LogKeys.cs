@@ -22,5 +22,13 @@ internal sealed class LogKeys(PartitionId partition)
 
     public byte[] Row(ReadOnlySpan<byte> key) => [.. _rows, .. key];
 
+    /// <summary>Like <see cref="Row(ReadOnlySpan{byte})"/>, but uses the buffer if the key fits.</summary>
+    public ReadOnlySpan<byte> RowIn(Span<byte> buffer, byte[] key)
+    {
+        if (!key.AsSpan().TryCopyTo(buffer[_rows.Length..])) return Row(key);
+        _rows.CopyTo(buffer);
+        return buffer[..(_rows.Length + key.Length)];
+    }
+
     public byte[] RowKeyOf(ReadOnlySpan<byte> engineKey) => engineKey[_rows.Length..].ToArray();
 }

@@ -21,7 +21,7 @@ internal sealed class StoredLog(LsmStore store, LogKeys keys, StoreSnapshot? sna
 
     public bool TryGet(byte[] key, out ReadOnlyMemory<byte> value)
     {
-        var bytes = Get(keys.Row(key));
+        var bytes = Get(keys.RowIn(stackalloc byte[128], key));
         value = bytes;
         return bytes is not null;
     }
@@ -70,7 +70,7 @@ internal sealed class StoredLog(LsmStore store, LogKeys keys, StoreSnapshot? sna
         }
     }
 
-    private byte[]? Get(byte[] key)
+    private byte[]? Get(ReadOnlySpan<byte> key)
     {
         try
         {

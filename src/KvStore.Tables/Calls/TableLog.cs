@@ -56,7 +56,7 @@ internal sealed class TableLog : ILogExtension
     private static RowCounts CountsOf(ReadOnlyMemory<byte> state)
     {
         var reader = new FieldReader(state);
-        var (items, bytes) = TableCounts.Read(ref reader).Table;
+        var (items, bytes) = TableCounts.ReadTable(ref reader);
         return new RowCounts(Items: items, Bytes: bytes);
     }
 }

@@ -18,6 +18,10 @@ internal sealed class TableCounts
         return counts;
     }
 
+    /// <summary>Reads only <see cref="Table"/>, which is stored first.</summary>
+    public static (long Items, long Bytes) ReadTable(ref FieldReader reader) =>
+        reader.Items() > 0 && reader.Count(uint.MaxValue) == 0 ? (reader.Count(), reader.Count(long.MaxValue)) : default;
+
     public (long Items, long Bytes) Of(IndexDefinition index) => _byIndex.GetValueOrDefault(index.Id);
 
     /// <summary>Counts the change of one entry. The index 0 is the table itself.</summary>

@@ -14,12 +14,17 @@ internal sealed record PutItemRequest(string TableName, Item Item) : ItemWrite(T
         LegacyParameters.Expected, Parameters.ReturnValues, Parameters.Metrics, Parameters.Condition, Parameters.Values,
         Parameters.Names, Parameters.OnFailure);
 
+    private static readonly Shape PlainInput = Shape.Structure("PutItemInput", Parameters.TableName, Parameters.Item);
+
     /// <exception cref="TableException">The request is invalid.</exception>
     public static ItemWrite Parse(JsonElement json)
     {
-        Input.Validate(json);
-        Parameters.CheckStyle(json, ConditionParameters, LegacyConditionParameters);
+        // Looking for each absent option would cost more than reading a small item.
+        var hasOptions = json.GetPropertyCount() != 2 || json.Member("Item") is null || json.Member("TableName") is null;
+        (hasOptions ? Input : PlainInput).Validate(json);
+        if (hasOptions) Parameters.CheckStyle(json, ConditionParameters, LegacyConditionParameters);
         var item = JsonValueReader.ReadItem(json.GetProperty("Item"u8));
+        if (!hasOptions) return Of(Parameters.ReadTableName(json), item);
         CheckReturnsOldOrNone(json);
         return Of(Parameters.ReadTableName(json), item).WithOptions(json, ReadCondition(json));
     }
