@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -42,6 +42,16 @@ internal sealed class LeaderQueues
     {
         var waiting = new WaitingCall(call, bucket, new LeaderKey[keys.Length]);
         return Enqueue(keys, waiting, atFront: waiting.Overtakes);
+    }
+
+    /// <summary>Returns the batch of a call on one untracked key, which needs no queue; otherwise null.</summary>
+    public CommandBatch? TryBeginAlone(BucketKey name, BucketDefinition bucket, BatchCall call, long generation, TimeSpan now)
+    {
+        if (call.StartBy <= now || !call.Function.MayRunBeforeRead) return null;
+        ref var key = ref CollectionsMarshal.GetValueRefOrAddDefault(_keys, name, out var isTracked);
+        if (isTracked) return null;
+        key = new LeaderKey(name) { IsInBatch = true, Generation = generation };
+        return new CommandBatch([new BatchKey(name) { NeedsQuorumRead = true }], bucket, [call]);
     }
 
     /// <summary>Ends the holds that are overdue, and requests a tick for the next one.</summary>
@@ -241,33 +251,35 @@ internal sealed class LeaderQueues
 
     private BatchCall Take(WaitingCall waiting)
     {
-        var indexes = ImmutableArray.CreateBuilder<int>(waiting.Keys.Length);
-        foreach (var key in waiting.Keys)
+        var indexes = new int[waiting.Keys.Length];
+        for (var i = 0; i < indexes.Length; i++)
         {
+            var key = waiting.Keys[i];
             key.Waiting.RemoveFirst();
             if (key.BatchIndex is null) _batchKeys.Add(key);
-            indexes.Add(key.BatchIndex ??= _batchKeys.Count - 1);
+            indexes[i] = key.BatchIndex ??= _batchKeys.Count - 1;
         }
         // The calls that waited for the reservation may share the batch that ends it.
         if (waiting.Call.Function.Role == ReservationRole.Settles) EndHold(waiting.Keys[0].Key);
-        waiting.Call.KeyIndexes = indexes.MoveToImmutable();
+        waiting.Call.KeyIndexes = ImmutableCollectionsMarshal.AsImmutableArray(indexes);
         return waiting.Call;
     }
 
     private CommandBatch Begin(BucketDefinition bucket, List<BatchCall> calls, long generation, TimeSpan now)
     {
         var mustRead = calls.Exists(static call => call.IsRepeat || call.Function.ReadsAllPrimaries);
-        var keys = ImmutableArray.CreateBuilder<BatchKey>(_batchKeys.Count);
-        foreach (var key in _batchKeys)
+        var keys = new BatchKey[_batchKeys.Count];
+        for (var i = 0; i < keys.Length; i++)
         {
+            var key = _batchKeys[i];
             var isFresh = key.Generation == generation && now < key.FreshUntil;
             (key.IsInBatch, key.Generation, key.BatchIndex) = (true, generation, null);
             if (!isFresh) key.FreshUntil = TimeSpan.Zero;
             key.Waiting.First?.Value.ResetScan();
-            keys.Add(new BatchKey(key.Key) { NeedsQuorumRead = !isFresh || mustRead });
+            keys[i] = new BatchKey(key.Key) { NeedsQuorumRead = !isFresh || mustRead };
         }
         _batchKeys.Clear();
-        return new CommandBatch(keys.MoveToImmutable(), bucket, calls);
+        return new CommandBatch(ImmutableCollectionsMarshal.AsImmutableArray(keys), bucket, calls);
     }
 
     /// <summary>Marks a key ready for its next call. An idle key is tracked for as long as its read is fresh.</summary>

@@ -28,6 +28,13 @@ internal sealed class TermBatchScheduler
             effects.Add(new LeaderEffect.Refuse(call, CommandFailure.Unreachable));
             return;
         }
+        if (keys is [var only] && (call.Mandate, view.PreferenceList.Epoch, view.ReachabilityVersion) == _conditions
+            && _queues.TryBeginAlone(only, bucket, call, _generation, view.Now) is { } batch)
+        {
+            _runningBatches++;
+            effects.Add(new LeaderEffect.Begin(batch));
+            return;
+        }
         _queues.Add(keys, bucket, call);
         Advance(call.Mandate, view, effects);
     }
