@@ -46,8 +46,7 @@ public sealed class RewindSpec : ApplicationScript
 
         await ContinueWithout(lost);
         if (oneReturns) await Cluster.TryStart(nodes - 1, init: false);
-        while (Cluster.Ring(0)!.IsChanging) await World.Delay(Second);
-        await World.Delay(30 * Second);
+        await UntilAtRest(nodes - losses);
 
         app = NewApplication();
         for (var i = 0; i < Keys; i++)
@@ -106,6 +105,21 @@ public sealed class RewindSpec : ApplicationScript
         Assert.Equal(TableRequests.EntriesOf(index, await Table.Scan()), TableRequests.Sorted(await Table.Scan(index)));
         var tagged = (await Tagged(app, after: null)).ToLookup(one => one.PersistenceId, one => (string)one.Event);
         for (var i = 0; i < Keys; i++) Assert.Equal(await new Entity(app, $"id{i}").Append(), tagged[$"id{i}"]);
+    }
+
+    private async Task UntilAtRest(int survivors)
+    {
+        var deadline = World.Now + (120 * Second);
+        while (World.Now < deadline && (Cluster.Ring(0)!.IsChanging || Unsound().Any())) await World.Delay(Second);
+        Assert.True(World.Now < deadline, $"{string.Join(", ", Unsound())}; {Cluster.Waits}");
+        await World.Delay(20 * Second);
+
+        IEnumerable<string> Unsound() =>
+            from index in Enumerable.Range(0, survivors)
+            let node = Cluster.Node(index)!
+            from partition in node.Ring.PartitionsOf(node.Settings.Id, 3)
+            where node.Disk.Incomplete[partition.Value]
+            select $"n{index + 1} lacks keys of {partition}";
     }
 
     private async Task ContinueWithout(HashSet<NodeId> lost)

@@ -95,8 +95,13 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     private void OnRing(Ring ring)
     {
         var pairs = PairsOf(ring, _self).ToList();
+        var changed = pairs.Except(_journal.Pairs).Concat(_journal.Pairs.Except(pairs)).Select(one => one.Partition).ToHashSet();
         _schedule.OnPairs(pairs, Now, NextRandom);
         _journal.OnPairs(pairs);
+        // An incomplete primary must compare with its new peers too, and a move from it waits for that.
+        var incomplete = NodeDisk.Get(Context.System).Incomplete;
+        MarkAll(pair => incomplete[pair.Partition.Value] && changed.Contains(pair.Partition)
+            && ring.PreferenceList(pair.Partition, ring.Replicas).OldPrimaries.Contains(_self));
         // A partition with a single primary has no pairs, but its deleted keys must still be reaped.
         _reaps.OnPartitions(ring.PartitionsOf(_self, ring.Replicas), Now, NextRandom);
         // A replica that only waited to compare with a lost member is complete after its next exchange.
