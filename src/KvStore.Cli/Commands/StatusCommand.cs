@@ -72,7 +72,7 @@ internal static class StatusCommand
     {
         if (statuses.Count == 0) return;
         if (Worst(statuses) is { } worst)
-            HttpVerb.Remark(statuses.Find(status => status.Text("safety") == worst).Text("safety_summary"));
+            HttpVerb.Remark(statuses.Find(status => status.Text("safety") == worst).Text("summary"));
         foreach (var problem in CopyProblem.In(statuses)) HttpVerb.Remark(problem.Describe(context.Cluster.NameOf(problem.Node)));
         RemarkCopies(statuses[0]);
         RemarkVersion(statuses[0]);

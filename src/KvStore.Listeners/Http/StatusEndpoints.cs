@@ -71,7 +71,7 @@ internal static class StatusEndpoints
         quorum_now = NumbersOf(node.Ring.InForce(QuorumOf(node.Ring))),
         clock = ClockOf(NodeClock.Get(node.Disk.ActorSystem).Cluster),
         safety = safety.Label,
-        safety_summary = safety.Summary,
+        summary = safety.Summary,
         copies = safety.Copies.Select(count => new
         {
             data = count.IsStrong ? "strong" : "keys",
