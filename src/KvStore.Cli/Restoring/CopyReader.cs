@@ -22,6 +22,8 @@ namespace KvStore.Cli.Restoring;
 /// </summary>
 internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch epoch) : IDisposable
 {
+    private const int ChunkBytes = 128 << 10;
+
     /// <summary>The lazily opened store. A failure to open it is cached too.</summary>
     private readonly Lazy<LsmStore> _store = new(() => Open(folder, copy));
 
@@ -91,20 +93,23 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
     private IEnumerable<(Key Key, T Held)> Records<T>(byte[] prefix, Func<Key, bool> takes, Func<ReadOnlyMemory<byte>, T> decode)
     {
         using var records = Guarded(() => _store.Value.NewIterator(new IterateOptions { Prefix = prefix, FillCache = false }));
-        var next = Next;
-        while (Guarded(next) is { } record) yield return record;
+        var isBegun = false;
+        foreach (var record in ReadAhead.Of(() => Guarded(NextChunk))) yield return record;
 
-        (Key, T)? Next()
+        List<(Key, T)> NextChunk()
         {
-            if (records.Valid) records.Next();
-            else records.SeekToFirst();
-            for (; records.Valid; records.Next())
+            if (!isBegun) records.SeekToFirst();
+            isBegun = true;
+            var chunk = new List<(Key, T)>();
+            for (var bytes = 0; records.Valid && bytes < ChunkBytes; records.Next())
             {
                 if (!DataKeys.TryReadState(records.Key, out _, out var name) && !DataKeys.TryReadRegister(records.Key, out name))
                     throw Unreadable();
-                if (takes(name.Key)) return (name.Key, decode(records.Value.ToArray()));
+                if (!takes(name.Key)) continue;
+                chunk.Add((name.Key, decode(records.Value.ToArray())));
+                bytes += records.Key.Length + records.Value.Length;
             }
-            return null;
+            return chunk;
         }
     }
 

@@ -11,7 +11,7 @@ using KvStore.Tables.Restoring;
 namespace KvStore.Cli.Restoring;
 
 /// <summary>
-/// Merges the copies in a backup into one key sequence per part. It holds only one record and a few pages of each copy in memory.
+/// Merges the copies in a backup into one key sequence per part. It holds only a few records and pages of each copy in memory.
 /// Not thread-safe.
 /// </summary>
 internal sealed class MergedBackup(

@@ -19,6 +19,12 @@ internal sealed record RestoreRequest(
 internal sealed class RestoreRun(
     BackupFolder folder, BackupManifest manifest, TargetCluster target, RestoreRequest request, VerbContext context)
 {
+    /// <summary>
+    /// The keys arrive in the engine's order, and a marker among them makes a compaction rewrite all tables in between. It is
+    /// therefore saved only after this time, or when the progress has grown fourfold.
+    /// </summary>
+    private static readonly TimeSpan SaveInterval = TimeSpan.FromMinutes(1);
+
     private RestoreSelection Selection => request.Selection;
 
     public async Task<int> Run()
@@ -131,9 +137,14 @@ internal sealed class RestoreRun(
         }, context.Cancelled);
         var sender = new BatchSender(backup, target, request.Replaces);
         if (items.All > 0) sender.Done[TableBucket.Name] = items;
+        var sinceSaved = Stopwatch.StartNew();
         await sender.Send(parts, async reached =>
         {
-            if (reached.Value > note.Next) await Save(note = note with { Next = reached.Value });
+            if (reached.Value > note.Next && (reached.Value >= 4 * note.Next || sinceSaved.Elapsed >= SaveInterval))
+            {
+                await Save(note = note with { Next = reached.Value });
+                sinceSaved.Restart();
+            }
             if (progress.IsDue)
                 progress.Show($"restoring: {sender.Done.Values.Sum(outcomes => outcomes.All)} of {survey.Keys} keys");
         }, context.Cancelled);

@@ -1,0 +1,23 @@
+namespace KvStore.Cli.Restoring;
+
+/// <summary>Reads a sequence one chunk ahead on another thread, so that a backup's copies are decompressed in parallel.</summary>
+internal static class ReadAhead
+{
+    /// <param name="nextChunk">Returns an empty list at the end. No call overlaps another, or outlives the sequence.</param>
+    public static IEnumerable<T> Of<T>(Func<List<T>> nextChunk)
+    {
+        for (var chunk = nextChunk(); chunk.Count > 0;)
+        {
+            var next = Task.Run(nextChunk);
+            try
+            {
+                foreach (var item in chunk) yield return item;
+            }
+            finally
+            {
+                ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
+            }
+            chunk = next.GetAwaiter().GetResult();
+        }
+    }
+}
