@@ -54,6 +54,17 @@ public sealed class HandoffSpec
         Assert.IsType<HandoffEffect.Filled>(_stream[^1]);
     }
 
+    [Fact]
+    public void A_batch_that_overtakes_another_is_stored_after_it_without_a_new_request()
+    {
+        var receiver = Receiving();
+        Take(receiver, number: 2, after: "a", "b", isLast: true);
+        Take(receiver, number: 1, after: null, "a");
+        StoreLast(receiver);
+        StoreLast(receiver);
+        Assert.IsType<HandoffEffect.Filled>(_stream[^1]);
+    }
+
     [Theory]
     [Trait("Run", "Planted")]
     [InlineData("HandedOverBeforeDurable")]

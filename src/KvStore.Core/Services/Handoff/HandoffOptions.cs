@@ -3,8 +3,8 @@ namespace KvStore.Core.Handoff;
 /// <summary>Settings for streaming a partition.</summary>
 internal sealed record HandoffOptions
 {
-    /// <summary>The approximate size of a batch, in bytes.</summary>
-    public int BatchBytes { get; init; } = 256 << 10;
+    /// <summary>The approximate size of a batch, in bytes. A link splits a message of more than 256 KiB.</summary>
+    public int BatchBytes { get; init; } = 224 << 10;
 
     /// <summary>The maximum number of unacknowledged batches.</summary>
     public int Window { get; init; } = 4;

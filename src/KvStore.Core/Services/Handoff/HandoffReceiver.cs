@@ -15,6 +15,9 @@ namespace KvStore.Core.Handoff;
 internal sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progress, HandoffOptions options)
 {
     private readonly Queue<HandoffEffect.Store> _waiting = [];
+
+    /// <summary>The batches that have overtaken an earlier one, which a link sends in parts if it is large.</summary>
+    private readonly Dictionary<ulong, HandoffMessage.Batch> _early = [];
     private HandoffProgress _stored = progress;
     private ulong _session;
     private ulong _received;
@@ -39,10 +42,15 @@ internal sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progres
     {
         Invariant.Check(message.Handoff == handoff);
         if (message is not HandoffMessage.Batch batch || batch.Session != _session || _isFilled
-            || _waiting.Count == options.Window)
+            || batch.Number <= _received || batch.Number - _received > (ulong)(options.Window - _waiting.Count))
             return;
-        if (batch.Number != _received + 1 || batch.After != _last)
-            return;
+        _early[batch.Number] = batch;
+        while (_early.Remove(_received + 1, out var next) && next.After == _last)
+            Accept(next, effects);
+    }
+
+    private void Accept(HandoffMessage.Batch batch, List<HandoffEffect> effects)
+    {
         _received = batch.Number;
         _last = batch.Items.IsEmpty ? _last : batch.Items[^1].Key;
         _seen ??= batch.Seen;
@@ -98,6 +106,7 @@ internal sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progres
         _session = random | 1;
         _received = 0;
         _waiting.Clear();
+        _early.Clear();
         (_last, _seen) = (_stored.After, _stored.Seen);
         effects.Add(new HandoffEffect.Send(handoff.Source, new HandoffMessage.Request(handoff, _session, _stored.After)));
         effects.Add(new HandoffEffect.StartTimer(TimerNumber, options.Timeout));

@@ -132,7 +132,8 @@ internal sealed class MoveCoordinator(MoveOptions options)
         var steps = _moving.Values
             .Where(progress => MayAdvance(progress, isLive))
             .ToDictionary(progress => progress.Move.Partition, progress => progress.Phase + 1);
-        var room = options.MaxMoving - _moving.Values.Count(progress => progress.Phase != MovePhase.Done);
+        var room = options.MaxMoving - _moving.Values.Count(
+            progress => progress.Phase == MovePhase.WriteBothReadOld && !steps.ContainsKey(progress.Move.Partition));
         foreach (var partition in _ring!.Partitions.Where(partition => _ring.PhaseOf(partition) == MovePhase.Waiting).Take(room))
             steps.Add(partition, MovePhase.WriteBothReadOld);
         return steps;
@@ -154,6 +155,6 @@ internal sealed class MoveCoordinator(MoveOptions options)
 /// <summary>Limits on the speed of a ring change.</summary>
 internal sealed record MoveOptions
 {
-    /// <summary>The maximum number of partitions that move concurrently.</summary>
+    /// <summary>The maximum number of partitions that are filled concurrently.</summary>
     public int MaxMoving { get; init; } = 16;
 }

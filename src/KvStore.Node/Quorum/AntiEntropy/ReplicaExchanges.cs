@@ -27,7 +27,7 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
     /// <summary>Begins an exchange; <see cref="Ended"/> follows.</summary>
     public void Begin(Start start)
     {
-        if (Fill?.AwaitsStreams == true)
+        if (Fill?.DefersExchanges() == true)
         {
             host.Publish(new Ended(new ExchangePair(host.Partition, start.Peer), true, ExchangeEnd.Busy, 0, 0));
             return;
@@ -55,7 +55,7 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
         if (!_responding.TryGetValue((step.From, step.Session), out var side))
         {
             if (step.Step is not ExchangeMessage.Open) return;
-            if (_responding.Count >= MaxResponding || Fill?.IsStreaming == true)
+            if (_responding.Count >= MaxResponding || Fill?.DefersExchanges() == true)
             {
                 Send(
                     step.From, step.Session,

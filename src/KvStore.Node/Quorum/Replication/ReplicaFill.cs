@@ -21,16 +21,23 @@ internal sealed class ReplicaFill(
     /// <summary>Longer than the pause between two paced batches.</summary>
     private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(5);
 
-    private TimeSpan _streamsUntil;
+    private TimeSpan? _streamsUntil;
 
-    /// <summary>Whether streams will make the replica complete. An exchange would copy the same keys again, one by one.</summary>
-    public bool AwaitsStreams => Replica.Meta is { IsWhole: false, MustCompare: false } && context.Ring is var ring
+    /// <summary>Whether streams will make the replica complete.</summary>
+    private bool AwaitsStreams => Replica.Meta is { IsWhole: false, MustCompare: false } && context.Ring is var ring
         && ring.PhaseOf(partition) == MovePhase.WriteBothReadOld && ring.StreamsSuffice(partition, context.Self);
 
-    /// <summary>Whether they are arriving. If not, their source may need an exchange with this replica to be complete.</summary>
-    public bool IsStreaming => AwaitsStreams && driver.Now.Now < _streamsUntil;
-
     private Replica Replica => driver.Replica;
+
+    /// <summary>
+    /// Whether streams are arriving, or are about to. An exchange would copy the same keys again, one by one. Once they stall,
+    /// exchanges resume, because a source may need one to become complete.
+    /// </summary>
+    public bool DefersExchanges()
+    {
+        _streamsUntil = AwaitsStreams ? _streamsUntil ?? driver.Now.Now + StalledAfter : null;
+        return driver.Now.Now < _streamsUntil;
+    }
 
     public void OnBatchArrived() => _streamsUntil = driver.Now.Now + StalledAfter;
 
