@@ -36,6 +36,9 @@ internal static class ReplicaProtocol
     {
         /// <summary>The type filter, as in <see cref="ClientProtocol.ListKeys"/>.</summary>
         public ObjectType? Only { get; init; }
+
+        /// <summary>A glob pattern that the keys must match; from cluster version 5.</summary>
+        public Key? Pattern { get; init; }
     }
 
     /// <summary>One page of a replica's keys.</summary>

@@ -30,6 +30,7 @@ public sealed class LaterReleaseSpec
             ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 2,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,
             ReplicaProtocol.ReplicaRead => 2,
+            ReplicaProtocol.ListReplica => 1,
             _ => 0,
         }];
         var decoded =

@@ -10,7 +10,7 @@ namespace KvStore.Listeners.Keys;
 /// Lists a bucket's keys page by page, across all partitions. A key on which the replicas disagree is read, so each key is listed
 /// or omitted as a read at that time would decide. The listing is not a snapshot. Thread-safe.
 /// </summary>
-internal sealed class KeyListing(KeySpaces spaces)
+internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
 {
     private const int MaxTries = 3;
 
@@ -21,6 +21,13 @@ internal sealed class KeyListing(KeySpaces spaces)
 
     /// <summary>The page size of a full scan.</summary>
     private const int PageKeys = 1024;
+
+    /// <summary>Bounds the time that matching takes on a replica's scanner.</summary>
+    private const int MaxSentPatternBytes = 128;
+
+    /// <summary>Returns a listing whose replicas may leave out the keys that do not match. The caller still filters.</summary>
+    public KeyListing Preferring(ReadOnlyMemory<byte>? glob) =>
+        glob is { Length: > 0 and <= MaxSentPatternBytes } sent ? new KeyListing(spaces, Key.Create(sent.ToArray())) : this;
 
     /// <summary>
     /// Returns about <paramref name="max"/> keys, possibly more, and the next position, which is null at the end.
@@ -133,7 +140,8 @@ internal sealed class KeyListing(KeySpaces spaces)
     {
         for (var i = 1; ; i++)
         {
-            var answer = await spaces.Gateway.Ask(spaces.Gateway.List(bucket, from, max) with { Only = only }, cancelled);
+            var request = spaces.Gateway.List(bucket, from, max) with { Only = only, Pattern = pattern };
+            var answer = await spaces.Gateway.Ask(request, cancelled);
             if (answer is ClientProtocol.KeysListed { Outcome: { Result: GetResult.Done } done }) return done;
             if (i == MaxTries || answer is null) return Problems.OfListing(answer);
         }

@@ -24,12 +24,16 @@ internal static class ListingFormats
                 writer.Count(message.Max);
                 writer.Budget(message.Budget);
                 WriteType(writer, message.Only);
+                if (message.Pattern is not { } pattern) return;
+                writer.Flag(true);
+                writer.Bytes(pattern.Span);
             },
             static (ref WireReader reader) => new(
                 reader.Epoch(), reader.Partition(), reader.Bucket(), Position(ref reader), reader.Count(WireLimits.MaxPage),
                 reader.Budget())
             {
                 Only = TypeOrNone(ref reader),
+                Pattern = reader.HasMore && reader.Flag() ? reader.BareKey() : null,
             }),
         new MessageFormat<ReplicaProtocol.ReplicaListed>(
             29,

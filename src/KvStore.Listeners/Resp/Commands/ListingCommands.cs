@@ -62,7 +62,7 @@ internal static class ListingCommands
         using var gathered = new GatheredReply(spaces.Gateway.Memory, request.IsRepeat);
         var (bytes, fits) = (0L, true);
         bool IsTooMuch() => found.Count > MaxKeys || bytes > RespLimits.MaxReplyBytes;
-        var problem = await listing.Each(request.Bucket, keys =>
+        var problem = await listing.Preferring(pattern).Each(request.Bucket, keys =>
         {
             var (before, charged) = (found.Count, bytes);
             Add(found, Readable(request, keys), pattern);
@@ -107,6 +107,7 @@ internal static class ListingCommands
         if (!ScanOptions.Parse(request.Arguments).TryGet(out var options, out var problem)) return RespArguments.Error(problem);
         var found = new List<RespReply>();
         var share = request.Session.Share();
+        listing = listing.Preferring(options.Pattern);
         var next = options.IsOfOtherType ? null : listing.Within(share, options.From);
         for (var pages = 0; next is { } from && found.Count < options.Count && pages < PagesOfScan; pages++)
         {

@@ -52,6 +52,7 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
                 || keyBytes + name.Key.Length > KeyPageBuilder.MaxBytes;
             if (isFull && ScanPosition.Of(token) > last) return new KeyPage(keys.DrainToImmutable(), ScanPosition.Of(token));
             last = ScanPosition.Of(token);
+            if (!Matches(name.Key)) continue;
             if (token != request.Bucket.TokenOf(name.Key) || store.Get(DataKeys.State(partition, name)) is not { } state)
                 continue;
             if (!TryIsLive(state, out var isLive)) return null;
@@ -71,6 +72,7 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
         for (records.SeekToFirst(); records.Valid; records.Next())
         {
             if (!DataKeys.TryReadState(records.Key, out _, out var name)) return null;
+            if (!Matches(name.Key)) continue;
             var token = bucket.TokenOf(name.Key);
             if (!page.Wants(token)) continue;
             var state = records.Value;
@@ -90,6 +92,8 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
             && IsWanted(shown.Type);
         return true;
     }
+
+    private bool Matches(Key key) => request.Request.Pattern is not { } pattern || GlobPattern.Matches(pattern.Span, key.Span);
 
     private bool IsWanted(ObjectType type) => (request.Request.Only ?? type) == type;
 
