@@ -17,6 +17,9 @@ internal sealed class RowTally(ILogExtension? extension)
 
     public RowCounts Total { get; private set; }
 
+    /// <summary>Why <see cref="Load"/> has left a gap, or null.</summary>
+    public RowsUnavailableException? Failure { get; private set; }
+
     /// <summary>Reads the stored totals. Unreadable rows leave a gap until a new copy replaces them.</summary>
     public void Load(IRowReader rows)
     {
@@ -30,8 +33,9 @@ internal sealed class RowTally(ILogExtension? extension)
                 foreach (var (key, counts) in extension?.Totals(rows, bucket) ?? []) Set(key, counts);
             }
         }
-        catch (RowsUnavailableException)
+        catch (RowsUnavailableException failure)
         {
+            Failure = failure;
             Set(RowRange.All.Begin, RowCounts.Unknown);
         }
     }

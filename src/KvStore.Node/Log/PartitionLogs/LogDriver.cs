@@ -203,6 +203,7 @@ internal sealed class LogDriver
         {
             _log = NewLog(state, opened.OpenBatch);
             if (_log.IsObsolete(_view)) Close(CommandFailure.StaleRing, erase: true);
+            else if (opened.Tally.Failure is { } unread) OnUnreadable(evaluation: null, unread);
             else _log.OnTick(_view);
         }
         ReleaseHeld();
