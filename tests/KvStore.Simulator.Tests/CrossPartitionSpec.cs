@@ -371,9 +371,12 @@ public sealed class CrossPartitionSpec : IDisposable
         await Wait(1);
         var before = (await CopyOn(reached, keys[2 * part])).Set;
         _world.Network.CutOneWay(_cluster.Machine(A), [_cluster.Machine(missed)]);
+        // The acknowledgment must be slower than the polling, or the leader may store the change too.
+        _world.Network.ExtraDelay = TimeSpan.FromMilliseconds(1);
         _ = _session.Send(A, [.. keys.Select(key => (string[])["INCR", key])]);
         while ((await CopyOn(reached, keys[2 * part])).Set.StateEquals(before)) await Wait(0.00001);
         _cluster.Crash(A, CrashKind.Silent);
+        _world.Network.ExtraDelay = TimeSpan.Zero;
         return keys;
     }
 
