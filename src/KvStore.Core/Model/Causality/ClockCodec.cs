@@ -49,34 +49,42 @@ internal static class ClockCodec
         return true;
     }
 
+    /// <summary>The first byte, if there is one, has its continuation bit.</summary>
     private static bool TryReadLongVarint(ref ReadOnlySpan<byte> source, out ulong value)
     {
-        value = 0;
-        var i = 0;
-        if (BinaryPrimitives.TryReadUInt64LittleEndian(source, out var word))
+        var bytes = source;
+        if (bytes is [var low, > 0 and < 0x80 and var high, ..])
+        {
+            value = (uint)((low & 0x7F) | (high << 7));
+            source = bytes[2..];
+            return true;
+        }
+
+        var (number, i) = (0UL, 0);
+        if (BinaryPrimitives.TryReadUInt64LittleEndian(bytes, out var word))
         {
             // Ids and timestamps are long. Up to eight bytes that have a continuation bit are packed at once.
             i = BitOperations.TrailingZeroCount(~word & 0x8080808080808080) >> 3;
             word = (word & 0x007F007F007F007F) | ((word & 0x7F007F007F007F00) >> 1);
             word = (word & 0x00003FFF00003FFF) | ((word & 0x3FFF00003FFF0000) >> 2);
             word = (word & 0x000000000FFFFFFF) | ((word & 0x0FFFFFFF00000000) >> 4);
-            value = word & ((1UL << (7 * i)) - 1);
+            number = word & ((1UL << (7 * i)) - 1);
         }
 
-        for (; i < source.Length && i < MaxVarint; i++)
+        for (; (uint)i < (uint)bytes.Length && i < MaxVarint; i++)
         {
-            var part = source[i];
-            if (i == MaxVarint - 1 && part > 1)
-                return false;
-            value |= (ulong)(part & 0x7F) << (7 * i);
+            var part = bytes[i];
+            number |= (ulong)(part & 0x7F) << (7 * i);
             if (part >= 0x80)
                 continue;
-            if (part == 0 && i > 0)
-                return false;
-            source = source[(i + 1)..];
+            if (part == 0 || (i == MaxVarint - 1 && part > 1))
+                break;
+            value = number;
+            source = bytes[(i + 1)..];
             return true;
         }
 
+        value = 0;
         return false;
     }
 

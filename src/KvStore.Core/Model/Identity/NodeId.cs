@@ -41,6 +41,11 @@ public readonly record struct NodeId(ulong High, ulong Low) : IComparable<NodeId
         BinaryPrimitives.WriteUInt64BigEndian(target[8..], Low);
     }
 
+    // The generated equality calls a comparer for each field, which precompiled code does not inline.
+    public bool Equals(NodeId other) => High == other.High && Low == other.Low;
+
+    public override int GetHashCode() => unchecked((High.GetHashCode() * -1521134295) + Low.GetHashCode());
+
     public int CompareTo(NodeId other) => High != other.High ? High.CompareTo(other.High) : Low.CompareTo(other.Low);
 
     public static bool operator <(NodeId a, NodeId b) => a.CompareTo(b) < 0;
