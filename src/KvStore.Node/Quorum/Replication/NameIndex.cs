@@ -29,7 +29,7 @@ internal sealed class NameIndex(
     private const int MaxPages = 16;
 
     /// <summary>From <see cref="ManyKeys"/> keys on, a scan costs so much that its page has <see cref="LargePage"/>.</summary>
-    private const int ManyKeys = 1024, LargePage = 16_384;
+    private const int ManyKeys = 128, LargePage = 16_384;
 
     /// <summary>Whether the build has begun.</summary>
     public bool IsMaintained { get; private set; }
