@@ -25,6 +25,9 @@ namespace KvStore.Node.Handoff;
 /// </summary>
 internal sealed class SourceActor : ReceiveActor, IWithTimers
 {
+    /// <summary>Each batch costs a seek and two syncs, which would outweigh the keys of a smaller one.</summary>
+    private const int MinBatchBytes = 40 << 10;
+
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -75,7 +78,7 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
                 _context.Replicas.Tell(new HandoffMessages.PrepareSource(_handoff.Partition, _handoff.Epoch, take.Generation));
                 break;
             case HandoffEffect.Read read:
-                var bytes = _context.Disk.Pace.StepOf(BackgroundWork.Transfer, read.Bytes);
+                var bytes = Math.Max(MinBatchBytes, _context.Disk.Pace.StepOf(BackgroundWork.Transfer, read.Bytes));
                 var delay = _context.Disk.Pace.Take(BackgroundWork.Transfer, bytes);
                 Timers.StartSingleTimer(nameof(ReadNext), new ReadNext(read.Generation, read.After, bytes), delay);
                 break;
