@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Node.Memory;
 using KvStore.Transport.Loop;
 using static KvStore.Wire.ClientProtocol;
 
@@ -14,9 +15,13 @@ internal sealed class ClientQueue(IActorRef coordinator, AdmissionGate gate, IWo
     /// <summary>Twice what a client has in flight by default.</summary>
     public const int MaxWaiting = 8192;
 
+    /// <summary>The limit on the waiting values that are too small for the memory budget to charge.</summary>
+    public const int MaxSmallBytes = 4 << 20;
+
     private readonly Lock _lock = new();
     private readonly CountedCoordinator _counted = new(coordinator, gate);
     private readonly Queue<(IClientRequest Request, IActorRef? Client, TimeSpan Since, TimeSpan Until)> _waiting = new();
+    private int _smallBytes;
 
     public override ActorPath Path => coordinator.Path;
 
@@ -40,13 +45,25 @@ internal sealed class ClientQueue(IActorRef coordinator, AdmissionGate gate, IWo
         _ => request,
     };
 
+    private static int SmallBytesOf(IClientRequest request)
+    {
+        var bytes = request switch
+        {
+            Put put => put.Value?.Length ?? 0,
+            RunCommand command => command.Invocation.Length,
+            StrongKeyRequest { Command.NewData: { } data } => data.Length,
+            _ => 0,
+        };
+        return bytes <= RequestMemory.SmallBytes ? bytes : 0;
+    }
+
     /// <summary>Starts, refuses or queues a request. Returns how long it may wait if it is the first in the queue.</summary>
     private TimeSpan? Add(IClientRequest request, IActorRef? client)
     {
         lock (_lock)
         {
             if (_waiting.Count == 0 && gate.TryAdmitSingle()) _counted.Tell(request, client);
-            else if (_waiting.Count == MaxWaiting) Refuse(request, client);
+            else if (_waiting.Count == MaxWaiting || _smallBytes >= MaxSmallBytes) Refuse(request, client);
             else
             {
                 var now = gate.Now;
@@ -54,6 +71,7 @@ internal sealed class ClientQueue(IActorRef coordinator, AdmissionGate gate, IWo
                 var wait = ((request as ILeaderRequest)?.StartBy - now ?? request.Budget) * 2 / 3;
                 if (wait > gate.ShortWait) wait = gate.ShortWait;
                 _waiting.Enqueue((request, client, now, now + wait));
+                _smallBytes += SmallBytesOf(request);
                 if (_waiting.Count == 1) return wait;
             }
             return null;
@@ -75,6 +93,7 @@ internal sealed class ClientQueue(IActorRef coordinator, AdmissionGate gate, IWo
                 if (next.Until <= now) Refuse(next.Request, next.Client);
                 else if (slots-- == 0) return next.Until - now;
                 else _counted.Tell(WithBudget(next.Request, next.Request.Budget - (now - next.Since)), next.Client);
+                _smallBytes -= SmallBytesOf(next.Request);
             }
             return null;
         }
