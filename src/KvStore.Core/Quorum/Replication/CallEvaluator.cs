@@ -24,7 +24,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     /// <summary>Returns a merge for this key that must first fetch a large object's members from a peer, or null.</summary>
     public LargeMerge? MergeNeedingFetch(ReplicaCall call, int keyIndex, SiblingSet held)
     {
-        if (call.IsConditionalMerge)
+        if (call.IsConditionalMerge || (call.Set is { Cells.IsLarge: false } && !held.Cells.IsLarge))
             return null;
         for (var i = 0; call.StateAt(keyIndex, i) is { } incoming; i++)
         {

@@ -26,6 +26,7 @@ internal sealed class RequestTable(long maxBytes)
     private const int ChunkBits = 8, ChunkSize = 1 << ChunkBits;
 
     private readonly int _capacity = (int)Math.Max(1, maxBytes / EntryBytes);
+    private readonly ulong _seed = (ulong)ProcessHash.Seed;
     private readonly Lock _gate = new();
 
     /// <summary>The length is a power of two.</summary>
@@ -133,8 +134,8 @@ internal sealed class RequestTable(long maxBytes)
     /// <summary>Consecutive requests of a session get adjacent chains, which saves cache misses.</summary>
     private ref long ChainOf(RequestId request)
     {
-        var (run, offset) = Math.DivRem(request.Sequence, 64UL);
-        var hash = Mix64.Fold(Mix64.Fold((ulong)ProcessHash.Seed, request.Session), run);
+        var (run, offset) = (request.Sequence / 64, request.Sequence % 64);
+        var hash = Mix64.Fold(Mix64.Fold(_seed, request.Session), run);
         return ref _chains[(uint)(hash + offset) % (uint)_chains.Length];
     }
 

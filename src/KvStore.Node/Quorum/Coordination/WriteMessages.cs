@@ -21,7 +21,7 @@ internal sealed class WriteMessages(RequestContext context, IActorRef self, Mess
     private const int Overhead = 64;
 
     private readonly List<(WriteDriver Entry, object Message)> _pending = new(entries);
-    private readonly List<SentEntry[]> _sent = [];
+    private readonly List<SentEntry[]> _sent = new(capacity: 3);
     private readonly List<NodeId> _peers = new(capacity: 2);
     private int _mints;
     private int _runs;

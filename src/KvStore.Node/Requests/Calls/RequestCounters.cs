@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 using KvStore.Core.StrongCalls;
@@ -14,8 +16,8 @@ public sealed class RequestCounters
 {
     private static readonly Meter Meter = new("KvStore.Requests");
 
-    private static readonly Counter<long> StartedRequests = Meter.CreateCounter<long>(
-        "kv.requests.started", "{request}", "Requests coordinated here, by kind");
+    /// <summary>Observed instead of recorded, because a lone request would pay for the lookup of its tag.</summary>
+    private static readonly ConcurrentDictionary<string, StrongBox<long>> StartedByKind = ObserveStarted();
 
     private static readonly Counter<long> RefusedRequests = Meter.CreateCounter<long>(
         "kv.requests.refused", "{request}", "Requests rejected before they started: busy, or invalid");
@@ -70,7 +72,7 @@ public sealed class RequestCounters
     internal void OnStarted(string kind, int count = 1)
     {
         Interlocked.Add(ref _started, count);
-        StartedRequests.Add(count, new KeyValuePair<string, object?>("kind", kind));
+        Interlocked.Add(ref StartedByKind.GetOrAdd(kind, static _ => new StrongBox<long>()).Value, count);
     }
 
     internal static void OnRefused(string reason)
@@ -104,6 +106,16 @@ public sealed class RequestCounters
     internal void OnBatch(RequestResult result, TimeSpan took, int count = 1) => OnReplied("turn", LabelOf(result), took, count);
 
     internal static void OnRepair() => Repairs.Add(1);
+
+    private static ConcurrentDictionary<string, StrongBox<long>> ObserveStarted()
+    {
+        var totals = new ConcurrentDictionary<string, StrongBox<long>>();
+        Meter.CreateObservableCounter<long>("kv.requests.started", Read, "{request}", "Requests coordinated here, by kind");
+        return totals;
+
+        IEnumerable<Measurement<long>> Read() => totals.Select(static total => new Measurement<long>(
+            Interlocked.Read(ref total.Value.Value), new KeyValuePair<string, object?>("kind", total.Key)));
+    }
 
     private static string LabelOf(RequestResult result) => result switch
     {
