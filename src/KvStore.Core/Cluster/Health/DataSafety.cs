@@ -19,7 +19,7 @@ internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList
         (CopyFaults.Diverged, "diverged", "has strong data that differs from the other copies",
             "Start all nodes, and run kv repair. If it persists, run kv replace on the node whose disk was reverted."),
         (CopyFaults.Forked, "forked", "had strong writes that the other nodes have lost",
-            "Read them with kv dump in the folder forks of its data directory, and then delete that folder."),
+            "List its former keys with kv dump forks/N in its data directory, and then delete the folder forks."),
         (CopyFaults.Abstaining, "abstaining", "has lost its votes on some strong data",
             "Start all nodes, and run kv repair. If another copy is lost as well, add --accept-risk."),
         (CopyFaults.Damaged, "damaged", "has damaged data", "Run kv repair, and check the disk."),
