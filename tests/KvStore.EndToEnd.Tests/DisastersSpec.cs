@@ -40,7 +40,7 @@ public sealed partial class DisastersSpec : IDisposable
                 (await Programs.Kv("compact", "--node", place)).EnsureSuccess("kv compact");
                 Flip(cluster.DataOf(node), new Random(node));
                 await data.Check(0, stored);
-                (await Programs.Kv("repair", "--node", place)).EnsureSuccess("kv repair");
+                (await Programs.Kv("repair", "--wait", "--node", place)).EnsureSuccess("kv repair");
                 await UntilSafe(cluster, node);
                 Assert.Contains("damaged", cluster.Log(node), StringComparison.OrdinalIgnoreCase);
             }
@@ -60,7 +60,7 @@ public sealed partial class DisastersSpec : IDisposable
         await using (var cluster = await RealCluster.Up(3, Ports))
         {
             await using var data = await Fill(cluster, Records);
-            await Kv(cluster, "repair");
+            await Kv(cluster, "repair", "--wait");
             await Task.WhenAll(cluster.Kill(2), cluster.Kill(3));
             await Waiting.Until(
                 async () => (await cluster.Kv("status")).Errors.Contains("run kv recover", StringComparison.Ordinal),
@@ -93,7 +93,7 @@ public sealed partial class DisastersSpec : IDisposable
     {
         await using var cluster = await RealCluster.Up(5, Ports);
         await using var data = await Fill(cluster, Records);
-        await Kv(cluster, "repair");
+        await Kv(cluster, "repair", "--wait");
         await Task.WhenAll(cluster.Kill(4), cluster.Kill(5));
 
         await Kv(cluster, "remove", "4");
@@ -115,7 +115,7 @@ public sealed partial class DisastersSpec : IDisposable
         for (var node = 1; node <= 3; node++) bank.Start(node, node == 1 ? [] : ["--store-only=true"]);
         await bank.UntilHealthy(1);
         await Deposit("before");
-        (await Programs.Kv("repair", "--node", bank.StoreOf(1))).EnsureSuccess("kv repair");
+        (await Programs.Kv("repair", "--wait", "--node", bank.StoreOf(1))).EnsureSuccess("kv repair");
         var lost = await Task.WhenAll(
             Enumerable.Range(2, 2).Select(async node => $"{(await bank.Api(node).Get("status")).GetProperty("node_id")}"));
         for (var node = 1; node <= 3; node++) await bank[node].Stop();

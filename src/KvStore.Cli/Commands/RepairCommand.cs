@@ -6,7 +6,7 @@ using KvStore.Cli.Output;
 
 namespace KvStore.Cli.Commands;
 
-/// <summary>kv repair: starts anti-entropy and a scrub on each node, and waits until all have verified their logs.</summary>
+/// <summary>kv repair: starts anti-entropy and a scrub on each node, and can wait until all have verified their logs.</summary>
 internal static class RepairCommand
 {
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
@@ -18,11 +18,13 @@ internal static class RepairCommand
         {
             Description = "Delete unreadable data even if no other node can replace it.",
         };
-        var noWait = new Option<bool>("--no-wait") { Description = "Start the repair and return." };
+        var wait = new Option<bool>("--wait") { Description = "Wait for the result, also if the output is not a terminal." };
         return HttpVerb.Create("repair", "Check all data on each node, and repair it from the other copies.", async context =>
         {
             var path = "/v1/repair?scrub=true" + (context.Parsed.GetValue(acceptRisk) ? "&acceptRisk=true" : "");
-            if (context.Parsed.GetValue(noWait)) return await HttpVerb.ShowAll(context, HttpMethod.Post, path, "pairs");
+            // A repair can take hours, and scripts written for earlier releases expect the command to return at once.
+            if (!context.Parsed.GetValue(wait) && (Console.IsOutputRedirected || context.WantsJson))
+                return await HttpVerb.ShowAll(context, HttpMethod.Post, path, "pairs");
             try
             {
                 return Report(context, await Run(context, path));
@@ -33,7 +35,7 @@ internal static class RepairCommand
                     ExitCode.Unknown,
                     $"stopped waiting. Repairs that have started continue. {Installation.Kv} anti-entropy shows their progress.");
             }
-        }, acceptRisk, noWait);
+        }, acceptRisk, wait);
     }
 
     private static async Task<List<(NodeTarget Node, JsonElement? Answer)>> Run(VerbContext context, string path)
