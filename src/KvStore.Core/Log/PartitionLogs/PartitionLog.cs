@@ -102,6 +102,9 @@ internal sealed class PartitionLog
         if (LogQuorums.Excludes(view, from)) return;
         // Confirming a leader changes nothing here, and neither does a confirmation after the majority's.
         if (message is LogMessage.Confirm confirm) OnConfirm(from, confirm, view);
+        // A vote for a slot that is already chosen only shows progress, for which nothing but a move waits.
+        else if (message is LogMessage.Accepted late && late.Applied.Slot < State.Applied.Slot && !view.List.IsMoving)
+            _peers.Record(from, late.Applied, isComplete: true);
         else if (message is not LogMessage.Confirmed || _leader.IsConfirming)
         {
             Handle(from, message, view);
