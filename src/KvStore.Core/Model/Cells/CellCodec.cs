@@ -46,7 +46,7 @@ internal static class CellCodec
     {
         writer.Count(count);
         if (count == 0) return;
-        var (writers, last) = (new List<Incarnation>(), CellWrite.None);
+        var (writers, last) = (new List<Incarnation>(capacity: 1), CellWrite.None);
         foreach (var cell in cells)
         {
             writer.Bytes(cell.Name);
