@@ -36,9 +36,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>One ring refresh in this many goes to the contact points, because all known members may be gone.</summary>
     private const ulong OfContacts = 3;
 
-    /// <summary>
-    /// The number of members queried in parallel when a caller waits for the ring, because one of them may be gone.
-    /// </summary>
+    /// <summary>The number of members queried in parallel when a caller waits for the ring, because one may be gone.</summary>
     private const int AskedForRing = 2;
 
     private readonly KvClientOptions _options;
@@ -304,6 +302,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _effects.Clear();
         if (pending.Run.IsFinished) return;
         var due = pending.Run.DueAt;
+        // Dropping the entries of finished calls keeps the heap small.
+        while (_due.TryPeek(out var first, out _) && !_calls.ContainsKey(first)) _due.Dequeue();
         _due.Enqueue(pending.Id, due);
         WakeBy(due);
     }

@@ -26,7 +26,7 @@ internal sealed class RequestRun(
 
     private readonly RetrySchedule _schedule = new(limits.MaxAttempts, ImmediateRetries: 0, MaxDoublings: 6);
     private readonly List<NodeId> _overdue = [];
-    private readonly List<Attempt> _open = [];
+    private readonly List<Attempt> _open = new(capacity: 1);
     private ReplyVerdict? _last;
     private TimeSpan? _nextAt;
     private TimeSpan? _hedgeAt;
