@@ -43,6 +43,9 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     /// <summary>Whether the member lacks a slot that is known to be chosen, or rows.</summary>
     public bool IsBehind => member.State.Applied.Slot < _target || !member.State.IsComplete;
 
+    /// <summary>Whether the last completed store may be one for which the budget of a fetch is held.</summary>
+    public bool IsStoringReply => member.Stores.Completed <= _replyStore;
+
     /// <summary>The time since which the member has been behind, or null.</summary>
     public TimeSpan? BehindSince { get; private set; }
 

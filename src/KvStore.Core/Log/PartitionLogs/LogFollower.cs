@@ -16,6 +16,8 @@ internal sealed class LogFollower(
     private long _deferredBytes;
     private (Ballot Ballot, ulong Slot) _lastWhileFull;
 
+    public bool HasDeferred => _deferred.Count > 0;
+
     public void OnAccept(NodeId leader, LogMessage.Accept accept, in LogView view)
     {
         if (member.Rejects(leader, accept.Ballot, view)) return;

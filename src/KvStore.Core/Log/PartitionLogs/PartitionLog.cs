@@ -116,6 +116,10 @@ internal sealed class PartitionLog
     public void OnStored(in LogView view)
     {
         _member.OnStored();
+        // At a follower that is up to date, only its vote has waited for the disk.
+        if (!_leader.IsActive && _output.ToSelf.Count == 0 && !_follower.HasDeferred && !_catchUp.IsBehind
+            && !_catchUp.IsStoringReply && _containsAfter is null && Health == LogHealth.Intact && TakesPart)
+            return;
         if (!_catchUp.IsBehind) _follower.Resume(view);
         _isStepDue = true;
     }
