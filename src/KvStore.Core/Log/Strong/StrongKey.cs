@@ -18,23 +18,35 @@ internal sealed class StrongKey
     private readonly byte[] _row;
     private readonly StrongValue _stored;
     private readonly long _storedDueAt;
+    private readonly ReadOnlyMemory<byte> _record;
+    private RecentReplies? _replies;
 
     public StrongKey(Key name, BucketRows bucket, BatchContext batch, RowPages pages)
     {
         (Name, _bucket, _pages, _row) = (name, bucket, pages, bucket.Record(name));
         HasRecord = batch.Rows.TryGet(_row, out var bytes);
         batch.BytesRead += bytes.Length;
-        var record = HasRecord
-            ? StrongRecord.Decode(bytes, cells => cells.On(pages, new BucketKey(bucket.Bucket.Name, name)))
-            : new StrongRecord(default, new RecentReplies());
-        (_stored, _storedDueAt, Value, Replies) = (record.Value, HasRecord ? record.DueAt : 0, record.Value, record.Replies);
+        _record = bytes;
+        if (!HasRecord) _replies = new RecentReplies();
+        else if (StrongRecord.StringIn(bytes) is { } text) (_stored, _storedDueAt) = (text, text.EndsAt);
+        else
+        {
+            var record = StrongRecord.Decode(bytes, cells => cells.On(_pages, new BucketKey(_bucket.Bucket.Name, Name)));
+            (_stored, _storedDueAt, _replies) = (record.Value, record.DueAt, record.Replies);
+        }
+        Value = _stored;
     }
 
     public Key Name { get; }
 
     public StrongValue Value { get; private set; }
 
-    public RecentReplies Replies { get; private set; }
+    /// <summary>Those of a string are decoded on first use, because a read does not need them.</summary>
+    public RecentReplies Replies
+    {
+        get => _replies ??= StrongRecord.Decode(_record).Replies;
+        private set => _replies = value;
+    }
 
     /// <summary>Whether the key has a record, which may be a tombstone, after the calls so far.</summary>
     public bool HasRecord { get; private set; }

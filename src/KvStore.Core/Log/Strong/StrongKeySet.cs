@@ -43,7 +43,10 @@ internal sealed class StrongKeySet(BatchContext batch)
 /// <summary>The keys of one strong bucket that a batch has read.</summary>
 internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
 {
-    private readonly Dictionary<Key, StrongKey> _keys = [];
+    /// <summary>Most batches have only this key.</summary>
+    private StrongKey? _first;
+
+    private Dictionary<Key, StrongKey>? _others;
 
     public BucketRows Rows => rows;
 
@@ -54,14 +57,21 @@ internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
         batch.Ring.IsMigratingBucket(rows.Bucket) ? ImportCursor.Of(batch.Rows, rows) : ImportCursor.Done;
 
     /// <summary>Returns a key as it is stored, or as earlier calls of the batch left it. Its value may have expired.</summary>
-    public StrongKey this[Key name] => _keys.TryGetValue(name, out var known)
-        ? known
-        : _keys[name] = new StrongKey(name, rows, batch, Pages);
+    public StrongKey this[Key name]
+    {
+        get
+        {
+            _first ??= new StrongKey(name, rows, batch, Pages);
+            if (_first.Name == name) return _first;
+            _others ??= [];
+            return _others.TryGetValue(name, out var known) ? known : _others[name] = new StrongKey(name, rows, batch, Pages);
+        }
+    }
 
     public void Flush()
     {
-        KeyTotals change = default;
-        foreach (var key in _keys.Values)
+        KeyTotals change = _first is { IsChanged: true } ? _first.Flush(batch) : default;
+        foreach (var key in _others?.Values ?? Enumerable.Empty<StrongKey>())
         {
             if (key.IsChanged) change = change.Plus(key.Flush(batch));
         }

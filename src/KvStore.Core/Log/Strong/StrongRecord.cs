@@ -57,6 +57,22 @@ internal readonly record struct StrongRecord(StrongValue Value, RecentReplies Re
     public static StrongRecord Decode(ReadOnlyMemory<byte> bytes, Func<CellMap, CellMap>? open = null)
     {
         var reader = new FieldReader(bytes);
+        var value = ReadValue(ref reader, open);
+        var replies = RecentReplies.Read(ref reader);
+        return reader.IsDone ? new StrongRecord(value, replies) : throw new RowsUnavailableException(RowsProblem.Damaged);
+    }
+
+    /// <summary>Decodes a record that holds a string, without its replies. Returns null for any other record.</summary>
+    public static StrongValue? StringIn(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.Span is not [(byte)Form.String, ..]) return null;
+        var reader = new FieldReader(bytes);
+        var value = ReadValue(ref reader, open: null);
+        return reader.IsValid ? value : null;
+    }
+
+    private static StrongValue ReadValue(ref FieldReader reader, Func<CellMap, CellMap>? open)
+    {
         var form = (Form)reader.Count((int)Form.ExtendedObject);
         var value = new StrongValue(reader.Number(), form != Form.Tombstone, ExpiresAt: reader.Time());
         if (form == Form.String) value = value with { Bytes = reader.Bytes() };
@@ -70,8 +86,7 @@ internal readonly record struct StrongRecord(StrongValue Value, RecentReplies Re
                 members = Members.Of(type, open?.Invoke(cells) ?? cells);
             value = value with { Members = members };
         }
-        var replies = RecentReplies.Read(ref reader);
-        return reader.IsDone ? new StrongRecord(value, replies) : throw new RowsUnavailableException(RowsProblem.Damaged);
+        return value;
     }
 
     /// <summary>The cells of a large object must be in their stored form.</summary>
