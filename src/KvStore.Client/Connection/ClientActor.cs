@@ -93,6 +93,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _nodeRoutes = new ClientRoutes(Context, contacts, local, options.AttemptTimeout, login);
         local?.Ready.PipeTo(Self, success: _ => LookForRing.Instance);
         Receive<ClientCall>(call => OnCall(call, Sender));
+        Receive<NodeRoute.Replies>(replies => Array.ForEach(replies.All, OnAnswer));
         Receive<NodeRoute.Gathered>(gathered => gathered.Route.Flush());
         Receive<NodeRoute.Changed>(OnRouteChanged);
         Receive<NodeRoute.NotLoggedIn>(OnNotLoggedIn);

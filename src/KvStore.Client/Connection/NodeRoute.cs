@@ -225,17 +225,36 @@ internal sealed class NodeRoute(
     {
         connection.Channel.DrainsWhenDistrusted = true;
         connection.Channel.OnDrain = () => client.Tell(new Changed.Lost(this, connection), ActorRefs.NoSender);
-        await connection.Read(frame => Take(connection, frame));
+        var replies = new List<IWireMessage>();
+        await connection.Read(frame => Take(connection, frame, replies), () =>
+        {
+            PassOn(replies);
+            return ValueTask.CompletedTask;
+        });
+        PassOn(replies);
         client.Tell(new Changed.Lost(this, connection), ActorRefs.NoSender);
     }
 
-    private void Take(DirectConnection connection, ArraySegment<byte> frame)
+    private void PassOn(List<IWireMessage> replies)
+    {
+        if (replies.Count > 0) client.Tell(new Replies([.. replies]), this);
+        replies.Clear();
+    }
+
+    private void Take(DirectConnection connection, ArraySegment<byte> frame, List<IWireMessage> replies)
     {
         var bytes = frame.ToArray();
         ArrayPool<byte>.Shared.Return(frame.Array!);
         try
         {
             var message = WireCodec.DecodeNumbered(bytes);
+            if (message is ClientProtocol.GetDone or ClientProtocol.PutDone or ClientProtocol.CommandDone
+                or ClientProtocol.StrongKeyDone)
+            {
+                replies.Add(message);
+                return;
+            }
+            PassOn(replies);
             if (message is ClientConnectionProtocol.Pong pong)
                 client.Tell(new Changed.ClockRead(this, connection, pong.NodeTime, pong.SentAt), ActorRefs.NoSender);
             else if (message is ClientConnectionProtocol.Expired expired)
@@ -251,6 +270,9 @@ internal sealed class NodeRoute(
             // A message of a later release. The request times out and is retried on another node.
         }
     }
+
+    /// <summary>The results that one read of the socket has brought.</summary>
+    internal sealed record Replies(IWireMessage[] All) : ILocalMessage;
 
     /// <summary>Asks the client's actor to call <see cref="Flush"/>.</summary>
     internal sealed record Gathered(NodeRoute Route) : ILocalMessage, Akka.Event.IDeadLetterSuppression;
