@@ -275,7 +275,7 @@ internal sealed class NodeRoute(
     internal sealed record Replies(IWireMessage[] All) : ILocalMessage;
 
     /// <summary>Asks the client's actor to call <see cref="Flush"/>.</summary>
-    internal sealed record Gathered(NodeRoute Route) : ILocalMessage, Akka.Event.IDeadLetterSuppression;
+    internal sealed record Gathered(NodeRoute Route) : ILocalMessage;
 
     /// <summary>A request was not sent, because the node has refused the login.</summary>
     internal sealed record NotLoggedIn(RequestId Request, string Reason) : ILocalMessage;
