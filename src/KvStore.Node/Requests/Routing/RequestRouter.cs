@@ -29,13 +29,14 @@ internal sealed class RequestRouter(
     Action<LeaderProtocol.RoutedRequest, IActorRef> runHere, Action<RoutedClientCall> runWithoutTerm)
 {
     private readonly PartitionRoute?[] _routes = new PartitionRoute?[context.Ring.PartitionCount];
+    private readonly int[] _waitingAt = new int[context.Ring.PartitionCount];
     private readonly SortedSet<int> _ticking = [];
     private readonly List<RouteEffect> _effects = [];
     private Ring _ring = context.Ring;
     private Alarm? _alarm;
 
     /// <summary>The number of requests that wait for a leader or a retry.</summary>
-    public int Waiting => _ticking.Count == 0 ? 0 : _ticking.Sum(partition => _routes[partition]!.Waiting);
+    public int Waiting { get; private set; }
 
     public void Route(ClientProtocol.ILeaderRequest request, PartitionId partition, bool isStrong, IActorRef client)
     {
@@ -123,7 +124,10 @@ internal sealed class RequestRouter(
     {
         foreach (var effect in _effects) Perform(effect, partition, now);
         _effects.Clear();
-        if (_routes[partition.Value]!.NeedsTick) _ticking.Add(partition.Value);
+        var route = _routes[partition.Value]!;
+        Waiting += route.Waiting - _waitingAt[partition.Value];
+        _waitingAt[partition.Value] = route.Waiting;
+        if (route.NeedsTick) _ticking.Add(partition.Value);
         else if (_ticking.Count > 0) _ticking.Remove(partition.Value);
         if (_ticking.Count > 0 && _alarm is null) context.Alarms.Set(ref _alarm, PartitionRoute.TickInterval, coordinator);
     }
