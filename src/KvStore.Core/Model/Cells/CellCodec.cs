@@ -90,7 +90,7 @@ internal static class CellCodec
     internal static Cell[] Read(ref FieldReader reader)
     {
         if (reader.Items() is not (> 0 and var count)) return [];
-        var (cells, writers, last) = (new Cell[count], new List<Incarnation>(), CellWrite.None);
+        var (cells, writers, last) = (new Cell[count], new List<Incarnation>(capacity: 1), CellWrite.None);
         for (var i = 0; i < count; i++)
         {
             cells[i] = ReadVersions(ref reader, reader.Bytes(), writers, ref last, MaxVersions);

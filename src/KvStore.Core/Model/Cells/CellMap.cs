@@ -72,7 +72,7 @@ internal sealed class CellMap
     public Cell? Find(ObjectType type, ReadOnlySpan<byte> name) => TreeOf(type).Find(name);
 
     /// <summary>Enumerates the cells of a type lazily, in name order.</summary>
-    public IEnumerable<Cell> All(ObjectType type) => TreeOf(type).From(0);
+    public IEnumerable<Cell> All(ObjectType type) => _roots[(int)type] is CellNode.Leaf leaf ? leaf.Cells : TreeOf(type).From(0);
 
     /// <summary>Opens a large map on the store that holds its pages.</summary>
     public CellMap On(IPageStore store, BucketKey key) =>
@@ -103,18 +103,9 @@ internal sealed class CellMap
 
     /// <summary>Merges two small maps, cell by cell.</summary>
     internal static CellMap Merge(CellMap ours, KnownWrites ourKnownWrites, CellMap theirs, KnownWrites theirKnownWrites) =>
-        ours.Sum == theirs.Sum
-            ? ours
-            : Of(type =>
-            {
-                if (ours.CountOf(type) + theirs.CountOf(type) == 0) return [];
-                var kept = new List<Cell>((int)theirs.CountOf(type));
-                foreach (var (own, other) in Cell.Pair(ours.All(type), theirs.All(type)))
-                {
-                    if (Cell.Merge(own, ourKnownWrites, other, theirKnownWrites) is { } cell) kept.Add(cell);
-                }
-                return [.. kept];
-            });
+        ours.Sum == theirs.Sum ? ours
+        : YieldsTo(ours, ourKnownWrites, theirs, theirKnownWrites) ? theirs
+        : MergeCells(ours, ourKnownWrites, theirs, theirKnownWrites);
 
     /// <summary>
     /// Combines two different maps, at least one of them large, for a reader. The resulting digest has the types of both, and
@@ -168,6 +159,39 @@ internal sealed class CellMap
         Array.Sort(scored, static (a, b) => a.Name.Span.SequenceCompareTo(b.Name.Span));
         return _roots[index] = new CellNode.Leaf(scored);
     }
+
+    /// <summary>Whether a merge would give exactly their cells, as it does for a leader's next state. Builds no map.</summary>
+    private static bool YieldsTo(CellMap ours, in KnownWrites ourKnownWrites, CellMap theirs, in KnownWrites theirKnownWrites)
+    {
+        for (var type = (int)ObjectType.Hash; type <= (int)ObjectTypes.Last; type++)
+        {
+            if (ours._roots[type] is not CellNode.Leaf { Cells: var left }
+                || theirs._roots[type] is not CellNode.Leaf { Cells: var right })
+                return false;
+            for (int i = 0, j = 0; i < left.Length || j < right.Length;)
+            {
+                var order = i == left.Length ? 1
+                    : j == right.Length ? -1
+                    : left[i].Name.Span.SequenceCompareTo(right[j].Name.Span);
+                var held = order <= 0 ? left[i++] : null;
+                var arriving = order >= 0 ? right[j++] : null;
+                if (Cell.Merge(held, ourKnownWrites, arriving, theirKnownWrites)?.Hash != arriving?.Hash) return false;
+            }
+        }
+        return true;
+    }
+
+    private static CellMap MergeCells(CellMap ours, KnownWrites ourKnownWrites, CellMap theirs, KnownWrites theirKnownWrites) =>
+        Of(type =>
+        {
+            if (ours.CountOf(type) + theirs.CountOf(type) == 0) return [];
+            var kept = new List<Cell>((int)theirs.CountOf(type));
+            foreach (var (own, other) in Cell.Pair(ours.All(type), theirs.All(type)))
+            {
+                if (Cell.Merge(own, ourKnownWrites, other, theirKnownWrites) is { } cell) kept.Add(cell);
+            }
+            return [.. kept];
+        });
 
     private static Cell Scored(Cell member) =>
         new(Score.Key(Score.Read(member.Value.Span), member.Name.Span), member.Value, CellWrite.None);

@@ -164,6 +164,8 @@ internal static class ObjectWrites
     private static SiblingSet Add(SiblingSet held, VersionVector context, Sibling sibling, Predicate<Sibling> stays)
     {
         Invariant.Check(!held.Context.Covers(sibling.Dot));
+        if (held.Siblings is [var only] && !stays(only))
+            return new SiblingSet(held.Context.Join(context).With(sibling.Dot), sibling);
         Sibling[] siblings = [.. Array.FindAll(held.Siblings.ToArray(), stays), sibling];
         Array.Sort(siblings, static (a, b) => a.Dot.CompareTo(b.Dot));
         return SiblingSet.Wrap(held.Context.Join(context).With(sibling.Dot), siblings);

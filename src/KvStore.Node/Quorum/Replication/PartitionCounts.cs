@@ -4,6 +4,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Counting;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Counting;
@@ -165,9 +166,11 @@ internal sealed class PartitionCounts(
     }
 
     /// <summary>Recognizes the most frequent change: a value replaces one of the same size, and neither expires.</summary>
-    private static bool CountsTheSame(SiblingSet before, SiblingSet after) =>
-        before.IsPlain && after.IsPlain && before.Siblings is [{ IsTombstone: false, ExpiresAt: 0 } old]
-        && after.Siblings is [{ IsTombstone: false, ExpiresAt: 0 } next] && old.Value.Length == next.Value.Length;
+    private static bool CountsTheSame(SiblingSet before, SiblingSet after) => !before.Cells.IsEmpty
+        ? before.Cells.Bytes == after.Cells.Bytes
+            && ObjectView.HeadOf(before) is { EndsAt: 0 } && ObjectView.HeadOf(after) is { EndsAt: 0 }
+        : before.IsPlain && after.IsPlain && before.Siblings is [{ IsTombstone: false, ExpiresAt: 0 } old]
+            && after.Siblings is [{ IsTombstone: false, ExpiresAt: 0 } next] && old.Value.Length == next.Value.Length;
 
     private MaintainedCount? Changing(BucketName bucket)
     {
