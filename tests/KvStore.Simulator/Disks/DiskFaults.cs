@@ -10,7 +10,8 @@ namespace KvStore.Simulator.Disks;
 
 /// <summary>
 /// Damages the tables, commit log, manifest and CURRENT file of one node at a time. While it heals, nodes crash, pause and are
-/// cut off. Each round must end with all copies intact, or with a node that refuses to start and asks to be replaced.
+/// cut off. Each round must end with all copies intact, or with a node that has lost <see cref="VitalBytes"/> in a
+/// crash before it has healed, and asks to be replaced.
 /// </summary>
 internal sealed class DiskFaults(World world, SimulatedCluster cluster)
 {
@@ -21,6 +22,8 @@ internal sealed class DiskFaults(World world, SimulatedCluster cluster)
     private static readonly TimeSpan UntilVouched = TimeSpan.FromSeconds(1);
 
     private readonly ColdKeys _cold = new(world, cluster);
+    private readonly Dictionary<string, List<(long Begin, long End)>> _vital = [];
+    private readonly List<string> _fatal = [];
     private int _victim;
     private Promises? _promises;
     private (KvNode? Node, long Healed) _checked;
@@ -64,6 +67,8 @@ internal sealed class DiskFaults(World world, SimulatedCluster cluster)
 
     private async Task Damage()
     {
+        _vital.Clear();
+        _fatal.Clear();
         StoreFileKind[] others = [StoreFileKind.CommitLog, StoreFileKind.Manifest, StoreFileKind.Current];
         if (world.Random.Chance(0.3))
         {
@@ -89,6 +94,12 @@ internal sealed class DiskFaults(World world, SimulatedCluster cluster)
         var at = used - 1 - world.Random.Next(world.Random.Chance(0.2) ? Math.Min(used, 1000) : used);
         var end = Math.Min(used, at + (world.Random.Chance(0.8) ? 1 : 64));
         world.TraceFault(cluster.Machine(_victim).Index, $"damage of {path} from {at} to {end} of {used}");
+        if (!_vital.TryGetValue(path, out var vital)) _vital.Add(path, vital = VitalBytes.Of(files, path, bytes));
+        // A gap in the commit log is reported at the segment that follows it.
+        if (vital.Exists(range => at < range.End && end > range.Begin))
+            _fatal.Add(wanted == StoreFileKind.CommitLog ? ".log" : path);
+        // Likewise for the files that a lost edit of the manifest has removed.
+        if (wanted == StoreFileKind.Manifest) _fatal.AddRange([".log", "the manifest lists it"]);
         for (var bit = 8L * at; bit < 8L * end; bit++) files.FlipBit(path, bit);
     }
 
@@ -126,6 +137,8 @@ internal sealed class DiskFaults(World world, SimulatedCluster cluster)
         catch (StorageException refused) when (
             node == _victim && refused.Message.Contains("kv replace", StringComparison.Ordinal))
         {
+            if (!_fatal.Exists(cause => refused.Message.Contains(cause, StringComparison.Ordinal)))
+                throw world.Failed($"needless replacement: {refused.Message}");
             world.TraceFault(cluster.Machine(node).Index, refused.Message);
             cluster.Crash(node, CrashKind.Reset);
             cluster.NeedsReplacement = true;
