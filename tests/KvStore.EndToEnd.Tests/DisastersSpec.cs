@@ -43,6 +43,7 @@ public sealed partial class DisastersSpec : IDisposable
                 (await Programs.Kv("repair", "--wait", "--node", place)).EnsureSuccess("kv repair");
                 await UntilSafe(cluster, node);
                 Assert.Contains("damaged", cluster.Log(node), StringComparison.OrdinalIgnoreCase);
+                Assert.Matches(@"(?m)^kv_data_repairs_total\S* [1-9]", await NodeMetrics.Current(cluster.HttpPort(node)));
             }
         }
         finally
@@ -65,6 +66,7 @@ public sealed partial class DisastersSpec : IDisposable
             await Waiting.Until(
                 async () => (await cluster.Kv("status")).Errors.Contains("run kv recover", StringComparison.Ordinal),
                 "kv status names the remedy");
+            Assert.Matches(@"(?m)^kv_data_risk\S* 2\b", await NodeMetrics.Current(cluster.HttpPort(1)));
             await Kv(cluster, "backup", _backup, "--accept-risk");
             await cluster.Down();
 

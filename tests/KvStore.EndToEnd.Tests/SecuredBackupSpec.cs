@@ -51,6 +51,26 @@ public sealed class SecuredBackupSpec : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task The_restarted_survivor_of_a_cluster_with_accounts_is_backed_up_as_default_and_recovered_by_its_settings()
+    {
+        await Does("account", "create", "root", "--role", "admin", "--generate-password");
+        foreach (var node in _nodes) await node.Stop();
+        var survivor = _nodes[0];
+        survivor.Start(settings: "kv-store.accounts.default = on");
+        await Waiting.Until(async () => (await Kv("secret", "ring")).ExitCode == 0, "the survivor admits default");
+        await Does("backup", File("rescue"), "--accept-risk");
+        await survivor.Stop();
+
+        string[] lost = [$"{NodeGroup.IdOf(2)}", $"{NodeGroup.IdOf(3)}"];
+        var recovered = await Programs.Kv(
+            $"lost {lost[0][..8]} {lost[1][..8]}\n",
+            ["recover", "--config", Path.Combine(survivor.Folder, "node.conf"), "--lost", .. lost]);
+        recovered.EnsureSuccess("kv recover");
+        survivor.Start();
+        await Waiting.Until(async () => await Redis(survivor, "HGET", "cart", "milk") == "2", "the survivor serves alone");
+    }
+
     private static string Member(int number) => $"\"{NodeGroup.IdOf(number)}@127.0.0.1:{NodePorts.Of(Offset, number).Remoting}\"";
 
     private RealNode Node(int number) => new(File($"{number}"), NodePorts.Of(Offset, number), $$"""

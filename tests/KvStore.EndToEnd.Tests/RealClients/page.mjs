@@ -55,6 +55,7 @@ await step('a killed node is shown as down in every view, and gets its hints whe
   process.kill(node(3).Pid, 'SIGKILL');
   await follows('Node 3 is stopped.');
   await sees('A copy is missing for 256 of 256 partitions.');
+  await sees('The data is degraded. Intact copies: 2 of 3 for keys');
   await put('cart', 'bread');
   await follows('for node 3.');
   await inTheDark(() => isAccessible(true));
