@@ -114,13 +114,14 @@ public sealed partial class DisastersSpec : IDisposable
     public async Task An_embedded_cluster_is_recovered_from_the_data_directory_of_one_application()
     {
         await using var bank = new BankCluster(Ports);
-        for (var node = 1; node <= 3; node++) bank.Start(node, node == 1 ? [] : ["--store-only=true"]);
-        await bank.UntilHealthy(1);
+        for (var node = 1; node <= 3; node++) bank.Start(node);
+        for (var node = 1; node <= 3; node++) await bank.UntilHealthy(node);
         await Deposit("before");
         (await Programs.Kv("repair", "--wait", "--node", bank.StoreOf(1))).EnsureSuccess("kv repair");
         var lost = await Task.WhenAll(
             Enumerable.Range(2, 2).Select(async node => $"{(await bank.Api(node).Get("status")).GetProperty("node_id")}"));
-        for (var node = 1; node <= 3; node++) await bank[node].Stop();
+        await bank[1].Stop();
+        await Task.WhenAll(bank[2].Kill(), bank[3].Kill());
 
         string[] recover = ["recover", "--directory", bank.DataOf(1)];
         Assert.Contains(lost[0], (await Programs.Kv(recover)).Errors, StringComparison.Ordinal);

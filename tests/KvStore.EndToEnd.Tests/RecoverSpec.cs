@@ -52,6 +52,9 @@ public sealed class RecoverSpec : IAsyncLifetime
     {
         for (var i = 0; i < Keys; i++) await _cluster.Redis(1, "KV.PUT", $"k{i}", $"v{i}", "W", "3");
         Assert.Equal(0, (await _cluster.Kv("join")).ExitCode);
+        await Task.WhenAll(Enumerable.Range(2, 4).Select(_cluster.Kill));
+        var rescue = Path.Combine(_cluster.Folder, "rescue");
+        (await _cluster.Kv("backup", rescue, "--accept-risk")).EnsureSuccess("kv backup");
         await _cluster.Down();
 
         var asked = await Refused("nothing was changed", "no\n", "2", "3", "4", "5");
@@ -62,6 +65,14 @@ public sealed class RecoverSpec : IAsyncLifetime
         Assert.Equal(0, (await _cluster.Kv("up", "--detach")).ExitCode);
         Assert.True(await AllRead(1));
         Assert.InRange(int.Parse(await _cluster.Redis(1, "DBSIZE"), CultureInfo.InvariantCulture), 1, Keys - 1);
+
+        // The survivor's backup lacks the same partitions.
+        string[] keys = [.. Enumerable.Range(0, Keys).Select(i => $"k{i}")];
+        string[] restore = ["restore", rescue, "--bucket", "default", "--yes"];
+        var deleted = await _cluster.Redis(1, ["DEL", .. keys]);
+        Assert.Contains("no complete, readable copy", (await _cluster.Kv(restore)).Errors, StringComparison.Ordinal);
+        (await _cluster.Kv([.. restore, "--accept-risk"])).EnsureSuccess("kv restore");
+        Assert.Equal(deleted, await _cluster.Redis(1, ["EXISTS", .. keys]));
     }
 
     /// <summary>Every key is either present or reported absent: a partition that only the lost nodes held starts empty.</summary>

@@ -4,9 +4,11 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.RingOwner;
+using KvStore.Simulator.Tables;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
 
@@ -211,6 +213,37 @@ public sealed class MixedVersionSpec
             await world.Delay(TimeSpan.FromSeconds(15));
             Assert.All(Enumerable.Range(0, 3), node => Assert.True(cluster.Ring(node)!.IsSameAs(before)));
         });
+    }
+
+    [Fact]
+    public void A_recovery_that_accepts_the_risk_raises_the_version_and_keeps_the_survivors_tables()
+    {
+        using var world = new World(SimulationOptions.Draw(1, "levels"));
+        var cluster = new SimulatedCluster(world, nodes: 3);
+        world.Run(async () =>
+        {
+            await Found(cluster, ClusterVersion.V4);
+            await world.Delay(TimeSpan.FromSeconds(10));
+            await Table().Create();
+            await Table().Put(TableRequests.Key("old"));
+            await world.Delay(TimeSpan.FromSeconds(3));
+            for (var node = 0; node < 3; node++) await cluster.Stop(node);
+            cluster.Install(0, Later);
+            await cluster.Start(0);
+            var (ring, self) = (cluster.Ring(0)!, cluster.Node(0)!.Settings.Id);
+            var lost = ring.Members.Select(member => member.Id).Where(node => node != self).ToHashSet();
+
+            Assert.Null(RingRecovery.Refusal(ring, self, lost, acceptsRisk: true));
+            cluster.Node(0)!.RingOwner.Tell(
+                new NodeProtocol.RingLogEnvelope(self, new RingLogMessage.Learned(DisasterRecovery.RecoverAtRisk(ring, lost))));
+            await world.Delay(TimeSpan.FromSeconds(10));
+
+            Assert.Equal((ClusterVersion.V4, ClusterVersion.V5), (ring.Level, DisasterRecovery.RecoverAtRisk(ring, lost).Level));
+            await Table().Put(TableRequests.Key("new"));
+            Assert.Equal(2, (await Table().Scan()).Count);
+        });
+
+        TableRequests Table() => new(cluster.Node(0)!.OpenTables(waitsForIndexes: false));
     }
 
     [Theory]
