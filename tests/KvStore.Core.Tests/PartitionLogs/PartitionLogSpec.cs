@@ -194,6 +194,7 @@ public sealed class PartitionLogSpec
         _world.Run(2 * 24 * 3600);
         Assert.Equal([false], _world.Differences.Select(difference => difference.IsOutvoted).Distinct());
         Assert.Equal(0, A.Copies + B.Copies);
+        Assert.All(_world.Members, member => Assert.True(member.Disk.State!.IsComplete));
     }
 
     [Fact]
