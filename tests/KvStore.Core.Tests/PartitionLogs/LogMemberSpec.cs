@@ -17,7 +17,8 @@ public sealed class LogMemberSpec
     public void A_copy_keeps_the_promise()
     {
         _member.Promise(_node.Id, BallotOf(round: 9));
-        var start = new LogMessage.Fetched(new LogPosition(50, 500), [], SourceSlot: 50, new RowPage([], [], Next: null));
+        var last = LogBatch.Of([], _member.State.Agenda);
+        var start = new LogMessage.Fetched(new LogPosition(49, 490), [last], SourceSlot: 50, new RowPage([], [], Next: null));
         Assert.True(_member.Apply(start, copyFrom: null, keepAfter: default));
         Assert.Equal((50UL, true), (_member.State.Applied.Slot, _member.Rejects(_node.Id, BallotOf(round: 8), _node.View)));
     }

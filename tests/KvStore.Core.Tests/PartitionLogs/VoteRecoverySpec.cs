@@ -19,6 +19,19 @@ public sealed class VoteRecoverySpec : LogScenario
     }
 
     [Fact]
+    public void A_copy_that_was_requested_before_the_loss_of_state_is_not_taken_for_a_fork()
+    {
+        Settle(A, 2, times: 5);
+        var source = A.Log!.State;
+        var lost = VoteRecovery.Abstention(readable: null, World.Ring).State!;
+        var member = new LogMember(lost, open: null, World.Options, new LogOutput(B.Id));
+        var late = new LogMessage.Fetched(source.Applied, [], source.Applied.Slot, new([], [], Next: null));
+
+        Assert.False(member.Apply(late, copyFrom: [], keepAfter: default));
+        Assert.False(member.State.Contradicts(source));
+    }
+
+    [Fact]
     public void A_member_without_its_vote_forms_no_majority_with_one_that_is_behind()
     {
         Settle(A, 2);

@@ -91,7 +91,8 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         var before = RowsVersion;
         if (fetched.Start.Slot > State.Applied.Slot)
         {
-            if (fetched.Page is not { From: [] }) return false;
+            // Only a batch brings the agenda and the history. The reply to a fetch from before a loss of state may have none.
+            if (fetched.Page is not { From: [] } || fetched.Batches.Count == 0) return false;
             SkipTo(fetched.Start);
             copyFrom = [];
         }
