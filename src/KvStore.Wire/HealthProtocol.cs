@@ -14,4 +14,7 @@ internal static class HealthProtocol
 
     /// <summary>Echoes the probe's time, and reports the state of the replying node's storage.</summary>
     public sealed record ProbeReply(NodeId From, TimeSpan SentAt, StorageHealth Storage) : IWireMessage;
+
+    /// <summary>Asks a node to admit less, because a replica of the sender lags. Sent from cluster version 5.</summary>
+    public sealed record LagReport(NodeId From) : IWireMessage;
 }

@@ -68,6 +68,13 @@ internal static class InvocationCodec
         return true;
     }
 
+    /// <summary>Returns the name of an encoded command, or nothing if it is damaged.</summary>
+    public static ReadOnlySpan<byte> NameOf(ReadOnlyMemory<byte> source)
+    {
+        var rest = source.IsEmpty ? [] : source.Span[1..];
+        return Fields.TryReadBytes(source, ref rest, CommandLimits.MaxName, out var name) ? name.Span : [];
+    }
+
     private static bool IsName(ReadOnlySpan<byte> name) =>
         name.Length > 0 && !name.ContainsAnyExceptInRange((byte)'!', (byte)'~');
 }

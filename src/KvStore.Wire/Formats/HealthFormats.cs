@@ -2,13 +2,15 @@ using KvStore.Core.Health;
 
 namespace KvStore.Wire.Formats;
 
-/// <summary>Probes for slow nodes: numbers 110 and 111.</summary>
+/// <summary>Probes for slow nodes: numbers 109 to 111.</summary>
 internal static class HealthFormats
 {
     private const ulong Full = 1, Damaged = 2;
 
     public static readonly MessageFormat[] All =
     [
+        new MessageFormat<HealthProtocol.LagReport>(
+            109, static (writer, message) => writer.Node(message.From), static (ref WireReader reader) => new(reader.Node())),
         new MessageFormat<HealthProtocol.Probe>(
             110,
             static (writer, message) =>

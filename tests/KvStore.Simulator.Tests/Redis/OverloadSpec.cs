@@ -1,3 +1,4 @@
+using KvStore.Core.Identity;
 using KvStore.Core.Overload;
 using KvStore.Node.Overload;
 using KvStore.Simulator.Redis;
@@ -76,6 +77,36 @@ public sealed class OverloadSpec
         Assert.Equal(("$2", RedisReply.Closed), (await client.Next(), await worker.Receive()));
         await other.Expect("LLEN jobs", ":1");
     });
+
+    /// <summary>The writes enter at the first node, and the second leads them. The third falls behind.</summary>
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(RedisCluster.Default, "one link lost", 1)]
+    [InlineData(RedisCluster.Strong, "hanging syncs", 2)]
+    public void A_lagging_replica_of_another_leader_slows_the_origin_until_it_is_slow(string bucket, string fault, int at) =>
+        Run(async (world, cluster) =>
+        {
+            var (ring, name, leader) = (cluster.Nodes.Ring(0)!, BucketName.Create(bucket), cluster.Nodes.Node(1)!.Settings.Id);
+            var commands = Enumerable.Range(0, 1000)
+                .Where(i => ring.PreferenceList(new BucketKey(name, Key.Of($"{i}")), 3).Primaries[0] == leader)
+                .Take(100).Select(i => $"SET {i} 1").ToList();
+            var end = world.Delay(Second);
+            var load = Task.WhenAll(Enumerable.Range(0, 2).Select(_ => cluster.Repeat(end, bucket, Pipeline, node: 0)));
+            await world.Delay(Second / 5);
+            _ = Sickness.Named(fault).Inflict(world, cluster.Nodes, at, 60 * Second);
+
+            List<int> limits = [];
+            for (; !load.IsCompleted; await world.Delay(Second / 100)) limits.Add(GateOf(cluster).Limit);
+            await load;
+            Assert.Equal(AdmissionLimit.WhileLagging, limits.Min());
+            Assert.InRange(limits[^1], AdmissionLimit.Floor, int.MaxValue);
+
+            async Task Pipeline(RedisConnection connection)
+            {
+                connection.Send(commands);
+                Assert.Equal(["+OK"], (await connection.Receive(commands.Count)).Select(reply => $"{reply}").Distinct());
+            }
+        });
 
     private static AdmissionGate GateOf(RedisCluster cluster) => cluster.Nodes.Node(0)!.Admission;
 }

@@ -18,10 +18,13 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
     /// <summary>A gap of this many ticks means that this node was paused or idle.</summary>
     private const int PauseTicks = 4;
 
+    /// <summary>A report of lag is repeated at each tick, and holds for this many.</summary>
+    private const int ReportTicks = 2;
+
     private readonly NodeHealth _own = new(process: 0, slowAfter);
     private readonly Dictionary<NodeId, NodeHealth> _peers = [];
     private readonly List<NodeHealth> _reachable = [];
-    private TimeSpan _tickedAt;
+    private TimeSpan _tickedAt, _reportedUntil;
 
     /// <summary>The slow nodes. The instance is replaced when they change. It may include unreachable nodes.</summary>
     public ImmutableDictionary<NodeId, SlowReason> Slow { get; private set; } = ImmutableDictionary<NodeId, SlowReason>.Empty;
@@ -34,6 +37,9 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
 
     /// <summary>Whether the last tick found no unanswered request and no node to watch.</summary>
     public bool IsIdle { get; private set; } = true;
+
+    /// <summary>Whether to probe all peers, because this node's load also reaches those that it sends no request.</summary>
+    public bool IsLoaded { get; set; }
 
     /// <param name="own">The state of this node's storage.</param>
     /// <param name="peers">The links to all other members.</param>
@@ -48,7 +54,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         // A pause of this process also delays its disk operations.
         _own.Storage = wasPaused ? own with { WriteDelay = default, ReadDelay = default } : own;
         _own.Measure(elapsed, observed, TypicalWrite(_own), now);
-        IsIdle = own.Delay <= TickInterval && !_own.IsWatched(now);
+        IsIdle = own.Delay <= TickInterval && !_own.IsWatched(now) && !IsLoaded && now >= _reportedUntil;
         var hasSuspect = _own.IsSuspect(now) || _reachable.Exists(health => health.IsSuspect(now));
         _reachable.Clear();
         foreach (var peer in peers)
@@ -61,7 +67,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
             }
             if (wasPaused) health.OnLocalPause(now);
             health.Measure(elapsed, observed, TypicalWrite(health), now);
-            if (health.TakeProbe(peer, isReference: hasSuspect, now)) probes.Add(peer.Node);
+            if (health.TakeProbe(peer, isReference: hasSuspect || IsLoaded, now)) probes.Add(peer.Node);
             IsIdle &= peer.OldestRequestAt is null && !health.IsWatched(now);
             _reachable.Add(health);
         }
@@ -72,6 +78,13 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         {
             if (peers[i] is { IsReachable: true } peer) Lag = Lag.Worst(_peers[peer.Node].LagWith(peer.Unanswered));
         }
+        Lag = Lag with { IsReported = now < _reportedUntil };
+    }
+
+    /// <summary>To a slow node, all others may seem to lag.</summary>
+    public void OnLagReport(NodeId from, TimeSpan now)
+    {
+        if (!Slow.ContainsKey(from)) _reportedUntil = now + (ReportTicks * TickInterval);
     }
 
     public void OnProbeReply(NodeId from, TimeSpan sentAt, StorageHealth storage, TimeSpan now) =>

@@ -6,6 +6,9 @@ namespace KvStore.Core.Health;
 /// <param name="Unanswered">The number of this node's requests that one peer has not answered.</param>
 internal readonly record struct ReplicaLag(TimeSpan Baseline, TimeSpan Delay, int Unanswered)
 {
+    /// <summary>Whether a healthy peer has just reported that one of its replicas lags.</summary>
+    public bool IsReported { get; init; }
+
     public ReplicaLag Worst(in ReplicaLag other) => new(
         Baseline > other.Baseline ? Baseline : other.Baseline, Delay > other.Delay ? Delay : other.Delay,
         Math.Max(Unanswered, other.Unanswered));

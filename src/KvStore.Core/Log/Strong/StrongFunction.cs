@@ -28,7 +28,24 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
 
     protected virtual long MaxWrittenBytes => BatchLimits.MaxWrittenBytes;
 
+    /// <summary>Null unless it may be costly.</summary>
+    public IMetered? Meter { get; init; }
+
     public LogResult Run(BatchContext batch, in CallIdentity call)
+    {
+        var meter = call.MayHaveRun ? null : Meter;
+        if (meter?.TryBegin() == false) return LogResult.NotDone(CommandFailure.Contention);
+        try
+        {
+            return Evaluate(batch, call);
+        }
+        finally
+        {
+            meter?.End();
+        }
+    }
+
+    private LogResult Evaluate(BatchContext batch, in CallIdentity call)
     {
         if (batch.Keys.In(bucket) is not { } stored) return LogResult.NotDone(CommandFailure.StaleRing);
         var (wanted, readBefore) = (names, batch.BytesRead);

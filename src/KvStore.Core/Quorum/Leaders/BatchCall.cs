@@ -35,6 +35,9 @@ internal class BatchCall(RequestId request, IKeyFunction function, TimeSpan dead
     /// <summary>The sequence number up to which the sender's requests have finished and will not be retried.</summary>
     public ulong Settled { get; init; }
 
+    /// <summary>Null unless it may be costly.</summary>
+    public virtual IMetered? Meter => null;
+
     /// <summary>The indexes of its keys among the keys of its batch.</summary>
     public ImmutableArray<int> KeyIndexes { get; internal set; } = [0];
 

@@ -212,10 +212,15 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
 
     /// <summary>
     /// Runs a command; returns null if the batch would read more than <see cref="BatchLimits.MaxRead"/> bytes of collection
-    /// pages. The sender then retries the command, unless it exceeded the limit on its own.
+    /// pages. The sender then retries the command, unless it exceeded the limit on its own. Also returns null if it yields.
     /// </summary>
     private ReadOnlyMemory<byte>? Execute(BatchCall call, ReplicaTime time)
     {
+        if (call.Meter?.TryBegin() == false)
+        {
+            (call.Result, call.Failure) = (RequestResult.NotDone, CommandFailure.Contention);
+            return default(ReadOnlyMemory<byte>?);
+        }
         var (hasFullReadBudget, keys) = (_readBudget?.Left == BatchLimits.MaxRead, call.KeyIndexes.Length - call.GuardCount);
         try
         {
@@ -226,6 +231,10 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             (call.Result, call.Failure) =
                 (RequestResult.NotDone, hasFullReadBudget ? CommandFailure.OverBudget : CommandFailure.Unreachable);
             return default(ReadOnlyMemory<byte>?);
+        }
+        finally
+        {
+            call.Meter?.End();
         }
     }
 

@@ -69,11 +69,13 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
     }
 
     /// <summary>A quorum does not wait for the slowest replica, so the delay of requests does not show that it lags.</summary>
-    public void OnReplicas(in ReplicaLag replicas)
+    public Pressure OnReplicas(in ReplicaLag replicas)
     {
         var target = (timeout / TargetsPerTimeout) + (Hops * replicas.Baseline);
         Target = target < timeout / 5 ? target : timeout / 5;
-        _isLagging = replicas.Delay > 3 * Target || replicas.Unanswered - _stalled > Math.Min(_ceiling, LimitsBehind * _limit);
+        var seesLag = replicas.Delay > 3 * Target || replicas.Unanswered - _stalled > Math.Min(_ceiling, LimitsBehind * _limit);
+        _isLagging = seesLag || replicas.IsReported;
+        return new Pressure(IsLoaded: Load >= WhileLagging, seesLag);
     }
 
     public void Advance(TimeSpan now)

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
+using KvStore.Core.Overload;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Membership;
@@ -19,19 +20,24 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ClusterContext _node;
     private readonly CurrentHealth _current;
-    private readonly Action<ReplicaLag> _onLag;
+    private readonly Func<ReplicaLag, Pressure> _onLag;
     private readonly HealthTable _table;
     private readonly List<PeerActivity> _peers = [];
     private readonly List<NodeId> _probes = [];
     private bool _isIdle;
 
-    public HealthActor(ClusterContext node, Action<ReplicaLag> onLag)
+    public HealthActor(ClusterContext node, Func<ReplicaLag, Pressure> onLag)
     {
         (_node, _current, _onLag) = (node, node.Peers.Health, onLag);
         _table = new HealthTable(node.Self.Id, node.Settings.Timeouts.SlowNode);
         Receive<Tick>(_ => OnTick());
         Receive<Wake>(_ => OnWake());
         Receive<HealthProtocol.Probe>(OnProbe);
+        Receive<HealthProtocol.LagReport>(report =>
+        {
+            _table.OnLagReport(report.From, Now);
+            OnWake();
+        });
         Receive<HealthProtocol.ProbeReply>(reply =>
         {
             _table.OnProbeReply(reply.From, reply.SentAt, reply.Storage, Now);
@@ -43,7 +49,8 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(ClusterContext node, Action<ReplicaLag> onLag) => LocalProps.Of(() => new HealthActor(node, onLag));
+    public static Props Props(ClusterContext node, Func<ReplicaLag, Pressure> onLag) =>
+        LocalProps.Of(() => new HealthActor(node, onLag));
 
     protected override void PreStart() => OnTick();
 
@@ -78,10 +85,20 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         foreach (var peer in _probes) _node.Peers.Link(peer).Tell(new HealthProtocol.Probe(_node.Self.Id, now));
         _probes.Clear();
         if (_table.Slow != _current.Slow) Publish();
-        _onLag(_table.Lag);
+        (_table.IsLoaded, var seesLag) = _onLag(_table.Lag);
+        if (seesLag && _node.Ring.Value is { Level: >= ClusterVersion.V5 }) ReportLag();
         _isIdle = _table.IsIdle;
         Timers.StartSingleTimer(
             Tick.Instance, Tick.Instance, _isIdle ? _node.Settings.Timeouts.GossipInterval : _table.TickInterval);
+    }
+
+    /// <summary>The writes that this node replicates were admitted by other nodes, which cannot see its backlog.</summary>
+    private void ReportLag()
+    {
+        foreach (var peer in _peers)
+        {
+            if (peer.IsReachable) _node.Peers.Link(peer.Node).Tell(new HealthProtocol.LagReport(_node.Self.Id));
+        }
     }
 
     private void Publish()

@@ -124,7 +124,7 @@ internal sealed class LinkDispatcher
         BatchProtocol.IReplicaBatch => Replicas,
         GossipProtocol.Gossip => Gossip,
         AnnouncementProtocol.RegisterInterests or AnnouncementProtocol.Announced => Announcements,
-        HealthProtocol.Probe or HealthProtocol.ProbeReply => Health,
+        HealthProtocol.Probe or HealthProtocol.ProbeReply or HealthProtocol.LagReport => Health,
         PubSubProtocol.PubSubEnvelope or PubSubProtocol.PubSubAck => PubSub,
         NodeProtocol.HintQuotaRequest or NodeProtocol.RangeDirty => Hints,
         ReportProtocol.AskReport => Supervisor,

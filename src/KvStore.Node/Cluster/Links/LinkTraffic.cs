@@ -26,7 +26,7 @@ internal static class LinkTraffic
         or GossipProtocol.Gossip or ReplicaProtocol.ExchangeStep or ReplicaProtocol.CommitReap or NodeProtocol.RingLogEnvelope
         or NodeProtocol.HandoffEnvelope or ReplicaProtocol.FillReplica or ReplicaProtocol.ReplicaFilled
         or ReplicaProtocol.MoveStrongData or ReplicaProtocol.StrongDataMoved or HealthProtocol.Probe or HealthProtocol.ProbeReply
-        or AnnouncementProtocol.RegisterInterests or AnnouncementProtocol.Announced
+        or HealthProtocol.LagReport or AnnouncementProtocol.RegisterInterests or AnnouncementProtocol.Announced
         or PubSubProtocol.PubSubEnvelope or PubSubProtocol.PubSubAck);
 
     /// <summary>Returns the number of a request's entries, which are answered separately; 0 if it has none.</summary>

@@ -10,6 +10,7 @@ using KvStore.Core.StrongCalls;
 using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
+using KvStore.Node.Overload;
 using KvStore.Node.Routing;
 using KvStore.Node.Settings;
 using KvStore.Wire;
@@ -33,7 +34,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     {
         var (request, now) = (run.Request, clock());
         _open++;
-        if (FunctionOf(request, now, out var refusal) is not { } function)
+        if (FunctionOf(request, client, now, out var refusal) is not { } function)
         {
             _open--;
             context.LogSlots.Release(1);
@@ -65,7 +66,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         var reply = ReplyTo(request, result);
         if (call.Function.IsRead && reply is ClientProtocol.CommandDone done && ProcessMemory.Refuses(done.Answer.Length))
             reply = new ClientProtocol.Busy(request.Request);
-        Messages.Tell(client, reply, sender: null);
+        Messages.Tell(PacedCommand.RecipientOf(client), reply, sender: null);
     }
 
     public void Relay(LogEffect.Relay relay, RelayedCalls.Attempt? attempt = null)
@@ -130,7 +131,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         });
     }
 
-    private IRowFunction? FunctionOf(ClientProtocol.ILeaderRequest request, TimeSpan now, out string? refusal)
+    private IRowFunction? FunctionOf(ClientProtocol.ILeaderRequest request, IActorRef client, TimeSpan now, out string? refusal)
     {
         refusal = null;
         if (request is not ClientProtocol.RunCommand run)
@@ -148,7 +149,10 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         }
         if (!ReceivedCommand.TryRead(run, now, out var command, out refusal)) return null;
         if (command.Keys.Length == 1 || LiveTogether(run.Key, command.Keys))
-            return new StrongCommandFunction(command, context, clock, CommandSeed.Of(run.Request, ++_seedCounter));
+            return new StrongCommandFunction(command, context, clock, CommandSeed.Of(run.Request, ++_seedCounter))
+            {
+                Meter = client as PacedCommand,
+            };
         refusal = "The command's keys do not live together. Nothing was done. Give them the same {tag}.";
         return null;
     }

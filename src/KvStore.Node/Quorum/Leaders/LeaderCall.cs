@@ -3,6 +3,7 @@ using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Leaders;
 using KvStore.Core.Transactions;
+using KvStore.Node.Overload;
 using KvStore.Wire;
 
 namespace KvStore.Node.Leaders;
@@ -17,7 +18,9 @@ internal sealed class LeaderCall(ClientProtocol.RunCommand request, IKeyFunction
             ? command.Effects
             : null;
 
-    public IActorRef Client => client;
+    public IActorRef Client => PacedCommand.RecipientOf(client);
+
+    public override IMetered? Meter => client as PacedCommand;
 
     public ClientProtocol.CommandDone Reply() => new(Request, Result, Failure, Answer);
 

@@ -4,6 +4,7 @@ using KvStore.Commands;
 using KvStore.Commands.Objects;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Overload;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Core.PubSub;
@@ -63,6 +64,8 @@ internal sealed record RequestContext(
         get;
         init => (field, LogSlots) = (value, value.NewShare());
     } = new(int.MaxValue);
+
+    public CommandMeter CommandMeter { get; init; } = new(threads: 1);
 
     /// <summary>The slots of the requests at this node's partition logs.</summary>
     public LeaderCapacity.Share LogSlots { get; private init; } = new LeaderCapacity(int.MaxValue).NewShare();

@@ -30,6 +30,8 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
     private int _unsent, _room = AdmissionLimit.Initial;
     private bool _isTicking;
 
+    public CommandMeter Commands { get; private init; } = new(threads: 1);
+
     public TimeSpan Now => time.MonotonicClock;
 
     /// <summary>The longest wait of a Redis command.</summary>
@@ -52,7 +54,10 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
 
     /// <summary>The ceiling leaves room below the limits at which links and coordinators refuse requests.</summary>
     public static AdmissionGate For(NodeSettings settings, IScheduler time) =>
-        new(time, settings.Timeouts.Request, Math.Min(settings.Links.MaxAsks / 2, settings.Limits.RequestsInFlight / 4));
+        new(time, settings.Timeouts.Request, Math.Min(settings.Links.MaxAsks / 2, settings.Limits.RequestsInFlight / 4))
+        {
+            Commands = new CommandMeter(settings.Shards),
+        };
 
     public static void CountRefusal() => RequestCounters.OnRefused("busy");
 
@@ -112,12 +117,13 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
         }
     }
 
-    public void OnReplicas(ReplicaLag replicas)
+    public Pressure OnReplicas(ReplicaLag replicas)
     {
         lock (_lock)
         {
-            _limit.OnReplicas(replicas);
+            var pressure = _limit.OnReplicas(replicas);
             Serve(Now);
+            return pressure;
         }
     }
 

@@ -1,0 +1,33 @@
+using KvStore.Simulator.Redis;
+using static KvStore.Simulator.Tests.Redis.RedisScript;
+
+namespace KvStore.Simulator.Tests.Redis;
+
+/// <summary>Evaluations take no virtual time, so the test reports long ones to the meters.</summary>
+public sealed class CostlyCommandsSpec
+{
+    [Theory]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void Behind_long_scripts_a_script_waits_and_runs_once_or_is_refused(string bucket) => Run(async (world, cluster) =>
+    {
+        const string Script = "EVAL return(redis.call('INCR',KEYS[1])) 1 n";
+        var clients = await Task.WhenAll(Enumerable.Range(0, 6).Select(i => cluster.Connect(i % 3, bucket)));
+        await clients[0].Expect(Script, ":1");
+        var running = Enumerable.Range(0, 30).Select(i => cluster.Nodes.Node(i % 3)!.Admission)
+            .Select(gate => (Gate: gate, Began: gate.Now)).ToList();
+        foreach (var (gate, began) in running) gate.Commands.TryBegin(null, began);
+        await world.Delay(Second / 10);
+        foreach (var (gate, began) in running[..3]) gate.Commands.End(began, gate.Now);
+
+        var late = clients[0].Ask(Script);
+        Assert.InRange(await world.Time(late), 3 * Second, 4 * Second);
+        Assert.StartsWith("-BUSY", $"{await late}", StringComparison.Ordinal);
+        var waiting = Task.WhenAll(clients[1..].Select(client => client.Ask(Script)));
+        await world.Delay(Second / 10);
+        Assert.InRange(await world.Time(clients[0].Expect("INCR n", ":2")), default, Second / 20);
+        foreach (var (gate, began) in running[3..]) gate.Commands.End(began, gate.Now);
+
+        Assert.Equal([":3", ":4", ":5", ":6", ":7"], (await waiting).Select(reply => $"{reply}").Order(StringComparer.Ordinal));
+    });
+}
