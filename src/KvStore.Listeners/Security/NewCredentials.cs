@@ -12,9 +12,6 @@ internal static class NewCredentials
 {
     private const string Digits = "0123456789", Upper = "ABCDEFGHIJKLMNOPQRSTUVWXYZ", Lower = "abcdefghijklmnopqrstuvwxyz";
 
-    /// <summary>One thread, because an account may change its own password as often as it likes.</summary>
-    private static readonly TaskFactory Hashing = SerialWorker.New();
-
     private static long Now => ListenerRuntime.Machine.Time.GetUtcNow().ToUnixTimeSeconds();
 
     /// <summary>Returns a password of 190 random bits that needs no escaping in a URL or a shell.</summary>
@@ -24,8 +21,8 @@ internal static class NewCredentials
     public static string Token(int digits) => RandomNumberGenerator.GetHexString(digits, lowercase: true);
 
     /// <summary>Hashes a password outside the event loop. Check it with <see cref="PasswordHash.ProblemOf"/> first.</summary>
-    public static Task<PasswordHash> Hash(ReadOnlyMemory<byte> password) =>
-        Hashing.StartNew(() => PasswordHash.Of(password.Span, RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes), Now));
+    public static Task<PasswordHash> Hash(PasswordHasher hasher, ReadOnlyMemory<byte> password) =>
+        hasher.Hash(password, RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes), Now);
 
     /// <summary>Returns an access key and its secret, with the lengths of AWS's. The cluster's secret must be set.</summary>
     public static (AccessKey Key, string Secret) AccessKey(string clusterSecret)

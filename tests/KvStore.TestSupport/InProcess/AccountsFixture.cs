@@ -58,6 +58,8 @@ public class AccountsFixture : NodeFixture
     public override async Task InitializeAsync()
     {
         await base.InitializeAsync();
+        Assert.Equal(PasswordHash.DefaultIterations, Node.Accounts.Hasher.Iterations);
+        Node.Accounts.Hasher.Iterations = 1000;
         foreach (var (name, rights) in Accounts) await Create(name, rights);
         foreach (var name in (string[])["own", "other"])
             await ChangeBuckets(new BucketChange.Create(BucketName.Create(name), BucketPolicy.Siblings, Quorum.Create(1, 1, 1)));

@@ -66,7 +66,7 @@ internal static class AccountEndpoints
         RequestAccess.Of(request).Detail = asked.Describe();
         var account = asked.ApplyTo(new Account(NameIn(request), Rights.All));
         if (!asked.HasPassword) return await AccountResponses.Change(node, request, new AccountChange.Create(account));
-        if (!(await NewPassword.Of(asked.Password, asked.GeneratePassword)).TryGet(out var password, out problem))
+        if (!(await NewPassword.Of(node, asked.Password, asked.GeneratePassword)).TryGet(out var password, out problem))
             return ValueResponses.Of(problem);
         RequestAccess.Of(request).Detail += $" password_id={password.Hash.Id}";
         return await AccountResponses.Change(

@@ -62,7 +62,7 @@ internal sealed class CredentialEndpoints(KvNode node)
             return AccountResponses.Refused(
                 StatusCodes.Status429TooManyRequests,
                 $"An account can set {MaxOwnPasswordsPerMinute} passwords in a minute. Nothing was changed. Try again later.");
-        if (!(await NewPassword.Of(asked.Password, asked.GeneratePassword)).TryGet(out var password, out problem))
+        if (!(await NewPassword.Of(node, asked.Password, asked.GeneratePassword)).TryGet(out var password, out problem))
             return ValueResponses.Of(problem);
         RequestAccess.Of(request).Detail = $"password_id={password.Hash.Id}{(asked.Replace ? " replace=true" : "")}";
         var change = new AccountChange.Alter(

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Core.Accounts;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Security;
+using KvStore.Node;
 
 namespace KvStore.Listeners.Http.Accounts;
 
@@ -12,13 +13,13 @@ internal sealed class NewPassword(PasswordHash hash, string? generated)
 {
     public PasswordHash Hash => hash;
 
-    public static async Task<Outcome<NewPassword>> Of(string? given, bool generate)
+    public static async Task<Outcome<NewPassword>> Of(KvNode node, string? given, bool generate)
     {
         if (given is null != generate) return Problem.Wrong("Give either password or generate_password. Nothing was changed.");
         var password = given ?? NewCredentials.Password();
         var bytes = Encoding.UTF8.GetBytes(password);
         if (PasswordHash.ProblemOf(bytes) is { } problem) return Problem.Wrong(problem);
-        return new NewPassword(await NewCredentials.Hash(bytes), generate ? password : null);
+        return new NewPassword(await NewCredentials.Hash(node.Accounts.Hasher, bytes), generate ? password : null);
     }
 
     public void AddTo(Dictionary<string, object> response)

@@ -43,7 +43,7 @@ internal sealed class AclChanges(RespAccounts accounts)
             : await Make(new AccountChange.Drop([.. existing]), RespArguments.Integer(existing.Count));
     });
 
-    private static async Task<Dictionary<ReadOnlyMemory<byte>, PasswordHash>> HashesOf(
+    private async Task<Dictionary<ReadOnlyMemory<byte>, PasswordHash>> HashesOf(
         Account account, List<ReadOnlyMemory<byte>> rules)
     {
         var hashes = new Dictionary<ReadOnlyMemory<byte>, PasswordHash>(BytesComparer.Instance);
@@ -54,7 +54,7 @@ internal sealed class AclChanges(RespAccounts accounts)
             if (hashes.ContainsKey(password)) continue;
 #pragma warning disable RS0030 // Hashing would block the event loop.
             hashes[password] = await Task.Run(() => account.Passwords.FirstOrDefault(hash => hash.Matches(password.Span)))
-                ?? await NewCredentials.Hash(password);
+                ?? await NewCredentials.Hash(accounts.Hasher, password);
 #pragma warning restore RS0030
         }
         return hashes;

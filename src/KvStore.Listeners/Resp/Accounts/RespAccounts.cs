@@ -22,6 +22,8 @@ internal sealed class RespAccounts(
 
     public AccountCatalogue Catalogue => authenticator.Catalogue;
 
+    public PasswordHasher Hasher => authenticator.Hasher;
+
     public AccountChanges Changes => changes;
 
     public AuditLog Audit => authenticator.Audit;

@@ -40,6 +40,8 @@ internal sealed class Authenticator(DefaultAccountMode mode, string clusterSecre
 
     public AccountCatalogue Catalogue => _catalogue ?? AccountCatalogue.Empty;
 
+    public PasswordHasher Hasher { get; } = new();
+
     public AuditLog Audit => audit;
 
     public bool IsConfirmed => _confirmed.Task.IsCompleted;
