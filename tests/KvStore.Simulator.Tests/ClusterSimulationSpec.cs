@@ -25,7 +25,6 @@ public sealed class ClusterSimulationSpec
 
     [Theory]
     [InlineData("partition")]
-    [InlineData("commands-restart")]
     public void A_bucket_without_terms_shows_no_violation(string name)
     {
         var usual = Scenario.Named(name)!;
@@ -38,8 +37,15 @@ public sealed class ClusterSimulationSpec
         }
     }
 
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData("commands-restart")]
+    public void Commands_without_terms_show_no_violation(string name) =>
+        A_bucket_without_terms_shows_no_violation(name);
+
     /// <summary>Schedules change with the code, so <see cref="ReconnectSpec"/> scripts what this seed found.</summary>
     [Fact]
+    [Trait("Run", "Release")]
     public void A_seed_that_once_had_two_leaders_shows_no_violation() => Check("commands-away", seed: 0x1c4);
 
     /// <summary>The other process has not run the earlier tests, so state that outlives a run shows too.</summary>

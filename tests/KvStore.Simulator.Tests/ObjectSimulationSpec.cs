@@ -43,6 +43,7 @@ public sealed class ObjectSimulationSpec
     public void No_further_seed_shows_a_violation() => SimulatorProcess.CheckFreshSeeds(ObjectScenarios.All, count: 24);
 
     [Fact]
+    [Trait("Run", "Release")]
     public void The_same_seed_replays_the_same_run()
     {
         var (first, second) = (Trace(), Trace());

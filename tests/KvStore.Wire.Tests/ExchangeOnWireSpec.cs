@@ -17,8 +17,6 @@ public sealed class ExchangeOnWireSpec
     private static readonly Incarnation Writer = Incarnation.Of(new NodeId(1, 1), 1, 1);
 
     [Theory]
-    [InlineData(Many, 0)]
-    [InlineData(0, Many)]
     [InlineData(Many, Many)]
     public void Exchange_messages_survive_a_round_trip(int atInitiator, int atResponder)
     {
@@ -33,6 +31,13 @@ public sealed class ExchangeOnWireSpec
         Assert.True(run.AreEqual);
         Assert.Equal(atInitiator + atResponder, run.KeysAtInitiator);
     }
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(Many, 0)]
+    [InlineData(0, Many)]
+    public void Messages_to_and_from_an_empty_replica_survive_a_round_trip(int atInitiator, int atResponder) =>
+        Exchange_messages_survive_a_round_trip(atInitiator, atResponder);
 
     [Fact]
     public void A_range_of_keys_that_ends_before_it_begins_is_refused()

@@ -113,9 +113,7 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     /// message.
     /// </summary>
     [Theory]
-    [InlineData(0, false)]
     [InlineData(3, false)]
-    [InlineData(0, true)]
     [InlineData(3, true)]
     public void A_nearly_empty_replica_and_a_full_one_converge_in_messages_of_bounded_size(int few, bool begins)
     {
@@ -141,6 +139,13 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
                 run.PutResponder(ExchangePairRun.KeyOf(number), state);
         }
     }
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    public void An_empty_replica_and_a_full_one_converge(int few, bool begins) =>
+        A_nearly_empty_replica_and_a_full_one_converge_in_messages_of_bounded_size(few, begins);
 
     [Fact]
     public void A_leaf_with_any_number_of_keys_is_compared_in_pieces_and_only_the_difference_is_sent()

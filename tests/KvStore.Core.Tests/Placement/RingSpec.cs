@@ -9,7 +9,7 @@ public sealed class RingSpec
     public static TheoryData<int, int, int> Sizes()
     {
         var sizes = new TheoryData<int, int, int>();
-        foreach (var nodes in new[] { 1, 2, 3, 4, 5, 7, 9, 16, 33, 100, 200 })
+        foreach (var nodes in new[] { 1, 2, 3, 4, 5, 7, 9, 16, 33, 100 })
         {
             sizes.Add(nodes, 256, 3);
             sizes.Add(nodes, 1024, 5);
@@ -33,6 +33,13 @@ public sealed class RingSpec
             Assert.Equal(nodes, list.Primaries.Concat(list.Fallbacks).Distinct().Count());
         }
     }
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData(200, 256, 3)]
+    [InlineData(200, 1024, 5)]
+    public void The_largest_first_rings_are_even_too(int nodes, int partitions, int replicas) =>
+        A_first_ring_is_even_and_has_N_distinct_primaries_everywhere(nodes, partitions, replicas);
 
     [Theory]
     [InlineData(6, 3, 3)]
