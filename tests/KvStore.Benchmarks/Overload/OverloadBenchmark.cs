@@ -13,8 +13,9 @@ internal static class OverloadBenchmark
     private static readonly Options.Option[] Known =
     [
         new("policies", "LIST", string.Join(',', Policies), "the policies of the buckets"),
-        new("seconds", "S", "60", "length of the overload in each policy"),
-        new("reference", "S", "2", "length of each lighter load, which runs before and after the overload"),
+        new("seconds", "S", "60", "length of the lasting overload in each policy"),
+        new("rounds", "N", "6", "rounds of three lighter loads and the overload, which give the ratios"),
+        new("slice", "S", "2", "length of each load in a round"),
         new("warmup", "S", "20", "unmeasured load on each new cluster"),
         new("no-baseline", null, "off", $"leave out release {LastRelease.Name}"),
         .. RequestsPlan.Known.Where(option => option.Name is "app" or "beside" or "keys" or "port-offset"),

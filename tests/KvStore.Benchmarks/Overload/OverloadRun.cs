@@ -7,8 +7,9 @@ namespace KvStore.Benchmarks.Overload;
 internal sealed class OverloadRun(Options options, string directory)
 {
     public const string Head =
-        "| build | policy | best writes/s | overloaded | ratio | p99 at 64 connections, ms | single client | ratio | elections "
-        + "| hints | errors |\n|---|---|--:|--:|--:|--:|--:|--:|--:|--:|---|";
+        "| build | policy | best writes/s | overloaded | ratio | p99 at 64 connections, ms | single client | ratio "
+        + "| lasting overload | its single client | elections | hints | errors |\n"
+        + "|---|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|---|";
 
     private static readonly Workload Flood = new(200, 200, ReadPercent: 0);
 
@@ -17,8 +18,8 @@ internal sealed class OverloadRun(Options options, string directory)
 
     private readonly string[] _policies = options.Text("policies").Split(',');
     private readonly int _keys = options.Number("keys", 1, 10_000_000), _portOffset = options.Number("port-offset", 0, 50_000);
-    private readonly int _seconds = options.Number("seconds", 1, 3600), _reference = options.Number("reference", 1, 3600);
-    private readonly int _warmUp = options.Number("warmup", 0, 3600);
+    private readonly int _seconds = options.Number("seconds", 1, 3600), _slice = options.Number("slice", 1, 3600);
+    private readonly int _warmUp = options.Number("warmup", 0, 3600), _rounds = options.Number("rounds", 1, 100);
     private readonly SortedDictionary<string, long> _errors = new(StringComparer.Ordinal);
 
     public void Print(string build, string app)
@@ -46,29 +47,44 @@ internal sealed class OverloadRun(Options options, string directory)
         return (values[true].Sum(), values[false].Sum());
     }
 
+    /// <summary>The machine's speed drifts within a minute, so the ratios come from short runs in alternating order.</summary>
     private string Measure(NodeGroup cluster, string policy)
     {
-        var before = Array.ConvertAll(References, load => Run(cluster, load, policy, _reference));
         var start = Events(cluster);
         _errors.Clear();
-        var probe = Task.Run(() => Run(cluster, new Workload(1, 1, 0), policy, _seconds));
-        var rate = RateOf(Run(cluster, Flood, policy, _seconds));
-        var single = probe.GetAwaiter().GetResult().P99;
+        Workload[] loads = [.. References, Flood];
+        var rounds = Enumerable.Range(0, _rounds)
+            .SelectMany(round => round % 2 == 0 ? loads : Enumerable.Reverse(loads))
+            .ToLookup(
+                load => load, load => load == Flood ? Overload(cluster, policy, _slice) : Run(cluster, load, policy, _slice));
+        var lasting = Overload(cluster, policy, _seconds);
         var end = Events(cluster);
         var errors = string.Join(", ", _errors.Select(error => $"{error.Value:N0} {error.Key}").DefaultIfEmpty("none"));
-        var after = Array.ConvertAll(References, load => Run(cluster, load, policy, _reference));
-        var best = before.Zip(after, (first, second) => (RateOf(first) + RateOf(second)) / 2).Max();
-        var usual = (before[0].P99 + after[0].P99) / 2;
+        var (best, rate) = (References.Max(load => rounds[load].Average(RateOf)), rounds[Flood].Average(RateOf));
+        var (usual, single) = (rounds[References[0]].Average(run => run.P99), rounds[Flood].Average(run => run.P99));
         return $"{best:N0} | {rate:N0} | {rate / best:F2} | {usual:F1} | {single:F1} | {single / usual:F1} | "
-            + $"{end.Elections - start.Elections:N0} | {end.Hints - start.Hints:N0} | {errors}";
+            + $"{RateOf(lasting):N0} | {lasting.P99:F1} | {end.Elections - start.Elections:N0} | {end.Hints - start.Hints:N0} | "
+            + errors;
+    }
+
+    /// <summary>Returns the rate of the flood, with the latency of the single client.</summary>
+    private LoadResult Overload(NodeGroup cluster, string policy, int seconds)
+    {
+        // The single client would otherwise collect quick samples while the flood connects.
+        using var flood = Open(cluster, Flood, policy);
+        var probe = Task.Run(() => Run(cluster, new Workload(1, 1, 0), policy, seconds));
+        return flood.RunFor(seconds) with { P99 = probe.GetAwaiter().GetResult().P99 };
     }
 
     private LoadResult Run(NodeGroup cluster, Workload load, string bucket, int seconds)
     {
-        using var run = new WorkloadRun(cluster.Endpoints, load with { Bucket = bucket }, _keys, code =>
+        using var run = Open(cluster, load, bucket);
+        return run.RunFor(seconds);
+    }
+
+    private WorkloadRun Open(NodeGroup cluster, Workload load, string bucket) =>
+        new(cluster.Endpoints, load with { Bucket = bucket }, _keys, code =>
         {
             lock (_errors) _errors[code] = _errors.GetValueOrDefault(code) + 1;
         });
-        return run.RunFor(seconds);
-    }
 }
