@@ -43,10 +43,22 @@ public sealed class AdmissionLimitSpec
     }
 
     [Fact]
+    public void One_pause_does_not_lower_the_limit_and_a_slow_cluster_has_small_rounds()
+    {
+        Run(10_000);
+        var before = _limit.Limit;
+        _limit.OnEnded([.. _open], _now += Ms(100));
+        _open.Clear();
+        Assert.InRange(_limit.Limit, before * 0.98, before * 1.02);
+        for (var i = 0; i < 5; i++) Run(500);
+        Assert.InRange(_limit.Round, AdmissionLimit.Floor, 500);
+    }
+
+    [Fact]
     public void A_distant_cluster_keeps_its_rate()
     {
         _limit.OnReplicas(new ReplicaLag(Baseline: Ms(60), default, 0));
-        Run(10_000, latency: 120);
+        for (var i = 0; i < 3; i++) Run(10_000, latency: 120);
         Assert.Equal(10_000, Run(10_000, latency: 120));
     }
 

@@ -4,7 +4,7 @@ namespace KvStore.Core.Tests.Overload;
 
 public sealed class TurnQueueSpec
 {
-    private const int Limit = 128;
+    private const int Limit = 128, Round = 8 * Limit;
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
 
@@ -17,7 +17,7 @@ public sealed class TurnQueueSpec
     public void Turns_fill_the_room_in_order_and_shrink_as_the_queue_grows(int waiters, int slots)
     {
         for (var i = 0; i < waiters; i++) _queue.Add(i, 1, int.MaxValue, Deadline);
-        _queue.Serve(load: 0, Limit, default, _turns);
+        _queue.Serve(load: 0, Limit, Round, default, _turns);
         Assert.Equal(Enumerable.Range(0, Limit / slots).Select(i => (i, slots)), _turns);
     }
 
@@ -26,7 +26,7 @@ public sealed class TurnQueueSpec
     {
         _queue.Add(0, 1, 10, Deadline);
         Assert.Equal(TurnQueue<int>.MaxTurn, Overtaking());
-        _queue.Serve(Limit - 1, Limit, default, _turns);
+        _queue.Serve(Limit - 1, Limit, Round, default, _turns);
         Assert.Equal(10, Overtaking());
 
         int Overtaking() => Enumerable.Range(0, 1000).Count(_ => _queue.TryOvertake());
@@ -38,7 +38,7 @@ public sealed class TurnQueueSpec
         _queue.Add(0, 1, 1, Deadline);
         _queue.Add(1, 1, 1, Deadline / 5);
         _queue.Expire(Deadline / 5, _turns);
-        _queue.Serve(load: 0, Limit, Deadline, _turns);
+        _queue.Serve(load: 0, Limit, Round, Deadline, _turns);
         Assert.Equal([(1, 0), (0, 0)], _turns);
     }
 }

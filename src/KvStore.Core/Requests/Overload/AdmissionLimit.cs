@@ -14,7 +14,7 @@ namespace KvStore.Core.Overload;
 /// <param name="ceiling">The highest limit, and the most unanswered requests at a peer that does not lag.</param>
 internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
 {
-    /// <summary>As many as one Redis connection runs at a time. Fewer would make batches small.</summary>
+    /// <summary>Fewer requests would make batches small.</summary>
     public const int Floor = 128;
 
     public const int Initial = 2 * Floor, WhileLagging = Floor / 2;
@@ -27,16 +27,23 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
     /// <summary>A replica lags when it is behind by this many times the limit.</summary>
     private const int LimitsBehind = 4;
 
-    private const double MaxDecrease = 0.8, MaxIncrease = 1.5;
+    private const double MaxDecrease = 0.8, MaxIncrease = 1.25, Gain = 0.2;
+
+    /// <summary>A round of turns must end within the shortest wait, which is a fifth of the timeout.</summary>
+    private const int RoundsPerTimeout = 8, MaxLimitsPerRound = 12;
 
     private readonly int _ceiling = Math.Max(Initial, ceiling);
     private Generation _young, _old;
     private Window _window;
     private TimeSpan _agesAt, _stalledAt, _neededAt;
-    private int _limit = Initial, _stalled;
+    private int _limit = Initial, _stalled, _limitsPerRound = MaxLimitsPerRound / 2;
+    private (long Older, long Last) _delays;
     private bool _isLagging;
 
     public int Limit => _isLagging ? WhileLagging : _limit;
+
+    /// <summary>The number of requests that a round of turns may start.</summary>
+    public int Round => _limitsPerRound * Limit;
 
     public int Load => _young.Open + _old.Open;
 
@@ -104,11 +111,23 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
         if (2 * _window.Peak >= _limit)
         {
             _neededAt = now;
-            // The root damps the change, whose effect shows only in later windows.
-            var factor = _window.Samples == 0 ? 1 : Math.Sqrt(Target * _window.Samples / _window.Delays);
-            _limit = Math.Clamp((int)(_limit * Math.Clamp(factor, MaxDecrease, MaxIncrease)), Floor, _ceiling);
+            if (_window.Samples > 0) Follow(_window.Delays / _window.Samples);
         }
         _window = new Window { Since = now, Peak = Load };
+    }
+
+    /// <summary>
+    /// Follows the median of three windows. One pause, such as a garbage collection, says nothing about capacity, and a limit
+    /// that swings has both small batches and long delays. The root damps the change, whose effect shows only later.
+    /// </summary>
+    private void Follow(TimeSpan delay)
+    {
+        var (older, last) = _delays;
+        _delays = (last, delay.Ticks);
+        var median = Math.Max(1, Math.Clamp(delay.Ticks, Math.Min(older, last), Math.Max(older, last)));
+        var factor = Math.Pow((double)Target.Ticks / median, Gain);
+        _limit = Math.Clamp((int)Math.Round(_limit * Math.Clamp(factor, MaxDecrease, MaxIncrease)), Floor, _ceiling);
+        _limitsPerRound = (int)Math.Clamp(timeout.Ticks / RoundsPerTimeout / median, 1, MaxLimitsPerRound);
     }
 
     /// <summary>The requests that were sent from a time on, and how many have ended since the last aging.</summary>

@@ -12,9 +12,6 @@ internal sealed class TurnQueue<T>
     /// <summary>The most requests in a turn, and the most that overtake the queue between two turns.</summary>
     public const int MaxTurn = 64;
 
-    /// <summary>A round of all waiters admits about this many times the limit.</summary>
-    private const int LimitsPerRound = 8;
-
     private readonly Queue<(T Waiter, int Least, int Most, TimeSpan Deadline)> _waiting = new();
     private int _credit = MaxTurn;
 
@@ -35,8 +32,8 @@ internal sealed class TurnQueue<T>
 
     public void OnTurnTaken(int slots) => Promised -= slots;
 
-    /// <summary>Gives turns while there is room. A turn of no slots is a refusal.</summary>
-    public void Serve(int load, int limit, TimeSpan now, List<(T Waiter, int Slots)> turns)
+    /// <summary>Gives turns while there is room, each with its share of a round. A turn of no slots is a refusal.</summary>
+    public void Serve(int load, int limit, int round, TimeSpan now, List<(T Waiter, int Slots)> turns)
     {
         while (load + Promised < limit)
         {
@@ -45,7 +42,7 @@ internal sealed class TurnQueue<T>
                 _credit = MaxTurn;
                 return;
             }
-            var share = Math.Min(MaxTurn, LimitsPerRound * limit / (_waiting.Count + 1));
+            var share = Math.Min(MaxTurn, round / (_waiting.Count + 1));
             var slots = next.Deadline <= now ? 0 : Math.Clamp(share, next.Least, next.Most);
             if (slots > 0) _credit = Math.Min(MaxTurn, _credit + slots - next.Least + 1);
             Promised += slots;

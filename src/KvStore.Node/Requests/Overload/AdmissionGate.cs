@@ -129,7 +129,7 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
 
     private void Serve(TimeSpan now)
     {
-        _queue.Serve(Load, Limit, now, _due);
+        _queue.Serve(Load, Limit, _limit.Round, now, _due);
         Volatile.Write(ref _room, _queue.Count > 0 ? 0 : Limit - _limit.Load - _queue.Promised);
         if (_due.Count == 0) return;
         foreach (var (turn, slots) in _due) turn.Give(slots);
