@@ -11,6 +11,7 @@ internal static class Program
 {
     public static async Task<int> Main(string[] args)
     {
+        BackgroundPriority.ApplyTo(args);
         var root = AllCommands.Create();
         if (Suggestions.AreAsked(args))
         {
