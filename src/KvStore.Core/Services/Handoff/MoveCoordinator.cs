@@ -20,6 +20,12 @@ internal sealed class MoveCoordinator(MoveOptions options)
     private Ring? _ring;
     private bool _proposed;
 
+    /// <summary>Whether requests compete with the move, so that each epoch must cause only a little work.</summary>
+    public bool IsPaced { get; set; }
+
+    /// <summary>The epoch of the last ring that it has handled.</summary>
+    public RingEpoch? Epoch => _ring?.Epoch;
+
     /// <summary>Handles a new ring, or the current ring when this node becomes the coordinator.</summary>
     public void OnRing(Ring ring, Func<NodeId, bool> isLive, List<MoveEffect> effects)
     {
@@ -132,7 +138,8 @@ internal sealed class MoveCoordinator(MoveOptions options)
         var steps = _moving.Values
             .Where(progress => MayAdvance(progress, isLive))
             .ToDictionary(progress => progress.Move.Partition, progress => progress.Phase + 1);
-        var room = options.MaxMoving - _moving.Values.Count(
+        var limit = IsPaced ? Math.Min(options.MaxMoving, MoveOptions.MaxPaced) : options.MaxMoving;
+        var room = limit - _moving.Values.Count(
             progress => progress.Phase == MovePhase.WriteBothReadOld && !steps.ContainsKey(progress.Move.Partition));
         foreach (var partition in _ring!.Partitions.Where(partition => _ring.PhaseOf(partition) == MovePhase.Waiting).Take(room))
             steps.Add(partition, MovePhase.WriteBothReadOld);
@@ -155,6 +162,9 @@ internal sealed class MoveCoordinator(MoveOptions options)
 /// <summary>Limits on the speed of a ring change.</summary>
 internal sealed record MoveOptions
 {
+    /// <summary>The limit while <see cref="MoveCoordinator.IsPaced"/>.</summary>
+    public const int MaxPaced = 4;
+
     /// <summary>The maximum number of partitions that are filled concurrently.</summary>
     public int MaxMoving { get; init; } = 16;
 }

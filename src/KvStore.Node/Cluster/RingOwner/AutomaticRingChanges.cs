@@ -36,8 +36,9 @@ internal sealed class AutomaticRingChanges(
         if (rings.Current is not { IsChanging: true } ring || !members.IsMoveCoordinator(ring)) return;
         Run(effects =>
         {
-            moves.OnRing(ring, members.IsLive, effects);
-            moves.OnTick(members.IsLive, effects);
+            moves.IsPaced = context.MoveStepInterval() > TimeSpan.Zero;
+            if (moves.Epoch != ring.Epoch) moves.OnRing(ring, members.IsLive, effects);
+            else moves.OnTick(members.IsLive, effects);
         });
     }
 
@@ -84,8 +85,8 @@ internal sealed class AutomaticRingChanges(
                 context.Routes.HandoffOf(strongMove.Primary)
                     .Tell(new ReplicaProtocol.MoveStrongData(strongMove.Epoch, strongMove.Partition));
                 break;
-            case MoveEffect.Propose when clock.MonotonicClock - _steppedAt < context.MoveStepInterval():
-                // The next tick proposes it again.
+            case MoveEffect.Propose when _steppedAt + context.MoveStepInterval() - clock.MonotonicClock is { Ticks: > 0 } pause:
+                proposals.AdvanceMovesAfter(pause);
                 moves.OnProposalFailed();
                 break;
             case MoveEffect.Propose propose:

@@ -69,6 +69,10 @@ internal sealed class RingProposals(
         if (_isAutomatic) StartTimer();
     }
 
+    /// <summary>Postpones a step of the moves. The added time covers the timer's resolution.</summary>
+    public void AdvanceMovesAfter(TimeSpan pause) => timers.StartSingleTimer(
+        RingCommands.AdvanceMoves.Instance, RingCommands.AdvanceMoves.Instance, pause + TimeSpan.FromMilliseconds(1));
+
     public void OnSettled(RingLogEffect.ProposalSettled settled)
     {
         var isDecided = settled.Outcome == ProposalOutcome.Decided;
