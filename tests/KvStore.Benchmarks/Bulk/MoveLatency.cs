@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using KvStore.Benchmarks.Capacity;
 using KvStore.Benchmarks.Requests;
 
@@ -20,21 +21,33 @@ internal static class MoveLatency
             rate *= Math.Clamp(0.5 / trial.Busy, 0.5, 2);
         }
         Report.Heading($"Half reads at {rate:N0} ops/s. The target is at most 3 times the p99");
-        Report.Row("period", "p99, ms", "failed", "processor time used");
-        Console.WriteLine("|---|---:|---:|---:|");
-        var before = Row("before", () => load.Run(plan.Seconds, rate));
-        var work = Task.WhenAll(
-            OnThread(join), OnThread(() => cluster.TimeKv("backup", $"{cluster.Folder}/backup", "--quick").Seconds));
-        var during = Row("a join and a backup", () => load.RunUntil(() => work.IsCompleted, rate));
-        var seconds = work.GetAwaiter().GetResult();
-        Console.WriteLine($"\n{during / before:F1} times. The join took {seconds[0]:F0} s, and the backup {seconds[1]:F0} s.");
+        Report.Row("period", "seconds", "p99, ms", "times", "failed", "processor time used");
+        Console.WriteLine("|---|---:|---:|---:|---:|---:|");
+        var before = Row("before", null, () => load.Run(plan.Seconds, rate));
+        // A cluster is joined only once, so the join begins beside a backup and continues alone.
+        var (joined, saved) = (OnThread(join), Backup("first"));
+        During("a join and a backup", Task.WhenAny(joined, saved));
+        if (!joined.IsCompleted) During("the rest of the join", joined);
+        Task.WaitAll(joined, saved);
+        During("a backup", Backup("second"));
+
+        Task<double> Backup(string name) =>
+            OnThread(() => cluster.TimeKv("backup", $"{cluster.Folder}/{name}-backup", "--quick").Seconds);
+
+        void During(string period, Task work)
+        {
+            Row(period, before, () => load.RunUntil(() => work.IsCompleted, rate));
+            work.GetAwaiter().GetResult();
+        }
     }
 
-    private static double Row(string period, Func<SessionLoad.Result> run)
+    private static double Row(string period, double? before, Func<SessionLoad.Result> run)
     {
-        var processors = new ProcessorLoad();
+        var (processors, clock) = (new ProcessorLoad(), Stopwatch.StartNew());
         var result = run();
-        Report.Row(period, $"{result.P99:F1}", $"{result.Errors}", $"{processors.Busy:P0}");
+        Report.Row(
+            period, $"{clock.Elapsed.TotalSeconds:F0}", $"{result.P99:F1}", $"{result.P99 / before:F1}", $"{result.Errors}",
+            $"{processors.Busy:P0}");
         Console.Error.WriteLine($"the slowest request of each second, in ms: {string.Join(' ', result.Slowest)}");
         return result.P99;
     }
