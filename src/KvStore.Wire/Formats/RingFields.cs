@@ -9,7 +9,7 @@ namespace KvStore.Wire.Formats;
 /// <summary>
 /// Encodes a ring as <c>cluster | epoch | replicas | members | Q | primary of each partition | changing (1 byte) | [next
 /// primaries | phase of each partition] | removed | buckets | dropped buckets | [cluster version | placement of each bucket |
-/// [strong epochs | accounts | [limits | rewinds]]]</c>.
+/// [strong epochs | accounts | [limits | rewinds | partition epochs]]]</c>.
 /// Primaries are varint indexes into the member list: a ring of 256 partitions and 10 nodes takes about 1 KB.
 /// <para>The same bytes are stored on disk. Every release must be able to parse as far as the cluster version, to report that it
 /// does not support it. So existing fields keep their positions and values, and new attributes of members, partitions or buckets
@@ -57,6 +57,7 @@ internal static class RingFields
             return;
         writer.Limits(accounts.Limits);
         writer.Rewinds(ring.Rewinds);
+        writer.PartitionEpochs(ring);
     }
 
     public static Ring Ring(this ref WireReader reader)
@@ -78,10 +79,12 @@ internal static class RingFields
             buckets = reader.Placements(buckets);
         var strongEpochs = clusterVersion < ClusterVersion.V4 ? default : new StrongEpochs(reader.Epoch(), reader.Epoch());
         var accounts = clusterVersion < ClusterVersion.V4 ? AccountCatalogue.Empty : reader.Accounts();
+        ImmutableArray<RingEpoch> partitionEpochs = [];
         if (clusterVersion >= ClusterVersion.V5)
         {
             accounts = accounts.With(reader.Limits());
             strongEpochs = strongEpochs with { Rewinds = reader.Rewinds() };
+            partitionEpochs = reader.PartitionEpochs(partitions, epoch);
         }
         try
         {
@@ -90,7 +93,7 @@ internal static class RingFields
                 Level = clusterVersion,
                 StrongEpochs = strongEpochs,
                 Accounts = accounts,
-            };
+            }.WithPartitionEpochs(partitionEpochs);
         }
         catch (ArgumentException wrong)
         {
@@ -167,6 +170,30 @@ internal static class RingFields
             source.Epoch(), source.Flag() ? source.Node() : NodeId.None,
             source.List(PartitionId.MaxCount, 1, static (ref WireReader list) => list.Partition()))))
         : null;
+
+    private static void PartitionEpochs(this WireWriter writer, Ring ring)
+    {
+        var hasOlder = ring.Partitions.Any(partition => ring.EpochOf(partition) != ring.Epoch);
+        writer.Flag(hasOlder);
+        for (var i = 0; hasOlder && i < ring.PartitionCount; i++)
+            writer.Number(ring.Epoch.Number - ring.EpochOf(new PartitionId(i)).Number);
+    }
+
+    private static ImmutableArray<RingEpoch> PartitionEpochs(this ref WireReader reader, int count, RingEpoch epoch)
+    {
+        if (!reader.Flag())
+            return [];
+        var epochs = ImmutableArray.CreateBuilder<RingEpoch>(count);
+        for (var i = 0; i < count; i++)
+        {
+            var age = reader.Number();
+            if (age >= epoch.Number)
+                throw new WireFormatException("a partition's epoch precedes the first ring");
+            epochs.Add(epoch with { Number = epoch.Number - age });
+        }
+
+        return epochs.MoveToImmutable();
+    }
 
     private static ImmutableArray<NodeId> Owners(this ref WireReader reader, int count, ImmutableArray<RingMember> members)
     {

@@ -134,7 +134,7 @@ internal sealed class LogWorld
 
     public void Publish(Ring ring)
     {
-        Ring = ring;
+        Ring = ring = PartitionEpochs.Carry(Ring, ring);
         foreach (var node in Nodes) After(Delay(TimeSpan.FromMilliseconds(IsLossy ? 600 : 5)), () => node.Learn(ring));
     }
 
@@ -155,7 +155,7 @@ internal sealed class LogWorld
     {
         Sent++;
         if (Cuts.Contains((from.Id, to)) || Drops(from, to, message) || (IsLossy && Random.Next(25) == 0)) return;
-        var epoch = from.Ring.Epoch;
+        var epoch = from.Ring.EpochOf(Partition);
         Transmit(() => this[to].Receive(from.Id, epoch, message));
         if (IsLossy && Random.Next(20) == 0)
             After(Delay(TimeSpan.FromSeconds(5)), () => this[to].Receive(from.Id, epoch, message));

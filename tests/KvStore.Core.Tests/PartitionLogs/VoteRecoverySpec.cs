@@ -1,5 +1,6 @@
 using KvStore.Core.Calls;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
 
 namespace KvStore.Core.Tests.PartitionLogs;
 
@@ -66,10 +67,22 @@ public sealed class VoteRecoverySpec : LogScenario
         Settle(A, 2);
         World.EndsEpochs = false;
         B.LoseVote();
+        World.Run(1);
+        World.Publish(RingSteps.Relocate(World.Ring, C.Id, "elsewhere:4053")); // voids no ballot
         World.Run(30);
         Assert.Equal((4, LogHealth.Abstaining), ((int)Add(B, 2), B.Log!.Health));
         World.EndsEpochs = true;
         AssertHeals();
+    }
+
+    [Fact]
+    public void A_ballot_outlasts_an_epoch_that_does_not_affect_its_partition()
+    {
+        Settle(A, 2);
+        var ballot = B.Log!.State.Promised;
+        World.Publish(RingSteps.Relocate(World.Ring, C.Id, "elsewhere:4053"));
+        World.Run(0.1);
+        Assert.Equal((4, ballot), ((int)Add(A, 2), B.Log!.State.Promised));
     }
 
     [Fact]

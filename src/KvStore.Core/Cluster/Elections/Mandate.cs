@@ -14,6 +14,7 @@ internal sealed class Mandate(Term term, PreferenceList electedBy)
     private const int MinPrimaries = 3;
 
     private volatile bool _isRevoked;
+    private ulong _newestRing;
 
     public Term Term => term;
 
@@ -31,6 +32,12 @@ internal sealed class Mandate(Term term, PreferenceList electedBy)
         && preferenceList.OldPrimaries.Length >= MinPrimaries && preferenceList.NewPrimaries.Length >= MinPrimaries;
 
     public bool IsValidFor(PreferenceList preferenceList) => !_isRevoked && preferenceList.HasSamePrimaries(electedBy);
+
+    /// <summary>Records that a replica has refused a write because it has this epoch.</summary>
+    public void OnNewerRing(RingEpoch epoch) => Volatile.Write(ref _newestRing, epoch.Number);
+
+    /// <summary>Whether the writes of a leader with this ring would be refused too.</summary>
+    public bool AwaitsRingAfter(RingEpoch epoch) => Volatile.Read(ref _newestRing) > epoch.Number;
 
     public void Revoke() => _isRevoked = true;
 }

@@ -79,7 +79,7 @@ internal sealed class RingLog
     {
         if (IsProposing || Current is null || next.Cluster != Cluster || next.Epoch != Epoch.Next())
             return false;
-        _ownProposal = next;
+        _ownProposal = PartitionEpochs.Carry(Current, next);
         _backoff.Reset();
         BeginRound(effects);
         return true;

@@ -35,6 +35,7 @@ public sealed class Ring
     private readonly int _distinctNextOwners;
     private readonly PreferenceList?[]?[] _lists = new PreferenceList?[]?[MaxReplicas + 1];
     private readonly int _clusterVersion = ClusterVersion.First;
+    private ImmutableArray<RingEpoch> _partitionEpochs = [];
 
     /// <exception cref="ArgumentException">The arguments do not form a valid ring.</exception>
     public Ring(
@@ -222,6 +223,17 @@ public sealed class Ring
             StrongEpochs = strongEpochs ?? StrongEpochs,
             Accounts = accounts ?? Accounts,
         };
+
+    /// <summary>Returns the last epoch that affected a partition: see <see cref="PartitionEpochs"/>.</summary>
+    internal RingEpoch EpochOf(PartitionId partition) => _partitionEpochs.IsEmpty ? Epoch : _partitionEpochs[partition.Value];
+
+    /// <summary>Returns this ring with an epoch for each partition. If the array is empty, all have the ring's.</summary>
+    internal Ring WithPartitionEpochs(ImmutableArray<RingEpoch> epochs)
+    {
+        var copy = (Ring)MemberwiseClone();
+        copy._partitionEpochs = epochs;
+        return copy;
+    }
 
     internal ImmutableArray<NodeId> OldOrder(PartitionId partition) =>
         RingWalk.Order(Owners, partition, _racks, _distinctOwners);

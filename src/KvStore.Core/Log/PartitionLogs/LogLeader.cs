@@ -12,7 +12,7 @@ namespace KvStore.Core.PartitionLogs;
 /// by a <see cref="PartitionLog"/>; not thread-safe.</para>
 /// <para>Invariants: (1) a ballot carries one batch for each slot; (2) before it runs a call, the leader has applied every slot
 /// that a member of its majority has, and has finished the open slot; (3) no result, not even a failed condition, is reported
-/// before its batch is chosen or confirmed; (4) a ballot is used only under the ring of its epoch.</para>
+/// before its batch is chosen or confirmed; (4) a ballot is used only while the partition has its epoch.</para>
 /// </summary>
 internal sealed class LogLeader(
     LogMember member, CatchUp catchUp, PeerProgress peers, BallotSource ballots, OutboxRelay outbox, HeldReplies held,
@@ -34,6 +34,9 @@ internal sealed class LogLeader(
     private TimeSpan _retryAt;
     private TimeSpan _backoff;
     private TimeSpan _preparedAt;
+
+    /// <summary>The epoch of a ring that was too old to prepare under, until the next one arrives.</summary>
+    private RingEpoch? _outdated;
 
     /// <summary>The highest slot that the majority for this ballot reports as applied or open.</summary>
     private ulong _inheritedSlot;
@@ -145,8 +148,9 @@ internal sealed class LogLeader(
     /// <summary>Gives up a ballot that is obsolete. Called before each event.</summary>
     public void Check(in LogView view)
     {
+        if (_outdated < view.Ring.Epoch) (_outdated, _retryAt, _backoff) = (null, view.Now, TimeSpan.Zero);
         if (_stage == Stage.Following) return;
-        if (_ballot.Epoch != view.Ring.Epoch)
+        if (_ballot.Epoch != view.Epoch)
         {
             StepDown();
             _retryAt = view.Now;
@@ -199,12 +203,12 @@ internal sealed class LogLeader(
         if (seen.Epoch > view.Ring.Epoch || member.State.Agenda.Epoch > view.Ring.Epoch)
         {
             // Only a newer ring helps. It arrives as an event.
-            _retryAt = view.Now + options.ResendAfter;
+            (_retryAt, _outdated) = (view.Now + options.ResendAfter, view.Ring.Epoch);
             return;
         }
         // No call has arrived for a while, so the competition is over.
         if (view.Now >= _retryAt + options.TakeOverAfter) _backoff = TimeSpan.Zero;
-        (_ballot, _preparedAt) = (ballots.Next(view.Ring.Epoch, seen), view.Now);
+        (_ballot, _preparedAt) = (ballots.Next(view.Epoch, seen), view.Now);
         (_inheritedSlot, _proposedSlot) = (0, 0);
         Invariant.Check(_promises.Count == 0, "promises count only for their own ballot");
         Begin(Stage.Preparing, new LogMessage.Prepare(_ballot), LogQuorums.ToPrepare(view, member.State), bytes: 0, view);
@@ -292,7 +296,7 @@ internal sealed class LogLeader(
     private void Begin(Stage stage, LogMessage message, Electorate voters, int bytes, in LogView view)
     {
         Invariant.Check(_round is null, "one round is in flight at a time");
-        Invariant.Check(_ballot.Epoch == view.Ring.Epoch, "a ballot is used only under the ring of its epoch");
+        Invariant.Check(_ballot.Epoch == view.Epoch, "a ballot is used only while the partition has its epoch");
         var pause = new TimeSpan(options.ResendAfter.Ticks * (1 + (bytes >> 20)));
         (_stage, _round) = (stage, new LogRound(message, view.List.AllPrimaries, voters, pause));
         _round.Send(view, options, output);

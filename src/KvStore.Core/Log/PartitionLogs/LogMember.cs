@@ -9,7 +9,7 @@ namespace KvStore.Core.PartitionLogs;
 /// <para>Invariants: (1) the rows contain only chosen batches, applied in order; (2) a member accepts a slot only if it is
 /// complete and has applied the previous one, so a majority has everything up to a chosen slot; (3) a promise or acceptance is on
 /// stable storage before it is reported; (4) a copy keeps the promise, and never lowers the applied slot; (5) ballots of an epoch
-/// below the node's ring are rejected; (6) a member that abstains reports no vote.</para>
+/// below the partition's are rejected; (6) a member that abstains reports no vote.</para>
 /// </summary>
 internal sealed class LogMember(LogState state, LogBatch? open, LogOptions options, LogOutput output)
 {
@@ -42,7 +42,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <summary>Rejects the ballot and returns true if it is too low.</summary>
     public bool Rejects(NodeId leader, Ballot ballot, in LogView view)
     {
-        var floor = new Ballot(view.Ring.Epoch, 0, NodeId.None, 0);
+        var floor = new Ballot(view.Epoch, 0, NodeId.None, 0);
         var promised = State.Promised > floor ? State.Promised : floor;
         if (ballot >= promised) return false;
         output.Send(leader, new LogMessage.Rejected(ballot, promised));

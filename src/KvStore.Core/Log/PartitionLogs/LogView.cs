@@ -31,6 +31,9 @@ internal readonly record struct LogView(
 
     public TimeSpan Now => Time.Now;
 
+    /// <summary>The last epoch that affected the partition. Ballots and messages carry it, and so outlast other rings.</summary>
+    public RingEpoch Epoch => Ring.EpochOf(Partition);
+
     /// <summary>The members of the log are the partition's primaries, old and new.</summary>
     public PreferenceList List { get; } = Ring.PreferenceList(Partition, Ring.Replicas);
 

@@ -12,7 +12,7 @@ namespace KvStore.Core.PartitionLogs;
 /// <see cref="Advance"/>, and performs and clears <see cref="Effects"/>. It calls <see cref="OnTick"/> at <see cref="NextTick"/>
 /// and when the ring changes.
 /// <para>Owned by an actor; not thread-safe. The driver closes the log when it <see cref="IsObsolete"/>, and delivers a message
-/// only when this node's ring is at least as new as the sender's.</para>
+/// only when this node's ring has reached the sender's <see cref="LogView.Epoch"/>.</para>
 /// <para>Invariant: an idle log whose members are up to date sends nothing until its next sweep.</para>
 /// </summary>
 internal sealed class PartitionLog
@@ -81,6 +81,8 @@ internal sealed class PartitionLog
 
     /// <summary>Whether a majority has another history than this member.</summary>
     public bool IsOutvoted => _standings.IsOutvoted;
+
+    public bool HasWaitingCalls => _leader.Calls.HasWaiting;
 
     private bool TakesPart => !State.Abstains && !IsOutvoted;
 
@@ -211,6 +213,15 @@ internal sealed class PartitionLog
 
     /// <summary>Whether the node is no longer a primary, or every strong bucket has been dropped since the log began.</summary>
     public bool IsObsolete(in LogView view) => view.Ring.LogsSince != State.Since || !view.List.IsPrimary(_output.Self);
+
+    /// <summary>Relays the calls of an obsolete log to the partition's next leader, before it is closed.</summary>
+    public void HandOver(in LogView view)
+    {
+        if (view.Ring.LogsSince != State.Since) return;
+        _leader.StepDown();
+        var next = HealthyPeer(view.List.Primaries[0], view);
+        if (view.IsHealthy(next)) _leader.Calls.RelayWaiting(next, includeRelayed: true);
+    }
 
     /// <summary>Ends all calls, and stores what is applied in memory only. No event may follow.</summary>
     /// <param name="reason">The failure of the calls.</param>

@@ -100,7 +100,7 @@ internal sealed class Standings(LogMember member, LogOptions options, LogOutput 
             if (view.IsReachable(node)) Send(node, view, wantsReply: true, open: null);
         }
         var rewinds = view.Ring.Rewinds.Epoch <= _rewindAfter;
-        if (rewinds || member.State.AbstainsSince >= view.Ring.Epoch)
+        if (rewinds || member.State.AbstainsSince >= view.Epoch)
             output.Effects.Add(new LogEffect.EndEpoch(view.Ring.Epoch, rewinds));
         if (!mayGiveUp) return;
         member.Flush();

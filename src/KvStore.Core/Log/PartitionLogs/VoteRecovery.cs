@@ -28,7 +28,7 @@ internal sealed class VoteRecovery(LogMember member, Standings standings, LogOut
 
     public void Advance(in LogView view)
     {
-        if (member.State.Abstains && member.State.AbstainsSince < view.Ring.Epoch) Recover(view);
+        if (member.State.Abstains && member.State.AbstainsSince < view.Epoch) Recover(view);
         else if (member.State is { Abstains: false, IsComplete: false } && LogQuorums.IsRewinding(view, member.State)
             && SurvivedAloneAt(view) is not null)
             member.Salvage();

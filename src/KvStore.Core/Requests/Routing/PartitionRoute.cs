@@ -55,6 +55,9 @@ internal sealed class PartitionRoute
 
     private static readonly RetrySchedule Retries = new(MaxAttempts: int.MaxValue, ImmediateRetries: 1, MaxDoublings: 3);
 
+    /// <summary>Each of a move's three epochs and two elections can refuse a call, which a pause would not help.</summary>
+    private static readonly RetrySchedule RetriesInMove = Retries with { ImmediateRetries = 5 };
+
     /// <summary>The attempts in the order of sending. Those that have ended are removed when they reach the head.</summary>
     private readonly Queue<(RoutedCall Call, int Attempt)> _sent = new();
 
@@ -110,11 +113,13 @@ internal sealed class PartitionRoute
     }
 
     /// <summary>Handles an attempt that the driver has ended, and whose reply is not final.</summary>
-    public void OnAttemptFailed(RoutedCall call, AttemptFailure failure, in PartitionView view, List<RouteEffect> effects)
+    public void OnAttemptFailed(
+        RoutedCall call, AttemptFailure failure, in PartitionView view, List<RouteEffect> effects, bool isInMove = false)
     {
+        var retries = isInMove && failure == AttemptFailure.Unavailable ? RetriesInMove : Retries;
         if (failure == AttemptFailure.Interrupted) call.OnInterrupted();
         if (failure is AttemptFailure.NotLeader or AttemptFailure.Interrupted) AbandonTerm(call.Term);
-        else call.NotBefore = view.Now + Retries.PauseAfter(++call.Refusals);
+        else call.NotBefore = view.Now + retries.PauseAfter(++call.Refusals);
         if (call.Deadline <= view.Now || (failure == AttemptFailure.Busy && call.Refusals >= MaxBusyAttempts)
             || (call.MayHaveRun && !call.AllowsConcurrentAttempts))
             effects.Add(new RouteEffect.Fail(call));
@@ -158,6 +163,14 @@ internal sealed class PartitionRoute
     }
 
     public void OnPrimariesChanged(TimeSpan now) => _provableFrom = now + UnprovableFor;
+
+    /// <summary>Starts the election that new primaries need, if the route is in use, so that later calls do not wait.</summary>
+    public void LookAhead(in PartitionView view, List<RouteEffect> effects)
+    {
+        _declinedUntil.Clear();
+        LookUpSoon();
+        if (view.Now < _activeUntil && Preferred(view) is { } next) effects.Add(new RouteEffect.Lookup(next, next, _minTerm));
+    }
 
     public void OnTick(in PartitionView view, List<RouteEffect> effects)
     {

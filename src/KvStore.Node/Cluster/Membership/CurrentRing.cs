@@ -10,13 +10,9 @@ namespace KvStore.Node.Membership;
 internal sealed class CurrentRing
 {
     private volatile Ring? _ring;
-    private volatile EpochHistory? _history;
 
     /// <summary>The ring, or null if the node is not yet a member and serves no requests.</summary>
     public Ring? Value => _ring;
-
-    /// <summary>The epochs up to that of <see cref="Value"/>, or up to one that is about to be published.</summary>
-    public EpochHistory? History => _history;
 
     /// <summary>
     /// Called with each ring before it is published, for what must be in force once the node confirms the ring.
@@ -26,7 +22,6 @@ internal sealed class CurrentRing
     internal void Publish(Ring ring)
     {
         BeforePublish?.Invoke(ring);
-        _history = new EpochHistory(_history, ring);
         _ring = ring;
     }
 

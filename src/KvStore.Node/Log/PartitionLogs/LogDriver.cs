@@ -89,6 +89,9 @@ internal sealed class LogDriver
     /// <summary>The time at which it needs a <see cref="Tick"/>, or null.</summary>
     public TimeSpan? NextTick => _log?.NextTick;
 
+    /// <summary>Whether it may be waiting for a ring that does not affect its partition.</summary>
+    public bool AwaitsRing => _held.Count > 0 || _log is { HasWaitingCalls: true } or { Health: not LogHealth.Intact };
+
     private NodeId Me => _context.Requests.Self;
 
     private bool IsMember => _view.Ring.LogsSince is not null && _view.List.IsPrimary(Me);
@@ -104,7 +107,9 @@ internal sealed class LogDriver
             IsSlow = _context.Requests.IsSlow,
             IsFull = _context.Requests.Peers.Health.Slow.IsEmpty ? null : _isFull,
         };
-        if (_log?.IsObsolete(_view) == true) Close(CommandFailure.StaleRing, erase: true);
+        if (_log?.IsObsolete(_view) != true) return;
+        _log.HandOver(_view);
+        Close(CommandFailure.StaleRing, erase: true);
     }
 
     public void EndPass()
@@ -424,7 +429,7 @@ internal sealed class LogDriver
     }
 
     private void Send(NodeId to, LogMessage message) => _shard.Messages.Tell(
-        _context.Requests.Peers.Link(to), new LogProtocol.LogEnvelope(_view.Ring.Epoch, _partition, Me, message), sender: null);
+        _context.Requests.Peers.Link(to), new LogProtocol.LogEnvelope(_view.Epoch, _partition, Me, message), sender: null);
 
     private void Evaluate(BatchEvaluation evaluation)
     {

@@ -30,6 +30,7 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
     private readonly IActorRef?[] _evaluators;
     private readonly List<LogDriver> _inPass = [];
     private ClockReading _time;
+    private RingEpoch _epoch;
     private TimeSpan _wakesAt = TimeSpan.MaxValue;
     private TimeSpan _nextTick = TimeSpan.MaxValue;
 
@@ -102,7 +103,8 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
         {
             case Wake: OnWake(); break;
             case FindLogs.Found found: found.Partitions.ForEach(partition => LogOf(partition)); break;
-            case CurrentRing.RingChanged or AvailabilityChanged:
+            case CurrentRing.RingChanged changed: OnRing(changed); break;
+            case AvailabilityChanged:
                 DeliverToAll(message);
                 OpenAfterRewind();
                 break;
@@ -112,6 +114,18 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
                 break;
             default: Unhandled(message); break;
         }
+    }
+
+    private void OnRing(CurrentRing.RingChanged changed)
+    {
+        foreach (var log in _logs)
+        {
+            if (log is not null && (changed.Ring.EpochOf(log.Partition) > _epoch || log.AwaitsRing))
+                Deliver(log, changed, ActorRefs.Nobody);
+        }
+
+        _epoch = changed.Ring.Epoch;
+        OpenAfterRewind();
     }
 
     private void OnWake()

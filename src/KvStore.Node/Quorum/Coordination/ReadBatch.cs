@@ -57,9 +57,15 @@ internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, R
         foreach (var (node, reads) in _round.Targets)
         {
             var keys = new BatchProtocol.ReadEntry[reads.Count];
+            var (ring, needed) = (context.Ring, RingEpoch.None);
             for (var i = 0; i < keys.Length; i++)
-                keys[i] = new BatchProtocol.ReadEntry(_round.PreferenceListOf(reads[i]).Partition, At(reads[i]).Get!.Key);
-            var request = new BatchProtocol.ReadKeys(epoch, _longestBudget, keys);
+            {
+                var partition = _round.PreferenceListOf(reads[i]).Partition;
+                keys[i] = new BatchProtocol.ReadEntry(partition, At(reads[i]).Get!.Key);
+                if (needed != epoch && ring.OldestLike(partition, epoch) is var oldest && oldest > needed) needed = oldest;
+            }
+
+            var request = new BatchProtocol.ReadKeys(needed, _longestBudget, keys);
             if (node != context.Self) Outbox.Tell(context.Peers.Link(node), request, Self);
             else if (!context.Table.Send(request, Self, Outbox))
                 Self.Tell(new ReplicaProtocol.ReplicaRefused(node, Refusal.NotReady, RingEpoch.None));

@@ -165,7 +165,8 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
             case GetEffect.SendRead read:
                 var term = Mandate is { } mandate && PreferenceList.IsPrimary(read.Node) ? mandate.Term : Term.None;
                 var replica = context.ReplicaOf(read.Node, PreferenceList.Partition, read.Epoch);
-                var request = new ReplicaProtocol.ReadReplica(read.Epoch, PreferenceList.Partition, key, timeout)
+                var epoch = context.Ring.OldestLike(PreferenceList.Partition, read.Epoch);
+                var request = new ReplicaProtocol.ReadReplica(epoch, PreferenceList.Partition, key, timeout)
                 {
                     Repeats = Repeats,
                     Term = term,

@@ -154,7 +154,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
             if (message is not ReplicaMessages.ReplicaMinted minted || !Owner.IsHealthy(PreferenceList)) return false;
             (_minted, _mintedAt) = (minted, Now);
             if (PreferenceList.Primaries.Length > 1)
-                Owner.Messages.Replicate(this, StoreOf(PreferenceList.Epoch, minted.Set, fallbackFor: null));
+                Owner.Messages.Replicate(this, StoreOf(ToSend(PreferenceList.Epoch), minted.Set, fallbackFor: null));
             return true;
         }
         if (message is not ReplicaProtocol.ReplicaStored ack) return false;
@@ -165,6 +165,8 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
         IsFinished = (steps & WriteSteps.Finish) != 0;
         return steps != WriteSteps.HandOver;
     }
+
+    private RingEpoch ToSend(RingEpoch epoch) => Node.Ring.OldestLike(PreferenceList.Partition, epoch);
 
     private void HandOver()
     {
@@ -213,6 +215,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
             case ReplicaProtocol.ReplicaRefused m:
                 tracking.RefusedBy = m.Node;
                 if (m.Refusal == Refusal.StaleTerm) Mandate?.Revoke();
+                if (m.Refusal == Refusal.StaleEpoch) Mandate?.OnNewerRing(m.Epoch);
                 operation.OnRefused(m.Node, m.Refusal, m.Epoch, effects);
                 break;
             case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(Bucket, PreferenceList.Epoch):
@@ -260,7 +263,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
                 break;
             case PutEffect.Send send:
                 var replica = Node.ReplicaOf(send.Node, PreferenceList.Partition, send.Epoch);
-                Owner.Outbox.Tell(replica, StoreOf(send.Epoch, send.Set, send.FallbackFor), Self);
+                Owner.Outbox.Tell(replica, StoreOf(ToSend(send.Epoch), send.Set, send.FallbackFor), Self);
                 break;
             case PutEffect.SendVerdict verdict:
                 SendVerdict(verdict.Verdict);

@@ -55,6 +55,7 @@ internal sealed class ReplicaServer
     private readonly CellSources _sources;
     private readonly ReplicaRepair _repair;
     private PreferenceList? _primaries;
+    private Ring _applied = null!;
     private Requester _from;
     private bool _isExpiryScheduled;
 
@@ -117,11 +118,12 @@ internal sealed class ReplicaServer
         || message is RunBatch { Batch.MayRunLong: true } or ReplicaProtocol.AskCells or ServeCells or HandoffMessages.IngestTable
             or StorageProtocol.Loaded { Result.Set.Cells.IsLarge: true };
 
-    /// <summary>Reads a key for <see cref="BatchProtocol.EntryReply.Stored"/>, under the current ring's epoch.</summary>
+    /// <summary>Reads a key for <see cref="BatchProtocol.EntryReply.Stored"/>, under an epoch that this node has.</summary>
     public bool TryReadBytes(RingEpoch epoch, BucketKey key, out ReadOnlyMemory<byte> stored, out bool isChanging)
     {
         (stored, isChanging) = (default, false);
-        if (!_lifecycle.IsOpen) return false;
+        if (!_lifecycle.IsOpen || (_applied = _context.Ring).EpochOf(_partition) > Replica.Fence) return false;
+        epoch = Renewed(epoch);
         if (!Replica.CanReplyWithBytes(epoch, key)) return isChanging = Replica.TryReadChanging(epoch, key, out stored);
         var isRead = _disk.TryReadBytes(key, out var record);
         stored = record;
@@ -159,7 +161,7 @@ internal sealed class ReplicaServer
             case ReplicaRepair.Suspend when !_lifecycle.IsClosing && _repair.OnSuspend(Sender): Suspend(); break;
             case ReplicaRepair.Resume when _repair.IsHeld: Open(); break;
             case CloseReplica: OnClose(); break;
-            case FollowRing: WhenOpen(ApplyRing); break;
+            case FollowRing when _lifecycle.IsOpen: ApplyRing(); break;
             case ReplicaProtocol.CountReplica m: OnCount(m); break;
             case CountMessage m: _counts.Handle(m); break;
             case ReplicaProtocol.AskCells m: OnCellsRequest(m); break;
@@ -214,7 +216,7 @@ internal sealed class ReplicaServer
         Perform();
         // Apply a ring from a disaster recovery (a new generation) that arrived while the replica was not open, because no second
         // notification is sent.
-        if (_context.Ring.Epoch.Generation > Replica.Fence.Generation) WhenOpen(ApplyRing);
+        if (_context.Ring.Epoch.Generation > Replica.Fence.Generation && _lifecycle.IsOpen) ApplyRing();
         _lifecycle.ReleaseQueued();
     }
 
@@ -273,7 +275,7 @@ internal sealed class ReplicaServer
     private void OnRead(ReplicaProtocol.ReadReplica m)
     {
         if (!Admits(m, isWrite: false) || !AdmitsTerm(m) || (_repair.IsLost(m.Key) && !Refuse(Refusal.Unreadable))) return;
-        if (m.Repeats.IsEmpty && m.RepeatedWrite.IsNone && Replica.CanReadDirectly(m.Epoch, m.Key)
+        if (m.Repeats.IsEmpty && m.RepeatedWrite.IsNone && Replica.CanReadDirectly(Renewed(m.Epoch), m.Key)
             && _disk.TryRead(m.Key) is { } held)
         {
             Reply(new ReplicaProtocol.ReplicaRead(_context.Self, Replica.ReadReplyOf(m.Key, held)));
@@ -351,7 +353,7 @@ internal sealed class ReplicaServer
     private void OnList(ReplicaProtocol.ListReplica m)
     {
         if (!Admits(m, isWrite: false)) return;
-        if (Replica.RefusesListing(m.Epoch) is var refusal and not Refusal.None) Refuse(refusal);
+        if (Replica.RefusesListing(Renewed(m.Epoch)) is var refusal and not Refusal.None) Refuse(refusal);
         else if (_context.Ring.Buckets.Find(m.Bucket) is not { } bucket) Refuse(Refusal.StaleEpoch);
         else if (bucket.IsStrong) Refuse(Refusal.NotReady);
         else _names.List(m, bucket, Replica.Tree.Keys, Now.WallMilliseconds, Sender);
@@ -363,7 +365,7 @@ internal sealed class ReplicaServer
     private void OnCount(ReplicaProtocol.CountReplica m)
     {
         if (!Admits(m, isWrite: false)) return;
-        if (Replica.RefusesListing(m.Epoch) is var refusal and not Refusal.None) Refuse(refusal);
+        if (Replica.RefusesListing(Renewed(m.Epoch)) is var refusal and not Refusal.None) Refuse(refusal);
         else if (_context.Ring.Buckets.Find(m.Bucket) is { IsStrong: true }) Refuse(Refusal.NotReady);
         else _counts.Handle(new CountMessage.Asked(m, Sender));
     }
@@ -381,7 +383,7 @@ internal sealed class ReplicaServer
     private void OnFence(ReplicaProtocol.FenceReplica m)
     {
         if (_lifecycle.IsClosing || _context.Ring.Epoch < m.Epoch) return; // this node's role in that epoch is not known yet
-        if (!_lifecycle.IsOpening) ApplyRing();
+        if (!_lifecycle.IsOpening) ApplyRing(always: true);
         if (!_lifecycle.IsOpen)
         {
             // A joining node's replica is created by its first fence. The move coordinator would retry only at its next tick.
@@ -400,6 +402,7 @@ internal sealed class ReplicaServer
 
     private void OnStreamed(object request, Action store)
     {
+        if (_lifecycle.IsOpen) ApplyRing(always: true);
         if (!Admits(request, isWrite: true)) return;
         store();
         Perform();
@@ -441,10 +444,7 @@ internal sealed class ReplicaServer
         return Refuse(Refusal.Busy);
     }
 
-    /// <summary>Returns the fence in place of an older epoch since which only other partitions have moved.</summary>
-    private RingEpoch Renewed(RingEpoch epoch) =>
-        Replica.Fence is var fence && epoch < fence && _context.Current.History!.AreEquivalent(_partition, epoch, fence)
-            ? fence : epoch;
+    private RingEpoch Renewed(RingEpoch epoch) => _applied.AtFence(_partition, epoch, Replica.Fence);
 
     private void Reply(object reply) => _slot.Pass.Reply(_from, reply);
 
@@ -466,7 +466,7 @@ internal sealed class ReplicaServer
     private bool IfOpen(Action action)
     {
         if (!_lifecycle.IsOpen) return false;
-        ApplyRing();
+        ApplyRing(always: true);
         if (!_lifecycle.IsOpen) return false;
         action();
         Perform();
@@ -474,14 +474,14 @@ internal sealed class ReplicaServer
     }
 
     /// <summary>
-    /// Applies the current ring; earlier epochs are rejected from then on. Called for each request, at the cost of a comparison.
+    /// Raises the fence to the current ring: for a request, which costs a comparison, only if the ring affects the partition.
     /// If the ring has dropped or emptied buckets, new requests wait, requests in flight finish, and the keys are deleted on
     /// disk. The fence is raised last, so the deletion is repeated after a crash.
     /// </summary>
-    private void ApplyRing()
+    private void ApplyRing(bool always = false)
     {
-        var ring = _context.Ring;
-        if (_lifecycle.IsDeleting || ring.Epoch <= Replica.Fence) return;
+        var ring = _applied = _context.Ring;
+        if (_lifecycle.IsDeleting || (always ? ring.Epoch : ring.EpochOf(_partition)) <= Replica.Fence) return;
         if (ring.Buckets.GoneSince(Replica.Fence) is { } gone)
         {
             _lifecycle.BeginDeletion(ring, gone);

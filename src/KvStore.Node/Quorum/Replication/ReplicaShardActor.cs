@@ -130,14 +130,13 @@ internal sealed class ReplicaShardActor : UntypedActor
 
     private void OnReads(BatchProtocol.ReadKeys reads, IActorRef replyTo)
     {
-        // A replica applies a new ring only on the ordinary path.
-        var isCurrent = reads.Epoch == _context.Ring.Epoch;
+        var isKnown = reads.Epoch <= _context.Ring.Epoch;
         for (var i = 0; i < reads.Entries.Length; i++)
         {
             var (partition, key) = reads.Entries[i];
             if (!IsOwn(partition)) continue;
             var from = new Requester(replyTo, i);
-            if (isCurrent && partition.Value < _slots.Length && _backlogs[partition.Value] is null
+            if (isKnown && partition.Value < _slots.Length && _backlogs[partition.Value] is null
                 && _slots[partition.Value] is { } slot && slot.TryRead(reads.Epoch, key, from))
                 continue;
             Admit(partition, reads.Epoch, new ReplicaProtocol.ReadReplica(reads.Epoch, partition, key, reads.Budget), from);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Node.Calls;
 using KvStore.Node.Links;
 using KvStore.Node.RingOwner;
@@ -18,9 +19,10 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
     /// <summary>The number of lookups of one partition that await a result. Older ones have been repeated since.</summary>
     private const int MaxLookups = 256;
 
-    private readonly Dictionary<PartitionId, (Election Election, Queue<(IActorRef Sender, NodeId Via)> Lookups)> _partitions = [];
+    private readonly Dictionary<PartitionId, (Election Election, Queue<Lookup> Lookups)> _partitions = [];
     private readonly List<ElectionEffect> _effects = [];
-    private readonly List<(LeaderProtocol.FindLeader Lookup, IActorRef Sender)> _early = [];
+    private readonly List<Lookup> _early = [];
+    private RingEpoch _epoch;
 
     /// <summary>Returns the mandate for a term, or null if this node cannot lead in it.</summary>
     public Mandate? Find(PartitionId partition, Term term) =>
@@ -41,23 +43,33 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
         {
             // The primaries may differ in that ring. Beyond the limit, the sender asks again.
             if (sender is not ReplyRef peer) return;
-            if (_early.Count < MaxLookups) _early.Add((lookup, sender));
+            if (_early.Count < MaxLookups) _early.Add(new Lookup(lookup, sender));
             context.RingOwner.Tell(new RingCommands.AwaitEpoch(peer.Node, lookup.Epoch), coordinator);
             return;
         }
+        if (TryRedirect(lookup, sender)) return;
         if (!_partitions.TryGetValue(lookup.Partition, out var known))
             _partitions.Add(lookup.Partition, known = (new Election(context.Self), new()));
         if (known.Lookups.Count == MaxLookups) known.Lookups.Dequeue();
-        known.Lookups.Enqueue((sender, lookup.Via));
+        known.Lookups.Enqueue(new Lookup(lookup, sender));
         known.Election.OnLookup(lookup.MinTerm, views.Of(lookup.Partition), _effects);
         Perform(lookup.Partition);
     }
 
-    /// <summary>Handles the lookups that have arrived before their ring.</summary>
-    public void OnRing(RingEpoch epoch)
+    /// <summary>Handles the lookups that have arrived before their ring, and those whose election it may have ended.</summary>
+    public void OnRing()
     {
-        var due = _early.FindAll(early => early.Lookup.Epoch <= epoch);
-        _early.RemoveAll(early => early.Lookup.Epoch <= epoch);
+        var ring = context.Ring;
+        var due = _early.FindAll(early => early.Message.Epoch <= ring.Epoch);
+        _early.RemoveAll(early => early.Message.Epoch <= ring.Epoch);
+        foreach (var (partition, (_, lookups)) in _partitions)
+        {
+            if (ring.PhaseOf(partition) == MovePhase.None || ring.EpochOf(partition) <= _epoch) continue;
+            due.AddRange(lookups);
+            lookups.Clear();
+        }
+
+        _epoch = ring.Epoch;
         foreach (var (lookup, sender) in due) OnLookup(lookup, sender);
     }
 
@@ -73,6 +85,21 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
         if (!_partitions.TryGetValue(promised.Partition, out var known)) return;
         known.Election.OnPromised(promised.Node, promised.Term, views.Of(promised.Partition), _effects);
         Perform(promised.Partition);
+    }
+
+    /// <summary>
+    /// Passes a lookup from before a step of a move to the node that should lead now. Its sender would otherwise have a node
+    /// elected that must yield at once. Each hop needs a newer ring, so there is no cycle.
+    /// </summary>
+    private bool TryRedirect(LeaderProtocol.FindLeader lookup, IActorRef sender)
+    {
+        var ring = context.Ring;
+        var epoch = ring.EpochOf(lookup.Partition);
+        if (lookup.Epoch >= epoch || ring.PhaseOf(lookup.Partition) != MovePhase.Done) return false;
+        var next = views.Of(lookup.Partition).PreferenceList.AllPrimaries.FirstOrDefault(views.IsHealthy);
+        if (next.IsNone || next == context.Self) return false;
+        context.Peers.Link(next).Tell(lookup with { Epoch = epoch, Candidate = next, Via = next }, sender);
+        return true;
     }
 
     private void Perform(PartitionId partition)
@@ -96,10 +123,12 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
                 break;
             case ElectionEffect.Reply reply:
                 while (_partitions[partition].Lookups.TryDequeue(out var lookup))
-                    lookup.Sender.Tell(new LeaderProtocol.LeaderFound(partition, context.Self, lookup.Via, reply.Result));
+                    lookup.Sender.Tell(new LeaderProtocol.LeaderFound(partition, context.Self, lookup.Message.Via, reply.Result));
                 break;
             default:
                 throw new UnreachableException();
         }
     }
+
+    private readonly record struct Lookup(LeaderProtocol.FindLeader Message, IActorRef Sender);
 }

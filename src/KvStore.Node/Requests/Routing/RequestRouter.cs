@@ -32,6 +32,7 @@ internal sealed class RequestRouter(
     private readonly int[] _waitingAt = new int[context.Ring.PartitionCount];
     private readonly SortedSet<int> _ticking = [];
     private readonly List<RouteEffect> _effects = [];
+    private readonly Queue<PartitionId> _moved = new();
     private Ring _ring = context.Ring;
     private Alarm? _alarm;
 
@@ -65,8 +66,10 @@ internal sealed class RequestRouter(
     {
         var (partition, view) = (failed.Call.Partition, ViewOf(failed.Call.Partition));
         failed.Call.LastReply = failed.Reply;
+        var isInMove = _ring.PhaseOf(partition) != MovePhase.None;
         // A call from before a restart of the coordinator has no route.
-        (_routes[partition.Value] ??= new PartitionRoute()).OnAttemptFailed(failed.Call, failed.Failure, view, _effects);
+        var route = _routes[partition.Value] ??= new PartitionRoute();
+        route.OnAttemptFailed(failed.Call, failed.Failure, view, _effects, isInMove);
         Perform(partition, view.Now);
     }
 
@@ -90,6 +93,18 @@ internal sealed class RequestRouter(
         }
     }
 
+    /// <summary>Looks up the leaders of the partitions whose primaries have changed, before requests need them.</summary>
+    public void OnRing()
+    {
+        if (context.Ring is var ring && !ReferenceEquals(ring, _ring)) Follow(ring);
+        while (_moved.TryDequeue(out var partition))
+        {
+            var view = ViewOf(partition);
+            _routes[partition.Value]!.LookAhead(view, _effects);
+            Perform(partition, view.Now);
+        }
+    }
+
     public void OnAlarm(Alarm alarm)
     {
         if (alarm != _alarm) return;
@@ -106,17 +121,21 @@ internal sealed class RequestRouter(
 
     private PartitionView ViewOf(PartitionId partition)
     {
-        if (context.Ring is var ring && !ReferenceEquals(ring, _ring)) OnRing(ring);
+        if (context.Ring is var ring && !ReferenceEquals(ring, _ring)) Follow(ring);
         return views.Of(partition);
     }
 
-    private void OnRing(Ring ring)
+    private void Follow(Ring ring)
     {
         foreach (var partition in ring.Partitions)
         {
-            if (!ring.PreferenceList(partition, ring.Replicas).HasSamePrimaries(_ring.PreferenceList(partition, _ring.Replicas)))
-                (_routes[partition.Value] ??= new PartitionRoute()).OnPrimariesChanged(context.Alarms.Now);
+            if (ring.EpochOf(partition) <= _ring.Epoch
+                || ring.PreferenceList(partition, ring.Replicas).HasSamePrimaries(_ring.PreferenceList(partition, ring.Replicas)))
+                continue;
+            (_routes[partition.Value] ??= new PartitionRoute()).OnPrimariesChanged(context.Alarms.Now);
+            _moved.Enqueue(partition);
         }
+
         _ring = ring;
     }
 
@@ -141,7 +160,8 @@ internal sealed class RequestRouter(
                 break;
             case RouteEffect.Lookup lookup:
                 (lookup.Via == context.Self ? coordinator : context.Peers.Link(lookup.Via)).Tell(
-                    new LeaderProtocol.FindLeader(context.Ring.Epoch, partition, lookup.Candidate, lookup.Via, lookup.MinTerm),
+                    new LeaderProtocol.FindLeader(
+                        context.Ring.EpochOf(partition), partition, lookup.Candidate, lookup.Via, lookup.MinTerm),
                     coordinator);
                 break;
             case RouteEffect.NoLeader { Call: RoutedClientCall { MayHaveRun: false } call }:

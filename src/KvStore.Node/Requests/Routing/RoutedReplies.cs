@@ -43,6 +43,8 @@ internal static class RoutedReplies
         LeaderProtocol.NotRouted notRouted => notRouted.Failure,
         ClientProtocol.PutDone { Result: RequestResult.NotDone, Refusal: Refusal.NotReady } => AttemptFailure.Unavailable,
         ClientProtocol.PutDone { Result: RequestResult.NotDone, Refusal: Refusal.Busy } => AttemptFailure.Busy,
+        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone { Reason: RegisterFailure.StaleRing } } =>
+            AttemptFailure.Unavailable,
         _ => KindOf(reply) switch
         {
             ReplyKind.Unavailable => AttemptFailure.Unavailable,

@@ -48,6 +48,7 @@ internal sealed class CoordinatorActor : UntypedActor
     private readonly RequestCapacity _requestSlots;
     private readonly RequestRouter _router;
     private readonly Candidacies _candidacies;
+    private readonly EarlyRequests _early;
     private readonly Aggregates _aggregates;
     private readonly OpenBatches _batches;
     private readonly Admission _admission;
@@ -65,6 +66,7 @@ internal sealed class CoordinatorActor : UntypedActor
         (_context, _requestSlots, _all, _number, _views) = (context, capacity, all, number, new PartitionViews(context));
         _candidacies = new Candidacies(context, Self, _views);
         _router = new RequestRouter(context, Self, _views, _outbox, OnRouted, RunWithoutTerm);
+        _early = new EarlyRequests(context, Self);
         _aggregates = new Aggregates(Context, context.Alarms, _outbox);
         _batches = new OpenBatches(context, capacity, _aggregates, _views);
         _leaders = new PartitionLeaders(context, Self, Context.GetLogger(), _batches.AddCommands);
@@ -98,7 +100,11 @@ internal sealed class CoordinatorActor : UntypedActor
         return true;
     }
 
-    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(AvailabilityChanged));
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(AvailabilityChanged));
+        Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
+    }
 
     protected override void PostStop()
     {
@@ -183,7 +189,7 @@ internal sealed class CoordinatorActor : UntypedActor
             case AvailabilityChanged: _router.OnAvailabilityChanged(); break;
             case Alarm alarm: OnAlarm(alarm); break;
             case LeaderProtocol.FindLeader lookup: _candidacies.OnLookup(lookup, sender); break;
-            case CurrentRing.RingChanged changed: _candidacies.OnRing(changed.Ring.Epoch); break;
+            case CurrentRing.RingChanged: OnRing(); break;
             case LeaderProtocol.PreVoteCast vote: _candidacies.OnPreVote(vote); break;
             case LeaderProtocol.TermPromised promised: _candidacies.OnPromised(promised); break;
             case ReplicaProtocol.ReplicaRefused: break; // a voter is asked again at the next lookup
@@ -199,6 +205,19 @@ internal sealed class CoordinatorActor : UntypedActor
     {
         _router.OnAlarm(alarm);
         _aggregates.OnAlarm(alarm);
+        if (_early.IsDue(alarm)) RunEarly();
+    }
+
+    private void OnRing()
+    {
+        _candidacies.OnRing();
+        _router.OnRing();
+        RunEarly();
+    }
+
+    private void RunEarly()
+    {
+        foreach (var (routed, replyTo) in _early.TakeAll()) OnRouted(routed, replyTo, mayWait: false);
     }
 
     private Arrival ArrivalOf(ClientProtocol.ILeaderRequest request, IActorRef sender) =>
@@ -218,8 +237,10 @@ internal sealed class CoordinatorActor : UntypedActor
         else OnGet((ClientProtocol.Get)released.Request with { Budget = budget }, released.Arrival.ReplyTo, hasWaited: true);
     }
 
+    private void OnRouted(LeaderProtocol.RoutedRequest routed, IActorRef replyTo) => OnRouted(routed, replyTo, mayWait: true);
+
     /// <summary>Runs a routed request if this node is the leader of the request's term, or relays it to that leader.</summary>
-    private void OnRouted(LeaderProtocol.RoutedRequest routed, IActorRef replyTo)
+    private void OnRouted(LeaderProtocol.RoutedRequest routed, IActorRef replyTo, bool mayWait)
     {
         var now = Now;
         var (leader, deadline) = (routed.Term.Leader, routed.StartBy ?? now + routed.StartTimeLeft);
@@ -228,7 +249,7 @@ internal sealed class CoordinatorActor : UntypedActor
             _context.Peers.Link(leader).Tell(routed with { StartTimeLeft = budget }, replyTo);
         else if (_candidacies.Find(_context.Ring.PartitionOf(routed.Request.Key), routed.Term) is not { } mandate)
             replyTo.Tell(new LeaderProtocol.NotRouted(AttemptFailure.NotLeader));
-        else
+        else if (!(mayWait && mandate.AwaitsRingAfter(_context.Ring.Epoch) && _early.TryHold(routed, deadline, replyTo)))
             Dispatch(routed.Request, deadline, budget + routed.ExtraTimeToFinish, new Arrival(replyTo, MayRoute: false)
             {
                 Mandate = mandate,
