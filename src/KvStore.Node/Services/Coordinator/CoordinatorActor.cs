@@ -18,6 +18,7 @@ using KvStore.Node.Counting;
 using KvStore.Node.Health;
 using KvStore.Node.Leaders;
 using KvStore.Node.Membership;
+using KvStore.Node.Overload;
 using KvStore.Node.PartitionLogs;
 using KvStore.Node.Routing;
 using KvStore.Node.Transactions;
@@ -58,6 +59,7 @@ internal sealed class CoordinatorActor : UntypedActor
     private readonly int _number;
     private readonly MessageBatcher _outbox = new();
     private readonly PartitionLeaders _leaders;
+    private readonly CommandPacer _pacer;
     private bool _isClosing;
     private bool _isIterationOpen;
 
@@ -70,6 +72,7 @@ internal sealed class CoordinatorActor : UntypedActor
         _aggregates = new Aggregates(Context, context.Alarms, _outbox);
         _batches = new OpenBatches(context, capacity, _aggregates, _views);
         _leaders = new PartitionLeaders(context, Self, Context.GetLogger(), _batches.AddCommands);
+        _pacer = new CommandPacer(context, Self, (command, arrival) => OnCommand(command, arrival));
         _admission = new Admission(context, capacity, Context);
         _buckets = new BucketRequests(context, capacity, _admission);
     }
@@ -110,6 +113,7 @@ internal sealed class CoordinatorActor : UntypedActor
     {
         Context.System.EventStream.Unsubscribe(Self);
         _router.Stop();
+        _pacer.Stop();
         _leaders.Stop();
         _batches.Stop();
         _aggregates.Stop();
@@ -183,6 +187,7 @@ internal sealed class CoordinatorActor : UntypedActor
             case WaitingRequest.Resumed resumed: OnResumed(resumed.Request, resumed.Budget, sender); break;
             case TransactionsActor.Run transaction: _context.Transactions().Tell(transaction, sender); break;
             case TransactionsActor.AwaitRelease released: OnReleased(released); break;
+            case PacedCommand.Waiting yielded: _pacer.Add(yielded); break;
             case RequestEnded: _requestSlots.Release(); break;
             case AttemptRef.Failed failed: _router.OnAttemptFailed(failed); break;
             case LeaderProtocol.LeaderFound found: _router.OnLeaderFound(found); break;
@@ -204,6 +209,7 @@ internal sealed class CoordinatorActor : UntypedActor
     private void OnAlarm(Alarm alarm)
     {
         _router.OnAlarm(alarm);
+        _pacer.OnAlarm(alarm, Now);
         _aggregates.OnAlarm(alarm);
         if (_early.IsDue(alarm)) RunEarly();
     }
@@ -391,13 +397,13 @@ internal sealed class CoordinatorActor : UntypedActor
         // primaries, so reply Unreachable, which the sender retries.
         else if (client is Links.ReplyRef requester && !_context.IsReachable(requester.Node))
             client.Tell(NotRun(request, CommandFailure.Unreachable));
-        else if (isStrong) RunStrong(arrival.EarlierAttempts is null ? request : request with { IsRepeat = true }, client);
-        else if (arrival.Mandate is null && !MayRunWithoutTerm(preferenceList, quorum))
+        else if (!isStrong && arrival.Mandate is null && !MayRunWithoutTerm(preferenceList, quorum))
             client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
-        else
+        else if (_pacer.Admit(request, arrival, Now) is { } replyTo)
         {
-            var run = new LeaderRun(request, bucket, client, Now, arrival.Mandate, arrival.EarlierAttempts);
-            if (!_leaders.TryRun(preferenceList.Partition, run)) RefuseAsBusy(request, client);
+            var run = new LeaderRun(request, bucket, replyTo, Now, arrival.Mandate, arrival.EarlierAttempts);
+            if (isStrong) RunStrong(arrival.EarlierAttempts is null ? request : request with { IsRepeat = true }, replyTo);
+            else if (!_leaders.TryRun(preferenceList.Partition, run)) RefuseAsBusy(request, client);
         }
     }
 
@@ -441,6 +447,7 @@ internal sealed class CoordinatorActor : UntypedActor
     private void OnClose(IActorRef requester)
     {
         _isClosing = true;
+        _pacer.Release(int.MaxValue, Now);
         _leaders.Close(() => requester.Tell(new LeadersClosed()));
     }
 
