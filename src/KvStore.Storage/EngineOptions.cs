@@ -158,6 +158,9 @@ public sealed record EngineOptions
     /// </summary>
     internal Action? OnDamage { get; init; }
 
+    /// <summary>Flushes that are closer together than this form a <see cref="Compactions.WriteBurst"/>; 0 for never.</summary>
+    internal TimeSpan BurstPause { get; init; }
+
     /// <exception cref="ArgumentException">An option is out of its range; the message names it.</exception>
     internal void Validate()
     {

@@ -30,6 +30,7 @@ internal sealed class BackgroundWork(
         context.Scheduler, context.Options.CompactionBytesPerSecond, () => context.Closing);
 
     private readonly FullCompactionProgress _full = new();
+    private readonly WriteBurst _burst = new(context.Options);
     private bool _flushing;
     private bool _manual;
 
@@ -212,6 +213,14 @@ internal sealed class BackgroundWork(
         SequenceNumber oldest = context.Snapshots.With(() => commits.Visible)[0];
         var avoid = new HashSet<FileNumber>(_busy);
         avoid.UnionWith(damaged);
+        if (damaged.Count == 0 && !space.IsFull && !_full.IsRunning
+            && _burst.Decides(catalog.Current, _busy, context.Scheduler.Now, out Compaction? ofBurst))
+        {
+            if (ofBurst is not null)
+                return ofBurst;
+            avoid.UnionWith(catalog.Current.Levels[0].Select(table => table.Number));
+        }
+
         return (damaged.Count > 0 ? CompactionPicker.PickAboveDamage(catalog.Current, context.Options, _busy, damaged) : null)
             ?? CompactionPicker.Pick(catalog.Current, context.Options, avoid, oldest) ?? PickFullStep();
     }
@@ -291,6 +300,8 @@ internal sealed class BackgroundWork(
         {
             lock (context.Gate)
             {
+                if (_burst.OnFlushed(memtable.UsedBytes, context.Scheduler.Now) && !context.Closing)
+                    context.Scheduler.After(context.Options.BurstPause, JobLane.Flush, Look);
                 views.DropOldest();
                 log.Retire(firstLogAfter, commits.Syncing);
                 context.Scheduler.Wake(context.Gate);

@@ -18,6 +18,9 @@ internal enum CompactionKind
 /// <summary>A compaction chosen by the picker.</summary>
 internal sealed record Compaction(CompactionKind Kind, int Level, int OutputLevel, TableInfo[] Inputs, TableInfo[] Overlapped)
 {
+    /// <summary>Whether its output will soon be rewritten, and is therefore compressed like a flush.</summary>
+    internal bool IsShortLived { get; init; }
+
     internal IEnumerable<TableInfo> All => Inputs.Concat(Overlapped);
 
     internal long InputBytes => All.Sum(table => table.FileSize);

@@ -48,8 +48,9 @@ internal static class CompactionJob
         List<RangeTombstone> kept = filter.KeptRanges();
         // Level 0 is limited by its number of tables.
         long targetBytes = compaction.OutputLevel == 0 ? long.MaxValue : context.Options.TargetTableBytes;
-        // A table that is merged within level 0 lives long and no writer waits for it, so it is compressed like a deeper one.
-        using var writing = new TableWriting(context, catalog, Math.Max(1, compaction.OutputLevel), kept, targetBytes);
+        // Outside a burst, a table that is merged within level 0 lives long, so it is compressed like a deeper one.
+        int codecLevel = compaction.IsShortLived ? 0 : Math.Max(1, compaction.OutputLevel);
+        using var writing = new TableWriting(context, catalog, codecLevel, kept, targetBytes);
         using InternalIterator entries = Open(context, compaction);
         long unpaced = 0;
         for (entries.SeekToFirst(); entries.Valid; entries.Next())

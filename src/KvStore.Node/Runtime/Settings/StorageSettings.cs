@@ -87,6 +87,7 @@ public sealed record StorageSettings(
         MaxOpenTables = OpenTables,
         CompactionThreads = CompactionThreads,
         CompactionBytesPerSecond = CompactionRate,
+        BurstPause = TimeSpan.FromSeconds(5),
         ReserveBytes = InMemory ? 0 : ReserveBytes,
     };
 
