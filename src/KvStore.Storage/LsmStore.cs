@@ -441,7 +441,8 @@ public sealed class LsmStore : IDisposable
     }
 
     /// <summary>Begins a table for a key range in which the store has nothing. The caller must dispose the result.</summary>
-    internal TableIngestion BeginIngestion() => _installer.Begin();
+    /// <param name="isSmall">Whether to compress it like a flush, because a compaction will merge it with others.</param>
+    internal TableIngestion BeginIngestion(bool isSmall = false) => _installer.Begin(isSmall);
 
     /// <summary>Closes a store that failed to open, ignoring errors so that the original failure is reported.</summary>
     private void Abandon()

@@ -213,8 +213,16 @@ internal sealed class BackgroundWork(
         SequenceNumber oldest = context.Snapshots.With(() => commits.Visible)[0];
         var avoid = new HashSet<FileNumber>(_busy);
         avoid.UnionWith(damaged);
+        // A merge of neighbors closes the gaps between them, so nothing may move into those.
+        foreach (Compaction merge in _begun.Where(one => one.Level > 0 && one.Level == one.OutputLevel && one.Inputs.Length > 1))
+        {
+            byte[] first = InternalKey.UserKey(merge.Inputs[0].Smallest).ToArray();
+            byte[] last = InternalKey.UserKey(merge.Inputs[^1].Largest).ToArray();
+            avoid.UnionWith(catalog.Current.Overlapping(merge.Level - 1, first, last).Select(table => table.Number));
+        }
+
         if (damaged.Count == 0 && !space.IsFull && !_full.IsRunning
-            && _burst.Decides(catalog.Current, _busy, context.Scheduler.Now, out Compaction? ofBurst))
+            && _burst.Decides(catalog.Current, avoid, context.Scheduler.Now, out Compaction? ofBurst))
         {
             if (ofBurst is not null)
                 return ofBurst;

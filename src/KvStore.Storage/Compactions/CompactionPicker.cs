@@ -17,9 +17,14 @@ internal static class CompactionPicker
     /// <summary>Level 0 is merged within itself while it overlaps over this many times its size.</summary>
     private const int MaxLevel0Amplification = 3;
 
+    /// <summary>The limit on the small tables of a level, which ingestion adds. Each costs a file.</summary>
+    internal const int MaxSmallTables = 800;
+
     internal static Compaction? Pick(
         TableSet tables, EngineOptions options, IReadOnlySet<FileNumber> busy, SequenceNumber oldestSnapshot)
     {
+        if (PickSmall(tables, options, busy) is { } neighbors)
+            return neighbors;
         foreach (int level in Enumerable.Range(0, TableSet.LevelCount - 1)
             .Where(level => Score(tables, options, level) >= 1)
             .OrderByDescending(level => Score(tables, options, level)))
@@ -171,6 +176,36 @@ internal static class CompactionPicker
         }
 
         return null;
+    }
+
+    /// <summary>Merges adjacent small tables within a level that has too many.</summary>
+    private static Compaction? PickSmall(TableSet tables, EngineOptions options, IReadOnlySet<FileNumber> busy)
+    {
+        for (int level = 1; level < tables.Depth; level++)
+        {
+            if (tables.Levels[level].Length <= MaxSmallTables || tables.Levels[level].Count(IsSmall) <= MaxSmallTables)
+                continue;
+            // A compaction from the level above may be writing into a gap between the tables.
+            if (tables.Levels[level - 1].Any(table => busy.Contains(table.Number)))
+                continue;
+            var (run, bytes) = (new List<TableInfo>(), 0L);
+            foreach (TableInfo table in tables.Levels[level])
+            {
+                if (IsSmall(table) && (bytes += table.FileSize) <= options.TargetTableBytes)
+                    run.Add(table);
+                else if (run.Count > 1)
+                    break;
+                else
+                    (run, bytes) = ([], 0);
+            }
+
+            if (run.Count > 1)
+                return Build(tables, level, level, [.. run]);
+        }
+
+        return null;
+
+        bool IsSmall(TableInfo table) => table.FileSize < options.TargetTableBytes / 8 && !busy.Contains(table.Number);
     }
 
     private static bool IsMostlyTombstones(TableInfo table, EngineOptions options) =>

@@ -19,8 +19,8 @@ internal sealed class TableInstaller(
 {
     private readonly Lock _installing = new();
 
-    internal TableIngestion Begin() =>
-        new(context, this, new TableWriting(context, catalog, level: 1, [], long.MaxValue), commits.Visible);
+    internal TableIngestion Begin(bool isSmall) =>
+        new(context, this, new TableWriting(context, catalog, level: isSmall ? 0 : 1, [], long.MaxValue), commits.Visible);
 
     /// <summary>Whether an inclusive range has no entry, and no range tombstone that is newer than a sequence number.</summary>
     internal bool IsVacant(byte[] first, byte[] last, SequenceNumber sequence)

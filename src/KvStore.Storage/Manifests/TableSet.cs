@@ -69,8 +69,20 @@ internal sealed class TableSet
     }
 
     /// <summary>Returns the tables of a level that overlap an inclusive key range; a null bound is open.</summary>
-    internal IEnumerable<TableInfo> Overlapping(int level, byte[]? begin, byte[]? end) =>
-        Levels[level].Where(table => Overlaps(table, begin, end));
+    internal IEnumerable<TableInfo> Overlapping(int level, byte[]? begin, byte[]? end)
+    {
+        TableInfo[] run = Levels[level];
+        if (level == 0)
+            return run.Where(table => Overlaps(table, begin, end));
+        int low = 0, high = run.Length;
+        while (low < high)
+        {
+            int middle = (low + high) >>> 1;
+            (low, high) = Overlaps(run[middle], begin, null) ? (low, middle) : (middle + 1, high);
+        }
+
+        return run.Skip(low).TakeWhile(table => Overlaps(table, null, end));
+    }
 
     internal static bool Overlaps(TableInfo table, byte[]? begin, byte[]? end) =>
         (begin is null || InternalKey.UserKey(table.Largest).SequenceCompareTo(begin) >= 0)

@@ -19,6 +19,15 @@ public class CompactionPickerSpec
         Assert.Null(Pick(Set((0, "a", "m", 100), (1, "a", "z", 4000))));
 
     [Fact]
+    public void Too_many_small_tables_are_merged_within_their_level()
+    {
+        TableSet Small(int count) => Set(Enumerable.Range(1000, count).Select(key => (1, $"{key}a", $"{key}b", 1L)).ToArray());
+        Assert.Null(Pick(Small(CompactionPicker.MaxSmallTables)));
+        Compaction picked = Pick(Small(CompactionPicker.MaxSmallTables + 1))!;
+        Assert.Equal((CompactionKind.Merge, 1, 1), (picked.Kind, picked.Level, picked.OutputLevel));
+    }
+
+    [Fact]
     public void A_level_0_compaction_takes_the_oldest_table_and_all_that_overlap_it_in_its_level_and_below()
     {
         Compaction picked = Pick(
