@@ -9,23 +9,27 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, boo
 {
     /// <summary>Far below the batch limits, because client commands wait while the leader runs a restore batch.</summary>
     private const int BatchValues = 256, BatchBytes = 1024 * 1024;
-    private const int InFlight = 8;
+    private const int InFlight = 8, KeysInFlight = 4 * RestoreBatch.MaxValues;
 
-    private readonly Queue<(BackupPart Part, Task<OutcomeCounts> Answer)> _sent = new();
+    private readonly Queue<(BackupPart Part, int Keys, Task<OutcomeCounts> Answer)> _sent = new();
     private readonly uint _run = (uint)RandomNumberGenerator.GetInt32(int.MaxValue);
     private Task<OutcomeCounts> _last = Task.FromResult(default(OutcomeCounts));
 
     public Dictionary<BucketName, OutcomeCounts> Done { get; } = [];
 
+    /// <summary>Whether the cluster had no keys. Batches are then as large as possible, because each becomes a table.</summary>
+    public bool IsTargetEmpty { get; init; }
+
     /// <summary>Groups keys into batches, in order. An oversized key, or a part of a large object, gets its own batch.</summary>
-    public static IEnumerable<RestoreBatch> Batches(IEnumerable<RestoredKey> keys, bool replaces)
+    public static IEnumerable<RestoreBatch> Batches(IEnumerable<RestoredKey> keys, bool replaces, bool areTables = false)
     {
         var (batch, values, bytes) = (new List<RestoredKey>(), 0, 0L);
+        var maxValues = areTables ? RestoreBatch.MaxValues : BatchValues;
         foreach (var key in keys.Where(RestoreBatch.HasRoomFor))
         {
             var count = Math.Max(1, key.Values.Length);
             if (batch.Count > 0
-                && (values + count > BatchValues || bytes + key.Bytes > BatchBytes || !key.IsWhole || !batch[0].IsWhole))
+                && (values + count > maxValues || bytes + key.Bytes > BatchBytes || !key.IsWhole || !batch[0].IsWhole))
             {
                 yield return new RestoreBatch([.. batch], replaces);
                 (batch, values, bytes) = ([], 0, 0);
@@ -43,10 +47,12 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, boo
     {
         foreach (var part in parts)
         {
-            foreach (var batch in Batches(backup.Read(part).Keys.Where(key => SavedJournal.LayoutIn(key) is null), replaces))
+            var keys = backup.Read(part).Keys.Where(key => SavedJournal.LayoutIn(key) is null);
+            foreach (var batch in Batches(keys, replaces, IsTargetEmpty && !part.Bucket.IsStrong))
             {
-                if (_sent.Count == InFlight) await reached(await EndOldest());
-                _sent.Enqueue((part, Write(part.Bucket.Name, batch with { RunId = _run }, cancelled)));
+                while (_sent.Count == InFlight || _sent.Sum(sent => sent.Keys) + batch.Keys.Length > KeysInFlight)
+                    await reached(await EndOldest());
+                _sent.Enqueue((part, batch.Keys.Length, Write(part.Bucket.Name, batch with { RunId = _run }, cancelled)));
             }
         }
         while (_sent.Count > 0) await reached(await EndOldest());
@@ -65,7 +71,7 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, boo
 
     private async Task<PartitionId> EndOldest()
     {
-        var (part, answer) = _sent.Dequeue();
+        var (part, _, answer) = _sent.Dequeue();
         Done[part.Bucket.Name] = (await answer).Plus(Done.GetValueOrDefault(part.Bucket.Name));
         return part.Partition;
     }

@@ -135,7 +135,7 @@ internal sealed class RestoreRun(
         {
             if (progress.IsDue) progress.Show($"restoring tables: {written} of {survey.SizeOf(TableBucket.Name).Keys} items");
         }, context.Cancelled);
-        var sender = new BatchSender(backup, target, request.Replaces);
+        var sender = new BatchSender(backup, target, request.Replaces) { IsTargetEmpty = Selection.IsWhole };
         if (items.All > 0) sender.Done[TableBucket.Name] = items;
         var sinceSaved = Stopwatch.StartNew();
         await sender.Send(parts, async reached =>

@@ -29,7 +29,7 @@ internal sealed record ReplicaOptions
     /// <summary>The number of keys from which a partition keeps an index of its keys in scan order.</summary>
     public int IndexedFromKeys { get; init; } = 65_536;
 
-    /// <summary>The number of keys from which a stream of a single batch is worth a table of its own.</summary>
+    /// <summary>The number of keys from which a restore batch, or a stream of a single batch, is worth a table.</summary>
     public int IngestedFromKeys { get; init; } = 256;
 
     /// <summary>The maximum number of calls in flight; further calls are refused with <c>Busy</c>.</summary>

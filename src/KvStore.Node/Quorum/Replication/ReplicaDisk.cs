@@ -7,6 +7,7 @@ using KvStore.Core.Cells;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.Transactions;
 using KvStore.Data;
@@ -32,6 +33,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     private readonly SortedDictionary<long, ReplicaEffect> _unsynced = [];
     private readonly Dictionary<long, (StorageProtocol.Scan Request, HashTree Tree)> _scans = [];
     private readonly List<StorageProtocol.DataWrite> _batch = [];
+    private readonly SortedRun _run = new();
     private long _lastTag;
     private bool _lastReadMissedCache;
 
@@ -145,9 +147,13 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
             _batch.Add(
                 new StorageProtocol.DataWrite(DataKeys.Hint(new HintId(store.FallbackFor[i], partition, store.Key)), hint));
         }
+        _run.Add(store);
         if (store.HasMoreInBatch) return;
-        Send(store.Ticket.Value, [.. _batch], synced: false, store.AwaitsLogged);
+        var commit = new StorageProtocol.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), _batch.ToArray(), false);
+        var isTable = _run.End() >= context.Options.IngestedFromKeys && context.Ring.Level >= ClusterVersion.V5;
+        Send(isTable ? new TableWriterActor.TableCommit(partition, commit) : commit);
         _batch.Clear();
+        if (isTable) _batch.TrimExcess();
     }
 
     /// <summary>Writes the metadata in order with the stores, without a sync.</summary>
@@ -303,6 +309,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     private static ReadOnlyMemory<byte> BytesOf(SiblingSet set)
     {
+        if (set.Encoded.Bytes is { IsEmpty: false } kept) return kept;
         var size = SiblingSetCodec.MaxSize(set);
         Invariant.Check(size <= Array.MaxLength);
         var bytes = new byte[(int)size];

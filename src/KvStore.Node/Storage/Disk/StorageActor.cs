@@ -42,6 +42,10 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private readonly Queue<BatchTickets> _submittedTickets = new();
     private readonly Queue<Settling> _settling = new();
     private readonly Dictionary<IActorRef, Queue<object>> _held = [];
+
+    /// <summary>The writers whose table is being written. Their later writes stay held.</summary>
+    private readonly HashSet<IActorRef> _ingesting = [];
+    private readonly IActorRef?[] _tableWriters = new IActorRef?[2];
     private BatchTickets _tickets = new();
     private long _submitted;
     private bool _synced;
@@ -97,6 +101,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case StorageProtocol.Load load: ReadKey(load.Partition.Value, load); break;
             case StorageProtocol.ReadRecord read: ReadKey(read.Partition.Value, read); break;
             case StorageProtocol.WriteRecord record when !_isClosed: Gather([record.Write]); break;
+            case TableWriterActor.Written written: EndTable(written.Rest); break;
             case Retry: OnRetry(); break;
             case BatchEnded ended: OnBatchEnded(ended); break;
             case StorageProtocol.ListStates list: ScannerOf(list.Partition.Value).Tell(list); break;
@@ -134,6 +139,10 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
                     job.Snapshot = _disk.Store.Snapshot();
                     Start(job);
                 });
+                break;
+            case TableWriterActor.TableCommit table:
+                if (table.Commit.Ticket.Generation == _generation && !_isClosed)
+                    WhenSettled(table.Commit.Ticket.ReplyTo, () => BeginTable(table));
                 break;
             case StorageProtocol.Settle settle:
                 WhenSettled(settle.ReplyTo, () => settle.ReplyTo.Tell(new StorageProtocol.Settled(settle.WriterId, _generation)));
@@ -179,6 +188,22 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         _tickets.Add(group.Ticket, group.Members);
         group.MoveTo(_gathered);
         SubmitSoon();
+    }
+
+    private void BeginTable(TableWriterActor.TableCommit table)
+    {
+        var number = table.Partition.Value % _tableWriters.Length;
+        _ingesting.Add(table.Commit.Ticket.ReplyTo);
+        (_tableWriters[number] ??= Context.ActorOf(TableWriterActor.Props(_disk), $"table-writer-{number + 1}")).Tell(table);
+    }
+
+    private void EndTable(StorageProtocol.Commit rest)
+    {
+        if (rest.Ticket.Generation != _generation || _isClosed) return;
+        _ingesting.Remove(rest.Ticket.ReplyTo);
+        Gather(rest);
+        Release(rest.Ticket.ReplyTo);
+        RunSettled();
     }
 
     private void Gather(StorageProtocol.Commit commit)
@@ -312,7 +337,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         {
             _settling.Dequeue();
             settled.Action();
-            Release(settled.Writer);
+            if (!_ingesting.Contains(settled.Writer)) Release(settled.Writer);
         }
         Volatile.Write(ref _progress.IsAwaited, _settling.Count > 0);
     }

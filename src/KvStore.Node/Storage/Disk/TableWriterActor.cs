@@ -1,0 +1,75 @@
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Identity;
+using KvStore.Data;
+using KvStore.Node.Actors;
+using KvStore.Node.Settings;
+using KvStore.Storage;
+using KvStore.Wire;
+using static KvStore.Node.Disk.StorageProtocol;
+
+namespace KvStore.Node.Disk;
+
+/// <summary>
+/// Stores the states of a large commit as one table of the engine. A child of the <see cref="StorageActor"/>, which has completed
+/// the replica's earlier writes and holds its later ones. It blocks on the disk.
+/// <para>Invariants: (1) each request gets one reply; (2) a crash leaves all states or none; (3) the index entries are durable
+/// before the states, because one without a state is harmless; (4) no stored count exists while it could be wrong.</para>
+/// </summary>
+internal sealed class TableWriterActor(NodeDisk disk) : UntypedActor
+{
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    public static Props Props(NodeDisk disk) =>
+        LocalProps.Of(() => new TableWriterActor(disk)).WithDispatcher(StorageSettings.ScanDispatcher);
+
+    protected override void OnReceive(object message)
+    {
+        var (partition, rest) = (TableCommit)message;
+        try
+        {
+            rest = rest with { Writes = Ingest(partition, rest.Writes) };
+        }
+        catch (StorageException e)
+        {
+            _log.Warning("A table of partition {0} was not written, so its keys go to the commit log: {1}", partition, e.Message);
+        }
+        finally
+        {
+            Context.Parent.Tell(new Written(rest));
+        }
+    }
+
+    /// <summary>Returns the writes that remain: at least one, and all of them if no table was added.</summary>
+    private IReadOnlyList<DataWrite> Ingest(PartitionId partition, IReadOnlyList<DataWrite> writes)
+    {
+        var (ofStates, ofCounts) = (DataKeys.States(partition), DataKeys.TotalsOf(partition).Begin);
+        var noNotice = new DataWrite(DataKeys.IngestionNotice(partition), Value: null);
+        var (before, states, after) = (new WriteBatch(), new List<DataWrite>(writes.Count), new List<DataWrite> { noNotice });
+        foreach (var write in writes)
+        {
+            if (write.Key.AsSpan().StartsWith(ofStates)) states.Add(write);
+            else if (!write.Key.AsSpan().StartsWith(ofCounts)) write.AddTo(before);
+            else if (after[^1].Key.AsSpan().SequenceEqual(write.Key)) after[^1] = write;
+            else
+            {
+                before.Delete(write.Key);
+                after.Add(write);
+            }
+        }
+        // This write puts the table's sequence number above the snapshots of the replica's scans, which must not see its keys.
+        if (!disk.Store.Delete(noNotice.Key, new WriteOptions { Durability = Durability.None, NeverWait = true }).IsDone)
+            return writes;
+        using var table = disk.Store.BeginIngestion(isSmall: true);
+        if (!table.IsVacant(states[0].Key, states[^1].Key)) return writes;
+        foreach (var state in states) table.Add(state.Key, state.Value!.Value.Span);
+        table.Finish();
+        return table.TryCommit(noNotice.Key, before) ? after : writes;
+    }
+
+    /// <summary>To the storage actor: a commit whose states are new and ascend. The replies are those of the commit.</summary>
+    public sealed record TableCommit(PartitionId Partition, Commit Commit) : ILocalMessage;
+
+    /// <summary>To the storage actor: what is left of a <see cref="TableCommit"/>.</summary>
+    public sealed record Written(Commit Rest) : ILocalMessage;
+}
