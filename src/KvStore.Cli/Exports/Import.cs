@@ -3,6 +3,7 @@ using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
+using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Exports;
@@ -16,7 +17,10 @@ namespace KvStore.Cli.Exports;
 /// <param name="Kept">The number of keys that kept their existing value.</param>
 internal sealed record ImportPosition(ulong Session, long Began, long Keys, long Rows, long Expired, long Kept)
 {
-    /// <summary>The number of keys, from the start of the file, that are fully processed.</summary>
+    /// <summary>The buckets of its <see cref="ImportOrder"/>; null if all keys are written in the order of the file.</summary>
+    public IReadOnlyList<string>? Sorted { get; init; }
+
+    /// <summary>The number of keys, in the order of writing, that are fully processed.</summary>
     public long Done => Keys + Expired + Kept;
 
     public static ImportPosition Beginning() =>
@@ -34,13 +38,14 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
     /// <summary>The approximate memory of a key in flight, besides its bytes.</summary>
     private const int KeyOverhead = 400;
 
-    private readonly ImportBatches _batches = new(ring, cluster.WriteBatch);
+    private ImportBatches Batches => field ??= new(ring, cluster.WriteBatch, areSorted: Place.Sorted is not null);
 
     public ImportPosition Place { get; private set; } = start;
 
     public async Task Run(int? rate, CancellationToken cancelled)
     {
         using var progress = new ProgressLine();
+        if (Place.Done == 0) Place = Place with { Sorted = rate is null ? BucketsToSort() : null };
         folder.Save(Place);
         var writes = new InFlight<Written>(rate, result =>
         {
@@ -53,11 +58,12 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         });
         var (done, last) = (Place.Done, Task.FromResult(default(Written)));
         var (group, groupBytes) = (new List<ImportEntry>(), 0L);
-        foreach (var entry in plan.Entries(Place.Began).SkipWhile(entry => !entry.IsFirst || done-- > 0))
+        foreach (var entry in Entries(progress, cancelled).SkipWhile(entry => !entry.IsFirst || done-- > 0))
         {
-            var bytes = entry.Rows.Sum(row => row.Bytes);
-            if (IsBatched(entry, bytes))
+            var bytes = entry.Bytes;
+            if (entry.IsSmall && IsBatched(BucketOf(entry)))
             {
+                if (Place.Sorted is not null && EndsRange(group, entry)) await StartGroup();
                 group.Add(entry);
                 groupBytes += bytes + entry.Rows[0].Key.Length;
                 if (rate is not null || group.Count == ImportBatches.GroupKeys || groupBytes >= ImportBatches.GroupBytes)
@@ -78,6 +84,28 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         }
     }
 
+    private string[]? BucketsToSort()
+    {
+        string[] names = [.. plan.Buckets.Where(name => IsBatched(ring.Buckets.Find(name)!)).Select(name => name.Value)];
+        return names.Length > 0 && ImportOrder.Suits(plan, ring) ? names : null;
+    }
+
+    private IEnumerable<ImportEntry> Entries(ProgressLine progress, CancellationToken cancelled)
+    {
+        if (Place.Sorted is not { } names) return plan.Entries(Place.Began);
+        var read = 0L;
+        return new ImportOrder(ring, [.. names.Select(name => ring.Buckets.Find(BucketName.Create(name))!)])
+            .Sort(plan.Entries(Place.Began), () =>
+            {
+                cancelled.ThrowIfCancellationRequested();
+                if (++read <= plan.Keys && progress.IsDue) progress.Show($"sorting: {read:N0} of {plan.Keys:N0} keys");
+            });
+    }
+
+    /// <summary>Whether a group of sorted keys is a full batch, or the next key begins another partition.</summary>
+    private static bool EndsRange(List<ImportEntry> group, ImportEntry next) =>
+        group.Count == RestoreBatch.MaxValues || (group is [.., var last] && next.Rows[0].Key < last.Rows[0].Key);
+
     private void Count(Written result) => Place = Place with
     {
         Keys = Place.Keys + result.Keys,
@@ -90,9 +118,8 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
     /// A resumed import must give a key the same request id, which in a batch depends on the expiry. A bucket's TTL would change
     /// that expiry.
     /// </summary>
-    private bool IsBatched(ImportEntry entry, long bytes) => cluster.MayBatch && plan.Keys >= ImportBatches.FromKeys
-        && entry is { IsFirst: true, IsLast: true } && bytes <= ImportBatches.MaxKeyBytes
-        && BucketOf(entry) is { IsStrong: false } bucket && bucket.ExpiryOf(0, 1) == 0;
+    private bool IsBatched(BucketDefinition bucket) =>
+        cluster.MayBatch && plan.Keys >= ImportBatches.FromKeys && !bucket.IsStrong && bucket.ExpiryOf(0, 1) == 0;
 
     private BucketDefinition BucketOf(ImportEntry entry) => ring.Buckets.Find(entry.Bucket)!;
 
@@ -113,7 +140,7 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
             foreach (var row in living) values += row.Values;
         }
         var written = new Written(IsLast: true, keys.Count, values, Expired: group.Count - keys.Count);
-        await _batches.Write(keys);
+        await Batches.Write(keys);
         return written;
     }
 

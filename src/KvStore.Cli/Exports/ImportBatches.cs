@@ -11,7 +11,8 @@ namespace KvStore.Cli.Exports;
 /// <summary>Writes the keys of a large import in restore batches, each to the leader of one partition. Thread-safe.</summary>
 /// <param name="ring">Places the keys.</param>
 /// <param name="send">Writes a batch.</param>
-internal sealed class ImportBatches(Ring ring, Func<BucketName, RestoreBatch, Task> send)
+/// <param name="areSorted">Whether the keys ascend. The batches are then larger, and fewer are in flight.</param>
+internal sealed class ImportBatches(Ring ring, Func<BucketName, RestoreBatch, Task> send, bool areSorted = false)
 {
     /// <summary>A smaller import would have few keys for each partition.</summary>
     public const int FromKeys = 500;
@@ -23,12 +24,13 @@ internal sealed class ImportBatches(Ring ring, Func<BucketName, RestoreBatch, Ta
     public const int MaxKeyBytes = 16 << 10;
 
     /// <summary>Limits the batches in flight, because the requests of clients wait behind them.</summary>
-    private readonly Channel<bool> _places = Channel.CreateBounded<bool>(16);
+    private readonly Channel<bool> _places = Channel.CreateBounded<bool>(areSorted ? 5 : 16);
 
     /// <summary>Replaces the keys. The first failure also ends the batches that have not been sent.</summary>
     public Task Write(IEnumerable<(BucketDefinition Bucket, RestoredKey Key)> keys) => Task.WhenAll(
         keys.GroupBy(entry => (entry.Bucket.Name, ring.PartitionOf(entry.Bucket.TokenOf(entry.Key.Key))), entry => entry.Key)
-            .SelectMany(group => BatchSender.Batches(group, replaces: true).Select(batch => Send(group.Key.Name, batch))));
+            .SelectMany(group => BatchSender.Batches(group, replaces: true, areSorted)
+                .Select(batch => Send(group.Key.Name, batch))));
 
     private async Task Send(BucketName bucket, RestoreBatch batch)
     {

@@ -23,10 +23,17 @@ internal sealed record ImportEntry(BucketName Bucket, IReadOnlyList<Row> Rows)
 
     public bool IsLast { get; init; } = true;
 
+    public long Bytes => Rows is [var only] ? only.Bytes : Rows.Sum(row => row.Bytes);
+
+    /// <summary>Whether it is a whole key that can share a batch with others.</summary>
+    public bool IsSmall => IsFirst && IsLast && Bytes <= ImportBatches.MaxKeyBytes;
+
     /// <summary>The length of the longest string, member name or member value.</summary>
-    public int LargestValue => Rows.Max(row => row.Type == ObjectType.Bytes
-        ? row.Value.Length
-        : row.Members.Select(member => Math.Max(member.Name.Length, member.Value.Length)).DefaultIfEmpty().Max());
+    public int LargestValue => Rows is [{ Type: ObjectType.Bytes } only]
+        ? only.Value.Length
+        : Rows.Max(row => row.Type == ObjectType.Bytes
+            ? row.Value.Length
+            : row.Members.Select(member => Math.Max(member.Name.Length, member.Value.Length)).DefaultIfEmpty().Max());
 
     /// <summary>Whether ordinary writes can store its strings, given the cluster's limit on a value.</summary>
     public bool FitsWrites(int maxValueBytes) => LargestValue <= maxValueBytes && Rows.Count <= WriteLimits.MaxSiblings

@@ -46,6 +46,9 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 
     public long Keys { get; private set; }
 
+    /// <summary>The approximate size of the small keys in a temporary file.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>The number of entries skipped because their key occurs again later.</summary>
     public long Repeated { get; private set; }
 
@@ -89,6 +92,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                     + "They are imported and can be read, but clients cannot write values of that size.");
             }
             if (entry.IsFirst) keys.Add(entry.Bucket, rows[0].Key);
+            if (entry.IsSmall) Bytes += entry.Bytes + (2 * rows[0].Key.Length) + 32;
             if (keys.Count > MaxKeys)
                 diagnostics.Mistake(
                     rows[0].Line, $"An import takes at most {MaxKeys:N0} keys. Import parts, by --bucket or --match.");

@@ -31,7 +31,7 @@ internal sealed record Row(BucketName? Bucket, Key Key, ReadOnlyMemory<byte> Val
     public int Values =>
         Math.Max(1, Type == ObjectType.Stream ? Members.Count(cell => StreamItem.Of(cell) is not null) : Members.Count);
 
-    public long Bytes => Value.Length + Members.Sum(BytesOf);
+    public long Bytes => Value.Length + (Members.Count == 0 ? 0 : Members.Sum(BytesOf));
 
     /// <summary>The row's position in the input file, in that file's <see cref="ReadDiagnostics.Unit"/>.</summary>
     public long Line { get; init; }
