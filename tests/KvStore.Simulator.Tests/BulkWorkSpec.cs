@@ -26,7 +26,7 @@ public sealed class BulkWorkSpec : IDisposable
     public void A_partition_is_listed_in_one_page_and_moves_as_a_table() => Run(async () =>
     {
         var from = ScanPosition.Of(Partition, _cluster.Ring(0)!.PartitionCount);
-        var list = new ClientProtocol.ListKeys(new RequestId(9, ++_requests), BucketName.Default, from, 10, Budget);
+        var list = new ClientProtocol.ListKeys(new RequestId(9, ++_requests), BucketName.Default, from, Keys, Budget);
         Assert.Equal(Keys, (await Ask<ClientProtocol.KeysListed>(list)).Outcome.Keys.Length);
         var matched = await Ask<ClientProtocol.KeysListed>(list with { Pattern = Key.Of("*}7") });
         Assert.Equal(new ListedKey(KeyOf(7).Key, true), Assert.Single(matched.Outcome.Keys));

@@ -20,7 +20,10 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
     private const int SideBySide = 4;
 
     /// <summary>The page size of a full scan.</summary>
-    private const int PageKeys = 1024;
+    public const int PageKeys = 16_384;
+
+    /// <summary>The page size of <see cref="Some"/>.</summary>
+    private const int SampleKeys = 1024;
 
     /// <summary>Bounds the time that matching takes on a replica's scanner.</summary>
     private const int MaxSentPatternBytes = 128;
@@ -49,6 +52,14 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
             keys.Add(entry.Key);
         }
         return (keys, listed.Next);
+    }
+
+    /// <summary>Like <see cref="Page"/>, for a client that continues with the next position.</summary>
+    public async ValueTask<Outcome<(IReadOnlyList<Key> Keys, ScanPosition? Next)>> ScanPage(
+        ScanReadAhead ahead, BucketName bucket, ScanPosition from, int max, ObjectType? only, CancellationToken cancelled)
+    {
+        if (!spaces.Bucket(bucket).TryGet(out var rules, out _)) return await Page(bucket, from, max, cancelled, only);
+        return await ahead.Page(new(rules, pattern, only, max), from, keys => Page(bucket, from, keys, cancelled, only));
     }
 
     /// <summary>Returns the next position within the given partitions (null for all), or null at the end.</summary>
@@ -108,7 +119,7 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
         var from = new ScanPosition(
             ScanPosition.Of(rules.TokenOf(found[^1])).Value / width * width + (ulong)random.NextInt64((long)width));
         return new(
-            (await Page(bucket, from, PageKeys, cancelled)).TryGet(out var page, out _) ? [.. found.Union(page.Keys)] : found);
+            (await Page(bucket, from, SampleKeys, cancelled)).TryGet(out var page, out _) ? [.. found.Union(page.Keys)] : found);
     }
 
     private async Task<Problem?> Walk(

@@ -25,7 +25,7 @@ internal static class ListingCommands
 
     public static IEnumerable<RespCommandInfo> All(KeySpaces spaces)
     {
-        var listing = new KeyListing(spaces);
+        var (listing, ahead) = (new KeyListing(spaces), new Lazy<ScanReadAhead>(() => new(spaces.Gateway.Runtime)));
         return
         [
             Listing(RespCommandGroup.Generic, "KEYS", 2,
@@ -33,7 +33,7 @@ internal static class ListingCommands
                 request => Keys(spaces, listing, request)) with { Tips = $"{AllShards} {OrderVaries}" },
             Listing(RespCommandGroup.Generic, "SCAN", -2,
                 "Returns one page of keys and the cursor for the next. [MATCH pattern] [COUNT n] [TYPE t]",
-                request => Scan(spaces, listing, request)) with { Tips = $"{Varies} {SpecialRequest} {SpecialResponse}" },
+                request => Scan(ahead.Value, listing, request)) with { Tips = $"{Varies} {SpecialRequest} {SpecialResponse}" },
             Listing(RespCommandGroup.Server, "DBSIZE", 1, "Returns the number of keys in the bucket.",
                 request => Count(listing, request)) with { Tips = $"{AllShards} {Sum}" },
             Listing(RespCommandGroup.Generic, "RANDOMKEY", 1, "Returns a random key. The distribution is not uniform.",
@@ -102,7 +102,7 @@ internal static class ListingCommands
             : new RespReply.Bulk(keys[request.Session.Runtime.Random.Next(keys.Count)].Memory);
     }
 
-    private static async ValueTask<RespResult> Scan(KeySpaces spaces, KeyListing listing, RespRequest request)
+    private static async ValueTask<RespResult> Scan(ScanReadAhead ahead, KeyListing listing, RespRequest request)
     {
         if (!ScanOptions.Parse(request.Arguments).TryGet(out var options, out var problem)) return RespArguments.Error(problem);
         var found = new List<RespReply>();
@@ -111,7 +111,7 @@ internal static class ListingCommands
         var next = options.IsOfOtherType ? null : listing.Within(share, options.From);
         for (var pages = 0; next is { } from && found.Count < options.Count && pages < PagesOfScan; pages++)
         {
-            if (!(await listing.Page(request.Bucket, from, options.Count, request.Cancelled, options.Only))
+            if (!(await listing.ScanPage(ahead, request.Bucket, from, options.Count, options.Only, request.Cancelled))
                 .TryGet(out var page, out problem))
                 return RespArguments.Error(problem);
             Add(found, Readable(request, page.Keys), options.Pattern);

@@ -28,9 +28,6 @@ internal sealed class NameIndex(
     /// <summary>The most pages in which a partition without an index is listed.</summary>
     private const int MaxPages = 16;
 
-    /// <summary>From <see cref="ManyKeys"/> keys on, a scan costs so much that its page has <see cref="LargePage"/>.</summary>
-    private const int ManyKeys = 128, LargePage = 16_384;
-
     /// <summary>Whether the build has begun.</summary>
     public bool IsMaintained { get; private set; }
 
@@ -69,7 +66,7 @@ internal sealed class NameIndex(
         // That also holds for an indexed partition that has shrunk, because the other primaries may have no index.
         var max = IsComplete && keys >= context.Options.IndexedFromKeys
             ? request.Max
-            : (int)Math.Clamp(Math.Max(keys / MaxPages, keys < ManyKeys ? 0 : LargePage), request.Max, WireLimits.MaxPage);
+            : (int)Math.Clamp(keys / MaxPages, request.Max, WireLimits.MaxPage);
         disk.Send(new StorageProtocol.ListNames(replyTo, context.Self, request, bucket, max, now) { IsIndexed = IsComplete });
     }
 

@@ -19,8 +19,8 @@ namespace KvStore.Node.Listing;
 /// </summary>
 internal sealed class NameListing(StorageProtocol.ListNames request)
 {
-    /// <summary>Each entry of the index costs a random read, whether or not its key is listed.</summary>
-    private const int MaxEntries = 1024, MaxStateBytes = 16 << 20;
+    /// <summary>An entry of the index that matches the pattern costs a random read, even if its key is not listed.</summary>
+    private const int MaxEntries = 65_536, MaxReads = 2048, MaxStateBytes = 16 << 20;
 
     private byte[] _state = [];
 
@@ -43,16 +43,17 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
     {
         var (partition, keys) = (request.Request.Partition, ImmutableArray.CreateBuilder<Key>());
         var (begin, end) = DataKeys.NamesOf(partition, request.Bucket.Name, request.Request.From.First);
-        var (entries, keyBytes, stateBytes, last) = (0, 0, 0L, default(ScanPosition?));
+        var (entries, reads, keyBytes, stateBytes, last) = (0, 0, 0, 0L, default(ScanPosition?));
         using var index = store.NewIterator(new IterateOptions { LowerBound = begin, UpperBound = end });
         for (index.SeekToFirst(); index.Valid; index.Next(), entries++)
         {
             if (!DataKeys.TryReadName(index.Key, out var name, out var token)) return null;
-            var isFull = keys.Count >= request.Max || entries >= MaxEntries || stateBytes >= MaxStateBytes
+            var isFull = keys.Count >= request.Max || entries >= MaxEntries || reads >= MaxReads || stateBytes >= MaxStateBytes
                 || keyBytes + name.Key.Length > KeyPageBuilder.MaxBytes;
             if (isFull && ScanPosition.Of(token) > last) return new KeyPage(keys.DrainToImmutable(), ScanPosition.Of(token));
             last = ScanPosition.Of(token);
             if (!Matches(name.Key)) continue;
+            reads++;
             if (token != request.Bucket.TokenOf(name.Key) || store.Get(DataKeys.State(partition, name)) is not { } state)
                 continue;
             if (!TryIsLive(state, out var isLive)) return null;
