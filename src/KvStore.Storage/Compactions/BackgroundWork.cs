@@ -309,7 +309,7 @@ internal sealed class BackgroundWork(
             lock (context.Gate)
             {
                 if (_burst.OnFlushed(memtable.UsedBytes, context.Scheduler.Now) && !context.Closing)
-                    context.Scheduler.After(context.Options.BurstPause, JobLane.Flush, Look);
+                    context.Scheduler.After(context.Options.BurstPause * 1.1, JobLane.Flush, Look); // A timer may fire early.
                 views.DropOldest();
                 log.Retire(firstLogAfter, commits.Syncing);
                 context.Scheduler.Wake(context.Gate);

@@ -29,7 +29,7 @@ public class WriteBurstSpec
 
         Assert.InRange(store.Statistics().Levels[0].Tables, 0, 6);
         Assert.Equal(stays, store.Statistics().Levels.Skip(1).All(level => level.Tables == 0));
-        scheduler.Advance(options.BurstPause);
+        scheduler.Advance(2 * options.BurstPause);
         scheduler.RunAll();
         Assert.InRange(store.Statistics().Levels[0].Tables, 0, stays ? 0 : 3);
         Assert.All(model, entry => Assert.Equal(entry.Value?.Length, store.Get(BitConverter.GetBytes(entry.Key))?.Length));
