@@ -62,6 +62,7 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
                 if (part.Bucket.Name == TableBucket.Name) CountTables(part, cancelled);
                 if (merge.CompletePrimaries == 0) _lost.Add(part.Partition);
                 else if (isDamaged && !merge.OverlapsEveryWrite) _doubtful.Add(part.Partition);
+                if (!part.Bucket.IsStrong && merge.Sufficient is { } node) backup.ReadOnlyFrom(node, part);
                 return;
             }
             catch (DamagedCopyException damage)

@@ -27,9 +27,19 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
     /// <summary>The lazily opened store. A failure to open it is cached too.</summary>
     private readonly Lazy<LsmStore> _store = new(() => Open(folder, copy));
 
+    /// <summary>The last range that was found to have no states. Most of the 16 databases are empty, and lie in one.</summary>
+    private (byte[] Begin, byte[] End) _gap = ([], []);
+    private (PartitionId Partition, PartitionCopy? Copy) _described;
+
     public NodeId Node => copy.Node;
 
-    public PartitionCopy Describe(PartitionId partition) => Guarded(() =>
+    public PartitionCopy Describe(PartitionId partition)
+    {
+        if (_described.Copy is null || _described.Partition != partition) _described = (partition, ReadDescription(partition));
+        return _described.Copy!;
+    }
+
+    private PartitionCopy ReadDescription(PartitionId partition) => Guarded(() =>
     {
         // As on a node, a partition without metadata is a fallback replica under the current ring.
         var meta = ReplicaMeta.StandIn with { Fence = epoch };
@@ -49,7 +59,7 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
     });
 
     public IEnumerable<(Key Key, SiblingSet Held)> States(BackupPart part, Func<Key, bool> takes) =>
-        Records(DataKeys.States(part.Partition, part.Bucket.Name), takes, StateOf);
+        Guarded(() => HasStates(part)) ? Records(DataKeys.States(part.Partition, part.Bucket.Name), takes, StateOf) : [];
 
     public IEnumerable<(Key Key, AcceptorState<RegisterValue> Held)> Registers(BackupPart part, Func<Key, bool> takes) =>
         Records(DataKeys.Registers(part.Partition, part.Bucket.Name), takes, RegisterOf);
@@ -88,6 +98,19 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
                 throw new StorageException($"{folder.PathOf(file)} has changed");
         }
         return folder.OpenCopy(copy);
+    }
+
+    private bool HasStates(BackupPart part)
+    {
+        var prefix = DataKeys.States(part.Partition, part.Bucket.Name);
+        if (prefix.AsSpan().SequenceCompareTo(_gap.Begin) < 0 || prefix.AsSpan().SequenceCompareTo(_gap.End) > 0)
+        {
+            var all = DataKeys.States(part.Partition);
+            using var states = _store.Value.NewIterator(new IterateOptions { Prefix = all, FillCache = false });
+            states.Seek(prefix);
+            _gap = (prefix, states.Valid ? states.Key.ToArray() : [.. all, byte.MaxValue]);
+        }
+        return _gap.End.AsSpan().StartsWith(prefix);
     }
 
     private IEnumerable<(Key Key, T Held)> Records<T>(byte[] prefix, Func<Key, bool> takes, Func<ReadOnlyMemory<byte>, T> decode)

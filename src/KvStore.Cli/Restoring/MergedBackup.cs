@@ -20,11 +20,15 @@ internal sealed class MergedBackup(
     private readonly CopyReader[] _copies =
         [.. manifest.Copies.Select(copy => new CopyReader(folder, copy, manifest.Ring.Epoch))];
     private readonly HashSet<(CopyReader, BackupPart)> _passedOver = [];
+    private readonly Dictionary<BackupPart, NodeId> _sufficient = [];
 
     /// <summary>The reserved buckets of which keys were left out. Clients of release 0.2.0 could write such keys.</summary>
     public SortedSet<BucketName> WithForeignKeys { get; } = [];
 
     public void PassOver(CopyReader copy, BackupPart part) => _passedOver.Add((copy, part));
+
+    /// <summary>From now on, reads a part from one copy, with which all others have been found to agree.</summary>
+    public void ReadOnlyFrom(NodeId node, BackupPart part) => _sufficient[part] = node;
 
     /// <summary>Returns the selected keys of a part, and the merge that tells how many copies of it there are.</summary>
     /// <exception cref="DamagedCopyException">A copy is corrupt. Also thrown during enumeration.</exception>
@@ -79,7 +83,8 @@ internal sealed class MergedBackup(
         return (copies[best], copies[best].RowsOf(part, batch));
     }
 
-    private CopyReader[] CopiesOf(BackupPart part) => Array.FindAll(_copies, copy => !_passedOver.Contains((copy, part)));
+    private CopyReader[] CopiesOf(BackupPart part) => Array.FindAll(
+        _copies, copy => !_passedOver.Contains((copy, part)) && _sufficient.GetValueOrDefault(part, copy.Node) == copy.Node);
 
     private PreferenceList PreferenceListOf(BackupPart part, int copies) => manifest.Ring.PreferenceList(part.Partition, copies);
 

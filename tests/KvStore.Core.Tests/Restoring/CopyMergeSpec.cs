@@ -43,6 +43,17 @@ public sealed class CopyMergeSpec
     }).QuickCheckThrowOnFailure();
 
     [Fact]
+    public void One_complete_copy_suffices_until_the_copies_differ()
+    {
+        _copies[A] = _copies[A] with { Meta = Primary with { IsWhole = false } };
+        var merge = Merge;
+        Assert.Single(merge.Merge(SomeKey.Key, new[] { null, Single(B, 1), Single(B, 1), null }));
+        Assert.Equal(B, merge.Sufficient);
+        Assert.Single(merge.Merge(SomeKey.Key, new[] { null, null, Single(C, 1), null }));
+        Assert.Null(merge.Sufficient);
+    }
+
+    [Fact]
     public void A_key_that_only_a_fallback_has_is_restored_unless_a_primary_has_seen_and_reaped_it()
     {
         _copies[A] = _copies[A] with { Meta = SawFive };

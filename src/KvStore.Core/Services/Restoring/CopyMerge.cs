@@ -19,6 +19,12 @@ namespace KvStore.Core.Restoring;
 internal sealed class CopyMerge(
     BucketDefinition bucket, PreferenceList preferenceList, IReadOnlyList<PartitionCopy> copies, long wallMilliseconds)
 {
+    private bool _differs;
+
+    /// <summary>A node whose copy alone gives the same result for all states merged so far, or null.</summary>
+    public NodeId? Sufficient =>
+        _differs ? null : copies.FirstOrDefault(copy => IsOfBucket(copy) && IsCompletePrimary(copy))?.Node;
+
     /// <summary>The number of copies from complete primaries. If it is zero, the set of keys is unknown.</summary>
     public int CompletePrimaries => copies.Count(IsCompletePrimary);
 
@@ -51,6 +57,7 @@ internal sealed class CopyMerge(
     private IEnumerable<RestoredKey> MergeAll(Key key, SiblingSet?[] held)
     {
         var all = SiblingSet.Empty;
+        _differs = true;
         for (var i = 0; i < held.Length; i++)
         {
             if (held[i] is { } state && IsOfBucket(copies[i])) all = SiblingSet.Sync(all, state.With(CellMap.None));
