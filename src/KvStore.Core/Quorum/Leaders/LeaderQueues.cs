@@ -150,6 +150,11 @@ internal sealed class LeaderQueues
             _idle.Dequeue().IsInIdleQueue = false;
             if (!key.IsInUse) _keys.Remove(key.Key);
         }
+
+        // A restore has thousands of keys in flight in one partition after another, which must not keep the room.
+        if (_keys.Count > 0 || _keys.Capacity <= MaxRequeuedKeys) return;
+        _keys.TrimExcess();
+        _idle.TrimExcess();
     }
 
     /// <summary>

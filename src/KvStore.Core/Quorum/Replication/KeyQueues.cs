@@ -15,6 +15,9 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
     /// <summary>The limit on the queues and the calls that are kept for reuse, and on the capacity of such a queue.</summary>
     private const int MaxSpare = 8;
 
+    /// <summary>A restore has thousands of keys in flight in one partition after another, which must not keep the room.</summary>
+    private const int MaxIdleCapacity = 256;
+
     private readonly Dictionary<BucketKey, PendingKey> _keys = [];
     private readonly Stack<PendingKey> _spare = new();
     private readonly Stack<ReplicaCall> _spareCalls = new();
@@ -93,7 +96,12 @@ internal sealed class KeyQueues(ReplicaFence fence, TermFence terms, int maxCall
         Clear();
     }
 
-    public void Remove(PendingKey pending) => _keys.Remove(pending.Key);
+    public void Remove(PendingKey pending)
+    {
+        _keys.Remove(pending.Key);
+        if (_keys.Count == 0 && _keys.Capacity > MaxIdleCapacity)
+            _keys.TrimExcess();
+    }
 
     /// <summary>Removes an empty queue that will not be used again, and keeps it for another key.</summary>
     public void Recycle(PendingKey pending)
