@@ -17,7 +17,10 @@ builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
 // The defaults put three nodes on one machine. Configuration overrides them, for example --KvStore:DataDirectory=/var/bank.
 var node = builder.Configuration.GetValue("node", 1);
 var remoting = new RemoteOptions { HostName = "127.0.0.1", Port = 4052 + node };
-var store = new KvStoreOptions { DataDirectory = $"bank-data/{node}", HttpPort = 8079 + node, ConsolePort = 9109 + node };
+var store = new KvStoreOptions
+{
+    DataDirectory = $"bank-data/{node}", HttpPort = 8079 + node, ConsolePort = 9109 + node, AutomaticMembership = true,
+};
 var seeds = builder.Configuration.GetValue("seeds", "127.0.0.1:4053,127.0.0.1:4054,127.0.0.1:4055").Split(',');
 builder.Configuration.Bind("Remoting", remoting);
 builder.Configuration.Bind("KvStore", store);

@@ -24,6 +24,14 @@ public sealed class KvStoreOptions
     /// </summary>
     public bool JoinAutomatically { get => JoinAutomaticallyOption.Get(false); set => JoinAutomaticallyOption.Set(value); }
 
+    /// <summary>
+    /// Whether new nodes join, empty ones replace their former selves, and dead ones are removed, without an operator.
+    /// </summary>
+    public bool AutomaticMembership { get; set; }
+
+    /// <summary>How long a member is unreachable before <see cref="AutomaticMembership"/> removes it; null for 30 min.</summary>
+    public TimeSpan? RemoveAfter { get; set; }
+
     /// <summary>A lost node whose place this one takes: its HOST:PORT, or four or more digits of its id.</summary>
     public string? Replaces { get; set; }
 

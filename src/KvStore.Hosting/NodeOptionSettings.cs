@@ -26,6 +26,8 @@ internal static class NodeOptionSettings
             Host("listeners.dynamodb", options.DynamoDbPort),
             ("listeners.http.password", options.Password), ("listeners.resp.password", options.Password),
             ("cluster.join-automatically", options.JoinAutomaticallyOption.Given), ("cluster.replaces", options.Replaces),
+            ("cluster.membership", options.AutomaticMembership ? "automatic" : null),
+            ("cluster.remove-after", options.RemoveAfter is { } wait ? $"{(long)wait.TotalMilliseconds}ms" : null),
             ("cluster.insecure", On(options.Insecure)), ("listeners.insecure", On(options.Insecure)),
             ("storage.in-memory", On(options.InMemory)), ("node.rack", options.Rack),
             ("limits.memory-bytes", options.MemoryBytes), ("tls.certificate", Text(options.Tls?.Certificate)),

@@ -23,9 +23,9 @@ namespace KvStore.Node;
 /// <summary>The part of a node's start that precedes its actors: it opens the data, and determines the node's cluster.</summary>
 internal static class NodeOpening
 {
-    /// <summary>Completes synchronously, unless the node has to wait for a <paramref name="formation"/>.</summary>
+    /// <summary>Completes synchronously, unless the node has to wait for its <paramref name="discovery"/>.</summary>
     public static async Task<NodeContext> Open(
-        ActorSystem system, NodeSettings settings, NodeStartup startup, HostFormation? formation)
+        ActorSystem system, NodeSettings settings, NodeStartup startup, Discovery? discovery)
     {
         startup = Completed(system, settings, startup);
         var disk = NodeDisk.Get(system);
@@ -35,21 +35,25 @@ internal static class NodeOpening
                 [$"kv-store.node.id: is not set, and {settings.Storage.Directory} is empty, so there is no id. "
                     + "Set it to the id that this node has in kv-store.cluster.members"]);
         // A founder's directory may be empty only when the cluster is new.
-        var data = OpenData(disk, settings, startup, mayBeEmpty: startup.Init || settings.Cluster.Members.Count == 0);
+        var mayBeEmpty = startup.Init || settings.Cluster.Members.Count == 0;
+        var data = FormerData.Open(system, settings, startup, () => OpenData(disk, settings, startup, mayBeEmpty));
         settings = settings.Of(data.Identity.Node);
         var network = startup.Network?.Invoke(system) ?? new RemotingNetwork(system, settings.Links);
         var own = network.Self;
         var first = settings.Cluster.Members.Count > 0 ? StaticRing.Of(settings, startup, data.Identity.Cluster) : null;
-        if (formation is not null)
+        var isListed = first is not null;
+        if (discovery is not null)
         {
-            if (data.FirstRing is { } stored) formation.Decide(WireCodec.DecodeRing(stored));
-            first = await formation.Run(JoiningMember(own, settings), hasCluster: !data.Identity.Cluster.IsNone, startup);
-            startup = startup with { Init = first is not null };
+            // Guests are restricted during the wait too.
+            if (settings.Cluster.Seeds.Count > 0) network.Introduce(data.Identity.Cluster, settings.Id, startup.JoinsByItself);
+            if (data.FirstRing is { } stored) discovery.Decide(WireCodec.DecodeRing(stored));
+            var formed = await discovery.Run(JoiningMember(own, settings), isListed || !data.Identity.Cluster.IsNone, startup);
+            if (!isListed) (first, startup) = (formed, startup with { Init = formed is not null });
         }
         if (first is not null)
             data.Join(
                 first.Cluster, InitialMetaOf(settings, first, startup.Init),
-                formation is null ? null : WireCodec.EncodeRing(first));
+                isListed ? null : WireCodec.EncodeRing(first));
 
         network.Introduce(data.Identity.Cluster, settings.Id, startup.JoinsByItself);
         var self = first?.Member(settings.Id) ?? JoiningMember(own, settings);
@@ -62,7 +66,7 @@ internal static class NodeOpening
             StartedAt = system.Scheduler.Now,
             FileSystem = startup.FileSystem,
             First = first,
-            Seeds = () => formation is null ? settings.Cluster.Seeds : Array.ConvertAll(formation.Members, HostAndPortOf),
+            Seeds = () => discovery?.Members is [_, ..] found ? Array.ConvertAll(found, HostAndPortOf) : settings.Cluster.Seeds,
             IsFounder = startup.Init,
             JoinsByItself = startup.JoinsByItself,
             Highest = startup.Highest,

@@ -136,6 +136,10 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
         foreach (var connection in With(peer)) _authorizer.Admit(connection);
     }
 
+    /// <inheritdoc cref="HostAddresses.Resolve"/>
+    public Task<IReadOnlyList<IPAddress>> Resolve(string host, CancellationToken token) =>
+        HostAddresses.Resolve(host, _settings, token);
+
     /// <inheritdoc/>
     public override bool IsResponsibleFor(Address remote) => true;
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
@@ -5,7 +6,7 @@ using KvStore.Core.Placement;
 namespace KvStore.Wire;
 
 /// <summary>
-/// The messages by which embedded nodes find or found their cluster (<see cref="Formation"/>), over Akka.Remote.
+/// The messages by which nodes find each other, and found a cluster (<see cref="Formation"/>).
 /// </summary>
 internal static class FormationProtocol
 {
@@ -18,6 +19,11 @@ internal static class FormationProtocol
     /// <param name="State">Its state.</param>
     /// <param name="First">The cluster's first ring, if the node is a founder.</param>
     public sealed record Answer(RingMember Node, FormationState State, Ring? First) : IWireMessage;
+
+    /// <summary>The reply to a <see cref="Query"/> on a direct connection.</summary>
+    /// <param name="Answer">The node's answer.</param>
+    /// <param name="Others">The HOST:PORT of each node that has recently queried or answered it.</param>
+    public sealed record SeedAnswer(Answer Answer, ImmutableArray<string> Others) : IWireMessage;
 
     /// <summary>Asks a member to commit the sender's staged join. There is no reply, and the sender repeats it.</summary>
     /// <param name="From">The joining node.</param>

@@ -415,5 +415,6 @@ internal static class WireSamples
         ("formation-granted", new FormationProtocol.Answer(Settled.Members[0], FormationState.Granted, First: null)),
         ("formation-member", new FormationProtocol.Answer(Settled.Members[1], FormationState.Member, Settled)),
         ("formation-admit", new FormationProtocol.Admit(A, "b:4053")),
+        ("formation-seed", new FormationProtocol.SeedAnswer(new(Settled.Members[0], FormationState.Granted, null), ["b:4053"])),
     ];
 }

@@ -474,6 +474,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         if (changed is not (NodeRoute.Changed.Lost
             or NodeRoute.Changed.Answered { Answer: { DirectConnection: null, Unsupported: false }, Refusal: null }))
             return;
+        if (_routes is { } routes) _nodeRoutes.OnUnreachable(changed.Route, routes.Ring.Epoch);
         foreach (var pending in _calls.Values.Where(call => call.WatchRoute == changed.Route).ToList())
             Finish(pending, last: null);
     }
@@ -552,9 +553,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         requesters.Add(Sender);
     }
 
-    /// <summary>
-    /// Creates a unique session id for this actor's requests, from the actor system's UID, the time and a random number.
-    /// </summary>
+    /// <summary>Creates a unique session id from the actor system's UID, the time and a random number.</summary>
     public static ulong NewSession(ActorSystem system)
     {
         Span<byte> bytes = stackalloc byte[sizeof(int) + sizeof(long)];

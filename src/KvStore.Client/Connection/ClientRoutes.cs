@@ -22,9 +22,12 @@ internal sealed class ClientRoutes(
 {
     private const string Coordinator = "/user/kv/coordinator";
 
+    private static readonly TimeSpan SearchInterval = TimeSpan.FromSeconds(1);
+
     private readonly Dictionary<(Address Address, NodeId Node), NodeRoute> _nodes = [];
     private readonly Dictionary<Address, NodeRoute> _contacts = [];
     private IActorRef? _clusterClient;
+    private TimeSpan _nextSearch;
 
     /// <summary>
     /// The reason why a login was refused, if no other node is connected or being connected to. Passwords may differ between
@@ -53,6 +56,15 @@ internal sealed class ClientRoutes(
             if (!_contacts.TryGetValue(address, out var contact)) _contacts[address] = contact = ToContact(address);
             contact.Tell(ask, context.Self);
         }
+    }
+
+    /// <summary>The member may have moved, and all others too. The contact points are resolved at each new connection.</summary>
+    public void OnUnreachable(NodeRoute route, RingEpoch known)
+    {
+        var now = context.System.Scheduler.MonotonicClock;
+        if (now < _nextSearch || !_nodes.ContainsValue(route)) return;
+        _nextSearch = now + SearchInterval;
+        AskContacts(new ClientProtocol.GetRing(known));
     }
 
     /// <summary>Returns the routes to the members of a ring, and closes those to nodes that have left it.</summary>

@@ -1,151 +1,190 @@
 using Akka.Actor;
-using Akka.Cluster;
 using Akka.Event;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
+using KvStore.Node.Links;
+using KvStore.Node.Membership;
+using KvStore.Node.Settings;
 using KvStore.Wire;
-using ClusterSettings = KvStore.Node.Settings.ClusterSettings;
 
 namespace KvStore.Node.Embedding;
 
 /// <summary>
-/// /system/kv-formation: finds or founds the cluster of a node that has neither a member list nor seeds, by running a
-/// <see cref="Formation"/> among the members of the application's Akka.NET cluster. Once its node has started, it only
-/// answers the others, and admits those that ask for it.
-/// <para>Invariant: it answers nothing until its node's data is open, so the others do not take it for an empty node.</para>
+/// Looks for other nodes through an <see cref="ISurvey"/>, and answers their queries. For a node without a cluster, it runs a
+/// <see cref="Formation"/> or finds the members through which to join. For a member, it finds the peers that have moved. It is a
+/// system actor, because it starts before the node's supervisor.
+/// <para>Invariants: (1) it answers nothing until its node's data is open, so the others do not take it for an empty node; (2) a
+/// node that knows of a cluster keeps the others from founding one; (3) nothing here depends on readiness or a quorum.</para>
 /// </summary>
 internal sealed class FormationActor : ReceiveActor, IWithTimers
 {
-    private const string Name = "kv-formation";
-    private const int RoundsPerReport = 20;
+    private const int RoundsPerReport = 20, RoundsPerPatrol = 3;
 
-    private static readonly TimeSpan RoundInterval = TimeSpan.FromMilliseconds(250), ReplyTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SearchInterval = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Cluster _cluster = Cluster.Get(Context.System);
-    private readonly HostFormation _host;
+    private readonly Discovery _host;
     private readonly ClusterSettings _settings;
+    private readonly ISurvey _survey;
     private Begin? _node;
+    private Opened? _running;
     private Formation? _formation;
-    private JoinAdmission? _admission;
-    private int _rounds;
+    private bool _knowsOfCluster;
+    private bool _isStopped;
+    private long _rounds;
 
-    public FormationActor(HostFormation host, ClusterSettings settings)
+    public FormationActor(Discovery host, ClusterSettings settings, ISurvey survey)
     {
-        (_host, _settings) = (host, settings);
+        (_host, _settings, _survey) = (host, settings, survey);
         Receive<Begin>(OnBegin);
         Receive<NextRound>(_ => Query());
-        Receive<RoundEnded>(round => OnRound(round.Answers));
-        Receive<NodeStarted>(started => _admission = new JoinAdmission(started.Node, _log));
+        Receive<RoundEnded>(round => OnRound(round.Found));
+        Receive<Opened>(opened => Context.Watch((_running = opened).Supervisor));
+        Receive<Terminated>(_ => { _isStopped = true; });
         Receive<FormationProtocol.Query>(OnQuery);
-        Receive<FormationProtocol.Admit>(request => _admission?.OnRequest(request, Context.System.Scheduler.MonotonicClock));
+        Receive<FormationProtocol.Admit>(request => Context.ActorSelection("/user/kv/ring").Tell(request));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static IActorRef Start(ActorSystem system, HostFormation host, ClusterSettings settings) =>
-        ((ExtendedActorSystem)system).SystemActorOf(LocalProps.Of(() => new FormationActor(host, settings)), Name);
+    private Ring? OwnRing => _running?.Node.Ring.Value is { } ring && ring.Contains(_node!.Self.Id) ? ring : null;
 
-    private static string NameOf(Address address) => $"{address.Host}:{address.Port}";
+    private bool IsMember => _node!.HasCluster || _host.First is not null || OwnRing is not null;
 
-    private static ActorSelection At(Address address) => Context.ActorSelection(new RootActorPath(address) / "system" / Name);
+    public static Props Props(Discovery host, ClusterSettings settings, ISurvey survey) =>
+        LocalProps.Of(() => new FormationActor(host, settings, survey));
 
     private void OnBegin(Begin node)
     {
-        _node = node;
-        if (node.HasCluster) _host.Decide(first: null);
-        else _formation = new Formation(node.Self, _settings.InitialNodes);
+        (_node, _knowsOfCluster) = (node, node.HadCluster);
+        if (node.RingOf is not null) _formation = new Formation(node.Self, _settings.InitialNodes, _survey.SettleRounds);
         Query();
     }
 
     private void OnQuery(FormationProtocol.Query query)
     {
         if (_node is null) return;
-        var state = _formation?.OnQuery(query.From, query.Claims)
-            ?? (_node.HasCluster || _host.First is not null || _admission is not null
-                ? FormationState.Member
-                : FormationState.NoNode);
+        // DNS also leads a node to itself, which must not change its grant.
+        var state = _formation is null
+            ? IsMember ? FormationState.Member : _knowsOfCluster ? FormationState.Silent : FormationState.NoNode
+            : query.From == _node.Self.Address ? FormationState.Waiting : _formation.OnQuery(query.From, query.Claims);
         Sender.Tell(new FormationProtocol.Answer(_node.Self, state, _host.First));
     }
 
     private void Query()
     {
-        if (_admission is not null) return;
-        var query = new FormationProtocol.Query(_node!.Self.Address, _formation?.Claims ?? false);
-        var members = _cluster.State.Members
-            .Where(member => member.Status is MemberStatus.Up or MemberStatus.WeaklyUp or MemberStatus.Leaving)
-            .Order(Member.AgeOrdering);
-        Task.WhenAll(members.Select(member => Ask(member.Address, At(member.Address), query)))
-            .PipeTo(Self, success: answers => new RoundEnded(answers));
+        if (_isStopped) return;
+        _rounds++;
+        if (Skipped() is not { } skips) Pause();
+        else
+            _survey.Query(new FormationProtocol.Query(_node!.Self.Address, _formation?.Claims ?? false), skips)
+                .PipeTo(Self, success: found => new RoundEnded(found), failure: _ => new RoundEnded(null));
     }
 
-    private async Task<Answered> Ask(Address address, ActorSelection actor, FormationProtocol.Query query)
+    /// <summary>Returns which addresses this round leaves out, or null if there is no need for it.</summary>
+    private Func<Address, bool>? Skipped()
     {
-        try
-        {
-            // This node's own grant is not ended by a query.
-            if (address == _cluster.SelfAddress
-                || (await actor.Ask<ActorIdentity>(new Identify(Name), ReplyTimeout)).Subject is not { } found)
-                return new Answered(address, FormationState.NoNode);
-            var answer = await found.Ask<FormationProtocol.Answer>(query, ReplyTimeout);
-            return new Answered(address, answer.State, answer);
-        }
-        catch (AskTimeoutException)
-        {
-            return new Answered(address, FormationState.Silent);
-        }
+        if (OwnRing is not { } ring) return _ => false;
+        var (peers, own) = (_running!.Node.Peers, _running.Node.Network.Self);
+        var isSearching = ring.Members.Any(member => peers.Find(member.Id) is { IsSettled: false });
+        // A seed that is no member may start empty, and must hear of this cluster before it founds another.
+        if (!isSearching && (_settings is not { InitialNodes: > 0, Seeds.Count: > 0 } || _rounds % RoundsPerPatrol != 0))
+            return null;
+        // Members that are linked are asked in turn, for the addresses that they have heard of.
+        var asked = isSearching ? ring.Members[(int)(_rounds % ring.Members.Length)].Id : peers.Self;
+        return address => address == own || (peers.NodeAt(address) is { } node && node != asked && peers.IsLinked(node));
     }
 
-    private void OnRound(Answered[] answers)
+    private void OnRound(Sighting[]? all)
     {
-        var members = Array.FindAll(answers, answer => answer.State == FormationState.Member);
-        _host.Members = Array.ConvertAll(members, member => member.Address);
-        if (_formation is not null) Decide(answers, members);
-        else if (members.Length > 0 && !_node!.HasCluster && (_settings.JoinsAutomatically || _settings.Replaces.Length > 0))
-            At(members[0].Address).Tell(new FormationProtocol.Admit(_node.Self.Id, _settings.Replaces));
-        Timers.StartSingleTimer(nameof(NextRound), new NextRound(), _formation is null ? 4 * RoundInterval : RoundInterval);
+        if (all is not null)
+        {
+            var found = Array.FindAll(all, one => one.Reply?.Node.Id != _node!.Self.Id);
+            var members = Array.FindAll(found, one => one.State == FormationState.Member);
+            _knowsOfCluster |= members.Length > 0;
+            if (OwnRing is null) Approach(members);
+            else Redirect(found);
+            if (_formation is not null) Decide(found, members);
+        }
+        Pause();
     }
 
-    private void Decide(Answered[] answers, Answered[] members)
+    private void Pause() =>
+        Timers.StartSingleTimer(nameof(NextRound), new NextRound(), _formation is null ? SearchInterval : _survey.Interval);
+
+    private void Approach(Sighting[] members)
+    {
+        // An operator looks for the staged join on a seed.
+        var hasSeed = members.Any(member => member.IsSeed);
+        _host.Members = [.. members.Where(member => member.IsSeed == hasSeed).Select(member => member.Address)];
+        if (_formation is null && !IsMember && _host.Members is [var first, ..] && _settings.InitialNodes > 0
+            && (_settings.JoinsAutomatically || _settings.Replaces.Length > 0))
+            _survey.RequestAdmission(first, new FormationProtocol.Admit(_node!.Self.Id, _settings.Replaces));
+    }
+
+    /// <summary>A node that still answers at its known address is not followed to another.</summary>
+    private void Redirect(Sighting[] found)
+    {
+        foreach (var places in found.Where(one => one.Reply is not null).GroupBy(one => one.Reply!.Node.Id, one => one.Address))
+        {
+            if (_running!.Node.Peers.Find(places.Key) is { } peer && !places.Contains(peer.Address))
+                _running.Supervisor.Tell(new Peers.Found(places.Key, places.First()));
+        }
+    }
+
+    private void Decide(Sighting[] found, Sighting[] members)
     {
         var founders = _formation!.OnRound(
-            Array.ConvertAll(answers, answer => new FormationAnswer(NameOf(answer.Address), answer.State, answer.Reply?.Node)));
+            Array.ConvertAll(found, one => new FormationAnswer(one.HostAndPort, one.State, one.Reply?.Node)));
         if (founders is null && members.Length == 0)
         {
-            if (++_rounds % RoundsPerReport != 0) return;
-            if (answers.Length > 0) Report(answers);
-            else
-                _log.Info(
-                    "This node waits, because its actor system has not joined an Akka.NET cluster. "
-                    + "That needs seed nodes or Akka.Management");
+            if (_rounds % RoundsPerReport == 0) Report(found);
             return;
         }
         _formation = null;
         if (founders is not null) _log.Info("This node founds a KvStore cluster of {Nodes} nodes", founders.Count);
         _host.Decide(founders is not null
-            ? _node!.RingOf(founders)
+            ? _node!.RingOf!(founders)
             : members.Select(member => member.Reply!.First).FirstOrDefault(ring => ring?.Contains(_node!.Self.Id) == true));
     }
 
-    private void Report(Answered[] answers) => _log.Info(
-        "This node waits to form a KvStore cluster of {Initial} nodes (kv-store.cluster.initial-nodes). "
-        + "The Akka.NET cluster has {Members} members: {Others} others have a node, and {Silent} do not answer",
-        _settings.InitialNodes, answers.Length,
-        answers.Count(answer => answer.State is FormationState.Waiting or FormationState.Granted),
-        answers.Count(answer => answer.State == FormationState.Silent));
+    private void Report(Sighting[] found)
+    {
+        var empty = found.Where(one => one.State is FormationState.Waiting or FormationState.Granted).ToList();
+        var silent = found.Where(one => one.State == FormationState.Silent).ToList();
+        if (found.Length == 0)
+            _log.Info(
+                "This node waits, because its actor system has not joined an Akka.NET cluster. "
+                + "That needs seed nodes or Akka.Management");
+        else if (_settings.Seeds.Count == 0)
+            _log.Info(
+                "This node waits to form a KvStore cluster of {Initial} nodes (kv-store.cluster.initial-nodes). "
+                + "The Akka.NET cluster has {Members} members: {Others} others have a node, and {Silent} do not answer",
+                _settings.InitialNodes, found.Length, empty.Count, silent.Count);
+        else
+            _log.Info(
+                "This node waits to form a KvStore cluster of {Initial} nodes (kv-store.cluster.initial-nodes), each with its "
+                + "own address. Other empty nodes: [{Others}]. These may belong to a cluster, and must answer first: [{Silent}]",
+                _settings.InitialNodes, Names(empty), Names(silent));
+
+        static string Names(List<Sighting> some) =>
+            string.Join(", ", some.Select(one => one.Address.Port == 0 ? $"{one.Address.Host} (not in DNS)" : one.HostAndPort));
+    }
 
     /// <summary>The node's data is open.</summary>
     /// <param name="Self">The node.</param>
     /// <param name="HasCluster">Whether its data belongs to a cluster.</param>
-    /// <param name="RingOf">Returns the first ring of some founders.</param>
-    public sealed record Begin(RingMember Self, bool HasCluster, Func<IReadOnlyList<RingMember>, Ring> RingOf) : ILocalMessage;
+    /// <param name="HadCluster">Whether it has set such data aside.</param>
+    /// <param name="RingOf">Returns the first ring of some founders; null if the node may not be one.</param>
+    public sealed record Begin(RingMember Self, bool HasCluster, bool HadCluster, Func<IReadOnlyList<RingMember>, Ring>? RingOf)
+        : ILocalMessage;
 
-    public sealed record NodeStarted(KvNode Node) : ILocalMessage;
+    /// <summary>The node's actors are starting.</summary>
+    public sealed record Opened(ClusterContext Node, IActorRef Supervisor) : ILocalMessage;
 
-    private sealed record Answered(Address Address, FormationState State, FormationProtocol.Answer? Reply = null);
-
-    private sealed record RoundEnded(Answered[] Answers) : ILocalMessage;
+    /// <param name="Found">Null if the round has failed.</param>
+    private sealed record RoundEnded(Sighting[]? Found) : ILocalMessage;
 
     private sealed class NextRound : ILocalMessage;
 }

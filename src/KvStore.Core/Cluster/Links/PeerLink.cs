@@ -14,7 +14,7 @@ namespace KvStore.Core.Links;
 /// <see cref="LinkOptions.GreetEvery"/>, all messages fail immediately instead of waiting; (3) when the connection breaks, each
 /// affected request fails and reports whether it was sent; (4) both directions are bounded, and messages beyond the bound are
 /// refused immediately; (5) a connection that is open but does not deliver to the peer is closed, so that a new one is
-/// made.</para>
+/// made; (6) a later start is not admitted while the earlier process answers.</para>
 /// </summary>
 /// <param name="self">The identity of this process.</param>
 /// <param name="peer">The peer's node id.</param>
@@ -29,6 +29,8 @@ internal sealed class PeerLink<TAsk>(
     private readonly OutboundQueue<TAsk> _outgoing = new(options, restarts);
     private InboundStream<TAsk> _incoming = new(options);
     private PeerIdentity? _peer;
+    private RivalProcess? _rival;
+    private ulong _lastBatch;
     private State _state = State.Handshake;
     private TimeSpan _handshakeSince;
     private bool _isFlushScheduled;
@@ -122,6 +124,8 @@ internal sealed class PeerLink<TAsk>(
     /// <param name="effects">Receives the effects.</param>
     public bool OnHello(PeerIdentity other, int clusterVersion, TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
+        if (MustWait(other, effects))
+            return false;
         if (Refusal(other, clusterVersion, out var isPermanent) is { } reason)
         {
             effects.Add(new LinkEffect<TAsk>.Refuse(other.Process, isPermanent, reason));
@@ -146,6 +150,7 @@ internal sealed class PeerLink<TAsk>(
         }
 
         SetPeer(other, now, effects);
+        _rival?.OnOldProcess();
         if (!IsOpen)
             effects.Add(new LinkEffect<TAsk>.Opened(other));
         _state = State.Open;
@@ -204,6 +209,7 @@ internal sealed class PeerLink<TAsk>(
             return false;
         }
 
+        _rival?.OnOldProcess(batch.Acknowledged);
         var expired = _incoming.OnBatch(batch, now, accepted, effects);
         if (expired > 0)
             effects.Add(new LinkEffect<TAsk>.Expired(expired, WereSent: true));
@@ -242,13 +248,14 @@ internal sealed class PeerLink<TAsk>(
     public void OnTick(TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
         _identityRequested = false;
+        _rival?.OnTick();
         _incoming.Expire(now);
         _outgoing.Expire(now);
         if (_state == State.Handshake && now - _handshakeSince >= 2 * options.GreetEvery)
             Close("it does not answer", effects);
         if (++_silentTicks >= (IsOpen ? 2 : 1) * options.GreetingsToHangUp)
             Disconnect(now, effects);
-        else if (!IsOpen || _silentTicks >= options.GreetingsToHangUp)
+        else if (!IsOpen || _silentTicks >= options.GreetingsToHangUp || _rival is { IsClone: false })
             effects.Add(new LinkEffect<TAsk>.SendHello());
     }
 
@@ -260,6 +267,19 @@ internal sealed class PeerLink<TAsk>(
             Break("it does not receive messages from this node", now, effects);
         else
             effects.Add(new LinkEffect<TAsk>.SendHello());
+    }
+
+    /// <summary>Returns whether a later start gets no reply until it is known whether the earlier process still runs.</summary>
+    private bool MustWait(PeerIdentity other, List<LinkEffect<TAsk>> effects)
+    {
+        if (!IsOpen || other.Start <= _peer!.Start
+            || (other.Cluster, other.Node, other.DataSet) != (_peer.Cluster, _peer.Node, _peer.DataSet))
+            return false;
+        if (_rival is { } rival && rival.Process == other.Process)
+            return !rival.IsClone && !rival.MayTakeOver;
+        _rival = new RivalProcess(other.Process, _lastBatch);
+        effects.Add(new LinkEffect<TAsk>.SendHello());
+        return true;
     }
 
     /// <summary>Returns the reason to refuse a process, or null if it is admitted.</summary>
@@ -277,6 +297,9 @@ internal sealed class PeerLink<TAsk>(
         if (other.MaxClusterVersion < clusterVersion)
             return $"the cluster version is {clusterVersion}, and node {other.Node} supports version {other.MaxClusterVersion} "
                 + "at most: it runs an older release. Update it";
+        isPermanent = _rival is { IsClone: true } && _rival.Process == other.Process;
+        if (isPermanent)
+            return $"node {other.Node} is still running elsewhere. This process has a copy of its data";
         var admission = _starts.Admit(other.Node, other.DataSet, other.Start, other.Process);
         isPermanent = admission != PeerAdmission.Admitted;
         return admission switch
@@ -298,7 +321,7 @@ internal sealed class PeerLink<TAsk>(
         if (_peer?.Process == other.Process)
             return;
         var isFirst = _peer is null;
-        _peer = other;
+        (_peer, _rival) = (other, null);
         _incoming = new InboundStream<TAsk>(options);
         if (!isFirst)
             _outgoing.OnPeerReplaced(effects);
@@ -332,6 +355,7 @@ internal sealed class PeerLink<TAsk>(
     private void Send(ulong number, bool wantsAck, ImmutableArray<LinkItem> items, TimeSpan now, List<LinkEffect<TAsk>> effects)
     {
         _incoming.OwesAck = false;
+        _lastBatch = Math.Max(_lastBatch, number);
         effects.Add(new LinkEffect<TAsk>.Send(
             new LinkBatch(self.Process, _peer!.Process, number, _incoming.Received, wantsAck, now, items)));
     }

@@ -21,6 +21,12 @@ internal sealed class PeerAddress(NodeId node, Address address)
     public NodeId Node => node;
 
     /// <summary>The peer's address in the ring. Written only by the node supervisor.</summary>
+    public Address Recorded { get; internal set; } = address;
+
+    /// <summary>Whether there is no need to look for the peer.</summary>
+    public bool IsSettled => IsOpen && Address.Equals(Recorded);
+
+    /// <summary>The address in use: the ring's, or one at which the peer was found. Written only by the supervisor.</summary>
     public Address Address
     {
         get => _address;

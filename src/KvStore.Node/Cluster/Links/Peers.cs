@@ -3,12 +3,12 @@ using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Health;
+using KvStore.Wire;
 
 namespace KvStore.Node.Links;
 
 /// <summary>
-/// The addresses of the other ring members and the link to each. Only the node supervisor writes it, when the ring changes; any
-/// thread may read it.
+/// The addresses of the other ring members and the link to each. Only the node supervisor writes it; any thread may read it.
 /// </summary>
 internal sealed class Peers(string systemName, NodeId self)
 {
@@ -83,14 +83,20 @@ internal sealed class Peers(string systemName, NodeId self)
         var moved = new List<IActorRef>();
         foreach (var member in ring.Members)
         {
-            if (Find(member.Id) is not { } peer || At(member.Address) is not { } now || now.Equals(peer.Address))
+            if (Find(member.Id) is not { } peer || At(member.Address) is not { } now || now.Equals(peer.Recorded))
                 continue;
-            if (NodeAt(peer.Address) == member.Id) _ids.TryRemove(peer.Address, out _);
-            (peer.Address, _ids[now]) = (now, member.Id);
-            moved.Add(Link(member.Id));
+            peer.Recorded = now;
+            if (Move(peer, now) is { } link) moved.Add(link);
         }
         return moved;
     }
+
+    /// <summary>
+    /// Uses the address at which a peer was found, until the ring records another. An open link is only led back to the address
+    /// in the ring. Returns the link if its address changed.
+    /// </summary>
+    internal IActorRef? Redirect(Found found) =>
+        Find(found.Node) is { } peer && (!peer.IsOpen || found.Address.Equals(peer.Recorded)) ? Move(peer, found.Address) : null;
 
     /// <summary>Removes the peers that are no longer in the ring, and returns their links.</summary>
     internal IReadOnlyList<IActorRef> Retain(Ring ring)
@@ -102,6 +108,14 @@ internal sealed class Peers(string systemName, NodeId self)
             if (!ring.Contains(node)) _ids.TryRemove(address, out _);
         }
         return gone;
+    }
+
+    private IActorRef? Move(PeerAddress peer, Address address)
+    {
+        if (address.Equals(peer.Address)) return null;
+        if (NodeAt(peer.Address) == peer.Node) _ids.TryRemove(peer.Address, out _);
+        (peer.Address, _ids[address]) = (address, peer.Node);
+        return Link(peer.Node);
     }
 
     private Peer? Search(NodeId node)
@@ -117,6 +131,9 @@ internal sealed class Peers(string systemName, NodeId self)
         }
         return null;
     }
+
+    /// <summary>Tells the node supervisor where a peer has answered.</summary>
+    internal sealed record Found(NodeId Node, Address Address) : ILocalMessage;
 
     private sealed record Peer(NodeId Id, PeerAddress State, LinkAddress Link);
 }

@@ -131,7 +131,7 @@ public sealed record NodeSettings(
 /// <summary>Section <c>kv-store.cluster</c>.</summary>
 public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<MemberAddress> Members, string Secret)
 {
-    /// <summary>The members that a node without a ring contacts to join, as HOST:PORT.</summary>
+    /// <summary>Where a node looks for the others, as HOST:PORT. A name may have many addresses.</summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];
 
     /// <summary>The failure domain of a joining node.</summary>
@@ -146,7 +146,7 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
     /// <summary>The highest cluster version that this node allows, or null for no limit.</summary>
     public int? MaxLevel { get; init; }
 
-    /// <summary>The number of nodes with which a cluster forms in an application's Akka.NET cluster; 0 if it does not.</summary>
+    /// <summary>The number of nodes with which a cluster forms without a member list; 0 if it does not.</summary>
     internal int InitialNodes { get; init; }
 
     /// <summary>Whether such a node joins an existing cluster without an operator's commit.</summary>
@@ -154,6 +154,12 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
 
     /// <summary>The lost member whose place such a node takes, as HOST:PORT or the start of its id; empty for none.</summary>
     internal string Replaces { get; init; } = "";
+
+    /// <summary>Whether this node asks for automatic membership.</summary>
+    internal bool IsMembershipAutomatic { get; init; }
+
+    /// <summary>The time for which a member must be unreachable before it is removed automatically.</summary>
+    internal TimeSpan RemoveAfter { get; init; } = TimeSpan.FromMinutes(30);
 
     private const int MinSecret = 16;
 
@@ -174,18 +180,20 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
         var seeds = reader.Texts(seedsPath);
         foreach (var seed in seeds)
             if (!SeedAddress.IsGood(seed, out var error)) reader.Mistake(seedsPath, error);
-        var initialNodes = ReadInitialNodes(reader, hasAddresses: members.Count + seeds.Count > 0);
+        var initialNodes = ReadInitialNodes(reader, hasMembers: members.Count > 0, hasSeeds: seeds.Count > 0);
         if (members.Count == 0 && seeds.Count == 0 && initialNodes == 0)
             reader.Mistake(
                 path,
                 "is empty, and so is kv-store.cluster.seeds. "
-                + "The first nodes of a cluster need members, a node that joins later needs seeds");
+                + "Set seeds, and for a new cluster also kv-store.cluster.initial-nodes");
         return new ClusterSettings(reader.Text("kv-store.cluster.name"), partitions, members, ReadSecret(reader))
         {
             Seeds = [.. seeds],
             InitialNodes = initialNodes,
             JoinsAutomatically = reader.Flag("kv-store.cluster.join-automatically"),
             Replaces = reader.Text("kv-store.cluster.replaces"),
+            IsMembershipAutomatic = ReadIsAutomatic(reader),
+            RemoveAfter = reader.Duration("kv-store.cluster.remove-after", TimeSpan.FromSeconds(5), TimeSpan.FromDays(30)),
             Rack = reader.Text("kv-store.node.rack"),
             Placement = ReadPlacement(reader),
             Policy = ReadPolicy(reader),
@@ -194,14 +202,25 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
         };
     }
 
-    private static int ReadInitialNodes(SettingsReader reader, bool hasAddresses)
+    private static bool ReadIsAutomatic(SettingsReader reader)
+    {
+        const string path = "kv-store.cluster.membership";
+        var mode = reader.Text(path);
+        if (mode is not ("manual" or "automatic") && reader.AreGood(path))
+            reader.Mistake(path, $"'{mode}' is neither manual nor automatic");
+        return mode == "automatic";
+    }
+
+    private static int ReadInitialNodes(SettingsReader reader, bool hasMembers, bool hasSeeds)
     {
         const string path = "kv-store.cluster.initial-nodes";
         var count = reader.Int(path, 0, Ring.MaxMembers);
-        if (count > 0 && reader.IsStandalone)
-            reader.Mistake(path, "applies only to embedded nodes. Use kv-store.cluster.members or seeds");
-        else if (count > 0 && hasAddresses)
-            reader.Mistake(path, "takes the place of kv-store.cluster.members and seeds. Leave those empty");
+        if (count > 0 && hasMembers) reader.Mistake(path, "takes the place of kv-store.cluster.members. Leave that empty");
+        else if (count > 0 && reader.IsStandalone && !hasSeeds)
+            reader.Mistake(path, "needs kv-store.cluster.seeds: the HOST:PORT of the nodes, or of a DNS name for all of them");
+        else if (count > 0 && hasSeeds && RemotingSettings.AdvertisesWildcard(reader))
+            reader.Mistake(
+                path, "needs an address at which the others reach this node. Set akka.remote.dot-netty.tcp.public-hostname");
         // A founder that has lost its data would be taken for a new one, whose empty replicas are complete.
         else if (count > 0 && reader.Text("kv-store.node.id").Length > 0)
             reader.Mistake(path, "makes each node generate its id. Leave kv-store.node.id empty");

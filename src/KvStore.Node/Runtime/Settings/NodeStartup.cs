@@ -1,3 +1,4 @@
+using System.Net;
 using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
@@ -49,6 +50,9 @@ public sealed record NodeStartup(NodeId FreshId)
 
     /// <summary>The network that connects to other nodes, or null for the actor system's remoting.</summary>
     internal Func<ActorSystem, IPeerNetwork>? Network { get; init; }
+
+    /// <summary>Returns the addresses of a seed's name; null for DNS.</summary>
+    internal Func<string, CancellationToken, Task<IReadOnlyList<IPAddress>>>? Resolve { get; init; }
 
     /// <summary>The time that a founding node may take to start. It runs on the wall clock, so a simulation has none.</summary>
     internal TimeSpan StartTimeout { get; init; } = TimeSpan.FromMinutes(1);

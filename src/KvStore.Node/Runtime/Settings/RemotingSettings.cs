@@ -35,6 +35,10 @@ public sealed record RemotingSettings(bool IsExposed)
         return new RemotingSettings(true);
     }
 
+    internal static bool AdvertisesWildcard(SettingsReader reader) =>
+        (reader.OfTheRuntime($"{Tcp}.public-hostname") is { Length: > 0 } name ? name : reader.OfTheRuntime($"{Tcp}.hostname"))
+        is null or "" or "0.0.0.0" or "::" or "[::]";
+
     /// <summary>Explains a value that the container platform set, because the user would not know its origin.</summary>
     private static string Advice(string port) => port.Contains("://", StringComparison.Ordinal)
         ? ". Kubernetes and Docker set this variable for a service called 'cluster'. "
