@@ -17,18 +17,16 @@ x-node: &node
     certificates: { condition: service_completed_successfully }
 
 x-environment: &environment
-  KV_NEW_CLUSTER: "yes"
+  # A new cluster forms only when all five answer and are empty. The nodes differ only in their addresses.
+  CLUSTER_SEEDS: n1:4053,n2:4053,n3:4053,n4:4053,n5:4053
+  KV_STORE__CLUSTER__INITIAL_NODES: 5
+  KV_STORE__CLUSTER__MEMBERSHIP: automatic
   KV_STORE__LISTENERS__RESP__PASSWORD: ${KV_PASSWORD:?choose a password for the client ports}
   KV_STORE__LISTENERS__HTTP__PASSWORD: ${KV_PASSWORD:?choose a password for the client ports}
   # Used by kv inside the container.
   KV_CONSOLE_PASSWORD: ${KV_PASSWORD:?choose a password for the client ports}
   KV_PASSWORD: ${KV_PASSWORD:?choose a password for the client ports}
   KV_CA: /tls/ca.pem
-  KV_STORE__CLUSTER__MEMBERS__0: 2c1f9b7d40e84a6f8b5d3c7e19a0f461@n1:4053
-  KV_STORE__CLUSTER__MEMBERS__1: 5e80a3c6d2174fb79c4e61f8350bd7a2@n2:4053
-  KV_STORE__CLUSTER__MEMBERS__2: 84d7f01b9e3c45a2a76fd810c2e593b4@n3:4053
-  KV_STORE__CLUSTER__MEMBERS__3: a9360e5fc8724d1bb3f05a8d7416ec29@n4:4053
-  KV_STORE__CLUSTER__MEMBERS__4: d7b24c8e06f1493ea05c9e2f81d73a56@n5:4053
 
 services:
   # Creates any missing certificates and exits. Only this service mounts the CA's key.
@@ -41,35 +39,35 @@ services:
 
   n1:
     <<: *node
-    environment: { <<: *environment, KV_STORE__NODE__ID: 2c1f9b7d40e84a6f8b5d3c7e19a0f461, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n1,
+    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n1,
       KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6379", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8080" }
     ports: ["127.0.0.1:6379:6379", "127.0.0.1:8080:8080"]
     volumes: [data-n1:/data, "tls-n1:/tls:ro"]
 
   n2:
     <<: *node
-    environment: { <<: *environment, KV_STORE__NODE__ID: 5e80a3c6d2174fb79c4e61f8350bd7a2, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n2,
+    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n2,
       KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6380", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8081" }
     ports: ["127.0.0.1:6380:6379", "127.0.0.1:8081:8080"]
     volumes: [data-n2:/data, "tls-n2:/tls:ro"]
 
   n3:
     <<: *node
-    environment: { <<: *environment, KV_STORE__NODE__ID: 84d7f01b9e3c45a2a76fd810c2e593b4, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n3,
+    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n3,
       KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6381", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8082" }
     ports: ["127.0.0.1:6381:6379", "127.0.0.1:8082:8080"]
     volumes: [data-n3:/data, "tls-n3:/tls:ro"]
 
   n4:
     <<: *node
-    environment: { <<: *environment, KV_STORE__NODE__ID: a9360e5fc8724d1bb3f05a8d7416ec29, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n4,
+    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n4,
       KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6382", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8083" }
     ports: ["127.0.0.1:6382:6379", "127.0.0.1:8083:8080"]
     volumes: [data-n4:/data, "tls-n4:/tls:ro"]
 
   n5:
     <<: *node
-    environment: { <<: *environment, KV_STORE__NODE__ID: d7b24c8e06f1493ea05c9e2f81d73a56, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n5,
+    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n5,
       KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6383", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8084" }
     ports: ["127.0.0.1:6383:6379", "127.0.0.1:8084:8080"]
     volumes: [data-n5:/data, "tls-n5:/tls:ro"]

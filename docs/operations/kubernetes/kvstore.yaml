@@ -39,7 +39,7 @@ spec:
   replicas: 3
   # The first start of a cluster needs all founding pods.
   podManagementPolicy: Parallel
-  # A rolling update could stop a second node while one is down. Changes apply only when you delete a pod.
+  # With Parallel, a rolling update ignores unready pods of lower ordinals. Changes apply only when you delete a pod.
   updateStrategy: { type: OnDelete }
   selector: { matchLabels: { app: kvstore } }
   template:
@@ -56,25 +56,12 @@ spec:
       containers:
         - name: node
           image: kvstore
-          command: [sh, -c]
-          args:
-            - |
-              # The first three pods found the cluster, with ids that start with 01, 02 and 03. Later pods and those in NEW_IDS join it.
-              n=${HOSTNAME##*-}
-              new=$(echo " $NEW_IDS" | sed -n "s/.* $HOSTNAME=\([0-9a-f]*\).*/\1/p")
-              export KV_STORE__NODE__ID=${new:-$(printf %02d%030d $((n + 1)) 0)}
-              if [ $n -lt 3 ] && [ -z "$new" ]; then
-                export KV_NEW_CLUSTER=yes
-                export KV_STORE__CLUSTER__MEMBERS__0=01000000000000000000000000000000@kvstore-0.kvstore:4053
-                export KV_STORE__CLUSTER__MEMBERS__1=02000000000000000000000000000000@kvstore-1.kvstore:4053
-                export KV_STORE__CLUSTER__MEMBERS__2=03000000000000000000000000000000@kvstore-2.kvstore:4053
-              else
-                export CLUSTER_SEEDS=kvstore-0.kvstore:4053,kvstore-1.kvstore:4053,kvstore-2.kvstore:4053
-              fi
-              exec kv-node
           env:
-            # New ids for reused pod names, as space-separated entries such as kvstore-2=ID. An id has 32 hexadecimal digits.
-            - { name: NEW_IDS, value: "" }
+            # The headless Service resolves to every pod.
+            - { name: CLUSTER_SEEDS, value: "kvstore:4053" }
+            # Keep it equal to replicas: a new cluster then forms only if every pod is empty.
+            - { name: KV_STORE__CLUSTER__INITIAL_NODES, value: "3" }
+            - { name: KV_STORE__CLUSTER__MEMBERSHIP, value: automatic }
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME, value: $(POD).kvstore }
             - { name: KV_STORE__LISTENERS__RESP__PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
@@ -90,7 +77,7 @@ spec:
           # A node sizes itself by the memory limit. Keep the request equal to it: pods above their request are evicted first.
           resources: { requests: { cpu: 500m, memory: 1Gi }, limits: { memory: 1Gi } }
           # An httpGet probe has no client certificate, so it fails where one is required.
-          # A joining node opens its HTTP port only after its join is committed. The startup probe allows a day for that.
+          # A new node opens its HTTP port only once it is a member. The startup probe allows a day for that.
           startupProbe: { exec: { command: [kv-probe, live] }, timeoutSeconds: 4, periodSeconds: 5, failureThreshold: 17280 }
           readinessProbe: { exec: { command: [kv-probe, ready] }, timeoutSeconds: 4, periodSeconds: 5 }
           livenessProbe: { exec: { command: [kv-probe, live] }, timeoutSeconds: 4, periodSeconds: 10, failureThreshold: 6 }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
-using KvStore.Core.Identity;
 using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
 
@@ -18,18 +17,39 @@ public sealed partial class ContainerSpec
         var compose = File.ReadAllText(Path.Combine(Docker, "compose.yaml"));
         var shared = Common().Matches(compose).Select(Variable).ToList();
         var own = Own().Matches(compose).ToList();
-        var nodes = own.ConvertAll(node => Read([.. shared, new("KV_STORE__NODE__ID", node.Groups["id"].Value)]));
+        var nodes = own.ConvertAll(node => Read([.. shared, Variable(node)]));
 
         Assert.Equal(5, nodes.Count);
-        Assert.All(nodes, node => Assert.Equal(nodes[0].Node.Cluster.Members, node.Node.Cluster.Members));
-        Assert.Equal(nodes[0].Node.Cluster.Members.Select(member => member.Id), nodes.Select(node => node.Node.Id));
-        Assert.Equal(
-            own.Select(node => (node.Groups["host"].Value, 4053)),
-            nodes[0].Node.Cluster.Members.Select(member => (member.Host, member.Port)));
+        Assert.DoesNotContain("NODE__ID", compose, StringComparison.Ordinal);
+        Assert.All(nodes, node => Assert.True(node.Node.Cluster is { InitialNodes: 5, IsMembershipAutomatic: true }));
+        Assert.Equal(own.Select(node => $"{node.Groups["value"].Value}:4053"), nodes[0].Node.Cluster.Seeds);
         Assert.All(nodes, node =>
             Assert.Equal((IPAddress.Any, "secret"), (node.Listeners.Resp.Endpoint.Address, node.Listeners.Resp.Password)));
         Assert.All(nodes, node => Assert.Empty(node.Listeners.Exposed));
     }
+
+    [Fact]
+    public void All_pods_have_the_same_settings_and_find_each_other_before_they_are_ready()
+    {
+        var file = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "kubernetes", "kvstore.yaml"));
+        var variables = OfPod().Matches(file.Replace("$(POD)", "kvstore-0", StringComparison.Ordinal)).Select(Variable).Concat(
+            [new("KV_STORE__LISTENERS__RESP__PASSWORD", "secret"), new("KV_STORE__LISTENERS__HTTP__PASSWORD", "secret")]);
+        var cluster = Read(variables).Node.Cluster;
+
+        Assert.Equal(("kvstore:4053", true), (Assert.Single(cluster.Seeds), cluster.IsMembershipAutomatic));
+        Assert.Contains($"replicas: {cluster.InitialNodes}\n", file, StringComparison.Ordinal);
+        Assert.Contains("publishNotReadyAddresses: true", file, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("CLUSTER_PORT", "4053", "needs kv-store.cluster.seeds")]
+    [InlineData("CLUSTER_SEEDS", "n1:4053", "Set akka.remote.dot-netty.tcp.public-hostname")]
+    public void A_node_that_could_not_find_the_others_or_be_found_does_not_start(string name, string value, string advice) =>
+        Assert.Contains(
+            advice,
+            Assert.Throws<SettingsException>(() => Read([new("KV_STORE__CLUSTER__INITIAL_NODES", "3"), new(name, value)]))
+                .Message,
+            StringComparison.Ordinal);
 
     [Fact]
     public void No_service_looks_for_the_image_in_a_registry()
@@ -88,10 +108,13 @@ public sealed partial class ContainerSpec
         return folder;
     }
 
-    [GeneratedRegex("^  (?<name>KV_STORE__[A-Z0-9_]+): (?<value>.+)$", RegexOptions.Multiline)]
+    [GeneratedRegex("^  (?<name>KV_STORE__[A-Z0-9_]+|CLUSTER_SEEDS): (?<value>.+)$", RegexOptions.Multiline)]
     private static partial Regex Common();
 
-    [GeneratedRegex("KV_STORE__NODE__ID: (?<id>[0-9a-f]{32}), AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: (?<host>n[0-9])")]
+    [GeneratedRegex("name: (?<name>[A-Z_]+), value: \"?(?<value>[^\" ]+)")]
+    private static partial Regex OfPod();
+
+    [GeneratedRegex("(?<name>AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME): (?<value>n[0-9])")]
     private static partial Regex Own();
 
     [GeneratedRegex("startupProbe: .* periodSeconds: (?<period>[0-9]+), failureThreshold: (?<failures>[0-9]+)")]
