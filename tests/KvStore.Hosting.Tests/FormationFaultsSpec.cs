@@ -8,6 +8,24 @@ public sealed class FormationFaultsSpec
 {
     [Fact]
     [Trait("Run", "Release")]
+    public async Task Hosts_that_all_restart_at_new_addresses_serve_their_data()
+    {
+        await using var before = new HostGroup(2);
+        await before.Start();
+        await before[0].Client.Bucket<string>().SetAsync("fruit", "apple");
+        await before.Stop();
+
+        await using var after = new HostGroup(2);
+        (after[0].Options, after[1].Options) = (before[0].Options, before[1].Options);
+        await after.Start();
+        var node = await after[0].Node();
+        await HangGuard.Until(
+            () => node.Ring.Members.All(member => after.Seeds.Contains(member.Address)), "the ring has the new addresses");
+        Assert.Equal("apple", await after[1].Client.Bucket<string>().GetAsync("fruit"));
+    }
+
+    [Fact]
+    [Trait("Run", "Release")]
     public async Task A_founder_that_crashed_before_it_journaled_its_ring_starts_with_that_ring()
     {
         await using var group = new HostGroup(1);

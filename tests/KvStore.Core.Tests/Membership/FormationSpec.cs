@@ -50,6 +50,37 @@ public sealed class FormationSpec
         Assert.Equal(Initial, nodes[1].Founders?.Count);
     }
 
+    [Fact]
+    public void Founders_wait_for_consecutive_rounds_in_which_all_answer()
+    {
+        var (self, other) = (new Host(1).Member, new Host(2).Member);
+        var formation = new Formation(self, initialNodes: 2, settleRounds: 3);
+        var rounds = Enumerable.Range(1, 10).First(round => formation.OnRound(
+        [
+            new(self.Address, FormationState.NoNode),
+            new(other.Address, round == 3 ? FormationState.Silent : FormationState.Granted, other),
+        ]) is not null);
+        Assert.Equal(7, rounds);
+    }
+
+    [Fact]
+    public void Nodes_that_advertise_the_same_address_found_nothing()
+    {
+        var host = new Host(1);
+        var answer = new FormationAnswer(host.Member.Address, FormationState.Waiting, host.Member);
+        for (var round = 0; round < 3; round++) Assert.Null(host.Formation.OnRound([answer, answer, answer]));
+    }
+
+    [Fact]
+    public void The_address_of_a_stopped_node_is_not_kept_alive_by_hearsay()
+    {
+        var known = new Acquaintances();
+        known.OnAnswer("a:1", ["b:1"], TimeSpan.Zero);
+        Assert.Equal("a:1", Assert.Single(known.Heard(TimeSpan.Zero)));
+        Assert.Equal(["a:1", "b:1"], known.TakeTargets(TimeSpan.Zero));
+        Assert.Empty(known.TakeTargets(2 * Acquaintances.Lifetime));
+    }
+
     private sealed class Host
     {
         public Host(int number)
