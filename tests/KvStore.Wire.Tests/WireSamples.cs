@@ -383,6 +383,7 @@ internal static class WireSamples
         return
         [
             ("probe", new HealthProtocol.Probe(A, timeout)),
+            ("lag-report", new HealthProtocol.LagReport(B)),
             ("probe-reply", new HealthProtocol.ProbeReply(
                 B, timeout, new StorageHealth(Budget, TimeSpan.FromTicks(7), true) { RecentWrite = TimeSpan.FromTicks(9) })),
             ("routed-put",
