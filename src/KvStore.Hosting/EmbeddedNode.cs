@@ -47,17 +47,14 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
         Task.FromResult(_ready switch
         {
             { IsCompletedSuccessfully: true, Result: var node } =>
-                FaultOf(node) is { } fault
+                node.Readiness.WhyNotReady() is { } fault
                     ? HealthCheckResult.Unhealthy(fault)
                     : node.Settings.Storage.MemoryWarning is { } warning ? HealthCheckResult.Degraded(warning)
                     : HealthCheckResult.Healthy($"Node {node.Settings.Id} is a member of ring {node.Ring.Epoch}."),
             { Exception.InnerException: { } problem } => HealthCheckResult.Unhealthy(problem.Message, problem),
-            // Degraded still counts as ready, which the discovery of the first nodes may depend on.
-            _ => HealthCheckResult.Degraded("The node is waiting to form or to join its cluster. The log has the details."),
+            // Not Degraded, which ASP.NET Core answers with 200: an orchestrator would stop the next node.
+            _ => HealthCheckResult.Unhealthy("The node is waiting to form or to join its cluster. The log has the details."),
         });
-
-    private static string? FaultOf(KvNode node) =>
-        node.Stopped.IsCompleted ? node.Stopped.Result : node.WhyNotServing ?? node.Readiness.DescribeFault();
 
     private static ILoggerFactory? LoggerFactoryOf(ActorSystem system) =>
         DependencyResolver.For(system).Resolver.GetService<ILoggerFactory>();

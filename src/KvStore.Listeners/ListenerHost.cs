@@ -9,6 +9,7 @@ using KvStore.Listeners.Keys;
 using KvStore.Listeners.Palettes;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Resp.Accounts;
+using KvStore.Listeners.Resp.Failover;
 using KvStore.Listeners.Resp.Slots;
 using KvStore.Listeners.Runtime;
 using KvStore.Listeners.Security;
@@ -75,6 +76,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
             throw;
         }
         Announce(new Queue<string>(app.Urls));
+        if (listeners.OpensResp) _ = app.Services.GetRequiredService<ClientFailover>().Run(app.Lifetime.ApplicationStopping);
         if (listeners.Console is not null) ConsoleListener.Open(ActorSystem, node, Address);
         var certificates = app.Services.GetService<ListenerTls>();
         ActorSystem.ActorOf(SecurityWatchActor.Props(listeners, () => certificates?.Settings), "kv-security");
@@ -108,9 +110,14 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         builder.Services.AddSingleton(new RespConnections(listeners.Resp.MaxConnections) { FirstBucket = listeners.Resp.Bucket });
         builder.Services.AddSingleton(
             services => KeySpaces.For(node, services.GetRequiredService<ListenerMetrics>(), Loop, ListenerRuntime.Machine));
+        builder.Services.AddSingleton(
+            services => new ClientFailover(node, services.GetRequiredService<RespConnections>(), listeners.Resp.SentinelName));
         builder.Services.AddSingleton(services => new RespListener(
             services.GetRequiredService<KeySpaces>(), services.GetRequiredService<RespConnections>(),
-            new RespAccounts(node.Accounts, new AccountChanges(node.RingOwner), listeners.Resp.Password), () => Facts(node)));
+            new RespAccounts(node.Accounts, new AccountChanges(node.RingOwner), listeners.Resp.Password), () => Facts(node))
+        {
+            Failover = services.GetRequiredService<ClientFailover>(),
+        });
         builder.Services.AddSingleton(new SlotDirectory(
             node.Settings.Id, listeners.Resp.Bucket, () => node.Ring,
             other => node.IsReachable(other) ? node.DescriptionOf(other)?.RedisCluster : null,

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using KvStore.Cli.Nodes;
+using KvStore.Core.Health;
 using KvStore.Core.Placement;
 
 namespace KvStore.Cli.LocalCluster;
@@ -79,6 +80,8 @@ internal static partial class NodeProcess
                 throw new CliException(ExitCode.Failed,
                     $"node {node.Index} stopped before it was ready. Its log:\n{LogTail(directory, node)}");
             if (await WhyNotReady(http, address, cancelled) is not { } reason) return;
+            // Such a node serves, and its wait may take hours or depend on nodes that stay down.
+            if (reason is StartupCheck.Alone or StartupCheck.Joining or StartupCheck.CatchingUp) return;
             // A new reason shows progress: a cluster of an early release must finish its ring change before it is ready.
             if (reasons.Add(reason)) waited.Restart();
             await Task.Delay(50, cancelled);

@@ -7,6 +7,7 @@ using KvStore.Listeners.Runtime;
 using KvStore.Listeners.Settings;
 using KvStore.Node;
 using KvStore.Node.Accounts;
+using KvStore.Node.Health;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Tables.Errors;
@@ -25,6 +26,7 @@ namespace KvStore.Listeners.DynamoDb;
 internal sealed class DynamoDbListener : IRequestGuard
 {
     private readonly SameOriginMiddleware _origin;
+    private readonly NodeReadiness _readiness;
     private readonly LoginPort _port;
     private readonly DynamoDbApi _api;
     private readonly AdmissionGate _admission;
@@ -32,6 +34,7 @@ internal sealed class DynamoDbListener : IRequestGuard
 
     private DynamoDbListener(KvNode node, DynamoDbListenerSettings settings, DynamoDbMetrics metrics)
     {
+        _readiness = node.Readiness;
         _origin = new SameOriginMiddleware(
             IPAddress.IsLoopback(settings.Endpoint.Address), settings.Public.Host, DynamoDbListenerSettings.Section);
         _port = new LoginPort("dynamodb", password: "", settings.AdmitsAnonymous);
@@ -59,7 +62,12 @@ internal sealed class DynamoDbListener : IRequestGuard
 
     /// <summary>The application's first middleware.</summary>
     public static RequestDelegate Intercept(RequestDelegate next) => context =>
-        context.Features.Get<DynamoDbListener>() is { } listener ? listener._api.Serve(context) : next(context);
+        context.Features.Get<DynamoDbListener>() is { } listener ? listener.Serve(context) : next(context);
+
+    /// <summary>A GET is the port's health check.</summary>
+    private Task Serve(HttpContext context) => HttpMethods.IsGet(context.Request.Method) && _readiness.WhyNotReady() is { } why
+        ? Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable).ExecuteAsync(context)
+        : _api.Serve(context);
 
     public Caller Admit(HttpRequest request) => _origin.WhyRefused(request, isHealthCheck: false) is { } reason
         ? throw ProtocolErrors.Forbidden(reason)

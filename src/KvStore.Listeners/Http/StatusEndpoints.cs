@@ -20,9 +20,10 @@ internal static class StatusEndpoints
     public static void Map(IEndpointRouteBuilder routes, KvNode node, Address address)
     {
         routes.MapRead("/health/live", () => "ok").Needs(RouteRule.Open);
-        routes.MapRead("/health/ready", () => Ready(node, address)).Needs(RouteRule.Open);
+        routes.MapRead("/health/ready", () => Ready(node)).Needs(RouteRule.Open);
+        routes.MapRead("/health/safe", () => Health(node, node.Readiness.WhyNotSafe())).Needs(RouteRule.Open);
         // The default path of load balancers' health checks. HAProxy uses OPTIONS.
-        routes.MapMethods("/", [HttpMethods.Get, HttpMethods.Head, HttpMethods.Options], () => Ready(node, address))
+        routes.MapMethods("/", [HttpMethods.Get, HttpMethods.Head, HttpMethods.Options], () => Ready(node))
             .Needs(RouteRule.Open);
         HealingEndpoints.Map(routes, node);
         KeyEndpoints.Map(routes, node);
@@ -31,12 +32,10 @@ internal static class StatusEndpoints
         routes.MapRead("/v1/status", () => Status(node, address)).Needs(RouteRule.Read);
     }
 
-    /// <summary>
-    /// The readiness check. Listeners open once the replicas have started, so the node is ready if other nodes can reach it, its
-    /// cluster version is high enough, and it has no fault that the other nodes lack.
-    /// </summary>
-    private static IResult Ready(KvNode node, Address address) =>
-        (WhyNotReady(node, address) ?? node.Readiness.DescribeFault()) is { } why
+    private static IResult Ready(KvNode node) => Health(node, node.Readiness.WhyNotReady());
+
+    private static IResult Health(KvNode node, string? why) =>
+        why is not null
             ? Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable)
             : Results.Text(node.Settings.Storage.MemoryWarning is { } warning ? $"ok\n{warning}" : "ok");
 
@@ -51,7 +50,7 @@ internal static class StatusEndpoints
         runtime = Release.ActorRuntime,
         version = Release.Version,
         // Every release of kv shows a node that is not ready as "waiting" or "unheard", so a fault has its own field.
-        ready = WhyNotReady(node, address) is null,
+        ready = node.Readiness.WhyUnavailable() is null,
         fault = node.Readiness.DescribeFault(),
         ring_epoch = node.Ring.Epoch.ToString(),
         level = node.Ring.Level,
@@ -95,15 +94,6 @@ internal static class StatusEndpoints
             slow_because = node.ReportedSlowReasonOf(member.Id)?.Describe(),
         }),
     });
-
-    private static string? WhyNotReady(KvNode node, Address address) =>
-        node.FormerAddress is { } former
-        ? $"This node is at {address.Host}:{address.Port}, but the other nodes expect it at {former}. "
-            + "It has proposed the new address. A majority of the nodes must agree. "
-            + "If the old address is right, change akka.remote.dot-netty.tcp back and restart the node."
-        : node.IsUnheard
-            ? "The other nodes are running, but none receives messages from this one. It is reconnecting. No action is needed."
-        : node.WhyNotServing;
 
     /// <summary>Returns the default bucket's quorum.</summary>
     private static Quorum QuorumOf(Ring ring) => ring.Buckets.Find(BucketName.Default)!.Quorum;

@@ -3,6 +3,7 @@ using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Accounts;
 using KvStore.Listeners.Resp.Blocking;
 using KvStore.Listeners.Resp.Commands;
+using KvStore.Listeners.Resp.Failover;
 using KvStore.Listeners.Resp.Info;
 using KvStore.Listeners.Resp.PubSub;
 using KvStore.Listeners.Resp.Scripts;
@@ -30,6 +31,7 @@ internal sealed class RespListener
         (Spaces, Connections, Accounts) = (spaces, connections, accounts);
         var keys = new KeyAccess(spaces);
         var scripting = new ScriptingCommands(keys);
+        var failover = new FailoverCommands(this);
         Tracking = new TrackingTable(spaces.Gateway, connections);
         RespCommandInfo[] onKeys =
         [
@@ -40,19 +42,22 @@ internal sealed class RespListener
         [
             .. onKeys.Select(new TrackedCommands(Tracking, keys).Extend),
             .. ConnectionCommands.All(this), .. TopologyCommands.All(), .. MonitoringCommands.All(this),
-            .. new SyncCommands(spaces).All(),
+            .. new SyncCommands(spaces).All(), failover.Define(),
             ClientCommand.Define(this), CommandCommand.Define(this), ConfigCommand.Define(this), new AclCommand(this).Define(),
             .. new PubSubCommands(this).All(), .. WaitCommands.All(spaces),
             new InfoCommand(this, scripting, facts).Define(), .. RefusedCommands.All(),
         ];
         var guard = new CommandGuard(accounts);
-        Commands = new RespCommandTable(all.Select(guard.Extend), guard)
+        Commands = new RespCommandTable(all.Select(failover.Extend).Select(guard.Extend), guard)
         {
             ColocatesAllKeys = bucket => spaces.Ring.Buckets.Find(bucket)?.Placement == KeyPlacement.Together,
         };
     }
 
     public RespCommandTable Commands { get; init; }
+
+    /// <summary>Null for a listener without a node.</summary>
+    public ClientFailover? Failover { get; init; }
 
     public KeySpaces Spaces { get; }
 
@@ -74,7 +79,8 @@ internal sealed class RespListener
         KeyValuePair.Create(RespReply.OfText("modules"), RespReply.Empty),
     ]);
 
-    internal static string ModeOf(RespSession session) => session.Slots is null ? "standalone" : "cluster";
+    internal static string ModeOf(RespSession session) =>
+        session.Slots is not null ? "cluster" : session.Purpose == ConnectionPurpose.Discovery ? "sentinel" : "standalone";
 
     private static KeyValuePair<RespReply, RespReply> Entry(string name, string value) =>
         KeyValuePair.Create(RespReply.OfText(name), RespReply.OfText(value));

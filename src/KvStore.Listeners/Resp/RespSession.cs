@@ -4,6 +4,7 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Listeners.Resp.Accounts;
+using KvStore.Listeners.Resp.Failover;
 using KvStore.Listeners.Resp.PubSub;
 using KvStore.Listeners.Resp.Pushes;
 using KvStore.Listeners.Resp.Slots;
@@ -45,6 +46,8 @@ internal sealed class RespSession(
 
     /// <summary>Null unless the connection is to the cluster port.</summary>
     internal SlotClient? Slots { get; set; }
+
+    public ConnectionPurpose Purpose { get; set; }
 
     public RespVersion Version { get; set; } = RespVersion.Resp2;
 
@@ -184,6 +187,7 @@ internal sealed class RespSession(
         ReplyMode = ReplyMode.On;
         Transaction = null;
         Name = "";
+        Purpose = ConnectionPurpose.Unknown;
         if (Slots is not null) Slots = new SlotClient(Slots.Directory);
         Bucket = firstBucket ?? BucketName.Default;
         Database = 0;

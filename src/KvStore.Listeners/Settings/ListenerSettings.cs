@@ -43,6 +43,7 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
         {
             Public = Public(reader, respListener),
             Bucket = Bucket(reader, $"{respListener}.bucket"),
+            SentinelName = SentinelName(reader, $"{respListener}.sentinel-name"),
         };
         resp = WithClusterPort(reader, resp);
         var http = new HttpListenerSettings(Endpoint(reader, httpApi), reader.Text($"{httpApi}.password"))
@@ -167,6 +168,14 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
         return BucketName.Default;
     }
 
+    private static string SentinelName(SettingsReader reader, string path)
+    {
+        var name = reader.Text(path);
+        if (name.Length > 64 || name.Any(letter => letter is <= ' ' or > '~'))
+            reader.Mistake(path, $"'{name}' is not a name of at most 64 ASCII characters without spaces");
+        return name;
+    }
+
     private static PublicAddress Public(SettingsReader reader, string section)
     {
         var text = reader.Text($"{section}.public-address");
@@ -197,6 +206,9 @@ internal sealed record RespListenerSettings(IPEndPoint Endpoint, int MaxConnecti
 
     /// <summary>The initial bucket of each connection.</summary>
     public BucketName Bucket { get; init; } = BucketName.Default;
+
+    /// <summary>The master's name for Sentinel clients; empty if discovery is off.</summary>
+    public string SentinelName { get; init; } = "";
 
     /// <summary>The Redis port's external address.</summary>
     public PublicAddress Public { get; init; } = PublicAddress.None;

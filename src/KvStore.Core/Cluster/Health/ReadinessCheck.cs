@@ -7,11 +7,12 @@ namespace KvStore.Core.Health;
 /// Decides whether a load balancer should send a node's clients to the other nodes. Owned by one node; not thread-safe.
 /// <para>Invariants: (1) a node reports a fault only if the other nodes may have a quorum without it; (2) a node does not wait
 /// for peers that have not started yet; (3) a node that is checked regularly reports <see cref="ReadinessFault.CutOff"/> for at
-/// most <see cref="MaxCutOff"/>.</para>
+/// most <see cref="MaxCutOff"/>, unless it waits for its peers.</para>
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="slowAfter">The delay at which a node is slow. A disk operation hangs if it takes four times as long.</param>
-internal sealed class ReadinessCheck(NodeId self, TimeSpan slowAfter)
+/// <param name="waitsForPeers">See <see cref="StartupCheck.WaitsForPeers"/>.</param>
+internal sealed class ReadinessCheck(NodeId self, TimeSpan slowAfter, bool waitsForPeers = false)
 {
     /// <summary>
     /// A node cannot tell whether it is cut off or its peers have stopped. In the second case, an orchestrator may be waiting
@@ -29,15 +30,27 @@ internal sealed class ReadinessCheck(NodeId self, TimeSpan slowAfter)
     {
         var peers = ring.Members.Where(member => member.Id != self).ToLookup(member => conditionOf(member.Id));
         var healthy = peers[NodeCondition.Healthy].Count();
-        var usual = ring.InForce(ring.Buckets.Find(BucketName.Default)!.Quorum);
-        var needed = Math.Max(usual.R, usual.W);
+        var needed = UsualQuorum(ring);
         if (1 + healthy + peers[NodeCondition.Slow].Count() < SmallestQuorum(ring) && peers[NodeCondition.Lost].Count() >= needed)
-            return CutOffFor(now) < MaxCutOff ? ReadinessFault.CutOff : ReadinessFault.None;
+            return waitsForPeers || CutOffFor(now) < MaxCutOff ? ReadinessFault.CutOff : ReadinessFault.None;
         _seenCutOff = null;
         // A node with a full disk still serves reads and deletes. Being slow means being much worse than the others.
         return own.Delay >= 4 * slowAfter && !own.IsFull && conditionOf(self) == NodeCondition.Slow && healthy >= needed
             ? ReadinessFault.DiskHangs
             : ReadinessFault.None;
+    }
+
+    /// <summary>Whether a node lacks the default bucket's quorums, while the members beyond its reach may have them.</summary>
+    public static bool IsIsolated(Ring ring, Func<NodeId, bool> isReachable)
+    {
+        var (reachable, needed) = (ring.Members.Count(member => isReachable(member.Id)), UsualQuorum(ring));
+        return reachable < needed && ring.Voters().Count() - reachable >= needed;
+    }
+
+    private static int UsualQuorum(Ring ring)
+    {
+        var usual = ring.InForce(ring.Buckets.Find(BucketName.Default)!.Quorum);
+        return Math.Max(usual.R, usual.W);
     }
 
     private static int SmallestQuorum(Ring ring) =>

@@ -10,7 +10,7 @@ internal static class ConnectionCommands
 {
     public static IEnumerable<RespCommandInfo> All(RespListener listener) =>
     [
-        Connection.Sync("PING", -1, Fast, "Returns PONG, or its argument.", Ping)
+        Connection.Sync("PING", -1, Fast, "Returns PONG, or its argument. Fails while the node is not ready.", Ping)
             with { Tips = $"{CommandTips.AllShards} {CommandTips.AllSucceeded}" },
         Connection.Sync("ECHO", 2, Fast, "Returns its argument.", request => new RespReply.Bulk(request.Arguments[0])),
         Connection.Async("HELLO", -1, ChangesSession | BeforeAuthentication,

@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Listeners.Resp.Slots;
 
-/// <summary>A node as presented to Redis Cluster clients. As in Redis, an IPv6 address has no brackets.</summary>
+/// <summary>A node as presented to Redis Cluster and Sentinel clients. As in Redis, an IPv6 address has no brackets.</summary>
 internal sealed record SlotNode(NodeId Id, string Host, int Port)
 {
     /// <summary>Whether this node considers it slow.</summary>

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Announcements;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
@@ -72,6 +73,8 @@ internal sealed class ClientWatches(ClusterContext node, Subscriptions subscript
         !VersionGate.IsOpen(node.Ring.Value!) ? AnnouncementProtocol.Watch.NotYet
         : node.Ring.Value!.Buckets.Find(request.Interest.Bucket) is null || request.Interest.Kind == InterestKind.Expiries
             ? BadRequestCodec.NoBucket(request.Interest.Bucket)
+        : ReadinessCheck.IsIsolated(node.Ring.Value!, node.IsReachable)
+            ? BadRequestCodec.Temporary("This node reaches too few nodes to learn of changes. Nothing was done. Use another.")
         : _watches.Count >= MaxWatches && !_watches.ContainsKey(request.Id)
             ? $"A node serves at most {MaxWatches} watches. Nothing was done. Watch a prefix instead of many keys."
         : null;
