@@ -29,6 +29,7 @@ internal static class TestPorts
         nameof(LocksAndCountersSpec), nameof(BackupSpec), nameof(RestoreSpec), nameof(ExportAndImportSpec),
         nameof(RollingUpgradeSpec), nameof(TypeProgramsSpec), nameof(SecuredBackupSpec), nameof(InterruptedJoinSpec),
         nameof(MemoryBudgetSpec), nameof(StrongTransactionsSpec), nameof(StrongMigrationSpec), nameof(BankSpec),
+        nameof(SentinelClientsSpec), nameof(HealthChecksSpec),
         nameof(TableExportSpec), nameof(TableTransactionsSpec), nameof(LogKeepingSpec), nameof(DisastersSpec),
         nameof(JobQueuesSpec), nameof(RotationSpec), nameof(DynamoDbProgramsSpec), nameof(DynamoDbPortsSpec),
     ];

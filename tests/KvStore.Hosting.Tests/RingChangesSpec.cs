@@ -20,7 +20,7 @@ public sealed class RingChangesSpec
         await late.UntilHealth("kvstore-client", HealthStatus.Healthy);
         await late.Client.Bucket<string>().SetAsync("fruit", "apple");
         Assert.Equal(before, await Counter.AskAll(late, Counter.Read));
-        Assert.Equal(HealthStatus.Degraded, (await late.Health("kvstore-node")).Status);
+        Assert.Equal(HealthStatus.Unhealthy, (await late.Health("kvstore-node")).Status);
         Assert.Equal(3, (await group[0].Node()).Ring.Members.Length);
 
         await late.Stop();

@@ -11,7 +11,7 @@ public sealed class ReadinessCheckSpec
 {
     private static readonly StorageHealth Hung = new(TimeSpan.FromSeconds(1), TimeSpan.Zero, IsFull: false);
 
-    private readonly ReadinessCheck _check = new(Node(0), TimeSpan.FromMilliseconds(250));
+    private ReadinessCheck _check = new(Node(0), TimeSpan.FromMilliseconds(250));
 
     [Theory]
     [InlineData("shh", true)]
@@ -57,6 +57,13 @@ public sealed class ReadinessCheckSpec
         Assert.Equal(ReadinessFault.None, Check("hhl", minute: 20));
         Assert.Equal(ReadinessFault.CutOff, Check("hll", minute: 21));
         Assert.Equal(ReadinessFault.CutOff, Check("hll", minute: 60));
+    }
+
+    [Fact]
+    public void A_node_that_waits_for_its_peers_stays_cut_off()
+    {
+        _check = new ReadinessCheck(Node(0), TimeSpan.FromMilliseconds(250), waitsForPeers: true);
+        for (var minute = 0; minute < 20; minute++) Assert.Equal(ReadinessFault.CutOff, Check("hll", minute: minute));
     }
 
     private static NodeId Node(int index) => new(0, (ulong)index + 1);

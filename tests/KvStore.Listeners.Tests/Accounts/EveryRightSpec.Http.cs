@@ -12,7 +12,8 @@ public sealed partial class EveryRightSpec
     /// <summary>The bucket and the account that the administrative requests would change.</summary>
     private const string HttpTarget = "http-target";
 
-    private static readonly string[] OpenRoutes = ["GET /", "OPTIONS /", "GET /health/live", "GET /health/ready"];
+    private static readonly string[] OpenRoutes =
+        ["GET /", "OPTIONS /", "GET /health/live", "GET /health/ready", "GET /health/safe"];
 
     private static readonly string[] RoutesOfEveryAccount =
     [

@@ -32,6 +32,7 @@ internal static class RedisSamples
     [
         .. Of(Need.Account,
             "PING", "ECHO a", "TIME", "ROLE", "INFO server", "COMMAND COUNT", "LATENCY LATEST", "CLUSTER SLOTS", "READONLY",
+            "SENTINEL MASTERS",
             "READWRITE", "ASKING", "REPLCONF capa eof", "MULTI", "EXEC", "DISCARD", "UNWATCH", "UNSUBSCRIBE", "PUNSUBSCRIBE",
             "SUNSUBSCRIBE", "PUBSUB NUMPAT", "MOVE a 1", "SWAPDB 0 1", "PSYNC ? -1", "SELECT 2", "HELLO 3", "QUIT", "RESET",
             "AUTH reader password~of~reader", "ACL WHOAMI", "ACL GENPASS", "ACL CAT", "ACL HELP", "CLIENT ID", "CLIENT INFO",

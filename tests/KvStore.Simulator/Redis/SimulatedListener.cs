@@ -3,6 +3,7 @@ using KvStore.Listeners;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Resp.Accounts;
+using KvStore.Listeners.Resp.Failover;
 using KvStore.Listeners.Resp.Slots;
 using KvStore.Listeners.Runtime;
 using KvStore.Listeners.Security;
@@ -27,6 +28,7 @@ internal sealed class SimulatedListener : PipeScheduler, IWorkQueue
     private readonly SimulatedProcess _process;
     private readonly KvNode _node;
     private readonly List<SimulatedSocket> _sockets = [];
+    private ClientFailover? _failover;
 
     public SimulatedListener(World world, SimulatedProcess process, KvNode node)
     {
@@ -46,8 +48,19 @@ internal sealed class SimulatedListener : PipeScheduler, IWorkQueue
     private RespConnectionHandler Handler => field ??= new RespConnectionHandler(
         new RespListener(
             Spaces, Connections,
-            new RespAccounts(_node.Accounts, new AccountChanges(_node.RingOwner), password: "", Spaces.Gateway.Time), () => []),
+            new RespAccounts(_node.Accounts, new AccountChanges(_node.RingOwner), password: "", Spaces.Gateway.Time), () => [])
+        {
+            Failover = _failover,
+        },
         RespLimits.Of(Spaces.Gateway), Metrics);
+
+    /// <summary>Announces the Redis port, and starts to lead clients to healthy nodes. Call it before any connection.</summary>
+    public void StartFailover(string address)
+    {
+        _node.Announce(address, http: "");
+        var failover = _failover = new ClientFailover(_node, Connections, "mymaster");
+        Soon(() => _ = failover.Run(CancellationToken.None));
+    }
 
     /// <summary>Opens a connection; with a directory of slots, to the cluster port.</summary>
     public RedisConnection Connect(SlotDirectory? slots = null)

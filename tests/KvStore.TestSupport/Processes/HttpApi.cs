@@ -9,12 +9,13 @@ internal sealed class HttpApi(int port)
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Waiting.HangGuard };
 
     /// <summary>Returns the text at a path outside /v1, or null if the node does not listen or reports an error.</summary>
-    public async Task<string?> TryGetText(string path)
+    public async Task<string?> TryGetText(string path, string? toleratedError = null)
     {
         try
         {
             using var answer = await Http.GetAsync(new Uri($"http://127.0.0.1:{port}/{path}"));
-            return answer.IsSuccessStatusCode ? await answer.Content.ReadAsStringAsync() : null;
+            var text = await answer.Content.ReadAsStringAsync();
+            return answer.IsSuccessStatusCode || text == toleratedError ? text : null;
         }
         catch (HttpRequestException)
         {

@@ -1,4 +1,5 @@
 using System.Net;
+using KvStore.Core.Health;
 
 namespace KvStore.TestSupport.Processes;
 
@@ -82,8 +83,9 @@ internal sealed class RealNode(string folder, NodePorts ports, string configurat
         });
     }
 
-    /// <summary>Waits until the node serves; fails if it exits first.</summary>
-    public Task UntilReady() => UntilHealth("ready");
+    /// <summary>Waits until the node is ready, or serves as a joiner, so that a test can act during the ring change.</summary>
+    public Task UntilReady() => Process.Until(
+        async () => await Api.TryGetText("health/ready", StartupCheck.Joining) is not null, $"the node in {folder} is ready");
 
     /// <summary>Waits until the given health check passes.</summary>
     public Task UntilHealth(string check) =>
