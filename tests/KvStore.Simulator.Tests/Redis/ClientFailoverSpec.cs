@@ -1,4 +1,5 @@
 using KvStore.Core.Health;
+using KvStore.Simulator.Applications;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
@@ -107,6 +108,30 @@ public sealed class ClientFailoverSpec
             await client.Expect(AskMaster, "*[$again $6380]");
         },
         settings: "kv-store.cluster.membership = automatic");
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void A_watch_leaves_a_node_that_is_cut_off() => Run(async (world, cluster) =>
+    {
+        var client = new Application(world, cluster.Nodes, world.AddMachine("application")).Client;
+        await using var watch = client.Bucket<string>().WatchPrefixAsync("k").GetAsyncEnumerator();
+        await watch.MoveNextAsync();
+        for (var node = 0; node < 3; node++)
+        {
+            var seen = Until($"Changed k{node}");
+            cluster.Nodes.Split([node]);
+            await world.Delay(12 * Second);
+            await (await cluster.Connect((node + 1) % 3)).Expect($"SET k{node} v", "+OK");
+            await seen;
+            cluster.Nodes.HealAll();
+            await cluster.Nodes.Connected();
+        }
+
+        async Task Until(string change)
+        {
+            while ($"{watch.Current}" != change) await watch.MoveNextAsync();
+        }
+    });
 
     [Theory]
     [Trait("Run", "Release")]
