@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using KvStore.Storage.CommitLog;
+using KvStore.Storage.Commits;
 using KvStore.Storage.Format;
 
 namespace KvStore.Storage;
@@ -11,6 +13,7 @@ public sealed class WriteBatch
 {
     private byte[] _buffer = [];
     private int _length;
+    private List<DeferredInsertion>? _deferred;
 
     /// <summary>Operations so far.</summary>
     public int Count { get; private set; }
@@ -27,6 +30,8 @@ public sealed class WriteBatch
     internal bool OnlyDeletes { get; private set; } = true;
 
     internal ReadOnlySpan<byte> Operations => _buffer.AsSpan(0, _length);
+
+    internal ReadOnlySpan<DeferredInsertion> Deferred => CollectionsMarshal.AsSpan(_deferred);
 
     public WriteBatch Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
@@ -53,6 +58,19 @@ public sealed class WriteBatch
         Count = 0;
         LongestKey = LongestValue = 0;
         OnlyDeletes = true;
+        _deferred?.Clear();
+    }
+
+    /// <summary>Removes the operations that were added since it had this size. REQUIRES: none of them is deferred.</summary>
+    internal void Truncate(int count, int bytes) => (Count, _length) = (count, bytes);
+
+    /// <summary>Like <see cref="Append"/>, but leaves the insertion to the caller. The batch may be logged only once.</summary>
+    internal DeferredInsertion AppendDeferred(WriteBatch other)
+    {
+        var part = new DeferredInsertion(other, Count, _length);
+        Append(other);
+        (_deferred ??= []).Add(part);
+        return part;
     }
 
     /// <summary>Adds all operations of another batch.</summary>

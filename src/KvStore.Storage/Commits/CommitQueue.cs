@@ -10,7 +10,8 @@ namespace KvStore.Storage.Commits;
 /// for all of them.
 /// <para>Thread-safe; its state is guarded by the store's main lock (the gate).</para>
 /// <para>Invariants:
-/// 1. Sequence numbers, log records and memtable entries are produced in the same order, under the store's gate.
+/// 1. Sequence numbers and log records are produced in the same order, under the store's gate, which also assigns the memtable.
+///    A batch is not visible while it or an earlier one has an open <see cref="DeferredInsertion"/>.
 /// 2. A write is visible to reads (<see cref="Visible"/>) only when it and all earlier writes are as durable as their writers
 ///    requested. A read therefore never returns data that a power failure could lose, unless its writer accepted that.
 /// 3. After one failed append or sync, no further write is acknowledged (<see cref="StoreHealth"/>).</para>
@@ -20,9 +21,13 @@ internal sealed class CommitQueue(
 {
     private readonly Completions _completions = new(context);
     private readonly WaitingWriters _writers = new(context);
+    private readonly OpenInsertions _insertions = new(context.Health);
     private SequenceNumber _last = last;
     private SequenceNumber _durable = last;
     private SequenceNumber _mustSync = last;
+
+    /// <summary>The writes up to this number are as durable as requested.</summary>
+    private ulong _safe = last.Value;
     private ulong _visible = last.Value;
     private Action? _job;
     private bool _jobQueued;
@@ -105,22 +110,30 @@ internal sealed class CommitQueue(
         return result;
     }
 
-    /// <summary>Syncs the log if any of it is not durable yet. The caller must not hold the gate recursively.</summary>
+    /// <summary>
+    /// Syncs the log if any of it is not durable yet, and completes its memtables, also in a store that is closing. The caller
+    /// must not hold the gate recursively.
+    /// </summary>
     internal void Sync(bool olderOnly = false)
     {
+        SequenceNumber last;
         lock (context.Gate)
         {
             while (Syncing)
                 context.Scheduler.Wait(context.Gate, Timeout.InfiniteTimeSpan);
+            last = _last;
             if (context.Health.Failure is null && !context.Closing
                 && (olderOnly ? log.OlderNeedSync : _durable < _last || log.OlderNeedSync))
                 RunRound(olderOnly);
         }
+
+        FinishInsertions(last);
     }
 
     /// <summary>Closes the log cleanly and makes all of it durable. No write may be in progress or follow.</summary>
     internal void Close()
     {
+        FinishInsertions(SequenceNumber.Max);
         lock (context.Gate)
         {
             while (Syncing)
@@ -175,7 +188,7 @@ internal sealed class CommitQueue(
         try
         {
             log.Current.AppendBatch(sequence, batch.Count, batch.Operations);
-            views.Active.AddBatch(sequence, batch.Operations);
+            _insertions.Add(batch, sequence, views.Active);
         }
         catch (Exception e)
         {
@@ -208,7 +221,37 @@ internal sealed class CommitQueue(
         else if (!_syncsLater && context.Options.Durability == Durability.Interval)
             SyncLater();
         if (_mustSync <= _durable)
-            Volatile.Write(ref _visible, sequence.Value);
+            Publish(sequence.Value);
+    }
+
+    /// <summary>Shows reads the writes that are both safe and inserted. REQUIRES: the gate is held.</summary>
+    private void Publish(ulong safe)
+    {
+        _safe = Math.Max(_safe, safe);
+        Volatile.Write(ref _visible, Math.Min(_safe, _insertions.CompleteThrough));
+    }
+
+    /// <summary>Returns when the batches up to a number are inserted, or the store has failed. Called outside the gate.</summary>
+    private void FinishInsertions(SequenceNumber last)
+    {
+        if (Visible >= last)
+            return;
+        DeferredInsertion[] parts;
+        lock (context.Gate)
+            parts = _insertions.UpTo(last);
+        // Authors begin with their oldest parts.
+        for (int i = parts.Length - 1; i >= 0; i--)
+            parts[i].TryRun();
+        foreach (DeferredInsertion part in parts)
+            part.Finish();
+        lock (context.Gate)
+        {
+            _insertions.RemoveEnded();
+            if (context.Health.Failure is not null)
+                return;
+            Publish(_safe);
+            _completions.Reached(_visible);
+        }
     }
 
     /// <summary>
@@ -228,6 +271,8 @@ internal sealed class CommitQueue(
     /// <summary>Waits until a write is visible, running a sync if none is in progress. Called outside the gate.</summary>
     private void AwaitVisible(SequenceNumber sequence)
     {
+        if (_insertions.CompleteThrough < sequence.Value)
+            FinishInsertions(sequence);
         while (Volatile.Read(ref _visible) < sequence.Value)
         {
             lock (context.Gate)
@@ -308,9 +353,7 @@ internal sealed class CommitQueue(
     {
         log.Synced(segments);
         _durable = upTo > _durable ? upTo : _durable;
-        SequenceNumber visible = _mustSync <= _durable ? _last : _durable;
-        if (visible.Value > _visible)
-            Volatile.Write(ref _visible, visible.Value);
+        Publish((_mustSync <= _durable ? _last : _durable).Value);
         _completions.Reached(_visible);
     }
 
@@ -325,18 +368,22 @@ internal sealed class CommitQueue(
 
     private void CommitJob()
     {
-        bool sync;
+        bool waits, sync;
+        SequenceNumber last;
         lock (context.Gate)
         {
             _jobQueued = false;
             _completions.Reached(_visible);
-            sync = _completions.AnyWaiting;
+            (waits, sync, last) = (_completions.AnyWaiting, _mustSync > _durable, _last);
         }
 
         _completions.CallDue();
-        if (!sync)
+        if (!waits)
             return;
-        Sync();
+        if (sync)
+            Sync();
+        else
+            FinishInsertions(last);
         NotifyWaitersIfFailed(); // If the store failed outside a sync, nothing else notifies these waiters.
         _completions.CallDue();
     }

@@ -7,8 +7,9 @@ using KvStore.Storage.Tables;
 namespace KvStore.Storage.Memory;
 
 /// <summary>
-/// The newest entries, sorted in memory; each is also in the commit log. One writer at a time, under the store's gate; readers
-/// take no lock. Reference-counted: the memory returns to the pool on the last release.
+/// The newest entries, sorted in memory; each is also in the commit log. Writers hold the store's gate, except in
+/// <see cref="AddReserved"/>; readers take no lock. Reference-counted: the memory returns to the pool on the last release.
+/// <para>While any operations are reserved, writers search in parallel, and take turns to allocate and to link a group.</para>
 /// </summary>
 internal sealed unsafe class MemTable
 {
@@ -21,11 +22,12 @@ internal sealed unsafe class MemTable
     private readonly Arena _arena;
     private readonly PointIndex _index;
     private readonly SkipList _entries;
-    private readonly Lock _rangeLock = new();
+    private readonly Lock _rangeLock = new(), _allocating = new(), _linking = new();
     private readonly List<RangeTombstone> _ranges = [];
     private volatile RangeTombstoneSet? _rangeSet;
     private int _rangeCount;
     private int _holders = 1;
+    private long _reservedOperationBytes;
 
     /// <param name="pool">The pool that supplies its memory.</param>
     /// <param name="log">The first segment that holds its entries.</param>
@@ -43,8 +45,17 @@ internal sealed unsafe class MemTable
     /// <summary>Entries and range tombstones.</summary>
     internal long Count { get; private set; }
 
-    /// <summary>The arena bytes in use. Only the writer may read it.</summary>
-    internal long UsedBytes => _arena.UsedBytes;
+    /// <summary>The arena bytes in use, and those of reserved operations. REQUIRES: the gate is held.</summary>
+    internal long UsedBytes
+    {
+        get
+        {
+            if (!IsShared)
+                return _arena.UsedBytes;
+            lock (_allocating)
+                return _arena.UsedBytes + _reservedOperationBytes;
+        }
+    }
 
     internal long ReservedBytes => _arena.ReservedBytes + _index.Bytes;
 
@@ -52,10 +63,14 @@ internal sealed unsafe class MemTable
 
     internal SequenceNumber LastSequence { get; private set; }
 
+    private bool IsShared => _reservedOperationBytes > 0;
+
     internal void Add(SequenceNumber sequence, ValueKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (kind == ValueKind.RangeDelete)
             AddRange(key, value, sequence);
+        else if (IsShared)
+            AddSharedPoint(key, InternalKey.Pack(sequence, kind), value);
         else
             AddPoint(key, InternalKey.Pack(sequence, kind), value);
         Count++;
@@ -63,37 +78,25 @@ internal sealed unsafe class MemTable
     }
 
     /// <summary>Adds the encoded operations of a batch, under consecutive sequence numbers.</summary>
-    [SkipLocalsInit]
     internal void AddBatch(SequenceNumber sequence, ReadOnlySpan<byte> operations)
     {
-        SkipList.Insertion* group = stackalloc SkipList.Insertion[GroupSize];
-        ulong* hashes = stackalloc ulong[GroupSize];
-        while (!operations.IsEmpty)
-        {
-            int count = 0;
-            for (; count < GroupSize && !operations.IsEmpty; sequence += 1)
-            {
-                if (!Operations.TryRead(ref operations, out ValueKind kind, out var key, out var value))
-                    throw new InvalidOperationException("A batch ends within an operation.");
-                Count++;
-                LastSequence = sequence;
-                if (kind == ValueKind.RangeDelete)
-                {
-                    AddRange(key, value, sequence);
-                    continue;
-                }
-
-                _index.Prefetch(hashes[count] = KeyHash.Of(key));
-                group[count++] = _entries.Prepare(key, InternalKey.Pack(sequence, kind), value);
-            }
-
-            for (int i = 0; i < count; i++)
-                _index.Find(hashes[i], SkipList.Node.Key(group[i].Entry), out group[i].Newest);
-            _entries.InsertAll(group, count);
-            for (int i = 0; i < count; i++)
-                _index.Set(hashes[i], group[i].Entry);
-        }
+        if (!operations.IsEmpty)
+            CountUpTo(sequence, Insert(sequence, operations, IsShared));
     }
+
+    /// <summary>Counts operations that <see cref="AddReserved"/> adds later. REQUIRES: the gate is held.</summary>
+    internal void Reserve(SequenceNumber sequence, int count, int bytes)
+    {
+        CountUpTo(sequence, sequence + (ulong)count);
+        _reservedOperationBytes += bytes;
+    }
+
+    /// <summary>Adds reserved operations, in any order and on any thread.</summary>
+    internal void AddReserved(SequenceNumber sequence, ReadOnlySpan<byte> operations) =>
+        Insert(sequence, operations, isShared: true);
+
+    /// <summary>REQUIRES: the gate is held, and <see cref="AddReserved"/> has returned.</summary>
+    internal void EndReservation(int bytes) => _reservedOperationBytes -= bytes;
 
     /// <summary>
     /// Adds all entries of a load. Range tombstones go through <see cref="Add"/>. REQUIRES: there are no readers yet.
@@ -151,6 +154,66 @@ internal sealed unsafe class MemTable
             _arena.FreeAll();
             _index.Free();
         }
+    }
+
+    private void CountUpTo(SequenceNumber first, SequenceNumber next)
+    {
+        Count += (long)(next.Value - first.Value);
+        LastSequence = new SequenceNumber(next.Value - 1);
+    }
+
+    /// <returns>The number after that of the last operation.</returns>
+    [SkipLocalsInit]
+    private SequenceNumber Insert(SequenceNumber sequence, ReadOnlySpan<byte> operations, bool isShared)
+    {
+        SkipList.Insertion* group = stackalloc SkipList.Insertion[GroupSize];
+        ulong* hashes = stackalloc ulong[GroupSize];
+        while (!operations.IsEmpty)
+        {
+            int count;
+            using (isShared ? _allocating.EnterScope() : default)
+                count = Prepare(ref sequence, ref operations, group);
+            for (int i = 0; i < count; i++)
+                _index.Prefetch(hashes[i] = KeyHash.Of(SkipList.Node.Key(group[i].Entry)));
+            for (int i = 0; i < count; i++)
+                _index.Find(hashes[i], SkipList.Node.Key(group[i].Entry), out group[i].Newest);
+            _entries.SearchAll(group, count, isShared);
+            using (isShared ? _linking.EnterScope() : default)
+            {
+                _entries.LinkAll(group, count);
+                for (int i = 0; i < count; i++)
+                {
+                    // A newer version may have been linked first. The index may have evicted it, so only the list can tell.
+                    if (!isShared || SkipList.IsNewest(group[i].Entry))
+                        _index.Set(hashes[i], group[i].Entry);
+                }
+            }
+        }
+
+        return sequence;
+    }
+
+    /// <summary>Creates the nodes of the next group, and returns their number.</summary>
+    private int Prepare(ref SequenceNumber sequence, ref ReadOnlySpan<byte> operations, SkipList.Insertion* group)
+    {
+        int count = 0;
+        for (; count < GroupSize && !operations.IsEmpty; sequence += 1)
+        {
+            if (!Operations.TryRead(ref operations, out ValueKind kind, out var key, out var value))
+                throw new InvalidOperationException("A batch ends within an operation.");
+            if (kind == ValueKind.RangeDelete)
+                AddRange(key, value, sequence);
+            else
+                group[count++] = _entries.Prepare(key, InternalKey.Pack(sequence, kind), value);
+        }
+
+        return count;
+    }
+
+    private void AddSharedPoint(ReadOnlySpan<byte> key, ulong trailer, ReadOnlySpan<byte> value)
+    {
+        using Lock.Scope allocating = _allocating.EnterScope(), linking = _linking.EnterScope();
+        AddPoint(key, trailer, value);
     }
 
     private void AddPoint(ReadOnlySpan<byte> key, ulong trailer, ReadOnlySpan<byte> value)

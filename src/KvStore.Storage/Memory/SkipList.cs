@@ -6,14 +6,17 @@ using KvStore.Storage.Tables;
 namespace KvStore.Storage.Memory;
 
 /// <summary>
-/// The sorted entries of a memtable, in arena memory: a skip list (Pugh 1990) with one writer at a time and any number of
-/// lock-free readers. The memory must outlive every reader, which <see cref="MemTable"/> ensures by reference counting.
+/// The sorted entries of a memtable, in arena memory: a skip list (Pugh 1990) with lock-free readers and searches. One thread
+/// at a time creates nodes, and one links them. The memory must outlive every reader, which <see cref="MemTable"/> ensures by
+/// reference counting.
 /// <para>Invariants:
 /// 1. An entry is never changed or removed. A forward link changes only to a new node that precedes its old target.
 /// 2. A link caches the first eight bytes of its target's key, so that most search steps do not touch the target. The writer
 ///    stores the pointer before the prefix, and a reader loads them in the opposite order. A reader that sees a half-finished
 ///    update may skip the new node, which is not yet visible to it, but never an older one.
-/// 3. Keys with equal prefixes are compared in full, at the node.</para>
+/// 3. Keys with equal prefixes are compared in full, at the node.
+/// 4. A search for a new node yields nodes that precede it. By 1 they still do when it is linked, which continues from them.
+/// </para>
 /// </summary>
 internal sealed unsafe class SkipList
 {
@@ -78,7 +81,7 @@ internal sealed unsafe class SkipList
         return Splice(prefix, key, trailer, value);
     }
 
-    /// <summary>Creates the node of an entry for <see cref="InsertAll"/>. No reader finds it until then.</summary>
+    /// <summary>Creates the node of an entry for <see cref="SearchAll"/>. No reader finds it until then.</summary>
     internal Insertion Prepare(ReadOnlySpan<byte> key, ulong trailer, ReadOnlySpan<byte> value)
     {
         int height = NextHeight();
@@ -86,10 +89,11 @@ internal sealed unsafe class SkipList
     }
 
     /// <summary>
-    /// Like <see cref="Insert"/>, for a few entries. A search is a chain of dependent cache misses, so the searches advance in
-    /// turn, and their misses overlap.
+    /// Finds the places of a few new nodes, for <see cref="LinkAll"/>. Thread-safe. A search is a chain of dependent cache
+    /// misses, so the searches advance in turn, and their misses overlap.
     /// </summary>
-    internal void InsertAll(Insertion* insertions, int count)
+    /// <param name="isShared">Whether other threads may be linking nodes.</param>
+    internal void SearchAll(Insertion* insertions, int count, bool isShared)
     {
         Insertion** open = stackalloc Insertion*[count];
         Insertion** end = open;
@@ -97,7 +101,7 @@ internal sealed unsafe class SkipList
         {
             // Three of four nodes have one level, so most overwrites need no search.
             if (insertion->Height == 1 && insertion->Newest != null)
-                Node.Links(insertion->Entry, 0)->Target = insertion->Newest->Previous;
+                Node.Links(insertion->Entry, 0)->Target = isShared ? StepBack(insertion) : insertion->Newest->Previous;
             else
                 SearchCachedLevels(*end++ = insertion);
         }
@@ -112,12 +116,19 @@ internal sealed unsafe class SkipList
                     *at = *--end;
             }
         }
+    }
 
+    /// <summary>Links the nodes of a search. One thread at a time.</summary>
+    internal void LinkAll(Insertion* insertions, int count)
+    {
         // In reverse, so that ascending keys with one predecessor need not pass each other.
         for (int i = count - 1; i >= 0; i--)
             Complete(insertions + i);
         _last = null;
     }
+
+    /// <summary>Whether a linked node is the newest of its key. Only for the thread that links.</summary>
+    internal static bool IsNewest(Node* node) => !Node.Key(node->Previous).SequenceEqual(Node.Key(node));
 
     /// <summary>Returns the first node at or after (key, trailer), or null.</summary>
     internal Node* Seek(ReadOnlySpan<byte> key, ulong trailer)
@@ -190,7 +201,7 @@ internal sealed unsafe class SkipList
         {
             node->Previous = previous;
             if (before->Target != null)
-                before->Target->Previous = node;
+                Volatile.Write(ref *(nint*)&before->Target->Previous, (nint)node);
         }
 
         *Node.Links(node, level) = *before;
@@ -231,6 +242,15 @@ internal sealed unsafe class SkipList
 
             _path[level] = node;
         }
+    }
+
+    /// <summary>Returns a node before the entry. Other versions of its key may have been linked since the lookup.</summary>
+    private static Node* StepBack(Insertion* insertion)
+    {
+        Node* node = insertion->Newest, entry = insertion->Entry;
+        while (node->Trailer < entry->Trailer && Node.Key(node).SequenceEqual(Node.Key(entry)))
+            node = (Node*)Volatile.Read(ref *(nint*)&node->Previous);
+        return node;
     }
 
     private void SearchCachedLevels(Insertion* insertion)
@@ -275,7 +295,7 @@ internal sealed unsafe class SkipList
         return true;
     }
 
-    /// <summary>Links a node whose search has ended. Others of its group may have been linked after its predecessors.</summary>
+    /// <summary>Links a node whose search has ended. Others may have been linked after its predecessors.</summary>
     private static void Complete(Insertion* insertion)
     {
         Node* node = insertion->Entry;
@@ -295,14 +315,15 @@ internal sealed unsafe class SkipList
     }
 
     /// <summary>
-    /// Returns whether a link's target is before a new node. Only for the writer. Keys are compared in words, which is safe
-    /// because a node's key is aligned and its memory ends at a multiple of eight.
+    /// Returns whether a link's target is before a new node. It may wrongly return false while the link changes. Keys are
+    /// compared in words, which is safe because a node's key is aligned and its memory ends at a multiple of eight.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool Precedes(Link* link, Insertion* insertion)
     {
-        if (link->Prefix != insertion->Prefix)
-            return link->Prefix < insertion->Prefix;
+        ulong prefix = Volatile.Read(ref link->Prefix);
+        if (prefix != insertion->Prefix)
+            return prefix < insertion->Prefix;
         Node* left = link->Target, right = insertion->Entry;
         if (left == null)
             return false;
@@ -401,7 +422,7 @@ internal sealed unsafe class SkipList
     /// <summary>A node's header, followed in memory by its links, key and value.</summary>
     internal struct Node
     {
-        /// <summary>The node before it on the lowest level. Only the writer uses it.</summary>
+        /// <summary>The node before it on the lowest level. Only writers use it.</summary>
         internal Node* Previous;
         internal ulong Trailer;
         internal int ValueLength;
@@ -428,7 +449,7 @@ internal sealed unsafe class SkipList
         internal int Height;
         internal int Level;
 
-        /// <summary>The newest node of the same key in the list, if the caller knows it. It is older than the entry.</summary>
+        /// <summary>The newest node of the same key in the list, if the caller knows it.</summary>
         internal Node* Newest;
     }
 
