@@ -43,8 +43,8 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
 
         Assert.Equal([2UL, 2UL, 3UL, 3UL], Put(First, Second, First, Second));
 
-        var writes = Assert.IsType<MessageBatch>(Assert.Single(_toStorage)).Entries;
-        Assert.Equal([true, true], writes.Select(write => write.Message is StorageProtocol.Commit { Synced: true }));
+        var group = Assert.IsType<CommitGroup>(Assert.Single(_toStorage));
+        Assert.Equal((2, true), (group.Members.Length, group.Synced));
     }
 
     [Fact]

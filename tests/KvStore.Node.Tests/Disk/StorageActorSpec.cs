@@ -27,6 +27,7 @@ public sealed class StorageActorSpec : ActorSpec
 
     public StorageActorSpec() : base(TestNodes.ConfigOf("""
         kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
+        kv-store.node.shards = 2
         kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
         """))
     {
@@ -105,6 +106,32 @@ public sealed class StorageActorSpec : ActorSpec
         Assert.Equal([2, 3], ExpectMsg<CommitGroup.AllCommitted>().Members.Select(member => member.Tag));
         Assert.Equal(BytesOf(3), _disk.Store.Get(KeyOf("pear")));
         Assert.Null(_disk.Store.Get(KeyOf("plum")));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_pass_costs_one_message_and_no_insertion_and_completes_even_without_its_shard(bool isShardAlive)
+    {
+        var (relay, writer) = (CreateTestProbe(), new PartitionAddress(TestActor, Partition));
+        var outbox = new StorageOutbox(relay.Ref, _disk);
+        for (var i = 0; i < 100; i++)
+        {
+            outbox.Commit(new(writer, 1, _generation, Tag: i), KeyOf($"a{i}"), SetOf(1), []);
+            outbox.Tell(new StorageProtocol.Load(TestActor, 1, Partition, NameOf("cold"), KeyOf("cold")));
+            outbox.Tell(new StorageProtocol.Commit(new(writer, 1, _generation, i), [new(KeyOf($"b{i}"), BytesOf(2))], false));
+            outbox.Begin(_generation).Put(KeyOf("abandoned"), BytesOf(3));
+        }
+        outbox.Flush();
+        Assert.All(ReceiveN(100), reply => Assert.IsType<StorageProtocol.Loaded>(reply));
+        _storage.Tell(relay.ExpectMsg<CommitGroup>());
+
+        var part = ExpectMsg<CommitGroup.Insert>().Part;
+        Assert.Equal((200, false), (part.Count, part.HasEnded));
+        if (isShardAlive) Assert.True(part.TryRun());
+        _engine.RunAll();
+        Assert.Equal(200, ExpectMsg<CommitGroup.AllCommitted>().Members.Length);
+        Assert.Equal([BytesOf(1), BytesOf(2), null], _disk.Store.MultiGet([KeyOf("a99"), KeyOf("b99"), KeyOf("abandoned")]));
     }
 
     [Fact]

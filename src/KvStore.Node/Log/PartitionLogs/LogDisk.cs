@@ -5,6 +5,7 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
 using KvStore.Data;
 using KvStore.Node.Disk;
+using KvStore.Storage;
 
 namespace KvStore.Node.PartitionLogs;
 
@@ -18,6 +19,8 @@ internal sealed class LogDisk(LogContext context, PartitionId partition, IActorR
     /// The maximum number of batches to delete individually. A range delete slows every later read of the engine.
     /// </summary>
     private const int FewBatches = 64;
+
+    private const int KeyBufferBytes = 256;
 
     private readonly HashSet<long> _completedEarly = [];
     private long _generation;
@@ -48,13 +51,14 @@ internal sealed class LogDisk(LogContext context, PartitionId partition, IActorR
 
     public void Store(LogEffect.Store store)
     {
-        var writes = new List<StorageProtocol.DataWrite>(CountWrites(store.Changes));
-        for (var i = 0; i < store.Changes.Count; i++) Add(store.Changes[i], writes);
+        var ticket = new StorageProtocol.WriteTicket(self, WriterId, _generation, ++_issued);
+        var outbox = BytesOf(store.Changes) <= StorageOutbox.MaxCommitBytes ? context.Storage as StorageOutbox : null;
+        var writes = new Writes(outbox?.Begin(_generation), outbox is null ? [] : null);
+        Span<byte> buffer = stackalloc byte[KeyBufferBytes];
+        for (var i = 0; i < store.Changes.Count; i++) Add(store.Changes[i], writes, buffer);
         writes.Add(new(Keys.State, store.State?.Encode()));
-        context.Storage.Tell(
-            new StorageProtocol.Commit(
-                new StorageProtocol.WriteTicket(self, WriterId, _generation, ++_issued), writes, store.Synced),
-            ActorRefs.NoSender);
+        if (outbox is not null) outbox.End(ticket, store.Synced);
+        else context.Storage.Tell(new StorageProtocol.Commit(ticket, writes.Listed!, store.Synced), ActorRefs.NoSender);
     }
 
     /// <summary>
@@ -73,20 +77,30 @@ internal sealed class LogDisk(LogContext context, PartitionId partition, IActorR
         return (int)(_completed - tag + 1);
     }
 
-    /// <summary>Exact unless several batches are deleted.</summary>
-    private static int CountWrites(IReadOnlyList<LogChange> changes)
+    private static long BytesOf(IReadOnlyList<LogChange> changes)
     {
-        var count = 1;
-        for (var i = 0; i < changes.Count; i++) count += changes[i] is LogChange.WriteRows rows ? rows.Writes.Count : 1;
-        return count;
+        var bytes = 0L;
+        for (var i = 0; i < changes.Count; i++)
+        {
+            var change = changes[i];
+            if (change is LogChange.PutBatch put) bytes += put.Batch.Encoded.Length;
+            if (change is not LogChange.WriteRows { Writes: var rows }) continue;
+            for (var row = rows.Count - 1; row >= 0; row--) bytes += rows[row].Bytes;
+        }
+        return bytes;
     }
 
-    private void Add(LogChange change, List<StorageProtocol.DataWrite> writes)
+    private void Add(LogChange change, Writes writes, Span<byte> buffer)
     {
         switch (change)
         {
             case LogChange.WriteRows rows:
-                for (var i = 0; i < rows.Writes.Count; i++) writes.Add(WriteOf(rows.Writes[i]));
+                for (var i = 0; i < rows.Writes.Count; i++)
+                {
+                    var row = rows.Writes[i];
+                    if (row.Kind != RowWriteKind.Put || writes.Encoded is null) writes.Add(WriteOf(row));
+                    else writes.Encoded.Put(Keys.RowIn(buffer, row.Key), row.Value.Span);
+                }
                 break;
             case LogChange.PutBatch put:
                 writes.Add(new(Keys.Batch(put.Slot), put.Batch.Encoded));
@@ -108,4 +122,14 @@ internal sealed class LogDisk(LogContext context, PartitionId partition, IActorR
         RowWriteKind.Delete => new(Keys.Row(write.Key), Value: null),
         _ => new(Keys.Row(write.Key), Value: null, Keys.Row(write.Value.Span)),
     };
+
+    /// <summary>The records of a store: encoded in the shard's group or, if they are large, listed.</summary>
+    private readonly record struct Writes(WriteBatch? Encoded, List<StorageProtocol.DataWrite>? Listed)
+    {
+        public void Add(StorageProtocol.DataWrite write)
+        {
+            if (Encoded is null) Listed!.Add(write);
+            else write.AddTo(Encoded);
+        }
+    }
 }

@@ -37,7 +37,7 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
     public LogShardActor(LogContext context, int number)
     {
         var ring = context.Requests.Ring;
-        _storage = new StorageOutbox(context.Storage);
+        _storage = new StorageOutbox(context.Storage, context.Disk);
         _shard = new LogShard(context with { Storage = _storage }, Context.System.Scheduler, Context.GetLogger(), EvaluatorOf);
         _partitions = [.. ring.Partitions.Where(partition => partition.Value % context.Shards == number)];
         (_logs, _evaluators) = (new LogDriver?[ring.PartitionCount], new IActorRef?[ring.PartitionCount]);
@@ -96,7 +96,9 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
         if (sender is PartitionAddress address)
         {
             var origin = PartitionAddress.Unwrap(ref message);
-            Deliver(LogOf(address.Partition), message, origin);
+            if (message is CommitGroup.AllCommitted committed) OnCommitted(committed.Members);
+            else if (message is CommitGroup.Insert insert) insert.Part.TryRun();
+            else Deliver(LogOf(address.Partition), message, origin);
             return;
         }
         switch (message)
@@ -126,6 +128,15 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
 
         _epoch = changed.Ring.Epoch;
         OpenAfterRewind();
+    }
+
+    private void OnCommitted(CommitGroup.Member[] commits)
+    {
+        foreach (var commit in commits)
+        {
+            var log = LogOf(((PartitionAddress)commit.Writer).Partition);
+            Deliver(log, new StorageProtocol.Committed(commit.WriterId, commit.Tag), ActorRefs.Nobody);
+        }
     }
 
     private void OnWake()

@@ -19,14 +19,14 @@ namespace KvStore.Node.Replication;
 /// (2) the replies to one request keep their order; (3) an <see cref="EntryReplies"/> has at most <see cref="MaxEntries"/>
 /// replies with <see cref="MaxReplyBytes"/> of states, or a single reply.</para>
 /// </summary>
-internal sealed class ReplicaPass(NodeId self, IActorRef storage, NodeClock clock, ILoggingAdapter log, bool mayBlock)
+internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock clock, ILoggingAdapter log, bool mayBlock)
 {
     public const int MaxReplyBytes = 64 << 10;
 
     /// <summary>The number of batches whose replies are collected at a time. It keeps their linear search short.</summary>
     private const int MaxBatches = 64;
 
-    private readonly StorageOutbox _storage = new(storage);
+    private readonly StorageOutbox _storage = storage;
     private readonly MessageBatcher _outbox = new();
     private readonly List<(IActorRef To, object Reply)> _loneReplies = [];
     private readonly List<BatchReplies> _batches = [];

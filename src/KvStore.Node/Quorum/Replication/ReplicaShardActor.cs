@@ -40,7 +40,7 @@ internal sealed class ReplicaShardActor : UntypedActor
     public ReplicaShardActor(ReplicaContext context, int number, PartitionId[] primaries, ReplicaSlot?[] slots)
     {
         (_context, _number, _shards, _primaries, _slots) = (context, number, context.Settings.Shards, primaries, slots);
-        _pass = new ReplicaPass(context.Self, context.Storage, NodeClock.Get(_system), _log, mayBlock: false);
+        _pass = new ReplicaPass(context.Self, new(context.Storage, context.Disk), NodeClock.Get(_system), _log, mayBlock: false);
         _workers = new IActorRef?[slots.Length];
         _backlogs = new Queue<(object Message, Requester From)>?[slots.Length];
     }
@@ -105,6 +105,7 @@ internal sealed class ReplicaShardActor : UntypedActor
             case BatchProtocol.StoreKeys stores: OnStores(stores.Entries, sender); break;
             case CommitGroup.AllCommitted committed: OnCommitted(committed.Members); break;
             case CommitGroup.AllLogged logged: OnLogged(logged.Members); break;
+            case CommitGroup.Insert insert: insert.Part.TryRun(); break;
             case MintKeys mints: OnWrites(mints, mints.Entries, sender); break;
             case RunBatches runs: OnWrites(runs, runs.Entries, sender); break;
             default: Deliver(address.Partition, message, Requester.Of(sender)); break;

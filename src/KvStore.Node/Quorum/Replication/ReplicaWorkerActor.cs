@@ -15,7 +15,7 @@ namespace KvStore.Node.Replication;
 internal sealed class ReplicaWorkerActor(ReplicaContext context) : UntypedActor
 {
     private readonly ReplicaPass _pass =
-        new(context.Self, context.Storage, NodeClock.Get(Context.System), Context.GetLogger(), mayBlock: true);
+        new(context.Self, new(context.Storage, context.Disk), NodeClock.Get(Context.System), Context.GetLogger(), mayBlock: true);
 
     public static Props Props(ReplicaContext context) => LocalProps.Of(() => new ReplicaWorkerActor(context));
 

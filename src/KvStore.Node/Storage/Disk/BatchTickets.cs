@@ -9,20 +9,21 @@ namespace KvStore.Node.Disk;
 /// </summary>
 internal sealed class BatchTickets
 {
-    private readonly List<(StorageProtocol.WriteTicket Ticket, CommitGroup.Member[]? Group)> _tickets = [];
+    private readonly List<(StorageProtocol.WriteTicket Ticket, CommitGroup? Group)> _tickets = [];
 
-    public void Add(StorageProtocol.WriteTicket ticket, CommitGroup.Member[]? group = null) => _tickets.Add((ticket, group));
+    public void Add(StorageProtocol.WriteTicket ticket, CommitGroup? group = null) => _tickets.Add((ticket, group));
 
     public void Clear() => _tickets.Clear();
 
-    public void ReplyLogged(MessageBatcher replies)
+    public void ReplyLogged(MessageBatcher replies, bool awaitsSync)
     {
-        foreach (var (ticket, members) in _tickets)
+        foreach (var (ticket, group) in _tickets)
         {
-            if (!ticket.WantsLogged) continue;
-            object reply = members is null
+            if (group?.Insertion is { } part) replies.Tell(ticket.ReplyTo, new CommitGroup.Insert(part), ActorRefs.NoSender);
+            if (!awaitsSync || !ticket.WantsLogged) continue;
+            object reply = group is null
                 ? new StorageProtocol.Logged(ticket.WriterId, ticket.Tag)
-                : new CommitGroup.AllLogged(members);
+                : new CommitGroup.AllLogged(group.Members);
             replies.Tell(ticket.ReplyTo, reply, ActorRefs.NoSender);
         }
         replies.Flush();
@@ -30,11 +31,12 @@ internal sealed class BatchTickets
 
     public void ReplyCommitted(MessageBatcher replies)
     {
-        foreach (var (ticket, members) in _tickets)
+        foreach (var (ticket, group) in _tickets)
         {
-            object reply = members is null
+            group?.OnCommitted();
+            object reply = group is null
                 ? new StorageProtocol.Committed(ticket.WriterId, ticket.Tag)
-                : new CommitGroup.AllCommitted(members);
+                : new CommitGroup.AllCommitted(group.Members);
             replies.Tell(ticket.ReplyTo, reply, ActorRefs.NoSender);
         }
         replies.Flush();

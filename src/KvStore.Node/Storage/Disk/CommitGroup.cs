@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using KvStore.Storage;
 using KvStore.Storage.CommitLog;
+using KvStore.Storage.Commits;
 using KvStore.Storage.Format;
 using KvStore.Wire;
 using static KvStore.Node.Disk.StorageProtocol;
@@ -9,7 +10,7 @@ using static KvStore.Node.Disk.StorageProtocol;
 namespace KvStore.Node.Disk;
 
 /// <summary>
-/// Consecutive unsynced commits of one shard's partitions, which the shard has encoded in the engine's format. The storage actor
+/// Consecutive commits of one shard's partitions, which the shard has encoded in the engine's format. The storage actor
 /// copies them as one block, and acknowledges them with one message. It owns the records once it has received the group.
 /// </summary>
 /// <param name="ticket">The address of any partition of the shard, and the generation of all members.</param>
@@ -19,18 +20,35 @@ namespace KvStore.Node.Disk;
 internal sealed class CommitGroup(
     WriteTicket ticket, CommitGroup.Member[] members, WriteBatch records, ConcurrentQueue<WriteBatch> spare) : ILocalMessage
 {
-    private const int MaxSpare = 8;
+    private const int MaxSpare = 8, MaxSpareBytes = 128 << 10;
 
     public WriteTicket Ticket => ticket;
 
     public Member[] Members => members;
 
-    /// <summary>Appends the records to a batch. The group has none afterwards.</summary>
-    public void MoveTo(WriteBatch batch)
+    /// <summary>The number of records, until they are moved.</summary>
+    public int Count => records.Count;
+
+    /// <summary>Whether any member needs a sync regardless of the sync setting.</summary>
+    public bool Synced { get; init; }
+
+    /// <summary>Set if the shard inserts the records into the memtable.</summary>
+    public DeferredInsertion? Insertion { get; private set; }
+
+    /// <summary>Appends the records to a batch. Call it once.</summary>
+    public void MoveTo(WriteBatch batch, bool shardInserts)
     {
-        batch.Append(records);
-        records.Clear();
-        if (spare.Count < MaxSpare) spare.Enqueue(records);
+        if (shardInserts) Insertion = batch.AppendDeferred(records);
+        else
+        {
+            batch.Append(records);
+            Recycle();
+        }
+    }
+
+    public void OnCommitted()
+    {
+        if (Insertion is not null) Recycle();
     }
 
     /// <summary>Returns the members as separate commits, so that some of them can wait.</summary>
@@ -48,11 +66,21 @@ internal sealed class CommitGroup(
         foreach (var member in members)
         {
             var own = new WriteTicket(member.Writer, member.WriterId, ticket.Generation, member.Tag, member.WantsLogged);
-            commits.Add(new Commit(own, writes[start..member.End], Synced: false));
+            commits.Add(new Commit(own, writes[start..member.End], Synced));
             start = member.End;
         }
         return commits;
     }
+
+    private void Recycle()
+    {
+        var isKept = records.Bytes <= MaxSpareBytes && spare.Count < MaxSpare;
+        records.Clear();
+        if (isKept) spare.Enqueue(records);
+    }
+
+    /// <summary>Asks the shard to insert its logged records. If it does not, the engine does so after the sync.</summary>
+    public sealed record Insert(DeferredInsertion Part) : ILocalMessage;
 
     /// <summary>One commit. <c>End</c> is the number of the group's records up to its last one.</summary>
     public readonly record struct Member(IActorRef Writer, long WriterId, long Tag, int End, bool WantsLogged);

@@ -32,7 +32,7 @@ public sealed class NodeDisk : IExtension
     private long _lastWriterId;
     private int _incarnations;
     private volatile OperationTimer? _writeTimer;
-    private volatile OperationTimer[] _readTimers = [];
+    private volatile DiskReaders? _readers;
     private volatile bool _isBehind;
     private volatile bool _isFull;
     private volatile bool _isBroken;
@@ -103,6 +103,12 @@ public sealed class NodeDisk : IExtension
     /// <summary>Whether this start has discarded the end of the commit log.</summary>
     internal bool HasDiscardedTail => _data?.Store.DiscardedTail is not null;
 
+    /// <summary>Null until the storage actor has started.</summary>
+    internal DiskReaders? Readers => _readers;
+
+    /// <summary>Whether the node has several shards, which then insert their own records into the memtable.</summary>
+    internal bool HasShards { get; private set; }
+
     internal LogHealthTable LogHealth { get; } = new();
 
     internal ForkCheckpoints Forks { get; private set; } = null!;
@@ -113,7 +119,8 @@ public sealed class NodeDisk : IExtension
         get
         {
             var readDelay = TimeSpan.Zero;
-            foreach (var timer in _readTimers) readDelay = timer.Delay is var delay && delay > readDelay ? delay : readDelay;
+            foreach (var timer in _readers?.Timers ?? [])
+                readDelay = timer.Delay is var delay && delay > readDelay ? delay : readDelay;
             return new StorageHealth(_writeTimer?.Delay ?? TimeSpan.Zero, readDelay, IsFull)
             {
                 RecentWrite = _writeTimer?.RecentDuration ?? TimeSpan.Zero,
@@ -133,7 +140,7 @@ public sealed class NodeDisk : IExtension
     public DataSet Open(NodeSettings settings, NodeStartup startup, bool mayBeEmpty = true)
     {
         if (_data is not null) throw new InvalidOperationException("A node has been started in this actor system already.");
-        Settings = settings.Storage;
+        (Settings, HasShards) = (settings.Storage, settings.Shards > 1);
         var options = settings.Storage.EngineOptions(startup) with
         {
             CompactionDelay = bytes => Pace.Take(BackgroundWork.Compaction, bytes),
@@ -232,8 +239,7 @@ public sealed class NodeDisk : IExtension
         if (version >= ClusterVersion.V4) Store.SetCompression(Settings.Compressions.Deeper, Settings.Compressions.Level0);
     }
 
-    /// <summary>Sets the timers from which <see cref="Health"/> is read. Called whenever the storage actor starts.</summary>
-    internal void UseTimers(OperationTimer writes, OperationTimer[] reads) => (_writeTimer, _readTimers) = (writes, reads);
+    internal void OnStorageStarted(OperationTimer writes, DiskReaders readers) => (_writeTimer, _readers) = (writes, readers);
 
     /// <summary>Closes the data set. Idempotent.</summary>
     internal void Close()

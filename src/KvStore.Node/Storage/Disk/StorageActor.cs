@@ -4,7 +4,6 @@ using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.Counting;
 using KvStore.Node.Listing;
-using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
@@ -26,6 +25,9 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
 {
     private const int MaxSpareTickets = 8;
 
+    /// <summary>Inserting this many records of a batch here costs less than asking their shards to.</summary>
+    private const int MaxInsertedHere = 3;
+
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan DiskFullPause = TimeSpan.FromMilliseconds(250);
 
@@ -33,8 +35,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private readonly EventLoop? _loop = EventLoop.Of(Context.System);
     private readonly NodeDisk _disk;
     private readonly IActorRef _self = Context.Self;
-    private readonly IActorRef[] _readers, _scanners;
-    private readonly OperationTimer[] _readTimers;
+    private readonly DiskReaders _readers;
     private readonly long _generation;
     private readonly Progress _progress = new(new OperationTimer(Context.System.Scheduler));
     private readonly WriteBatch _gathered = new();
@@ -56,12 +57,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     public StorageActor(NodeDisk disk)
     {
         (_disk, _generation) = (disk, disk.NextLife());
-        _readTimers = [.. Enumerable.Range(0, disk.Settings.Readers).Select(_ => new OperationTimer(Context.System.Scheduler))];
-        _readers = [.. _readTimers.Select((timer, i) =>
-            Context.ActorOf(ReaderActor.Props(disk, timer).WithDispatcher(StorageSettings.ReaderDispatcher), $"reader-{i + 1}"))];
-        _scanners = [.. Enumerable.Range(1, disk.Settings.Readers).Select(number =>
-            Context.ActorOf(ScannerActor.Props(disk).WithDispatcher(StorageSettings.ScanDispatcher), $"scanner-{number}"))];
-        disk.UseTimers(_progress.Timer, _readTimers);
+        _readers = new DiskReaders(disk, Context);
+        disk.OnStorageStarted(_progress.Timer, _readers);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -98,8 +95,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case CommitGroup group: OnCommit(group); break;
             case StorageProtocol.Commit commit: OnCommit(commit); break;
             case SubmitGathered: Submit(); break;
-            case StorageProtocol.Load load: ReadKey(load.Partition.Value, load); break;
-            case StorageProtocol.ReadRecord read: ReadKey(read.Partition.Value, read); break;
+            case StorageProtocol.Load load: _readers.Start(load.Partition, load); break;
+            case StorageProtocol.ReadRecord read: _readers.Start(read.Partition, read); break;
             case StorageProtocol.WriteRecord record when !_isClosed: Gather([record.Write]); break;
             case TableWriterActor.Written written: EndTable(written.Rest); break;
             case Retry: OnRetry(); break;
@@ -153,22 +150,11 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         }
     }
 
-    private IActorRef ReaderOf(int partition) => _readers[partition % _readers.Length];
+    private IActorRef ReaderOf(int partition) => _readers.ReaderOf(partition);
 
-    private IActorRef ScannerOf(int partition) => _scanners[partition % _scanners.Length];
+    private IActorRef ScannerOf(int partition) => _readers.ScannerOf(partition);
 
-    private void Start(DiskJob job)
-    {
-        if (job.Scans) ScannerOf(job.Partition.Value).Tell(job);
-        else ReadKey(job.Partition.Value, job);
-    }
-
-    /// <summary>Passes a read of one key to its reader. It is timed from here, because it may wait behind others.</summary>
-    private void ReadKey(int partition, object read)
-    {
-        _readTimers[partition % _readers.Length].Begin();
-        ReaderOf(partition).Tell(read);
-    }
+    private void Start(DiskJob job) => _readers.Start(job.Partition, job);
 
     private void OnCommit(StorageProtocol.Commit commit)
     {
@@ -185,8 +171,9 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             foreach (var commit in group.Split()) OnCommit(commit);
             return;
         }
-        _tickets.Add(group.Ticket, group.Members);
-        group.MoveTo(_gathered);
+        _tickets.Add(group.Ticket, group);
+        _synced |= group.Synced;
+        group.MoveTo(_gathered, shardInserts: _disk.HasShards && _gathered.Count + group.Count > MaxInsertedHere);
         SubmitSoon();
     }
 
@@ -252,7 +239,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         StorageMetrics.CountBatch(_gathered.Count, _gathered.Bytes);
         _disk.IsBehind = _disk.IsFull;
         _submitted++;
-        if (_synced || _disk.AcknowledgesDurable) tickets.ReplyLogged(_loggedReplies);
+        tickets.ReplyLogged(_loggedReplies, awaitsSync: _synced || _disk.AcknowledgesDurable);
         _gathered.Clear();
         _submittedTickets.Enqueue(tickets);
         _tickets = NextTickets();

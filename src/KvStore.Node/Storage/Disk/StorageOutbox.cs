@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using Akka.Actor;
 using KvStore.Core.Causality;
+using KvStore.Core.Identity;
 using KvStore.Node.Actors;
 using KvStore.Storage;
 
@@ -9,19 +10,26 @@ namespace KvStore.Node.Disk;
 
 /// <summary>
 /// The address of the <see cref="StorageActor"/> for the partitions of one shard. It collects their messages in order, and sends
-/// those of a pass as one. Reads wait with the writes, because some must see them. Not thread-safe: only the shard may use it.
+/// those of a pass as one. Reads that must see the writes go with them, and the others go to the <see cref="DiskReaders"/>. Not
+/// thread-safe: only the shard may use it.
+/// <para>Invariant: a commit that is begun and not ended leaves no record.</para>
 /// </summary>
-internal sealed class StorageOutbox(IActorRef storage) : MinimalActorRef
+internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null) : MinimalActorRef
 {
     /// <summary>The limit on <see cref="SiblingSetCodec.MaxSize"/> in a group, and the size at which a group ends.</summary>
     public const int MaxStateBytes = 32 << 10;
 
+    /// <summary>A larger commit is not worth a second copy, and the storage actor encodes it.</summary>
+    public const int MaxCommitBytes = 512 << 10;
+
+    private readonly List<(PartitionId Partition, object Read)> _reads = [];
     private readonly List<Envelope> _entries = [];
     private readonly List<CommitGroup.Member> _members = [];
     private readonly ConcurrentQueue<WriteBatch> _spare = new();
     private WriteBatch? _records;
     private long _generation;
-    private bool _wantsLogged;
+    private (int Count, int Bytes) _ended;
+    private bool _wantsLogged, _synced;
 
     public override ActorPath Path => storage.Path;
 
@@ -31,8 +39,7 @@ internal sealed class StorageOutbox(IActorRef storage) : MinimalActorRef
     public void Commit(
         in StorageProtocol.WriteTicket ticket, ReadOnlySpan<byte> key, SiblingSet state, StorageProtocol.DataWrite[] derived)
     {
-        if (ticket.Generation != _generation || _records?.Bytes >= MaxStateBytes) EndGroup();
-        var records = _records ??= _spare.TryDequeue(out var spare) ? spare : new WriteBatch();
+        var records = Begin(ticket.Generation);
         if (state.Encoded.Bytes is { IsEmpty: false } kept) records.Put(key, kept.Span);
         else
         {
@@ -41,14 +48,32 @@ internal sealed class StorageOutbox(IActorRef storage) : MinimalActorRef
             ArrayPool<byte>.Shared.Return(buffer);
         }
         foreach (var write in derived) write.AddTo(records);
-        _members.Add(new CommitGroup.Member(ticket.ReplyTo, ticket.WriterId, ticket.Tag, records.Count, ticket.WantsLogged));
-        _generation = ticket.Generation;
+        End(ticket, synced: false);
+    }
+
+    /// <summary>Begins a member of a group. The caller adds at least one record, and then calls <see cref="End"/>.</summary>
+    public WriteBatch Begin(long generation)
+    {
+        if (generation != _generation || _ended.Bytes >= MaxStateBytes) EndGroup();
+        _generation = generation;
+        _records ??= _spare.TryDequeue(out var spare) ? spare : new WriteBatch();
+        _records.Truncate(_ended.Count, _ended.Bytes);
+        return _records;
+    }
+
+    public void End(in StorageProtocol.WriteTicket ticket, bool synced)
+    {
+        _members.Add(new CommitGroup.Member(ticket.ReplyTo, ticket.WriterId, ticket.Tag, _records!.Count, ticket.WantsLogged));
+        _ended = (_records.Count, _records.Bytes);
         _wantsLogged |= ticket.WantsLogged;
+        _synced |= synced;
     }
 
     public void Flush()
     {
         EndGroup();
+        for (var i = 0; i < _reads.Count; i++) disk!.Readers!.Start(_reads[i].Partition, _reads[i].Read);
+        _reads.Clear();
         if (_entries.Count == 0) return;
         if (_entries is [var only]) storage.Tell(only.Message, only.Sender);
         else storage.Tell(new MessageBatch([.. _entries]), ActorRefs.NoSender);
@@ -57,18 +82,35 @@ internal sealed class StorageOutbox(IActorRef storage) : MinimalActorRef
 
     protected override void TellInternal(object message, IActorRef? sender)
     {
-        EndGroup();
-        _entries.Add(new Envelope(message, sender));
+        if (message is StorageProtocol.Commit commit && JoinsGroup(commit))
+        {
+            var records = Begin(commit.Ticket.Generation);
+            for (var i = 0; i < commit.Writes.Count; i++) commit.Writes[i].AddTo(records);
+            End(commit.Ticket, commit.Synced);
+        }
+        else if (disk?.Readers is not null && DiskReaders.PartitionOf(message) is { } partition) _reads.Add((partition, message));
+        else
+        {
+            EndGroup();
+            _entries.Add(new Envelope(message, sender));
+        }
     }
+
+    /// <summary>A single shard gains nothing from encoding a list of writes.</summary>
+    private bool JoinsGroup(StorageProtocol.Commit commit) =>
+        disk is { HasShards: true } && commit is { Ticket.ReplyTo: PartitionAddress, Writes.Count: > 0 }
+        && commit.Writes.Sum(static write => (long)write.Key.Length + (write.Value?.Length ?? 0)) <= MaxCommitBytes;
 
     private void EndGroup()
     {
         if (_members.Count > 0)
         {
             var ticket = new StorageProtocol.WriteTicket(_members[0].Writer, WriterId: 0, _generation, Tag: 0, _wantsLogged);
-            _entries.Add(new Envelope(new CommitGroup(ticket, [.. _members], _records!, _spare), ActorRefs.NoSender));
+            _records!.Truncate(_ended.Count, _ended.Bytes);
+            var group = new CommitGroup(ticket, [.. _members], _records, _spare) { Synced = _synced };
+            _entries.Add(new Envelope(group, ActorRefs.NoSender));
             _members.Clear();
         }
-        (_records, _wantsLogged) = (null, false);
+        (_records, _ended, _wantsLogged, _synced) = (null, (0, 0), false, false);
     }
 }
