@@ -38,7 +38,7 @@ internal static class NodeOpening
         var mayBeEmpty = startup.Init || settings.Cluster.Members.Count == 0;
         var data = FormerData.Open(system, settings, startup, () => OpenData(disk, settings, startup, mayBeEmpty));
         settings = settings.Of(data.Identity.Node);
-        var network = startup.Network?.Invoke(system) ?? new RemotingNetwork(system, settings.Links);
+        var network = startup.Network?.Invoke(system) ?? new RemotingNetwork(system, settings.Links, settings.Shards);
         var own = network.Self;
         var first = settings.Cluster.Members.Count > 0 ? StaticRing.Of(settings, startup, data.Identity.Cluster) : null;
         var isListed = first is not null;

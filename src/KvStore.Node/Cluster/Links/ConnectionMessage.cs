@@ -14,13 +14,16 @@ internal sealed class ConnectionMessage(IWireMessage content, byte[]? pooled) : 
 {
     public IWireMessage Content => content;
 
+    public LinkItem[] Items =>
+        content is NodeProtocol.Batch batch ? ImmutableCollectionsMarshal.AsArray(batch.Content.Items)! : [];
+
     /// <summary>Decodes a frame and the unsplit messages in it, which spares the link's actor that work.</summary>
     /// <exception cref="WireFormatException">The frame is not a valid message.</exception>
     public static ConnectionMessage Decode(ReadOnlyMemory<byte> frame, byte[]? pooled)
     {
-        var decoded = WireCodec.DecodeNumbered(frame);
-        if (decoded is NodeProtocol.Batch batch) DecodeItems(ImmutableCollectionsMarshal.AsArray(batch.Content.Items));
-        return new ConnectionMessage(decoded, pooled);
+        var message = new ConnectionMessage(WireCodec.DecodeNumbered(frame), pooled);
+        DecodeItems(message.Items, shards: 1);
+        return message;
     }
 
     /// <summary>Returns the bytes to the pool. Call it once, and do not read the content's bytes afterwards.</summary>
@@ -29,14 +32,15 @@ internal sealed class ConnectionMessage(IWireMessage content, byte[]? pooled) : 
         if (pooled is not null) ArrayPool<byte>.Shared.Return(pooled);
     }
 
-    private static void DecodeItems(Span<LinkItem> items)
+    public static void DecodeItems(Span<LinkItem> items, int shards)
     {
         try
         {
             foreach (ref var item in items)
             {
-                if (item.Kind != LinkItemKind.Part && item.PartsOf == 0)
-                    item = item with { Decoded = WireCodec.DecodeTransient(item.Body) };
+                if (item.Kind == LinkItemKind.Part || item.PartsOf != 0) continue;
+                var message = WireCodec.DecodeTransient(item.Body);
+                item = item with { Decoded = (shards > 1 ? EntrySummary.Of(message, shards) : null) ?? (object)message };
             }
         }
         catch (WireFormatException)

@@ -45,7 +45,7 @@ internal sealed class LinkMessages(
             return;
         }
         var body = encoded is null ? Bodies.Encode(message) : encoded.MoveTo(Bodies);
-        var (budget, entries) = (LinkTraffic.BudgetOf(message), LinkTraffic.EntriesOf(message));
+        var (budget, entries) = (encoded?.Budget ?? LinkTraffic.BudgetOf(message), LinkTraffic.EntriesOf(message));
         // IsNobody compares paths, which a reply address would have to build first.
         var expectsReply = LinkTraffic.ExpectsReply(message) && pending.Requester is not (Nobody or DeadLetterActorRef);
         var admission = expectsReply
@@ -113,7 +113,9 @@ internal sealed class LinkMessages(
 
     private void Deliver(in LinkItem item, LinkRequestId request, TimeSpan now)
     {
-        var replyTo = item.Kind == LinkItemKind.Ask ? new ReplyRef(actor, request) { Node = peer.Node } : null;
+        var replyTo = item.Kind == LinkItemKind.Ask
+            ? new ReplyRef(actor, request, dispatcher.Table is { HasShards: true }) { Node = peer.Node }
+            : null;
         if (Decode(item) is not { } message)
         {
             if (replyTo is not null) RefuseUndecodable(request, item);
@@ -122,10 +124,10 @@ internal sealed class LinkMessages(
         switch (message)
         {
             case BatchProtocol.ReadKeys reads:
-                DeliverEntries(reads, replyTo ?? (IActorRef)ActorRefs.Nobody);
+                DeliverEntries(reads, replyTo ?? (IActorRef)ActorRefs.Nobody, item.Decoded as EntrySummary);
                 return;
             case BatchProtocol.StoreKeys stores:
-                DeliverStores(stores, item.Due - now, replyTo ?? (IActorRef)ActorRefs.Nobody);
+                DeliverStores(stores, item.Due - now, replyTo ?? (IActorRef)ActorRefs.Nobody, item.Decoded as EntrySummary);
                 return;
             case LeaderProtocol.RoutedRequest routed:
                 routed.StartBy = item.Due - routed.ExtraTimeToFinish;
@@ -153,24 +155,24 @@ internal sealed class LinkMessages(
     }
 
     /// <summary>The message has the longest budget of its entries, so others may have expired on the way.</summary>
-    private void DeliverStores(BatchProtocol.StoreKeys stores, TimeSpan timeLeft, IActorRef replyTo)
+    private void DeliverStores(BatchProtocol.StoreKeys stores, TimeSpan timeLeft, IActorRef replyTo, EntrySummary? summary)
     {
-        var (shortest, longest) = LinkTraffic.BudgetsOf(stores);
+        var (shortest, longest) = summary?.Budgets ?? LinkTraffic.BudgetsOf(stores);
         var age = longest - timeLeft;
         if (age < shortest)
         {
-            DeliverEntries(stores, replyTo);
+            DeliverEntries(stores, replyTo, summary);
             return;
         }
         var timely = new TimelyStores(stores, age, self, replyTo);
         counters.OnExpired(timely.Refusals.Replies.Length);
         replyTo.Tell(timely.Refusals, ActorRefs.NoSender);
-        DeliverEntries(timely.Batch, timely);
+        DeliverEntries(timely.Batch, timely, summary: null);
     }
 
-    private void DeliverEntries(BatchProtocol.IReplicaBatch batch, IActorRef replyTo)
+    private void DeliverEntries(BatchProtocol.IReplicaBatch batch, IActorRef replyTo, EntrySummary? summary)
     {
-        if (dispatcher.Table?.Send(batch, replyTo, Outbox) == true) return;
+        if (dispatcher.Table?.Send(batch, replyTo, Outbox, summary?.Shards) == true) return;
         if (dispatcher.For((IWireMessage)batch) is { } parent) TellInOrder(parent, batch, replyTo);
         else replyTo.Tell(new ReplicaProtocol.ReplicaRefused(self, Refusal.NotReady, RingEpoch.None), ActorRefs.NoSender);
     }
@@ -194,11 +196,13 @@ internal sealed class LinkMessages(
     private void OnAnswered(in LinkItem item)
     {
         if (!link.OnAnswer(item.Correlation, item.Entries, out var pending)) return;
-        var answer = Decode(item);
-        if (answer is BatchProtocol.EntryReplies some && !LinkReplies.BelongTo(some, pending.Message)) answer = null;
+        var (answer, summary) = (Decode(item), item.Decoded as EntrySummary);
+        if (answer is BatchProtocol.EntryReplies some
+            && (summary?.LastIndex ?? LinkReplies.LastIndexOf(some)) >= LinkTraffic.EntriesOf(pending.Message))
+            answer = null;
         var isStopping = answer is ClientProtocol.CommandDone { Failure: CommandFailure.Stopping };
         IsPeerStopping |= isStopping;
-        if (LinkTraffic.SuggestsFullDisk(answer))
+        if (summary?.SuggestsFullDisk ?? LinkTraffic.SuggestsFullDisk(answer))
         {
             peer.OnRefused();
             dispatcher.CurrentHealth.Wake();
@@ -226,7 +230,8 @@ internal sealed class LinkMessages(
     {
         try
         {
-            return (IWireMessage?)item.Decoded ?? WireCodec.DecodeTransient(item.Body);
+            return (item.Decoded as EntrySummary)?.Message
+                ?? (IWireMessage?)item.Decoded ?? WireCodec.DecodeTransient(item.Body);
         }
         catch (WireFormatException problem)
         {

@@ -49,14 +49,11 @@ internal static class LinkReplies
         };
     }
 
-    /// <summary>Whether each reply names an entry of the request.</summary>
-    public static bool BelongTo(EntryReplies message, IWireMessage request)
+    /// <summary>Returns the highest index of an entry that the replies name.</summary>
+    public static int LastIndexOf(EntryReplies message)
     {
-        var count = LinkTraffic.EntriesOf(request);
-        foreach (var reply in message.Replies)
-        {
-            if (reply.Index >= count) return false;
-        }
-        return true;
+        var last = -1;
+        foreach (var reply in message.Replies) last = Math.Max(last, reply.Index);
+        return last;
     }
 }

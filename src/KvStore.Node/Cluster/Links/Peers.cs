@@ -70,11 +70,11 @@ internal sealed class Peers(string systemName, NodeId self)
     /// <summary>Returns the address of the actor system at HOST:PORT.</summary>
     internal Address At(string hostAndPort) => Address.Parse($"{Protocol}://{systemName}@{hostAndPort}");
 
-    internal void OnLinkOpened(PeerAddress peer, IActorRef link)
+    internal void OnLinkOpened(PeerAddress peer, IActorRef link, bool hasShards = false)
     {
         _ids[peer.Address] = peer.Node;
         var others = _peers.Where(other => other.Id != peer.Node);
-        _peers = [.. others.Append(new Peer(peer.Node, peer, new LinkAddress(link))).OrderBy(one => one.Id)];
+        _peers = [.. others.Append(new Peer(peer.Node, peer, new LinkAddress(link, hasShards))).OrderBy(one => one.Id)];
     }
 
     /// <summary>Adopts the members' addresses from a ring, and returns the links to the members whose address changed.</summary>

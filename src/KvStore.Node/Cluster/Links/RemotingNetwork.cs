@@ -14,7 +14,7 @@ namespace KvStore.Node.Links;
 /// The peer network over Akka.Remote and direct connections on the same port. Only our transport can report, close and open
 /// connections. With another transport, no address counts as connected and all messages use Akka.Remote.
 /// </summary>
-internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options = null) : IPeerNetwork
+internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options = null, int shards = 1) : IPeerNetwork
 {
     /// <summary>Every actor system with remoting has this actor.</summary>
     private const string RemoteWatcher = "/system/remote-watcher";
@@ -67,7 +67,7 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
     public void Answer(string name, IActorRef link) =>
         SocketTransport.Of(system)?.Connections.Answer(name, BufferBytes, connection =>
         {
-            var accepted = new SocketConnection(connection, link, _log);
+            var accepted = new SocketConnection(connection, link, _log, _loop, shards);
             link.Tell(new ConnectionEvent.Accepted(accepted), ActorRefs.NoSender);
             _ = accepted.Read();
         });
@@ -95,7 +95,7 @@ internal sealed class RemotingNetwork(ActorSystem system, LinkOptions? options =
         var answer = await connections.OpenConnection(address, name, BufferBytes);
         if (answer.DirectConnection is { } connection)
         {
-            var connected = new SocketConnection(connection, link, _log);
+            var connected = new SocketConnection(connection, link, _log, _loop, shards);
             link.Tell(new ConnectionEvent.Connected(connected), ActorRefs.NoSender);
             await connected.Read();
         }

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Node.Actors;
@@ -14,6 +15,8 @@ internal sealed class ReplicaTable(CurrentRing ring)
 {
     private volatile IActorRef?[] _replicas = [];
     private volatile int _shards = 1;
+
+    public bool HasShards => _shards > 1;
 
     /// <summary>
     /// Returns the replica for a request of the given epoch. Returns null if the parent must route it, because no shards
@@ -33,21 +36,27 @@ internal sealed class ReplicaTable(CurrentRing ring)
     };
 
     /// <summary>Sends a batch to each shard that has entries in it. Returns false, and does nothing, if no shards run.</summary>
-    public bool Send(BatchProtocol.IReplicaBatch batch, IActorRef replyTo, MessageBatcher? outbox = null)
+    /// <param name="receivers">The result of <see cref="ShardsOf"/>, if it is known.</param>
+    public bool Send(BatchProtocol.IReplicaBatch batch, IActorRef replyTo, MessageBatcher? outbox = null, ulong? receivers = null)
     {
         var (replicas, shards) = (_replicas, _shards);
         if (replicas.Length == 0 || Volatile.Read(ref replicas[0]) is null) return false;
-        var unsent = ulong.MaxValue >> (64 - shards);
-        for (var i = 0; unsent != 0 && i < batch.Count; i++)
+        for (var unsent = receivers ?? ShardsOf(batch, shards); unsent != 0; unsent &= unsent - 1)
         {
-            var number = batch.PartitionOf(i).Value % shards;
-            if ((unsent & (1UL << number)) == 0) continue;
-            unsent ^= 1UL << number;
+            var number = BitOperations.TrailingZeroCount(unsent);
             // A shard accepts a batch at the address of any of its partitions, the first of which has its number.
             if (outbox is null) replicas[number]!.Tell(batch, replyTo);
             else outbox.Tell(replicas[number]!, batch, replyTo);
         }
         return true;
+    }
+
+    /// <summary>Returns the shards that have entries in a batch, as bits.</summary>
+    public static ulong ShardsOf(BatchProtocol.IReplicaBatch batch, int shards)
+    {
+        var (found, all) = (0UL, ulong.MaxValue >> (64 - shards));
+        for (var i = 0; found != all && i < batch.Count; i++) found |= 1UL << (batch.PartitionOf(i).Value % shards);
+        return found;
     }
 
     /// <summary>Creates an empty table when the parent starts or restarts. The parent fills in partition 0 last.</summary>

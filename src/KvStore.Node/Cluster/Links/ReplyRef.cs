@@ -10,7 +10,7 @@ namespace KvStore.Node.Links;
 /// The sender of a request from a peer. A message told to it returns over the link with the request's id. It represents a remote
 /// actor, cannot be watched, and never leaves this node. Immutable and thread-safe.
 /// </summary>
-internal sealed class ReplyRef(IActorRef link, LinkRequestId request) : MinimalActorRef, IBatchedAddress
+internal sealed class ReplyRef(IActorRef link, LinkRequestId request, bool hasShards = false) : MinimalActorRef, IBatchedAddress
 {
     /// <summary>The node that sent the request.</summary>
     public NodeId Node { get; init; }
@@ -24,7 +24,7 @@ internal sealed class ReplyRef(IActorRef link, LinkRequestId request) : MinimalA
     public IActorRef? Resolve(ref object message, ref IActorRef? sender)
     {
         if (message is not IWireMessage reply) return null;
-        (message, sender) = (new PeerLinkActor.Answer(this, reply, EncodedMessage.Of(reply)), null);
+        (message, sender) = (new PeerLinkActor.Answer(this, reply, EncodedMessage.Of(reply, hasShards)), null);
         return link;
     }
 

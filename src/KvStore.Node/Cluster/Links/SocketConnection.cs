@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Transport.Connections;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node.Links;
@@ -13,9 +14,14 @@ internal sealed class SocketConnection : PeerConnection
     private readonly DirectConnection _connection;
     private readonly IActorRef _link;
     private readonly ILoggingAdapter _log;
+    private readonly FrameDecoder? _decoder;
 
-    public SocketConnection(DirectConnection connection, IActorRef link, ILoggingAdapter log) : base(link) =>
+    public SocketConnection(DirectConnection connection, IActorRef link, ILoggingAdapter log, EventLoop? loop, int shards)
+        : base(link)
+    {
         (_connection, _link, _log) = (connection, link, log);
+        if (shards > 1) _decoder = new FrameDecoder(link, this, (IWorkQueue?)loop ?? ThreadPoolQueue.Instance, shards);
+    }
 
     public override void End() => _connection.End();
 
@@ -27,7 +33,9 @@ internal sealed class SocketConnection : PeerConnection
     public async Task Read()
     {
         _connection.Channel.OnDrain = () => _link.Tell(new ConnectionEvent.Outdated(this), ActorRefs.NoSender);
-        _link.Tell(new ConnectionEvent.Lost(this, await _connection.Read(OnFrame)), ActorRefs.NoSender);
+        var lost = new ConnectionEvent.Lost(this, await _connection.Read(OnFrame));
+        if (_decoder is null) _link.Tell(lost, ActorRefs.NoSender);
+        else _decoder.OnEnd(lost);
     }
 
     protected override void TellInternal(object message, IActorRef sender)
@@ -39,7 +47,8 @@ internal sealed class SocketConnection : PeerConnection
     {
         try
         {
-            _link.Tell(ConnectionMessage.Decode(frame, frame.Array), this);
+            if (_decoder is null) _link.Tell(ConnectionMessage.Decode(frame, frame.Array), this);
+            else _decoder.OnFrame(frame, frame.Array);
         }
         catch (WireFormatException problem)
         {

@@ -186,6 +186,7 @@ internal sealed class RequestRouter(
             call.Term, call.EarlierLeaders, call.Deadline - call.ArrivedAt, call.Deadline - now, call.Request);
         var replyTo = new AttemptRef(coordinator, call, call.Attempts);
         if (call.Via == context.Self) runHere(routed, replyTo);
-        else outbox.Tell(context.Peers.Link(call.Via), routed, replyTo);
+        else if (!context.Table.HasShards) outbox.Tell(context.Peers.Link(call.Via), routed, replyTo);
+        else outbox.Tell(context.Peers.Link(call.Via), routed, new ReplyThroughShard(coordinator, replyTo));
     }
 }

@@ -177,6 +177,7 @@ internal sealed class CoordinatorActor : UntypedActor
                 break;
             case LeaderMessage led: _leaders.OnMessage(led, Now); break;
             case ClientProtocol.StrongKeyRequest request: OnRegister(request, ArrivalOf(request, sender)); break;
+            case ReplyThroughShard.Arrived arrived: arrived.To.Tell(arrived.Reply, ActorRefs.NoSender); break;
             case LogProtocol.RelayedRequest relayed: RunStrong(relayed.Request, sender, relayed); break;
             case InternalCommand own: OnCommand(own.Command, new Arrival(sender)); break;
             case ClientProtocol.ListKeys list: _buckets.OnList(list, sender); break;

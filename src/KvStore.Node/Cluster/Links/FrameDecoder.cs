@@ -1,0 +1,79 @@
+using Akka.Actor;
+using KvStore.Core.Links;
+using KvStore.Transport.Loop;
+using KvStore.Wire;
+
+namespace KvStore.Node.Links;
+
+/// <summary>
+/// Decodes the frames of one connection on many threads, for a node with several shards. The connection's reader only finds the
+/// bounds of the items. The peer's credits limit the frames that wait here. Thread-safe.
+/// <para>Invariant: the link gets the frames, and then the end of the connection, in the order of their arrival.</para>
+/// </summary>
+internal sealed class FrameDecoder(IActorRef link, IActorRef connection, IWorkQueue work, int shards)
+{
+    /// <summary>The number of entries that are worth a work item. A frame with fewer is decoded at once.</summary>
+    public const int SliceEntries = 16;
+
+    private readonly Queue<Arrival> _arrivals = new();
+
+    /// <exception cref="WireFormatException">The frame is not a valid message.</exception>
+    public void OnFrame(ReadOnlyMemory<byte> frame, byte[]? pooled)
+    {
+        var message = new ConnectionMessage(WireCodec.DecodeNumbered(frame), pooled);
+        var (arrival, items) = (Begin(message, connection), message.Items);
+        var (start, entries) = (0, 0);
+        for (var end = 1; end <= items.Length; end++)
+        {
+            entries += items[end - 1].Weight;
+            if (entries < SliceEntries) continue;
+            Interlocked.Increment(ref arrival.OpenSlices);
+            work.Post(new Slice(this, arrival, items.AsMemory(start..end)));
+            (start, entries) = (end, 0);
+        }
+        Decode(arrival, items.AsSpan(start));
+    }
+
+    public void OnEnd(object lost) => Decode(Begin(lost, ActorRefs.NoSender), []);
+
+    private Arrival Begin(object message, IActorRef? sender)
+    {
+        var arrival = new Arrival(message, sender);
+        lock (_arrivals) _arrivals.Enqueue(arrival);
+        return arrival;
+    }
+
+    private void Decode(Arrival arrival, Span<LinkItem> items)
+    {
+        try
+        {
+            ConnectionMessage.DecodeItems(items, shards);
+        }
+        catch (Exception)
+        {
+            // A work item has no supervisor. The link decodes the remaining items, and fails under its own.
+        }
+        if (Interlocked.Decrement(ref arrival.OpenSlices) > 0) return;
+        lock (_arrivals)
+        {
+            while (_arrivals.TryPeek(out var first) && Volatile.Read(ref first.OpenSlices) == 0)
+                link.Tell(_arrivals.Dequeue().Message, first.Sender);
+        }
+    }
+
+    private sealed class Arrival(object message, IActorRef? sender)
+    {
+        public readonly object Message = message;
+        public readonly IActorRef? Sender = sender;
+        public int OpenSlices = 1;
+    }
+
+    private sealed class Slice(FrameDecoder decoder, Arrival arrival, Memory<LinkItem> items) : IThreadPoolWorkItem
+    {
+        public void Execute()
+        {
+            StageMeter.Enter(Stage.Link);
+            decoder.Decode(arrival, items.Span);
+        }
+    }
+}
