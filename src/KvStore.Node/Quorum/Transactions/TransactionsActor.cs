@@ -17,7 +17,8 @@ namespace KvStore.Node.Transactions;
 
 /// <summary>
 /// /user/kv/transactions: coordinates the transactions across partitions that this node receives, ends the reservations that its
-/// replicas report as overdue, and delays the plain reads and writes of reserved keys.
+/// replicas report as overdue, and delays the plain reads and writes of reserved keys. Each shard has one
+/// (<see cref="TransactionShards"/>), and the first of them ends the reservations.
 /// <para>It stores nothing. After a restart its clients time out, and replicas report the reservations that it has left.</para>
 /// </summary>
 internal sealed class TransactionsActor : ReceiveActor
@@ -28,17 +29,17 @@ internal sealed class TransactionsActor : ReceiveActor
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly RequestContext _context;
     private readonly Func<IActorRef> _coordinator;
-    private readonly int _limit;
+    private readonly int _limit, _number;
     private readonly ulong _session;
     private readonly StepSender _steps;
     private readonly HashSet<(RequestId Transaction, Key Key)> _recovering = [];
     private ulong _lastTransaction;
     private int _open;
 
-    public TransactionsActor(RequestContext context, Func<IActorRef> coordinator, ulong start, int limit)
+    public TransactionsActor(RequestContext context, Func<IActorRef> coordinator, ulong start, int limit, int number)
     {
-        (_context, _coordinator, _limit) = (context, coordinator, limit);
-        _session = SessionOf(context.Self, start, Now);
+        (_context, _coordinator, _limit, _number) = (context, coordinator, limit, number);
+        _session = SessionOf(context.Self, start, number, Now);
         _steps = new StepSender(context.Alarms, coordinator, Self, _session);
         Receive<Tagged>(_steps.OnMessage);
         Receive<Run>(run => OnRun(run, Sender));
@@ -52,10 +53,14 @@ internal sealed class TransactionsActor : ReceiveActor
     /// <param name="coordinator">Returns the coordinator, which starts later.</param>
     /// <param name="start">The node's start number.</param>
     /// <param name="limit">The maximum number of transactions and delayed requests in flight.</param>
-    public static Props Props(RequestContext context, Func<IActorRef> coordinator, ulong start, int limit) =>
-        LocalProps.Of(() => new TransactionsActor(context, coordinator, start, limit));
+    /// <param name="number">The number of its shard.</param>
+    public static Props Props(RequestContext context, Func<IActorRef> coordinator, ulong start, int limit, int number) =>
+        LocalProps.Of(() => new TransactionsActor(context, coordinator, start, limit, number));
 
-    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(Overdue));
+    protected override void PreStart()
+    {
+        if (_number == 0) Context.System.EventStream.Subscribe(Self, typeof(Overdue));
+    }
 
     protected override void PostStop()
     {
@@ -64,11 +69,11 @@ internal sealed class TransactionsActor : ReceiveActor
     }
 
     /// <summary>Returns an ID that differs for each instance of this actor, without a source of randomness.</summary>
-    private static ulong SessionOf(NodeId node, ulong start, TimeSpan now)
+    private static ulong SessionOf(NodeId node, ulong start, int number, TimeSpan now)
     {
         Span<byte> id = stackalloc byte[NodeId.Size];
         node.Write(id);
-        return CommandSeed.Of(new RequestId(StableHash.Of(id), start), (ulong)now.Ticks) | 1;
+        return CommandSeed.Of(new RequestId(StableHash.Of(id, (ulong)number), start), (ulong)now.Ticks) | 1;
     }
 
     private static void Count(string outcome) => Outcomes.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
@@ -162,7 +167,11 @@ internal sealed class TransactionsActor : ReceiveActor
     /// <param name="Parts">The parts, all in one available bucket.</param>
     /// <param name="Timeout">The time allowed for each of the transaction's three phases.</param>
     /// <param name="Decider">The index of the deciding part.</param>
-    public sealed record Run(ImmutableArray<TransactionPart> Parts, TimeSpan Timeout, int Decider) : ILocalMessage;
+    public sealed record Run(ImmutableArray<TransactionPart> Parts, TimeSpan Timeout, int Decider) : ILocalMessage
+    {
+        /// <summary>Selects the shard.</summary>
+        public BucketKey Key => Parts[Decider].Key;
+    }
 
     /// <param name="Outcome">Null if the node was too busy to begin.</param>
     public sealed record Ended(TransactionOutcome? Outcome) : ILocalMessage, IDeadLetterSuppression;

@@ -46,6 +46,7 @@ internal sealed class Coordinators : MinimalActorRef, IBatchedAddress
         InternalCommand own => NumberOf(own.Command.Key),
         LogProtocol.RelayedRequest relayed => NumberOf(relayed.Request.Key),
         TransactionsActor.AwaitRelease released => NumberOf(released.Request.Key),
+        TransactionsActor.Run transaction => NumberOf(transaction.Key),
         WaitingRequest.Resumed { Request: ClientProtocol.ILeaderRequest resumed } => NumberOf(resumed.Key),
         LeaderProtocol.FindLeader lookup => NumberOf(lookup.Partition),
         ReplicaProtocol.LeadershipRequest ask => NumberOf(ask.Partition),
