@@ -48,6 +48,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     private readonly ActorSystem _system;
     private readonly bool _ownsSystem;
     private readonly IActorRef _actor;
+    private readonly ClientShards? _shards;
     private readonly KvClientOptions _options;
     private readonly ClientTelemetry _telemetry;
     private readonly StrongBox<Ring?> _ring = new();
@@ -74,8 +75,12 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         _notConnected = () => NotConnectedYet.Text(contacts, local);
         Timers = SystemRuntime.Of(system).Timers;
         _login = new ClientLogin(options, Timers);
-        _actor = system.ActorOf(ClientActor.Props(options, contacts, local, _ring, _login));
+        var changedIn = new LatestChange();
+        _actor = system.ActorOf(ClientActor.Props(options, contacts, local, _ring, _login, changedIn));
         _stopped = WhenStopped(_actor);
+        if (local is null) return;
+        _shards = new ClientShards(_actor, _ring, local.Ready, () => CallerContext.Without(() =>
+            system.ActorOf(ClientActor.Props(options with { LoggerFactory = null }, contacts, local, changedIn: changedIn))));
     }
 
     internal KvClientOptions Options => _options;
@@ -372,7 +377,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
                 return Task.FromException<T>(new ObjectDisposedException(nameof(KvClient)));
             var reply = new AwaitedReply<T>(_actor, Timers, maxWait, message is ClientCall ? GraceSeconds : 0, cancelled);
             if (!_ownsSystem) reply.FailWhen(_stopped);
-            _actor.Tell(message, reply);
+            (_shards?.For(message) ?? _actor).Tell(message, reply);
             return reply.Task;
         }
         finally

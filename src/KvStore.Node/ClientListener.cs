@@ -37,7 +37,7 @@ internal static class ClientListener
         var work = (IWorkQueue?)EventLoop.Of(system) ?? ThreadPoolQueue.Instance;
         var requests = NewQueue();
         var admission = node.Clients = new ClientAdmission(node.Accounts, batcher, NewQueue);
-        LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, SendLocally));
+        LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, SendLocally, node.Settings.Shards));
         if (connections is null && !system.Settings.HasCluster) return;
         var stopped = coordinator.WatchAsync();
         var service = new ClusterClientService(coordinator, cluster, admission, new TextRequests(system));

@@ -75,20 +75,20 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private NodeId _ringSource;
 
     /// <summary>The epoch of the client's latest bucket change. An older ring does not show that change.</summary>
-    private RingEpoch _changedIn = RingEpoch.None;
+    private readonly LatestChange _changedIn;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private ulong _sequence;
     private ulong _round;
     private bool _isWatching;
 
     public ClientActor(
-        KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local, StrongBox<Ring?> ring, ClientLogin? login)
+        KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local, StrongBox<Ring?> ring, ClientLogin? login,
+        LatestChange changedIn)
     {
         (_published, _logger, _notConnected) = (ring, options.Logger, () => NotConnectedYet.Text(contacts, local));
         (_options, _clusterName, _protocol) = (options, contacts[0].System, contacts[0].Protocol);
         _random = new Random((int)(_session ^ _session >> 32));
-        _isSlow = _slow.Contains;
-        _budget = new RetryBudget(options.RetryShare);
+        (_isSlow, _budget, _changedIn) = (_slow.Contains, new RetryBudget(options.RetryShare), changedIn);
         login ??= new ClientLogin(options, SystemRuntime.Of(Context.System).Timers);
         _nodeRoutes = new ClientRoutes(Context, contacts, local, options.AttemptTimeout, login);
         local?.Ready.PipeTo(Self, success: _ => LookForRing.Instance);
@@ -119,10 +119,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <param name="local">The node in this actor system, if the client is for that node.</param>
     /// <param name="ring">Receives each new ring, for readers on other threads.</param>
     /// <param name="login">Logs in on each new connection.</param>
+    /// <param name="changedIn">Shared by the actors of one client.</param>
     public static Props Props(
         KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local = null, StrongBox<Ring?>? ring = null,
-        ClientLogin? login = null) => Akka.Actor.Props
-        .Create<ClientActor>(options, contacts, local, ring ?? new StrongBox<Ring?>(), login)
+        ClientLogin? login = null, LatestChange? changedIn = null) => Akka.Actor.Props
+        .Create<ClientActor>(options, contacts, local, ring ?? new StrongBox<Ring?>(), login, changedIn ?? new LatestChange())
         .WithDeploy(Deploy.Local);
 
     protected override void PreStart() =>
@@ -268,7 +269,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         var (answer, from, now) = (verdict.Answer, SendingNode, Now);
         if (from is { } node && answer is not AnnouncementProtocol.Watched) _slow.OnReply(node, now);
         if (!_calls.TryGetValue(IdOf(answer), out var pending)) return;
-        if (pending.DisagreesOnBucket(verdict, _routes!.Ring, _changedIn))
+        if (pending.DisagreesOnBucket(verdict, _routes!.Ring, _changedIn.Value))
         {
             verdict = verdict with { IsFinal = false };
             AskAnyForRing(_routes.Ring.Epoch);
@@ -333,7 +334,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void Finish(PendingCall pending, ReplyVerdict? last)
     {
-        if (pending.DisagreesOnBucket(last, _routes!.Ring, _changedIn) && !pending.Run.MayBeApplied
+        if (pending.DisagreesOnBucket(last, _routes!.Ring, _changedIn.Value) && !pending.Run.MayBeApplied
             && GoOn(pending, pending.Call, RingSpreadPause))
             return;
         object? result = pending.Call switch
@@ -350,8 +351,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         };
         if (result is null) return; // The read continues with another run.
         _calls.Remove(pending.Id);
+        if (last?.Answer is ClientProtocol.BucketChanged changed) _changedIn.Raise(changed.Epoch);
         pending.Requester.Tell(result);
-        if (last?.Answer is ClientProtocol.BucketChanged changed && changed.Epoch > _changedIn) _changedIn = changed.Epoch;
         if (pending.Call is BucketCall) AskAnyForRing(_routes!.Ring.Epoch);
     }
 
@@ -499,7 +500,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         if (SendingNode is { } node) _slow.OnRing(node, Now);
         if (_routes is null || ring.Epoch > _routes.Ring.Epoch) Follow(ring);
         _ringSource = SendingNode ?? _ringSource;
-        if (_changedIn > _routes!.Ring.Epoch) return;
+        if (_changedIn.Value > _routes!.Ring.Epoch) return;
         foreach (var waiting in _askRing) waiting.Tell(new RingKnown(_routes.Ring));
         _askRing.Clear();
     }

@@ -28,7 +28,8 @@ internal sealed class LocalNode(ActorSystem system) : IExtension
 
     /// <param name="Node">The node's id.</param>
     /// <param name="Send">Takes a request, the time from which it must not start, and the receiver of the reply.</param>
-    public sealed record Endpoint(NodeId Node, Action<IWireMessage, TimeSpan?, IActorRef> Send);
+    /// <param name="Shards">The number of the node's shards.</param>
+    public sealed record Endpoint(NodeId Node, Action<IWireMessage, TimeSpan?, IActorRef> Send, int Shards = 1);
 
     internal sealed class Provider : ExtensionIdProvider<LocalNode>
     {
