@@ -8,7 +8,7 @@ public sealed class SharedMachineSpec
     [InlineData(2, 3, 1)]
     [InlineData(2, 1, 2)]
     [InlineData(16, 3, 5)]
-    [InlineData(64, 3, 8)]
+    [InlineData(64, 3, 16)]
     public void Each_node_gets_loop_threads_for_its_share_of_the_processors(int processors, int nodes, int threads) =>
         Assert.Equal($"kv-store.process.loop-threads = {threads}", SharedMachine.LoopThreadsSetting(processors, nodes));
 

@@ -4,7 +4,7 @@ namespace KvStore.Cli.LocalCluster;
 internal static class SharedMachine
 {
     /// <summary>The limit of <c>loop-threads = auto</c>.</summary>
-    private const int MaxThreads = 8;
+    private const int MaxThreads = 16;
 
     /// <summary>
     /// Returns the setting that gives each node's event loop its share of the processors. Further threads would take turns on

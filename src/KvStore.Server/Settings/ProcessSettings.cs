@@ -11,7 +11,7 @@ namespace KvStore.Server.Settings;
 internal sealed partial record ProcessSettings(bool RunsAsBatch)
 {
     /// <summary>The coordinator and the links are single actors, so more threads than this are unlikely to help.</summary>
-    private const int MaxAutomaticThreads = 8;
+    private const int MaxAutomaticThreads = 16;
 
     private const int MaxThreads = 64;
 
