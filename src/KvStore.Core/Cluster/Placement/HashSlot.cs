@@ -19,10 +19,10 @@ internal static class HashSlot
 
     public static int Of(ReadOnlySpan<byte> key)
     {
-        ushort sum = 0;
+        var (sum, remainders) = (0, Remainders);
         foreach (var next in TagOf(key))
-            sum = (ushort)((sum << 8) ^ Remainders[(sum >> 8) ^ next]);
-        return sum % Count;
+            sum = (sum << 8) ^ remainders[(byte)((sum >> 8) ^ next)];
+        return sum & (Count - 1);
     }
 
     /// <summary>Returns the slot of all keys in a bucket whose placement is <c>Together</c>.</summary>

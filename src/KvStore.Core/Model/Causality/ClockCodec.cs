@@ -53,25 +53,45 @@ internal static class ClockCodec
     private static bool TryReadLongVarint(ref ReadOnlySpan<byte> source, out ulong value)
     {
         var bytes = source;
-        if (bytes is [var low, > 0 and < 0x80 and var high, ..])
+        if (bytes.Length < MaxVarint)
+            return TryReadBytewise(ref source, out value);
+        if (bytes[1] is > 0 and < 0x80 and var high)
         {
-            value = (uint)((low & 0x7F) | (high << 7));
+            value = (uint)((bytes[0] & 0x7F) | (high << 7));
             source = bytes[2..];
             return true;
         }
 
-        var (number, i) = (0UL, 0);
-        if (BinaryPrimitives.TryReadUInt64LittleEndian(bytes, out var word))
+        // Ids and timestamps are long, so eight bytes are packed at once.
+        var word = BinaryPrimitives.ReadUInt64LittleEndian(bytes);
+        var ends = ~word & 0x8080808080808080;
+        var last = BitOperations.TrailingZeroCount(ends) >> 3;
+        word &= (ends - 1) ^ ends;
+        word = (word & 0x007F007F007F007F) | ((word & 0x7F007F007F007F00) >> 1);
+        word = (word & 0x00003FFF00003FFF) | ((word & 0x3FFF00003FFF0000) >> 2);
+        word = (word & 0x000000000FFFFFFF) | ((word >> 32) << 28);
+        if (ends == 0)
         {
-            // Ids and timestamps are long. Up to eight bytes that have a continuation bit are packed at once.
-            i = BitOperations.TrailingZeroCount(~word & 0x8080808080808080) >> 3;
-            word = (word & 0x007F007F007F007F) | ((word & 0x7F007F007F007F00) >> 1);
-            word = (word & 0x00003FFF00003FFF) | ((word & 0x3FFF00003FFF0000) >> 2);
-            word = (word & 0x000000000FFFFFFF) | ((word & 0x0FFFFFFF00000000) >> 4);
-            number = word & ((1UL << (7 * i)) - 1);
+            // The ninth byte's continuation bit is the top bit, because the only valid tenth byte is 1.
+            word |= (ulong)bytes[8] << 56;
+            if ((long)word < 0 && bytes[++last] != 1)
+                return TryReadBytewise(ref source, out value);
         }
 
-        for (; (uint)i < (uint)bytes.Length && i < MaxVarint; i++)
+        if (bytes[last] == 0)
+            return TryReadBytewise(ref source, out value);
+        value = word;
+        source = bytes[(last + 1)..];
+        return true;
+    }
+
+    /// <summary>Reads at the end of the input, and rejects invalid numbers.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static bool TryReadBytewise(ref ReadOnlySpan<byte> source, out ulong value)
+    {
+        var bytes = source;
+        var number = 0UL;
+        for (var i = 0; (uint)i < (uint)bytes.Length && i < MaxVarint; i++)
         {
             var part = bytes[i];
             number |= (ulong)(part & 0x7F) << (7 * i);
