@@ -32,6 +32,7 @@ internal static class TestPorts
         nameof(SentinelClientsSpec), nameof(HealthChecksSpec),
         nameof(TableExportSpec), nameof(TableTransactionsSpec), nameof(LogKeepingSpec), nameof(DisastersSpec),
         nameof(JobQueuesSpec), nameof(RotationSpec), nameof(DynamoDbProgramsSpec), nameof(DynamoDbPortsSpec),
+        nameof(OrchestratorSpec),
     ];
 
     /// <param name="spec">The class whose tests use the block, one at a time.</param>
