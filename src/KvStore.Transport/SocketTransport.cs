@@ -75,6 +75,9 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
     /// <summary>A sentence describing the last connection failure, for use in timeout messages; null if there was none.</summary>
     public string? LastTrouble => _refusals.Last;
 
+    /// <inheritdoc cref="PeerAuthorizer.Self"/>
+    public SystemIdentity? Identity => _authorizer.Self;
+
     /// <summary>The certificates and whom they admit; null without TLS.</summary>
     internal TlsHandshake? Tls => _tls;
 

@@ -20,7 +20,17 @@ internal static class FormationProtocol
     /// <param name="First">The cluster's first ring, if the node is a founder.</param>
     public sealed record Answer(RingMember Node, FormationState State, Ring? First) : IWireMessage;
 
-    /// <summary>The reply to a <see cref="Query"/> on a direct connection.</summary>
+    /// <summary>A query on a direct connection.</summary>
+    /// <param name="Query">The query.</param>
+    /// <param name="Cluster">The id of the sender's cluster, or empty.</param>
+    /// <param name="IsToSeed">Whether the sender's settings have led it to the receiver.</param>
+    public sealed record SeedQuery(Query Query, string Cluster, bool IsToSeed) : IWireMessage
+    {
+        /// <summary>A node that has only inherited the address of a member must not be drawn into that cluster.</summary>
+        public bool IsFor(string cluster) => Cluster.Length == 0 || Cluster == cluster || (cluster.Length == 0 && IsToSeed);
+    }
+
+    /// <summary>The reply to a <see cref="SeedQuery"/>.</summary>
     /// <param name="Answer">The node's answer.</param>
     /// <param name="Others">The HOST:PORT of each node that has recently queried or answered it.</param>
     public sealed record SeedAnswer(Answer Answer, ImmutableArray<string> Others) : IWireMessage;

@@ -417,5 +417,6 @@ internal static class WireSamples
         ("formation-member", new FormationProtocol.Answer(Settled.Members[1], FormationState.Member, Settled)),
         ("formation-admit", new FormationProtocol.Admit(A, "b:4053")),
         ("formation-seed", new FormationProtocol.SeedAnswer(new(Settled.Members[0], FormationState.Granted, null), ["b:4053"])),
+        ("formation-seed-query", new FormationProtocol.SeedQuery(new("a:4053", Claims: false), "c1", IsToSeed: true)),
     ];
 }

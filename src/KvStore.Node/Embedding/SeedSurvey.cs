@@ -33,6 +33,8 @@ internal sealed class SeedSurvey(
 
     private string Name => $"formation-{system.Name}";
 
+    private string OwnCluster => transport.Identity?.Cluster ?? "";
+
     private Address Self => system.Provider.DefaultAddress;
 
     private TimeSpan Now => system.Scheduler.MonotonicClock;
@@ -42,7 +44,9 @@ internal sealed class SeedSurvey(
         var started = system.SystemActorOf(actor);
         transport.Connections.Answer(Name, BufferBytes, connection => _ = Read(connection, message =>
         {
-            if (message is FormationProtocol.Query query) _ = Reply(started, query, connection);
+            if (message is FormationProtocol.SeedQuery asked && asked.IsFor(OwnCluster))
+                _ = Reply(started, asked.Query, connection);
+            else connection.End();
         }));
         return started;
     }
@@ -55,9 +59,8 @@ internal sealed class SeedSurvey(
         var advertised = named.Union(others).Where(target => target != Self)
             .ToDictionary(target => target, target => _advertised.GetValueOrDefault(target, target));
         var targets = advertised.Keys.Where(target => !skips(advertised[target])).ToList();
-        var found = await Task.WhenAll(targets.Select(target => Ask(target, query)));
-        for (var i = 0; i < found.Length; i++)
-            (advertised[targets[i]], found[i]) = (found[i].Address, found[i] with { IsSeed = named.Contains(targets[i]) });
+        var found = await Task.WhenAll(targets.Select(target => Ask(target, new(query, OwnCluster, named.Contains(target)))));
+        for (var i = 0; i < found.Length; i++) advertised[targets[i]] = found[i].Address;
         _advertised = advertised;
         // A node may answer at two addresses, and may have become a member between its answers.
         return
@@ -104,7 +107,7 @@ internal sealed class SeedSurvey(
         }
     }
 
-    private async Task<Sighting> Ask(Address target, FormationProtocol.Query query)
+    private async Task<Sighting> Ask(Address target, FormationProtocol.SeedQuery query)
     {
         var found = new Sighting(target, FormationState.Silent);
         if (target.Port == 0
@@ -116,7 +119,7 @@ internal sealed class SeedSurvey(
             connection.End();
             if (message is not FormationProtocol.SeedAnswer reply || Parse(reply.Answer.Node.Address) is not { } address) return;
             lock (_lock) _known.OnAnswer(reply.Answer.Node.Address, reply.Others, Now);
-            found = new Sighting(address, reply.Answer.State, reply.Answer);
+            found = new Sighting(address, reply.Answer.State, reply.Answer) { IsSeed = query.IsToSeed };
         });
         return found;
     }

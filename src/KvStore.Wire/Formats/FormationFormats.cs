@@ -3,7 +3,7 @@ using KvStore.Core.Placement;
 
 namespace KvStore.Wire.Formats;
 
-/// <summary>The formation of a cluster: numbers 140 to 143.</summary>
+/// <summary>The formation of a cluster: numbers 140 to 144.</summary>
 internal static class FormationFormats
 {
     public static readonly MessageFormat[] All =
@@ -34,6 +34,16 @@ internal static class FormationFormats
             },
             static (ref WireReader reader) => new(
                 ReadAnswer(ref reader), reader.List(Ring.MaxMembers, 1, static (ref WireReader source) => source.Text()))),
+        new MessageFormat<FormationProtocol.SeedQuery>(
+            144,
+            static (writer, message) =>
+            {
+                writer.Text(message.Query.From);
+                writer.Flag(message.Query.Claims);
+                writer.Text(message.Cluster);
+                writer.Flag(message.IsToSeed);
+            },
+            static (ref WireReader reader) => new(new(reader.Text(), reader.Flag()), reader.Text(), reader.Flag())),
     ];
 
     private static void WriteAnswer(WireWriter writer, FormationProtocol.Answer message)

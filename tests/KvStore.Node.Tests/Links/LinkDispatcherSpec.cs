@@ -36,7 +36,7 @@ public sealed class LinkDispatcherSpec() : ActorSpec(TestNodes.ConfigOf(""))
         typeof(LogProtocol.KeyInspected), typeof(LogProtocol.RegistersExported),
         typeof(AnnouncementProtocol.Watch), typeof(AnnouncementProtocol.Watched),
         typeof(FormationProtocol.Query), typeof(FormationProtocol.Answer), typeof(FormationProtocol.Admit),
-        typeof(FormationProtocol.SeedAnswer),
+        typeof(FormationProtocol.SeedAnswer), typeof(FormationProtocol.SeedQuery),
         typeof(BatchProtocol.EntryReplies),
     ];
 

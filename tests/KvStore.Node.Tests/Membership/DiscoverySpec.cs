@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Client;
 using KvStore.Node.RingOwner;
 using KvStore.Storage.Vfs;
+using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Membership;
 
@@ -49,6 +50,14 @@ public sealed class DiscoverySpec
             async () => !(await survivor.RingOwner.Ask<RingCommands.RingStatus>(RingCommands.GetStatus.Instance)).Staged.IsEmpty,
             "the empty node asks to join");
     }
+
+    [Theory]
+    [InlineData("ours", false, true)]
+    [InlineData("", true, true)]
+    [InlineData("", false, false)]
+    [InlineData("theirs", true, false)]
+    public void A_member_is_answered_only_by_its_cluster_and_by_its_empty_seeds(string cluster, bool isSeed, bool answers) =>
+        Assert.Equal(answers, new FormationProtocol.SeedQuery(new("a:4053", Claims: false), "ours", isSeed).IsFor(cluster));
 
     private static Task UntilSettled(KvNode[] nodes) => HangGuard.Until(
         () => nodes.All(node => node.FormerAddress is null && node.Ring.Epoch == nodes[0].Ring.Epoch
