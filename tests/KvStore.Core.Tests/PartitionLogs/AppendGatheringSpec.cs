@@ -40,25 +40,6 @@ public sealed class AppendGatheringSpec
         Assert.Null(_gathering.DelayOf([Append(1), new LogCall(NoChange.Instance, TimeSpan.MaxValue)], Round));
     }
 
-    [Fact]
-    public void An_index_waits_for_the_deliveries_of_its_busy_slices()
-    {
-        var index = new AppendGathering(isIndex: true);
-        index.OnBegun([Delivery(1), Delivery(2)], TimeSpan.Zero);
-        index.OnChosen(Round);
-        Assert.Equal(3 * Round, index.DelayOf([Delivery(1)], Round));
-        Assert.Null(index.DelayOf([Delivery(1), Delivery(2)], Round));
-        Assert.Null(index.DelayOf([Append(1)], Round));
-    }
-
-    private static LogCall Delivery(int slice)
-    {
-        var chunk = new IndexChunk(slice, 1, [new IndexEntry(Key.Of("a"), 1, 1), new IndexEntry(Key.Of("b"), 1, 1)]);
-        var entry = new OutboxEntry(1, new IndexChange([3], [chunk], Removes: false, Floor: 0).Encode());
-        var delivery = new OutboxDelivery(RingEpoch.First, new PartitionId(slice), new PartitionId(0), [entry]);
-        return new LogCall(RowRequest.Decode(delivery.Encode(), null)!, TimeSpan.MaxValue);
-    }
-
     private static LogCall Append(ulong source, int writes = 2, long first = 1)
     {
         var write = new JournalWrite(Key.Of("id"), default, first, first, []);

@@ -9,9 +9,7 @@ namespace KvStore.Core.PartitionLogs;
 /// <para>Invariants: (1) only appends wait, and for at most two rounds or <see cref="MaxWait"/>; (2) a source that has not come
 /// in time is not awaited again until it sends a request.</para>
 /// </summary>
-/// <param name="isIndex">Whether the appends are the slices' deliveries to an index. It gathers only one kind, because in a
-/// partition that has both, each kind waits for the other.</param>
-internal sealed class AppendGathering(bool isIndex = false)
+internal sealed class AppendGathering
 {
     /// <summary>More sources than this fill the batches without waiting.</summary>
     private const int MaxSources = 8;
@@ -30,9 +28,8 @@ internal sealed class AppendGathering(bool isIndex = false)
         var missing = (1 << _busy.Count) - 1;
         foreach (var call in waiting)
         {
-            var (source, writes) = AppendOf(call);
-            if (writes == 0) return null;
-            if (_busy.IndexOf(source) is >= 0 and var index) missing &= ~(1 << index);
+            if (call.Function is not AppendEvents append || append.Writes.Any(static write => write.IsClaim)) return null;
+            if (_busy.IndexOf(call.Identity.Request.Session) is >= 0 and var source) missing &= ~(1 << source);
         }
         return missing == 0 ? null : _until ??= now + _wait;
     }
@@ -43,21 +40,11 @@ internal sealed class AppendGathering(bool isIndex = false)
         (_beganAt, _until) = (now, null);
         foreach (var call in calls)
         {
-            var (source, writes) = AppendOf(call);
-            if (writes == 0) continue;
-            _busy.Remove(source);
-            if (writes > 1 && _busy.Count <= MaxSources) _busy.Add(source);
+            if (call.Function is not AppendEvents append) continue;
+            _busy.Remove(call.Identity.Request.Session);
+            if (append.Writes.Count > 1 && _busy.Count <= MaxSources) _busy.Add(call.Identity.Request.Session);
         }
     }
 
     public void OnChosen(TimeSpan now) => _wait = 2 * (now - _beganAt) < MaxWait ? 2 * (now - _beganAt) : MaxWait;
-
-    /// <summary>Returns no writes for a call that must not wait.</summary>
-    private (ulong Source, int Writes) AppendOf(LogCall call) => call.Function switch
-    {
-        AppendEvents append when !isIndex && !append.Writes.Any(static write => write.IsClaim) =>
-            (call.Identity.Request.Session, append.Writes.Count),
-        OutboxDelivery delivery when isIndex => ((ulong)delivery.Source.Value, delivery.IndexedEvents),
-        _ => (0UL, 0),
-    };
 }

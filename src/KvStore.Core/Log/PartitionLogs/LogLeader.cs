@@ -239,8 +239,7 @@ internal sealed class LogLeader(
 
     private void BeginBatch(in LogView view)
     {
-        if (Calls.Waiting[0].Function is AppendEvents or OutboxDelivery { IndexedEvents: > 1 })
-            _appends ??= new AppendGathering(isIndex: Calls.Waiting[0].Function is OutboxDelivery);
+        if (Calls.Waiting[0].Function is AppendEvents) _appends ??= new AppendGathering();
         if (member.IsDiskBehind(view)) _retryAt = view.Now + DiskPause;
         // The replies of the awaited sources may depend on this batch's pickup.
         else if (_appends?.DelayOf(Calls.Waiting, view.Now) is { } until && !outbox.HasMoreToSend) _retryAt = until;

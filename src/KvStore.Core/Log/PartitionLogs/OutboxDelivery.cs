@@ -1,7 +1,6 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Journals;
 using KvStore.Core.Rows;
 
 namespace KvStore.Core.PartitionLogs;
@@ -24,9 +23,6 @@ internal sealed record OutboxDelivery(
 
     public override bool Scans => HasScan;
 
-    /// <summary>The number of events that a decoded delivery adds to the indexes of journals.</summary>
-    public int IndexedEvents { get; private init; }
-
     private bool StoresNoValue { get; init; }
 
     private bool HasScan { get; init; }
@@ -35,18 +31,13 @@ internal sealed record OutboxDelivery(
     {
         var (since, source, destination) = (reader.Epoch(), reader.Partition(), reader.Partition());
         var (entries, stores, scans) = (new OutboxEntry[reader.Items()], false, false);
-        var events = 0;
         for (var i = 0; i < entries.Length; i++)
         {
             entries[i] = new OutboxEntry(reader.Number(), reader.Bytes());
             var change = DeferredChange.Decode(entries[i].Change, extension);
             if (reader.Require(change is not null)) (stores, scans) = (stores || change!.MayStoreValue, scans || change!.Scans);
-            if (change is IndexChange { Removes: false } index) events += index.Chunks.Sum(static chunk => chunk.Entries.Count);
         }
-        return new OutboxDelivery(since, source, destination, entries)
-        {
-            StoresNoValue = !stores, HasScan = scans, IndexedEvents = events,
-        };
+        return new OutboxDelivery(since, source, destination, entries) { StoresNoValue = !stores, HasScan = scans };
     }
 
     public override LogResult Run(BatchContext batch, in CallIdentity call)
