@@ -72,6 +72,13 @@ internal static class NodeProtocol
     /// </summary>
     public sealed record StageChange(ClusterId JoiningNodeCluster, RingChange Change) : IWireMessage;
 
+    /// <summary>Asks a cluster with automatic membership to admit a node, which repeats it. There is no reply.</summary>
+    /// <param name="Cluster">The cluster.</param>
+    /// <param name="Join">The node.</param>
+    /// <param name="Replaces">The HOST:PORT or the id of a lost member whose place it takes, or empty.</param>
+    /// <param name="IsRelayed">Whether the member that received it is passing it on to the others.</param>
+    public sealed record Apply(ClusterId Cluster, RingChange.Join Join, string Replaces, bool IsRelayed) : IWireMessage;
+
     /// <summary>Confirms that the change is staged, or gives the reason for refusing it.</summary>
     public sealed record ChangeAnswered(NodeId From, RingRefusal? Refusal) : IWireMessage;
 

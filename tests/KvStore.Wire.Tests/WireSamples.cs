@@ -318,6 +318,7 @@ internal static class WireSamples
             ("replace", new NodeProtocol.StageChange(default, new RingChange.Replace(A, RingMember.Of(B, "b:1")) { Level = 3 })),
             ("staged", new NodeProtocol.ChangeAnswered(A, null)),
             ("not-staged", new NodeProtocol.ChangeAnswered(A, RingRefusal.Overlapping)),
+            ("apply", new NodeProtocol.Apply(Cluster, new(RingMember.Of(A, "a:1", "r")) { Level = 5 }, "b:1", true)),
             ("ask-epoch", new NodeProtocol.AskEpoch(A, Epoch)),
             ("epoch-reached", new NodeProtocol.EpochReached(B, Epoch)),
             ("offer", new GossipProtocol.Gossip(A, new GossipMessage.Offer(Cluster, [beat.Digest]))),

@@ -138,11 +138,17 @@ internal static class GossipFields
         writer.Text(beat.Description.Redis);
         writer.Text(beat.Description.Http);
         writer.Text(beat.Description.RedisCluster);
-        if (beat.Description.Copies is not { Faults: not CopyFaults.None } copies)
+        var (copies, disk) = (beat.Description.Copies, beat.Description.Disk);
+        if (copies.Faults == CopyFaults.None && !beat.Description.IsUnready && disk is null)
             return;
         writer.Bytes(copies.Keys.ToByteArray(isUnsigned: true));
         writer.Bytes(copies.Logs.ToByteArray(isUnsigned: true));
         writer.Count((int)copies.Faults);
+        writer.Flag(beat.Description.IsUnready);
+        if (disk is null)
+            return;
+        writer.Number((ulong)disk.DataBytes);
+        writer.Number((ulong)disk.FreeBytes);
     }
 
     private static Heartbeat Heartbeat(this ref WireReader reader) => new(
@@ -158,6 +164,8 @@ internal static class GossipFields
             Copies = reader.HasMore
                 ? new CopyReport(reader.PartitionBits(), reader.PartitionBits(), (CopyFaults)reader.Count(int.MaxValue))
                 : default,
+            IsUnready = reader.HasMore && reader.Flag(),
+            Disk = reader.HasMore ? new DiskUse((long)reader.Number(long.MaxValue), (long)reader.Number(long.MaxValue)) : null,
         },
     };
 

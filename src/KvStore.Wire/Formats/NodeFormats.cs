@@ -99,6 +99,19 @@ internal static class NodeFormats
                 writer.Byte((byte)(message.Refusal ?? 0));
             },
             static (ref WireReader reader) => new(reader.Node(), RefusalOrNone(ref reader))),
+        new MessageFormat<NodeProtocol.Apply>(
+            78,
+            static (writer, message) =>
+            {
+                writer.Cluster(message.Cluster);
+                writer.Member(message.Join.Member);
+                writer.Count(message.Join.Level);
+                writer.Text(message.Replaces);
+                writer.Flag(message.IsRelayed);
+            },
+            static (ref WireReader reader) => new(
+                reader.Cluster(), new RingChange.Join(reader.Member()) { Level = reader.Count(ClusterVersion.Most) },
+                reader.Text(), reader.Flag())),
         new MessageFormat<NodeProtocol.AskEpoch>(
             72,
             static (writer, message) =>

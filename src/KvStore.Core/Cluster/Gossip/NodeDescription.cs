@@ -28,4 +28,10 @@ public sealed record NodeDescription
 
     /// <summary>Its copies that are not intact, from cluster version 5.</summary>
     internal CopyReport Copies { get; init; }
+
+    /// <summary>Whether its readiness check fails, from cluster version 5.</summary>
+    internal bool IsUnready { get; init; }
+
+    /// <summary>Reported while membership is automatic.</summary>
+    internal DiskUse? Disk { get; init; }
 }

@@ -49,6 +49,7 @@ internal sealed class LogRewinds : IEquatable<LogRewinds>
             Level = Math.Max(after.Level, ClusterVersion.V5),
             StrongEpochs = after.StrongEpochs with { Rewinds = new LogRewinds(before.Rewinds.Count + 1, [.. kept, .. added]) },
             Accounts = after.Accounts,
+            Membership = after.Membership,
         };
 
         NodeId OnlySurvivorOf(PartitionId partition) => before.PreferenceList(partition, before.Replicas).AllPrimaries

@@ -116,6 +116,12 @@ public sealed class Ring
     /// <summary>The accounts and revoked certificates, from cluster version 4. A client's copy of the ring has none.</summary>
     internal AccountCatalogue Accounts { get; init; } = AccountCatalogue.Empty;
 
+    /// <summary>Stored from cluster version 5.</summary>
+    internal MembershipMode Membership { get; init; }
+
+    /// <summary>Whether nodes join and are removed without an operator.</summary>
+    internal bool IsAutomatic => Membership == MembershipMode.Automatic;
+
     /// <summary>Whether strong keys are being migrated from registers to the partition logs.</summary>
     internal bool IsMigrating => !StrongEpochs.Migration.IsNone;
 
@@ -185,7 +191,7 @@ public sealed class Ring
     public bool IsSameAs(Ring other) =>
         ReferenceEquals(this, other)
         || (Cluster == other.Cluster && Epoch == other.Epoch && Replicas == other.Replicas && Level == other.Level
-            && StrongEpochs == other.StrongEpochs && Accounts.IsSameAs(other.Accounts)
+            && StrongEpochs == other.StrongEpochs && Accounts.IsSameAs(other.Accounts) && Membership == other.Membership
             && Members.SequenceEqual(other.Members)
             && Owners.SequenceEqual(other.Owners)
             && NextOwners.SequenceEqual(other.NextOwners)
@@ -208,6 +214,7 @@ public sealed class Ring
             Level = Level,
             StrongEpochs = StrongEpochs,
             Accounts = Accounts,
+            Membership = Membership,
         };
     }
 
@@ -216,12 +223,13 @@ public sealed class Ring
     /// </summary>
     internal Ring Next(
         ImmutableArray<RingMember>? members = null, BucketCatalogue? buckets = null, int? level = null,
-        StrongEpochs? strongEpochs = null, AccountCatalogue? accounts = null) =>
+        StrongEpochs? strongEpochs = null, AccountCatalogue? accounts = null, MembershipMode? membership = null) =>
         new(Cluster, Epoch.Next(), Replicas, members ?? Members, Owners, NextOwners, Phases, Removed, buckets ?? Buckets)
         {
             Level = level ?? Level,
             StrongEpochs = strongEpochs ?? StrongEpochs,
             Accounts = accounts ?? Accounts,
+            Membership = membership ?? Membership,
         };
 
     /// <summary>Returns the last epoch that affected a partition: see <see cref="PartitionEpochs"/>.</summary>

@@ -12,6 +12,6 @@ public enum RingMemberStatus
     /// <summary>Alive, and handing off its partitions before it is removed.</summary>
     Leaving = 3,
 
-    /// <summary>Declared lost by an operator. Its partitions are rebuilt from the other replicas.</summary>
+    /// <summary>Declared lost. Its partitions are rebuilt from the other replicas.</summary>
     Removing = 4,
 }

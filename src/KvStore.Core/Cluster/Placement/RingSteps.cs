@@ -30,16 +30,31 @@ internal static class RingSteps
     /// <summary>
     /// Ends the change: the next owners become the owners, joining members become valid, and leaving and lost members are
     /// removed. A member that was declared lost during the change may still own partitions. In that case the returned ring
-    /// starts its removal.
+    /// starts its removal, and a successor of it is still joining.
     /// </summary>
     public static Ring Settle(Ring ring)
     {
         Invariant.Check(CanSettle(ring));
+        var continues = ring.NextOwners.Any(ring.IsLost);
         var members = ring.Members
             .Where(member => member.Stays || ring.NextOwners.Contains(member.Id))
-            .Select(member => member.Stays ? member with { Status = RingMemberStatus.Valid } : member);
+            .Select(member => member.Stays && (!continues || ring.NextOwners.Contains(member.Id))
+                ? member with { Status = RingMemberStatus.Valid }
+                : member);
         var settled = ring.With(ring.Epoch.Next(), [.. members], ring.NextOwners);
         return settled.IsChanging ? RingPlanner.Rebalance(settled) : settled;
+    }
+
+    /// <summary>
+    /// Adds joining members without partitions to a planned ring, if lost members will own some when its change ends.
+    /// <see cref="Settle"/> then includes them in the removal, so the number of copies never falls. The epoch stays the same.
+    /// </summary>
+    public static Ring WithSuccessors(Ring planned, IEnumerable<RingMember> successors)
+    {
+        var members = planned.Members.AddRange(successors.Select(member => member with { Status = RingMemberStatus.Joining }));
+        return planned.NextOwners.Any(planned.IsLost) && members.Length <= Ring.MaxMembers
+            ? planned.With(planned.Epoch, [.. members.OrderBy(one => one.Id)], planned.Owners, planned.NextOwners, planned.Phases)
+            : planned;
     }
 
     /// <summary>

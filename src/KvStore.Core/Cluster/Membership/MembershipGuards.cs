@@ -1,0 +1,88 @@
+using KvStore.Core.Health;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Membership;
+
+/// <summary>
+/// The conditions for a ring change that no operator reviews. Each method returns its objection and the remedy, or null. Pure.
+/// </summary>
+internal static class MembershipGuards
+{
+    private const int MaxDiskPercent = 80;
+
+    /// <summary>A partition has as many racks as the ring, up to N, so counting the members' racks is enough.</summary>
+    public static string? Shrinks(Ring ring, IReadOnlyList<RingMember> staying)
+    {
+        var before = ring.Members.Where(member => member.Status is RingMemberStatus.Valid or RingMemberStatus.Removing).ToList();
+        if (staying.Count < Math.Min(ring.Replicas, before.Count))
+            return $"fewer than {ring.Replicas} nodes would remain. Start a new node.";
+        return Racks(staying) < Math.Min(ring.Replicas, Racks(before))
+            ? "the copies would be in fewer racks. Start a new node in the same rack."
+            : null;
+
+        static int Racks(IEnumerable<RingMember> members) => members.DistinctBy(member => member.Rack).Count();
+    }
+
+    public static string? ForbidsLeaving(RingPlan plan, Func<NodeId, bool> isReachable) =>
+        plan.Base.IsMigrating || !VersionGate.IsOpen(plan.Base) ? "the cluster is being upgraded."
+        : plan.Base.Members.FirstOrDefault(member => !isReachable(member.Id)) is { } missing
+            ? $"node {missing.Id.Short()} is unreachable. Start it."
+        : Shrinks(plan.Base, [.. plan.Next.Members.Where(member => member.Stays)]);
+
+    /// <summary>So many nodes rarely fail for good, and their copies could overwhelm the rest.</summary>
+    public static string? IsOutage(MembershipFacts facts)
+    {
+        var members = facts.Ring.Members.Where(member => member.Status != RingMemberStatus.Joining).ToList();
+        return 3 * members.Count(member => facts.DescriptionOf(member.Id) is null) > members.Count
+            ? "more than a third of the nodes are missing. Start them, or run kv remove."
+            : null;
+    }
+
+    /// <summary>A plan assumes that a majority has every acknowledged write.</summary>
+    public static string? HasWeakWrites(Ring ring, IEnumerable<NodeId> lost) =>
+        ring.Buckets.Definitions.FirstOrDefault(one => !one.IsStrong && one.Quorum.W <= Math.Max(1, one.Quorum.N / 2)) is { } weak
+        && lost.Any(node => ring.Partitions.Any(one => ring.PreferenceList(one, ring.Replicas).Primaries.Contains(node)))
+            ? $"bucket '{weak.Name}' has W = {weak.Quorum.W}, so the other nodes may lack acknowledged writes. "
+                + "Start the missing node, or run kv replace or kv remove."
+            : null;
+
+    /// <summary>A plan knows only the declared losses. A copy that is down, incomplete or abstaining is as bad.</summary>
+    public static string? LacksSources(MembershipFacts facts, RingPlan plan)
+    {
+        foreach (var move in plan.Moves)
+        {
+            foreach (var node in move.Old.Union(move.New).Where(node => facts.Ring.Contains(node) && !plan.Next.IsLost(node)))
+            {
+                if (facts.DescriptionOf(node) is not { Copies: var copies })
+                    return $"node {node.Short()} is unreachable too. Start it.";
+                if (CopyReport.Has(copies.Keys | copies.Logs, move.Partition))
+                    return $"the copies on node {node.Short()} are not intact. "
+                        + "Start the missing node, or run kv replace or kv remove.";
+            }
+        }
+        return null;
+    }
+
+    /// <summary>Estimates a partition at the average size on its fullest source.</summary>
+    public static string? FillsDisk(MembershipFacts facts, RingPlan plan)
+    {
+        var ring = facts.Ring;
+        var partitionBytes = ring.Members.ToDictionary(member => member.Id, member =>
+            (double)(DiskOf(member.Id)?.DataBytes ?? 0) / Math.Max(1, ring.PartitionsOf(member.Id, ring.Replicas).Count()));
+        var gains =
+            from move in plan.Moves
+            from receiver in move.New.Except(move.Old)
+            where !plan.Next.IsLost(receiver)
+            group move.Old.Max(source => partitionBytes[source]) by receiver;
+        foreach (var gain in gains)
+        {
+            if (DiskOf(gain.Key) is not { } disk) return $"node {gain.Key.Short()} has not reported its free space.";
+            if (100 * (disk.DataBytes + gain.Sum()) > MaxDiskPercent * ((double)disk.DataBytes + disk.FreeBytes))
+                return $"the disk of node {gain.Key.Short()} would be more than {MaxDiskPercent}% full. Start a new node.";
+        }
+        return null;
+
+        DiskUse? DiskOf(NodeId node) => facts.DescriptionOf(node)?.Disk;
+    }
+}

@@ -1,0 +1,204 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Health;
+using KvStore.Core.Identity;
+using KvStore.Core.Membership;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Tests.Membership;
+
+public sealed class MembershipPolicySpec
+{
+    private readonly Dictionary<NodeId, TimeSpan?> _down = [];
+    private readonly List<Applicant> _applicants = [];
+    private NodeDescription _others = new() { Disk = new DiskUse(DataBytes: 10, FreeBytes: 90) };
+    private Ring _ring = RingOf(4);
+
+    [Fact]
+    public void A_member_is_removed_when_it_is_overdue()
+    {
+        _down[Id(4)] = null;
+        Waits("no majority");
+        Down(4, minutes: 29);
+        Assert.Equal(TimeSpan.FromMinutes(1), Waits("keeps its place").Remaining);
+        Down(4, minutes: 30);
+        Assert.Equal(new RingChange.Remove(Id(4)), Commit());
+    }
+
+    [Fact]
+    public void Three_nodes_wait_for_a_replacement_at_any_address()
+    {
+        _ring = RingOf(3);
+        Down(3, minutes: 30);
+        Waits("fewer than 3 nodes");
+        Apply(9);
+        Assert.IsType<RingChange.Replace>(Commit());
+    }
+
+    [Fact]
+    public void The_last_node_of_a_rack_waits_for_a_replacement_in_its_rack()
+    {
+        _ring = RingOf(4, member => member with { Rack = member.Id <= Id(2) ? "a" : member.Id == Id(3) ? "b" : "c" });
+        Down(4, minutes: 30);
+        Waits("fewer racks");
+        Apply(8, rack: "a");
+        Waits("fewer racks");
+        Apply(9, rack: "c");
+        Assert.Equal(Id(9), Assert.IsType<RingChange.Replace>(Commit()).Member.Id);
+    }
+
+    [Theory]
+    [InlineData("kv-3.kv:1", 1)]
+    [InlineData("127.0.0.1:1", 1)]
+    [InlineData("10.0.0.3:1", 30)]
+    [InlineData("[fd00::a]:1", 30)]
+    public void An_empty_node_replaces_its_former_self_early_only_under_a_stable_name(string address, int minutes)
+    {
+        _ring = RingOf(4, member => member.Id == Id(3) ? member with { Address = address } : member);
+        Apply(9, address);
+        Waits("at its address");
+        Down(3, minutes - 0.1);
+        Waits("unless that node returns");
+        Down(3, minutes);
+        Assert.Equal(Id(3), Assert.IsType<RingChange.Replace>(Commit()).Lost);
+    }
+
+    [Theory]
+    [InlineData(5, 30, "more than a third")]
+    [InlineData(6, 30, "may be lost")]
+    [InlineData(6, 1, "unreachable too")]
+    public void Nothing_is_removed_while_a_second_copy_is_missing(int nodes, int minutes, string why)
+    {
+        _ring = RingOf(nodes);
+        var primaries = _ring.PreferenceList(new PartitionId(0), 3).Primaries;
+        (_down[primaries[0]], _down[primaries[1]]) = (TimeSpan.FromMinutes(30), TimeSpan.FromMinutes(minutes));
+        Waits(why);
+    }
+
+    [Fact]
+    public void A_removal_does_not_fill_the_disks()
+    {
+        Down(4, minutes: 30);
+        _others = _others with { Disk = null };
+        Waits("free space");
+        _others = _others with { Disk = new DiskUse(65, 35) };
+        Waits("80% full");
+        _others = _others with { Disk = new DiskUse(50, 50) };
+        Commit();
+    }
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(0, 1)]
+    public void Nothing_is_replaced_while_another_copy_is_incomplete_or_abstains(int keys, int logs)
+    {
+        (_ring, _others) = (RingOf(3), _others with { Copies = new CopyReport(keys, logs, CopyFaults.Incomplete) });
+        Down(3, minutes: 30);
+        Apply(9, "n3:1");
+        Waits("not intact");
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(1)]
+    public void A_node_that_may_have_the_only_copy_of_a_write_is_not_removed(int n)
+    {
+        _ring = _ring.Next(buckets: BucketCatalogue.New(Quorum.Create(n, r: n, w: 1)));
+        Down(4, minutes: 30);
+        Waits("W = 1");
+    }
+
+    [Fact]
+    public void Joiners_wait_for_missing_members_and_remain_a_minority()
+    {
+        for (var node = 5; node <= 9; node++) Apply(node);
+        Down(4, minutes: 1);
+        Waits("it joins when");
+        _down.Clear();
+        Assert.Equal(3, Decide().Plan!.Changes.Length);
+    }
+
+    [Fact]
+    public void A_dead_joiner_is_removed_after_two_minutes_which_reverses_its_join()
+    {
+        var before = _ring = RingOf(3);
+        Apply(9);
+        Commit();
+        Down(9, minutes: 1.9);
+        Waits("keeps its place");
+        Down(9, minutes: 2);
+        Commit();
+        Finish();
+        Assert.True(!_ring.IsChanging && _ring.Owners.SequenceEqual(before.Owners));
+    }
+
+    [Fact]
+    public void A_dead_replacement_is_replaced_without_a_ring_of_two()
+    {
+        _ring = RingOf(3);
+        Down(3, minutes: 1);
+        Apply(8, "n3:1");
+        Commit();
+        Down(8, minutes: 2);
+        Waits("fewer than 3 nodes");
+        Apply(9, "n3:1");
+        Commit();
+        Finish();
+        Assert.Equal((3, RingMemberStatus.Joining), (_ring.InForce(Quorum.Default).N, _ring.Member(Id(9))!.Status));
+        Finish();
+        Assert.Equal([Id(1), Id(2), Id(9)], _ring.Owners.Distinct().Order());
+        Assert.True(_ring is { IsChanging: false, IsAutomatic: true });
+    }
+
+    [Fact]
+    public void Manual_membership_removes_nobody_and_replaces_a_named_node_at_once()
+    {
+        _ring = _ring.Next(membership: MembershipMode.Manual);
+        Down(4, minutes: 600);
+        Assert.True(Decide() is { Plan: null, Waits: [] });
+        Down(4, minutes: 0);
+        Apply(9, replaces: "n4:1");
+        Assert.IsType<RingChange.Replace>(Commit());
+    }
+
+    private static NodeId Id(int number) => new((ulong)number, 0);
+
+    private static Ring RingOf(int nodes, Func<RingMember, RingMember>? change = null) => RingPlanner.Create(
+            new ClusterId(1, 1),
+            Enumerable.Range(1, nodes).Select(node => RingMember.Of(Id(node), $"n{node}:1")).Select(change ?? (same => same)), 64)
+        .Next(level: ClusterVersion.V5, membership: MembershipMode.Automatic);
+
+    private void Down(int node, double minutes) => _down[Id(node)] = TimeSpan.FromMinutes(minutes);
+
+    private void Apply(int node, string? address = null, string rack = "", string replaces = "") => _applicants.Add(new Applicant(
+        new RingChange.Join(RingMember.Of(Id(node), address ?? $"n{node}:1", rack)) { Level = ClusterVersion.V5 }, replaces,
+        Waited: TimeSpan.FromSeconds(2)));
+
+    private MembershipDecision Decide() => MembershipPolicy.Decide(new MembershipFacts(
+        _ring, node => _down.ContainsKey(node) ? null : _others, node => _down.GetValueOrDefault(node), _applicants,
+        MembershipPolicy.DefaultRemoveAfter));
+
+    private MembershipWait Waits(string why)
+    {
+        var (plan, waits) = Decide();
+        Assert.Null(plan);
+        Assert.Equal(
+            _down.Keys.Where(node => !_ring.IsLost(node)).Concat(_applicants.Select(one => one.Id)).Order(),
+            waits.Select(wait => wait.Node).Order());
+        Assert.Contains(why, string.Join(' ', waits), StringComparison.Ordinal);
+        return waits[0];
+    }
+
+    private RingChange Commit()
+    {
+        var (plan, waits) = Decide();
+        Assert.True(plan is not null, string.Join(' ', waits));
+        _ring = plan.Next;
+        _applicants.Clear();
+        return Assert.Single(plan.Changes);
+    }
+
+    private void Finish() => _ring = RingSteps.Settle(_ring.With(
+        _ring.Epoch, _ring.Members, _ring.Owners, _ring.NextOwners,
+        [.. _ring.Phases.Select(phase => phase == MovePhase.None ? phase : MovePhase.Done)]));
+}
