@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 
@@ -12,12 +13,20 @@ internal sealed class CurrentDescriptions
 {
     private volatile ImmutableDictionary<NodeId, NodeDescription> _gossiped = ImmutableDictionary<NodeId, NodeDescription>.Empty;
     private volatile NodeDescription _own = NodeDescription.None;
+    private volatile DiskUse? _ownDisk;
 
     /// <summary>This node's description, which is sent with its next heartbeat.</summary>
     public NodeDescription Own
     {
         get => _own;
         internal set => _own = value;
+    }
+
+    /// <summary>The part of this node's description that the ring owner writes.</summary>
+    public DiskUse? OwnDisk
+    {
+        get => _ownDisk;
+        set => _ownDisk = value;
     }
 
     /// <summary>Returns a node's description, or null if none has been received.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 
@@ -10,8 +11,16 @@ namespace KvStore.Node.Membership;
 public sealed class CurrentReachability
 {
     private volatile Reachability _current = Reachability.All;
+    private volatile ImmutableHashSet<NodeId> _absent = [];
 
     public Reachability Opinion => _current;
+
+    /// <summary>The members that a majority suspected at the last heartbeat.</summary>
+    internal ImmutableHashSet<NodeId> Absent
+    {
+        get => _absent;
+        set => _absent = value;
+    }
 
     public bool IsReachable(NodeId node) => _current.IsReachable(node);
 

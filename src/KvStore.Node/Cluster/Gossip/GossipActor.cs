@@ -7,6 +7,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Clocks;
 using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
+using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Clocks;
@@ -54,8 +55,9 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
         Receive<Beat>(_ => Do(() =>
         {
             var copies = node.Ring.Value!.Level >= ClusterVersion.V5 ? NodeSafety.OwnCopies(node) : default;
-            _table.OnDescribed(_descriptions.Own with { Copies = copies }, _effects);
+            _table.OnDescribed(_descriptions.Own with { Copies = copies, Disk = _descriptions.OwnDisk }, _effects);
             _table.OnTick(Now, NextRandom(), _effects);
+            _reachability.Absent = Absences.Find(node.Ring.Value!, _table.Reachability, _table.Heartbeats);
             _table.OfferTo(_clocks.Unread, _effects);
             _clocks.Compare(_table.Reachability);
         }));

@@ -130,7 +130,7 @@ internal sealed class LinkDispatcher
         ReportProtocol.AskReport => Supervisor,
         NodeProtocol.BootstrapRequest => ClusterJoin,
         NodeProtocol.RingLogEnvelope or NodeProtocol.AskEpoch or ReplicaProtocol.ReplicaFilled
-        or ReplicaProtocol.StrongDataMoved => Ring,
+        or ReplicaProtocol.StrongDataMoved or NodeProtocol.Apply => Ring,
         _ => null,
     };
 }

@@ -43,6 +43,8 @@ internal record ClusterContext(
 
     public CurrentDescriptions Descriptions { get; } = new();
 
+    public CurrentWaits Waits { get; } = new();
+
     /// <summary>Whether a node is this one, or is linked and not suspected by the failure detector.</summary>
     public bool IsReachable(NodeId node) => node == Settings.Id || (Peers.IsLinked(node) && Reachability.IsReachable(node));
 }

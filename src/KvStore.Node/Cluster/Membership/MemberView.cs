@@ -19,8 +19,10 @@ internal sealed class MemberView(RingOwnerContext context, RingLog rings)
     public bool IsLive(NodeId node) =>
         rings.Current?.Member(node) is { Status: not RingMemberStatus.Removing } && IsReachable(node);
 
-    /// <summary>Returns whether this node is the live member with the lowest id.</summary>
-    public bool IsMoveCoordinator(Ring ring) => ring.Members.Select(member => member.Id).FirstOrDefault(IsLive) == Self;
+    /// <summary>Returns the live member with the lowest id.</summary>
+    public NodeId MoveCoordinatorOf(Ring ring) => ring.Members.Select(member => member.Id).FirstOrDefault(IsLive);
+
+    public bool IsMoveCoordinator(Ring ring) => MoveCoordinatorOf(ring) == Self;
 
     /// <summary>
     /// Returns the highest cluster version that a node supports. A downgraded node is reachable before its first heartbeat, while

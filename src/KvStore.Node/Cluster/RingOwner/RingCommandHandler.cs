@@ -26,6 +26,8 @@ internal sealed class RingCommandHandler(
 {
     private readonly StagedChanges _staged = new();
 
+    public StagedChanges Staged => _staged;
+
     private RingEpoch Epoch => rings.Current?.Epoch ?? RingEpoch.None;
 
     public void OnRing(Ring ring) => _staged.OnRing(ring);
@@ -116,6 +118,29 @@ internal sealed class RingCommandHandler(
         else if (RingSteps.ChangeAccounts(ring, change.Change, out var next) is { } refusal)
             requester.Tell(Refused(refusal.Message) with { Problem = refusal.Problem });
         else Propose(change, requester, next!);
+    }
+
+    public void SetMembership(RingCommands.SetMembership command, IActorRef requester)
+    {
+        var mode = command.IsAutomatic ? MembershipMode.Automatic : MembershipMode.Manual;
+        if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
+        else if (ring.Level < ClusterVersion.V5)
+            requester.Tell(Refused(
+                "Membership is manual below cluster version 5. Nothing was changed. Upgrade all nodes first; see kv status."));
+        else Propose(command, requester, ring.Next(membership: mode));
+    }
+
+    public void LeaveNow(RingCommands.LeaveNow command, IActorRef requester)
+    {
+        if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
+        else if (ring.Member(members.Self) is not { Stays: true }) requester.Tell(ReplyOf(null));
+        else if (RingPlanner.Plan(ring, [new RingChange.Leave(members.Self)], partitionBytes: null, out var plan) is { } refusal)
+            requester.Tell(ReplyOf(refusal));
+        else if (MembershipGuards.ForbidsLeaving(plan!, members.IsReachable) is { } objection)
+            requester.Tell(Refused(
+                $"This node does not leave: {objection} Nothing was changed. "
+                + $"To decide yourself, run kv leave {members.Self.Short()} and kv plan."));
+        else Propose(command, requester, plan!.Next);
     }
 
     private void Propose(object command, IActorRef requester, Ring next)

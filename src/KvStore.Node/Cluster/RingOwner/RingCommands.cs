@@ -70,6 +70,12 @@ internal static class RingCommands
         internal DatabaseSet? Vacant { get; init; }
     }
 
+    /// <summary>Switches automatic membership on or off. The reply is as for <see cref="Commit"/>.</summary>
+    public sealed record SetMembership(bool IsAutomatic) : ILocalMessage;
+
+    /// <summary>Starts this node's departure, regardless of staged changes. The reply is as for <see cref="Commit"/>.</summary>
+    public sealed class LeaveNow : ILocalMessage;
+
     /// <summary>Changes the accounts. The reply is as for <see cref="ChangeBucket"/>.</summary>
     public sealed record ChangeAccounts(AccountChange Change) : ILocalMessage;
 

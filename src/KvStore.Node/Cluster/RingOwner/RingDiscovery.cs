@@ -10,7 +10,7 @@ namespace KvStore.Node.RingOwner;
 /// <summary>
 /// Requests the ring from nodes to which there is no link: a joining node contacts its seeds, and a member contacts the members
 /// that it cannot reach. Owned by the ring owner, and used only on its thread.
-/// <para>Invariant: it contacts at most one node in each tick.</para>
+/// <para>Invariant: it contacts at most two nodes in each tick.</para>
 /// </summary>
 internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Func<ulong> nextRandom, ILoggingAdapter log)
 {
@@ -27,6 +27,7 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
     private int _unreachableTicks;
     private int _unanswered;
     private bool _hasReply;
+    private (IActorRef Member, ClusterId Cluster)? _automatic;
 
     /// <summary>Asks a seed to stage this node's join and to send its current ring.</summary>
     public void ContactSeed()
@@ -35,7 +36,11 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
         LogIfUnanswered();
         var seed = context.Routes.RingAt(seeds[(int)(nextRandom() % (ulong)seeds.Count)]);
         var joining = context.Self with { Status = RingMemberStatus.Joining };
-        seed.Tell(new NodeProtocol.StageChange(context.Cluster, new RingChange.Join(joining) { Level = context.Highest }));
+        var join = new RingChange.Join(joining) { Level = context.Highest };
+        seed.Tell(new NodeProtocol.StageChange(context.Cluster, join));
+        // An application expires, so it goes to the seed that answered last rather than to one that may be down.
+        if (_automatic is var (member, cluster))
+            member.Tell(new NodeProtocol.Apply(cluster, join, context.Replaces, IsRelayed: false));
         RequestRing(seed, RingEpoch.None);
     }
 
@@ -52,12 +57,17 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
         RequestRing(context.Routes.RingAt(unreachable[_unreachableTicks % unreachable.Count].Address), ring.Epoch);
     }
 
-    public void OnReceived(NodeId from)
+    public void OnReceived(NodeProtocol.RingLogEnvelope envelope, IActorRef sender)
     {
         _unanswered = 0;
-        if (_hasReply || rings.Current is not null) return;
+        if (rings.Current is not null) return;
+        if (envelope.Message is RingLogMessage.Learned { Ring: var ring })
+            _automatic = ring.IsAutomatic ? (sender, ring.Cluster) : null;
+        if (_hasReply) return;
         _hasReply = true;
-        log.Info("Node {From} answers. This node joins when kv plan and kv commit are run there", from);
+        if (_automatic is null)
+            log.Info("Node {From} answers. This node joins when kv plan and kv commit are run there", envelope.From);
+        else log.Info("Node {From} answers. This node joins automatically; kv status there explains any wait", envelope.From);
     }
 
     public void OnSeedReply(NodeProtocol.ChangeAnswered reply)

@@ -10,6 +10,7 @@ using KvStore.Core.Membership;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
+using KvStore.Node.Disk;
 using KvStore.Node.Membership;
 using KvStore.Wire;
 
@@ -18,8 +19,8 @@ namespace KvStore.Node.RingOwner;
 /// <summary>
 /// /user/kv/ring/owner: this node's durable copy of the ring log. It votes and learns as its <see cref="RingLog"/> decides, and
 /// writes the journal. It starts from the ring on disk; without one, it uses the ring from the settings or asks a seed to join.
-/// Changes come from <see cref="RingCommandHandler"/> and <see cref="AutomaticRingChanges"/>. Parent: /user/kv/ring, which
-/// forwards messages to it and restarts it with a backoff when it stops, as it does after a journal failure.
+/// Changes come from <see cref="RingCommandHandler"/>, <see cref="AutomaticRingChanges"/> and <see cref="AutomaticMembership"/>.
+/// Parent: /user/kv/ring, which forwards messages to it and restarts it with a backoff when its journal fails.
 /// <para>Invariants: (1) no effect of a vote or a ring is executed before that vote or ring is on disk; (2) a published ring is
 /// durable; (3) the journal after the last snapshot holds every vote that still counts.</para>
 /// </summary>
@@ -38,6 +39,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
     private readonly RingProposals _proposals;
     private readonly AutomaticRingChanges _automatic;
     private readonly RingCommandHandler _commands;
+    private readonly AutomaticMembership _membership;
     private Ring? _recovered;
     private RingRecord.Voted? _vote;
     private ulong _randomCounter;
@@ -59,6 +61,8 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
             _rings, Run, members, _confirmations, moves.OnProposalFailed, Self, Timers, context.ProposalTimeout);
         _automatic = new AutomaticRingChanges(context, _rings, moves, members, _proposals, Context.System.Scheduler, _log);
         _commands = new RingCommandHandler(_rings, members, _proposals, context.Coordinator, Context, _log);
+        _membership = new AutomaticMembership(
+            context, _rings, members, _proposals, _commands.Staged, Self, Context.System.Scheduler, _log);
         Recover<SnapshotOffer>(offer => Replay((RingRecord)offer.Snapshot));
         Recover<RingRecord>(Replay);
         Recover<RecoveryCompleted>(_ => OnRecovered());
@@ -111,6 +115,11 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         Command<RingCommands.Cancel>(_ => _commands.Cancel(Sender));
         Command<RingCommands.ChangeBucket>(change => _commands.ChangeBucket(change, Sender));
         Command<RingCommands.ChangeAccounts>(change => _commands.ChangeAccounts(change, Sender));
+        Command<RingCommands.SetMembership>(command => _commands.SetMembership(command, Sender));
+        Command<RingCommands.LeaveNow>(command => _commands.LeaveNow(command, Sender));
+        Command<NodeProtocol.Apply>(_membership.OnApplication);
+        Command<FormationProtocol.Admit>(_membership.OnAdmit);
+        Command<DiskUseJob.Measured>(measured => _context.Descriptions.OwnDisk = measured.Use);
         Command<RingProposals.GiveUp>(_ => _proposals.OnTimeout());
         Command<NodeProtocol.EpochReached>(reached => _confirmations.OnReached(reached.From, reached.Epoch));
         Command<EpochConfirmations.TimedOut>(late => _confirmations.End(late.Epoch));
@@ -186,7 +195,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         if (envelope.From != Me)
         {
             _sender.OnReceived(envelope.From, Sender);
-            _discovery.OnReceived(envelope.From);
+            _discovery.OnReceived(envelope, Sender);
         }
         if (_abstains && envelope.Message is (RingLogMessage.Prepare or RingLogMessage.Accept)) return;
         Run(effects => _rings.OnMessage(envelope.From, envelope.Message, NextRandom(), effects));
@@ -204,6 +213,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         else
         {
             _discovery.QueryUnreachable(ring);
+            _membership.OnTick(ring);
             _automatic.OnTick(ring);
         }
     }
@@ -244,7 +254,9 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
                 _automatic.AdvanceMoves();
                 break;
             case RingLogEffect.Excluded excluded:
-                if (_rings.Current is not null) Exclude(excluded.Ring);
+                // A joiner may have been added and removed again without learning of either.
+                if (_rings.Current is not null || (excluded.Ring.IsAutomatic && excluded.Ring.Removed.Contains(Me)))
+                    Exclude(excluded.Ring);
                 break;
             case RingLogEffect.Outgrown outgrown:
                 PublishUnsupportedVersion(outgrown.Ring);

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
+using KvStore.Core.Membership;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Node.Gossip;
@@ -51,6 +52,19 @@ internal sealed record RingOwnerContext(
 
     /// <summary>The peers' descriptions, including the cluster versions that they support.</summary>
     public CurrentDescriptions Descriptions { get; init; } = new();
+
+    /// <summary>Whether to make membership automatic in a ring that has no mode yet.</summary>
+    public bool WantsAutomaticMembership { get; init; }
+
+    public TimeSpan RemoveAfter { get; init; } = MembershipPolicy.DefaultRemoveAfter;
+
+    /// <summary>The lost member whose place this node asks for, or empty.</summary>
+    public string Replaces { get; init; } = "";
+
+    public CurrentWaits Waits { get; init; } = new();
+
+    /// <summary>Starts a <see cref="Disk.DiskUseJob"/> for the given actor.</summary>
+    public Action<IActorRef> MeasureDisk { get; init; } = _ => { };
 
     /// <summary>The interval at which moves are advanced and seeds are contacted.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromSeconds(1);

@@ -41,7 +41,9 @@ internal sealed class RingProposals(
     public bool TryPropose(object command, IActorRef requester, Ring next)
     {
         var request = new OperatorRequest(
-            requester, command, IsRepeatable: rings.Current!.IsChanging || command is RingCommands.ChangeAccounts);
+            requester, command,
+            IsRepeatable: rings.Current!.IsChanging
+                || command is RingCommands.ChangeAccounts or RingCommands.SetMembership or RingCommands.LeaveNow);
         if (_isAutomatic && _operator is null) Abandon();
         var accepted = false;
         run(effects => accepted = rings.Propose(next, effects));
@@ -51,7 +53,7 @@ internal sealed class RingProposals(
         return true;
     }
 
-    /// <summary>Proposes a step of the moves, a new address or a higher cluster version.</summary>
+    /// <summary>Proposes a step of the moves, a new address, a higher cluster version or other members.</summary>
     public void ProposeAutomatic(Ring next)
     {
         if (rings.IsProposing)
@@ -85,6 +87,8 @@ internal sealed class RingProposals(
         }
         if (_operator is not var (requester, command, isRepeatable)) return;
         _operator = null;
+        // No operator made the rival change, so none would expect a refusal.
+        isRepeatable |= rings.Current!.IsAutomatic;
         _repeats = settled.Outcome == ProposalOutcome.Superseded && isRepeatable && _repeats < MaxRepeats ? _repeats + 1 : 0;
         if (_repeats > 0) self.Tell(command, requester);
         else if (isDecided && command is RingCommands.ChangeBucket or RingCommands.ChangeAccounts)

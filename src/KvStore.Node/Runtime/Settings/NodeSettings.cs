@@ -4,6 +4,7 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
+using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 
 namespace KvStore.Node.Settings;
@@ -159,7 +160,10 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
     internal bool IsMembershipAutomatic { get; init; }
 
     /// <summary>The time for which a member must be unreachable before it is removed automatically.</summary>
-    internal TimeSpan RemoveAfter { get; init; } = TimeSpan.FromMinutes(30);
+    internal TimeSpan RemoveAfter { get; init; } = MembershipPolicy.DefaultRemoveAfter;
+
+    /// <summary>Whether no setting names this node, so that it gets a new id with an empty data directory.</summary>
+    internal bool GeneratesId { get; init; }
 
     private const int MinSecret = 16;
 
@@ -192,6 +196,7 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
             InitialNodes = initialNodes,
             JoinsAutomatically = reader.Flag("kv-store.cluster.join-automatically"),
             Replaces = reader.Text("kv-store.cluster.replaces"),
+            GeneratesId = members.Count == 0 && reader.Text("kv-store.node.id").Length == 0,
             IsMembershipAutomatic = ReadIsAutomatic(reader),
             RemoveAfter = reader.Duration("kv-store.cluster.remove-after", TimeSpan.FromSeconds(5), TimeSpan.FromDays(30)),
             Rack = reader.Text("kv-store.node.rack"),

@@ -241,6 +241,13 @@ public sealed class NodeDisk : IExtension
 
     internal void OnStorageStarted(OperationTimer writes, DiskReaders readers) => (_writeTimer, _readers) = (writes, readers);
 
+    /// <summary>Closes a data set that no actor has used, so that another can be opened.</summary>
+    internal void Discard()
+    {
+        Close();
+        (_data, _gauges) = (null, null);
+    }
+
     /// <summary>Closes the data set. Idempotent.</summary>
     internal void Close()
     {

@@ -1,0 +1,43 @@
+using Akka.Event;
+using KvStore.Core.Placement;
+using KvStore.Storage;
+
+namespace KvStore.Node.Membership;
+
+/// <summary>
+/// Decides whether a node that the cluster has removed or rejected comes back under a new id. Owned by the node supervisor, and
+/// used only on its thread.
+/// <para>Invariant: a node that was told to leave stays out for <c>remove-after</c>, so that a supervisor that restarts every
+/// process does not undo the operator's decision.</para>
+/// </summary>
+internal sealed class NodeRetirement(ClusterContext node, ILoggingAdapter log)
+{
+    private bool _isJoining;
+    private bool _isLeaving;
+
+    /// <summary>A reversed join also makes a node leave, but nobody has told it to.</summary>
+    public void OnRing(Ring ring)
+    {
+        if (ring.Member(node.Self.Id) is not { Status: var status }) return;
+        _isLeaving = status == RingMemberStatus.Leaving && !_isJoining;
+        if (status != RingMemberStatus.Leaving) _isJoining = status == RingMemberStatus.Joining;
+    }
+
+    /// <summary>Marks the data as <see cref="FormerData"/> if membership is automatic. Returns whether to restart now.</summary>
+    public bool Retire(Ring ring)
+    {
+        var (cluster, now) = (node.Settings.Cluster, node.Disk.ActorSystem.Scheduler.Now);
+        var isAutomatic = ring.Membership == MembershipMode.Unset ? cluster.IsMembershipAutomatic : ring.IsAutomatic;
+        if (!isAutomatic || !cluster.GeneratesId) return false;
+        try
+        {
+            FormerData.Mark(node.Settings, node.FileSystem, _isLeaving ? now + cluster.RemoveAfter : DateTimeOffset.UnixEpoch);
+            return FormerData.IsDue(node.Settings, node.FileSystem, now);
+        }
+        catch (StorageException failure)
+        {
+            log.Error(failure, "This node cannot mark its data as former, so it does not rejoin by itself. Check the disk");
+            return false;
+        }
+    }
+}
