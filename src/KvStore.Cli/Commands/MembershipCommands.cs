@@ -7,7 +7,7 @@ using KvStore.Cli.Output;
 
 namespace KvStore.Cli.Commands;
 
-/// <summary>Commands that stage a membership change: join, leave, remove and replace. No data moves before kv commit.</summary>
+/// <summary>Commands that stage a change of the members for kv commit, and kv membership, which automates that.</summary>
 internal static class MembershipCommands
 {
     private const string NotYet = "nothing moves yet. kv plan shows what would move, kv commit starts it";
@@ -16,29 +16,65 @@ internal static class MembershipCommands
     public static IEnumerable<Command> Create() =>
     [
         HttpVerb.Create("join", "Start one more node on this machine. It waits until kv commit adds it.", Join),
-        Stage("leave", "Remove a running node. It hands off its data first."),
-        Stage("remove", "Remove a lost node. The other nodes rebuild its replicas.", new Option<bool>("--accept-risk")
-        {
-            Description = "commit the staged changes at once, even if acknowledged writes may be lost",
-        }),
+        LeaveCommand.Create(),
+        Remove(),
         Replace(),
+        Mode(),
     ];
 
-    private static Command Stage(string verb, string description, Option<bool>? risk = null)
+    public static async Task<int> Stage(VerbContext context, string verb, string node, bool acceptsRisk)
+    {
+        var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
+        using (endpoint)
+        {
+            var id = context.Cluster.IdOf(node, await endpoint.Get("/v1/ring", context.Cancelled));
+            var answer = await endpoint.Send(HttpMethod.Post, $"/v1/ring/{verb}?id={id}", context.Cancelled);
+            if (acceptsRisk) return await RingCommands.CommitAtRisk(context, endpoint);
+            return HttpVerb.Say(context, answer, _ => $"staged: {verb} {context.Cluster.NameOf(id)} ({id}); {NotYet}");
+        }
+    }
+
+    /// <summary>Prints why a node's status says that nodes are not admitted or removed yet.</summary>
+    public static void RemarkWaits(VerbContext context, JsonElement status)
+    {
+        foreach (var wait in status.Items("waits"))
+            HttpVerb.Remark(
+                $"node {context.Cluster.NameOf(wait.Text("node_id"))} {wait.Text("why")}"
+                + (wait.Text("seconds") is { Length: > 0 } seconds ? $" Time left: {seconds} s." : ""));
+    }
+
+    private static Command Mode()
+    {
+        var mode = new Argument<string>("mode") { Description = "automatic or manual", Arity = ArgumentArity.ZeroOrOne };
+        mode.AcceptOnlyFromAmong("automatic", "manual");
+        return HttpVerb.Create("membership", "Show or set whether nodes join and are removed automatically.", async context =>
+        {
+            if (context.Parsed.GetValue(mode) is { } chosen)
+                return await HttpVerb.Do(
+                    context, HttpMethod.Post, $"/v1/ring/membership?mode={chosen}", _ => $"membership is {chosen} now");
+            var (endpoint, status) = await context.Cluster.AnyNode(context.Cancelled);
+            endpoint.Dispose();
+            var membership = status.Text("membership") is { Length: > 0 } reported ? reported : "manual";
+            if (context.WantsJson) Json.Write(new { schema = 1, membership, waits = status.Items("waits") });
+            else
+            {
+                Console.WriteLine(membership);
+                RemarkWaits(context, status);
+            }
+            return ExitCode.Done;
+        }, mode);
+    }
+
+    private static Command Remove()
     {
         var node = NodeArgument();
-        Symbol[] symbols = risk is null ? [node] : [node, risk];
-        return HttpVerb.Create(verb, $"{description} Nothing moves before kv commit.", async context =>
+        var risk = new Option<bool>("--accept-risk")
         {
-            var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
-            using (endpoint)
-            {
-                var id = context.Cluster.IdOf(context.Parsed.GetValue(node)!, await endpoint.Get("/v1/ring", context.Cancelled));
-                var answer = await endpoint.Send(HttpMethod.Post, $"/v1/ring/{verb}?id={id}", context.Cancelled);
-                if (risk is not null && context.Parsed.GetValue(risk)) return await RingCommands.CommitAtRisk(context, endpoint);
-                return HttpVerb.Say(context, answer, _ => $"staged: {verb} {context.Cluster.NameOf(id)} ({id}); {NotYet}");
-            }
-        }, symbols);
+            Description = "commit the staged changes at once, even if acknowledged writes may be lost",
+        };
+        return HttpVerb.Create(
+            "remove", "Remove a lost node. The other nodes rebuild its replicas. Nothing moves before kv commit.",
+            context => Stage(context, "remove", context.Parsed.GetValue(node)!, context.Parsed.GetValue(risk)), node, risk);
     }
 
     private static Command Replace()
@@ -166,6 +202,6 @@ internal static class MembershipCommands
             + "nothing was changed. Its log:\n" + NodeProcess.LogTail(directory, node));
     }
 
-    private static Argument<string> NodeArgument() =>
+    public static Argument<string> NodeArgument() =>
         new("node") { Description = "its number in kv status, its id, or four or more digits of the id" };
 }

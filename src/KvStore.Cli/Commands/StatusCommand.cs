@@ -74,6 +74,7 @@ internal static class StatusCommand
         if (Worst(statuses) is { } worst)
             HttpVerb.Remark(statuses.Find(status => status.Text("safety") == worst).Text("summary"));
         foreach (var problem in CopyProblem.In(statuses)) HttpVerb.Remark(problem.Describe(context.Cluster.NameOf(problem.Node)));
+        MembershipCommands.RemarkWaits(context, statuses.MaxBy(status => status.Items("waits").Count()));
         RemarkCopies(statuses[0]);
         RemarkVersion(statuses[0]);
         foreach (var node in SlowNode.In(statuses)) HttpVerb.Remark(node.Describe(context.Cluster.NameOf));

@@ -40,6 +40,7 @@ internal static class RingEndpoints
             .Needs(RouteRule.Change("ring commit", "acceptRisk"));
         routes.MapPost("/v1/ring/cancel", () => Do(node, RingCommands.Cancel.Instance)).Needs(RouteRule.Change("ring cancel"));
         routes.MapPost("/v1/ring/clear", () => Do(node, RingCommands.Clear.Instance)).Needs(RouteRule.Change("ring clear"));
+        MembershipEndpoints.Map(routes, node);
     }
 
     internal static async Task<IResult> Status(KvNode node, bool withPartitions)

@@ -56,6 +56,8 @@ internal static class StatusEndpoints
         level = node.Ring.Level,
         can_do = ClusterVersion.Highest,
         migrating = node.Ring.IsMigrating,
+        membership = node.Ring.IsAutomatic ? "automatic" : "manual",
+        waits = MembershipEndpoints.WaitsOf(node),
         partitions = node.PartitionCount,
         incomplete = node.IncompletePartitions,
         start = node.Disk.Data.StartNumber,

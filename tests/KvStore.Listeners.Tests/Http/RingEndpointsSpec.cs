@@ -17,6 +17,24 @@ public sealed class RingEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
     }
 
     [Theory]
+    [InlineData("automatic", 200, "automatic")]
+    [InlineData("sometimes", 400, "manual")]
+    public async Task The_status_shows_the_chosen_membership(string mode, int status, string shown)
+    {
+        using (var set = await node.Send("POST", $"/v1/ring/membership?mode={mode}")) Assert.Equal(status, (int)set.StatusCode);
+        Assert.Contains($"\"membership\":\"{shown}\",\"waits\":[", (await node.Get("/v1/status")).Body, StringComparison.Ordinal);
+        using var reset = await node.Send("POST", "/v1/ring/membership?mode=manual");
+    }
+
+    [Fact]
+    public async Task The_last_node_does_not_leave()
+    {
+        using var refused = await node.Send("POST", "/v1/ring/departure");
+        Assert.Equal(409, (int)refused.StatusCode);
+        Assert.Contains("\"state\":\"member\"", (await node.Get("/v1/ring/departure")).Body, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("6f1")]
     [InlineData("ffff")]
     public async Task An_unknown_node_name_changes_nothing(string id)
