@@ -24,9 +24,9 @@ internal sealed class Clients(World world, SimulatedCluster cluster, int clients
 
     public IEnumerable<BucketKey> AllKeys => Enumerable.Range(0, keys).Select(KeyOf);
 
-    /// <summary>Runs every client for the given number of operations.</summary>
-    public Task Run(int operations) =>
-        Task.WhenAll(Enumerable.Range(1, clients).Select(client => RunOne(client, operations)));
+    /// <summary>Runs every client for the given number of operations, and then more slowly until a task has ended.</summary>
+    public Task Run(int operations, Task? until = null) =>
+        Task.WhenAll(Enumerable.Range(1, clients).Select(client => RunOne(client, operations, until)));
 
     /// <summary>Reads every key through every node, for the checks that apply after all faults are healed.</summary>
     public async Task ReadEverything()
@@ -36,16 +36,16 @@ internal sealed class Clients(World world, SimulatedCluster cluster, int clients
                 await Get(client: 0, node, KeyOf(key));
     }
 
-    private async Task RunOne(int client, int operations)
+    private async Task RunOne(int client, int operations, Task? until)
     {
-        for (var i = 0; i < operations; i++)
+        for (var i = 0; i < operations || until is { IsCompleted: false }; i++)
         {
             var node = world.Random.Next(cluster.Count);
             var key = KeyOf(world.Random.Next(keys));
             if (hasDeletes && world.Random.Chance(0.2)) await Delete(client, node, key);
             else if (world.Random.Chance(0.5)) await Put(client, node, key, $"c{client}-{i}");
             else await Get(client, node, key);
-            await world.Delay(world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(200)));
+            await world.Delay(world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(i < operations ? 200 : 1500)));
         }
     }
 

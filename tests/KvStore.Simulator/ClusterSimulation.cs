@@ -46,6 +46,7 @@ internal static class ClusterSimulation
         using var world = new World(options);
         if (scenario.HasRedisClients) return new RedisSimulation(world, scenario).Run(longest ?? Longest);
         var cluster = NewCluster(world, scenario);
+        if (scenario.IsIdle) return RunIdle(world, cluster, scenario, isSound: !hasPlantedBug);
         var objects = scenario.HasObjects ? new ObjectClients(world, cluster, scenario) : null;
         var clients = new Clients(world, cluster, Clients, Keys, scenario.HasDeletes);
         var strong = scenario.HasStrongKeys ? new RegisterClients(world, cluster, Clients, Keys) : null;
@@ -70,7 +71,8 @@ internal static class ClusterSimulation
                 if (tables is not null) await tables.Fill();
                 var faults = scenario.Faults(world, cluster);
                 var operations = (scenario.HasDiskFaults ? 2 : 1) * OperationsPerClient;
-                await Task.WhenAll(clients.Run(operations), strong?.Run(operations) ?? Task.CompletedTask,
+                var until = scenario.IsAutomatic ? faults : null;
+                await Task.WhenAll(clients.Run(operations, until), strong?.Run(operations, until) ?? Task.CompletedTask,
                     commands?.Run(2 * OperationsPerClient) ?? Task.CompletedTask, objects?.Run(faults) ?? Task.CompletedTask,
                     transfers?.Run(OperationsPerClient) ?? Task.CompletedTask, tables?.Run(faults) ?? Task.CompletedTask);
                 await faults;
@@ -98,10 +100,20 @@ internal static class ClusterSimulation
         if (transfers?.History.TrueForAll(call => call.Balances is null) == true) violations.Add("no transfer was answered");
         if (strong?.History.TrueForAll(call => call.Value is null) == true)
             violations.Add("no operation on a strong key was answered");
-        return new SimulationResult(options, clients.History, violations, world.Now, world.Steps, world.TraceHash)
+        return ResultOf(world, clients.History, violations) with { NeedsReplacement = cluster.NeedsReplacement };
+    }
+
+    private static SimulationResult ResultOf(World world, History history, List<string> violations) =>
+        new(world.Options, history, violations, world.Now, world.Steps, world.TraceHash);
+
+    private static SimulationResult RunIdle(World world, SimulatedCluster cluster, Scenario scenario, bool isSound)
+    {
+        world.Run(() => Bounded(world, cluster, Longest, isSound, async () =>
         {
-            NeedsReplacement = cluster.NeedsReplacement,
-        };
+            await cluster.StartAll();
+            await scenario.Faults(world, cluster);
+        }));
+        return ResultOf(world, new History(), []);
     }
 
     /// <summary>Ends when the migration begins, so that it runs under the load and the faults.</summary>

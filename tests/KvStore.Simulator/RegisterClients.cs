@@ -34,8 +34,9 @@ internal sealed class RegisterClients(World world, SimulatedCluster cluster, int
         }
     }
 
-    /// <summary>Runs every client for the given number of operations.</summary>
-    public Task Run(int operations) => Task.WhenAll(Enumerable.Range(1, clients).Select(client => RunOne(client, operations)));
+    /// <summary>Runs every client for the given number of operations, and then more slowly until a task has ended.</summary>
+    public Task Run(int operations, Task? until = null) =>
+        Task.WhenAll(Enumerable.Range(1, clients).Select(client => RunOne(client, operations, until)));
 
     /// <summary>Reads every key through every node, after all faults are healed.</summary>
     public async Task ReadEverything()
@@ -45,13 +46,13 @@ internal sealed class RegisterClients(World world, SimulatedCluster cluster, int
                 await Do(client: 0, node, KeyOf(key), new RegisterCommand.Get());
     }
 
-    private async Task RunOne(int client, int operations)
+    private async Task RunOne(int client, int operations, Task? until)
     {
-        for (var i = 0; i < operations; i++)
+        for (var i = 0; i < operations || until is { IsCompleted: false }; i++)
         {
             var key = KeyOf(world.Random.Next(keys));
             await Do(client, world.Random.Next(cluster.Count), key, Draw(key, Encoding.UTF8.GetBytes($"c{client}-{i}")));
-            await world.Delay(world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(300)));
+            await world.Delay(world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(i < operations ? 300 : 1500)));
         }
     }
 

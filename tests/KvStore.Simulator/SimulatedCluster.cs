@@ -252,6 +252,9 @@ internal sealed class SimulatedCluster
     /// <summary>Replaces the node's disk with an empty one.</summary>
     public void Wipe(int index) => _nodes[index].Files = new MemoryFileSystem();
 
+    /// <summary>Replaces the node's disk with an earlier copy.</summary>
+    public void Revert(int index, MemoryFileSystem snapshot) => _nodes[index].Files = snapshot;
+
     /// <summary>Makes the node's replicas treat its disk as full. Has no effect on a node that is not running.</summary>
     public void ReportFullDisk(int index, bool isFull = true)
     {
@@ -298,7 +301,8 @@ internal sealed class SimulatedCluster
         if (!node.Machine.IsUp) node.Machine.Restart();
         var config = ConfigOf(node);
         var process = node.Machine.Process;
-        var startup = new NodeStartup(NodeId.None)
+        var hasId = config.GetString("kv-store.node.id") is { Length: > 0 };
+        var startup = new NodeStartup(hasId ? NodeId.None : new NodeId(process.Random.NextUInt64(), process.Random.NextUInt64()))
         {
             StartTimeout = Timeout.InfiniteTimeSpan,
             Init = init,

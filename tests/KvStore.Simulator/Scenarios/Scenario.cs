@@ -36,6 +36,12 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     /// <summary>Whether files are damaged. Healing takes longer than other faults, and compares the replicas itself.</summary>
     public bool HasDiskFaults { get; init; }
 
+    /// <summary>Whether membership is automatic. Its changes take minutes, so the clients run for longer.</summary>
+    public bool IsAutomatic { get; init; }
+
+    /// <summary>Whether there are no clients, and the faults make their own checks.</summary>
+    public bool IsIdle { get; init; }
+
     /// <summary>Whether clients also delete what they have read.</summary>
     public bool HasDeletes { get; init; }
 
@@ -82,6 +88,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     /// <summary>The settings that this scenario adds to those of all simulated nodes.</summary>
     public string Settings =>
         (HasStrictQuorums ? "kv-store.quorum.sloppy = off\n" : "")
+        + (IsAutomatic ? MembershipScenarios.Settings : "")
         + (HasNoTerms ? "kv-store.quorum { n = 5, r = 3, w = 3 }\n" : "")
         + (HasDeletes && !HasDiskFaults ? "kv-store.anti-entropy { interval = 8s, reap-interval = 6s }\n" : "");
 
@@ -208,7 +215,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     public static IEnumerable<Scenario> Known =>
     [
         .. All, .. ObjectScenarios.All, .. TableScenarios.All, .. ApplicationScenarios.All, .. RedisScenarios.All,
-        .. DiskScenarios.All,
+        .. DiskScenarios.All, .. MembershipScenarios.All,
     ];
 
     public static Scenario? Named(string name) => Known.FirstOrDefault(scenario => scenario.Name == name);
