@@ -5,6 +5,7 @@ using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
 using KvStore.Listeners.WebUi.Playing;
 using KvStore.Node;
+using KvStore.Node.Membership;
 using KvStore.Node.Settings;
 using KvStore.Server.Settings;
 using KvStore.Server.Timing;
@@ -25,6 +26,15 @@ internal static class Program
         if (!arguments.Recover) Console.SetOut(new LossyOutput(Console.Out));
         // Ring recovery is brief and not interactive, so it keeps the default signal handling.
         using var stop = arguments.Recover ? null : new StopRequest();
+        while (true)
+        {
+            if (await Run(arguments, stop) is { } code) return code;
+        }
+    }
+
+    /// <summary>Returns the exit code, or null if the node is to start again under a new id.</summary>
+    private static async Task<int?> Run(ServerArguments arguments, StopRequest? stop)
+    {
         try
         {
             var configuration = NodeConfiguration.Load(arguments.ConfigFile, Environment(), arguments.Given);
@@ -56,9 +66,13 @@ internal static class Program
             var play = PlayFolder.Of(arguments.ConfigFile, System.Environment.GetEnvironmentVariable(PlayFolder.Variable));
             if (process is { MeasuresStages: true, LoopThreads: > 0 }) StageMeter.Start();
             using var loop = process.LoopThreads > 0 ? new EventLoop(process.LoopThreads) : null;
-            return await NodeHost.Run(
+            var running = NodeHost.Run(
                 configuration.With(derived.WithFallback(process.Dispatchers)), node, listeners, tls, startup, play, loop,
                 stop!.Made, created: () => keys?.Dispose());
+            await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var restarts = running.Exception?.InnerException is null or NodeStoppedException && !stop.Made.IsCompleted
+                && FormerData.IsDue(node, startup.FileSystem, TimeProvider.System.GetUtcNow());
+            return restarts ? null : await running;
         }
         catch (Exception problem)
         {
