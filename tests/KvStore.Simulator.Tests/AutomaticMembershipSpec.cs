@@ -98,6 +98,19 @@ public sealed class AutomaticMembershipSpec
         await nodes.UntilSafe(members: 4);
     });
 
+    [Fact]
+    [Trait("Run", "Release")]
+    public void A_removed_node_that_reaches_no_former_peer_learns_that_from_a_seed() => Run(3, async (world, cluster, nodes) =>
+    {
+        cluster.Crash(2, CrashKind.Reset);
+        var successor = nodes.Add();
+        await nodes.UntilSafe(members: 3);
+        world.Network.Partition([cluster.Machine(2)], [cluster.Machine(0), cluster.Machine(1)]);
+        cluster.Set(2, $"kv-store.cluster.seeds = [\"{cluster.Machine(successor).Host}:4053\"]");
+        await cluster.TryStart(2, init: false);
+        await nodes.UntilExited(2);
+    });
+
     private static async Task Do(
         SimulatedCluster cluster, int node, object command, RingCommands.Outcome expected = RingCommands.Outcome.Done)
     {

@@ -103,8 +103,9 @@ internal sealed class FormationActor : ReceiveActor, IWithTimers
             var found = Array.FindAll(all, one => one.Reply?.Node.Id != _node!.Self.Id);
             var members = Array.FindAll(found, one => one.State == FormationState.Member);
             _knowsOfCluster |= members.Length > 0;
-            if (OwnRing is null) Approach(members);
-            else Redirect(found);
+            // A node that was removed while it was down learns that from the members that it finds.
+            if (OwnRing is null || members.Length > 0) Approach(members);
+            if (OwnRing is not null) Redirect(found);
             if (_formation is not null) Decide(found, members);
         }
         Pause();

@@ -55,6 +55,9 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
         _unreachableTicks = unreachable.Count == 0 ? 0 : _unreachableTicks + 1;
         if (_unreachableTicks <= TicksBeforeQuery) return;
         RequestRing(context.Routes.RingAt(unreachable[_unreachableTicks % unreachable.Count].Address), ring.Epoch);
+        // All members may have moved or been replaced since.
+        if (ring.IsAutomatic && unreachable.Count == ring.Members.Length - 1 && context.Seeds() is { Count: > 0 } seeds)
+            RequestRing(context.Routes.RingAt(seeds[_unreachableTicks % seeds.Count]), ring.Epoch);
     }
 
     public void OnReceived(NodeProtocol.RingLogEnvelope envelope, IActorRef sender)
