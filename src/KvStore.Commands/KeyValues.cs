@@ -88,7 +88,11 @@ internal sealed class KeyValues
     internal void Apply(ReadOnlyMemory<byte> key, Change change)
     {
         var (current, isChanged) = StateOf(key);
-        if (change is Change.Put put) BytesPut += put.Value.Length;
+        if (change is Change.Put put)
+        {
+            BytesPut += put.Value.Length;
+            Work.Hold(put.Value.Length - (isChanged ? current.Bytes.Length : 0));
+        }
         _keys[key] = (change.After(current) with { Version = isChanged ? current.Version : current.NextVersion }, true);
     }
 

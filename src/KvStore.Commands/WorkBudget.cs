@@ -1,3 +1,5 @@
+using KvStore.Core.Calls;
+
 namespace KvStore.Commands;
 
 /// <summary>
@@ -16,17 +18,20 @@ internal sealed class WorkBudget
 
     private const int BytesPerStep = 16;
 
-    /// <summary>These steps allocate a few megabytes at most.</summary>
-    private const int StepsPerCheck = 200_000;
+    /// <summary>The memory of a member that is read or written, beside its bytes.</summary>
+    private const int ReadMemberBytes = 48, WrittenMemberBytes = 200;
 
-    private long _checkAt = StepsPerCheck;
+    /// <summary>Memory is charged ahead in these steps. The first is free: a thread runs one command at a time.</summary>
+    private const int MemoryStep = 1 << 20;
+
+    private long _held, _read, _charged = MemoryStep;
 
     public long Steps { get; private set; }
 
     public long Limit { get; init; } = MaxSteps;
 
-    /// <summary>Is asked regularly during long work, which ends if it returns true.</summary>
-    public Func<bool>? IsMemoryShort { get; init; }
+    /// <summary>Null for no limit.</summary>
+    public IWorkMemory? Memory { get; init; }
 
     /// <summary>Whether the work was ended for lack of memory. The caller discards its result.</summary>
     public bool LacksMemory { get; private set; }
@@ -37,7 +42,26 @@ internal sealed class WorkBudget
     public void Spend(long steps, long bytes = 0)
     {
         Steps += steps + bytes / BytesPerStep;
-        if (Steps >= _checkAt) (_checkAt, LacksMemory) = (Steps + StepsPerCheck, LacksMemory || IsMemoryShort?.Invoke() == true);
         if (IsOver) throw new RefusedException(OverBudget);
+    }
+
+    /// <summary>Charges bytes until the command ends. Returns false if it <see cref="LacksMemory"/>.</summary>
+    public bool Hold(long bytes)
+    {
+        if ((_held += bytes) > _charged && !LacksMemory) LacksMemory = Memory?.TryHold(_charged = _held + MemoryStep) == false;
+        return !LacksMemory;
+    }
+
+    /// <summary>Meters a member that is iterated over. Beyond what a batch may load, members are being read again.</summary>
+    public void OnMemberRead(long bytes)
+    {
+        if ((_read += ReadMemberBytes + bytes) <= BatchLimits.MaxRead) Hold(ReadMemberBytes + bytes);
+        Spend(Pass, bytes);
+    }
+
+    public void OnMemberWritten(long bytes)
+    {
+        Hold(WrittenMemberBytes + bytes);
+        Spend(Write, bytes);
     }
 }

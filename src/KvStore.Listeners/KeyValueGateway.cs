@@ -58,6 +58,13 @@ internal sealed class KeyValueGateway(
         init => _sender.Admission = value;
     }
 
+    /// <inheritdoc cref="RequestSender.FirstReplyLimit"/>
+    public Func<int> FirstReplyLimit
+    {
+        get => _sender.FirstReplyLimit;
+        init => _sender.FirstReplyLimit = value;
+    }
+
     public int MaxValueBytes => settings.Limits.ValueBytes;
 
     /// <summary>The memory that the requests of all listeners share.</summary>

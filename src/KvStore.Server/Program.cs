@@ -55,7 +55,7 @@ internal static class Program
                     $"KvStore.Server: kv-store.process.scheduling = batch does not work here ({why}). The node runs anyway.");
             if (node.Memory.IsStrict && !node.Storage.InMemory)
             {
-                ProcessMemory.LimitHeap(node.Memory.HeapBytes(node.Storage), TimeProvider.System);
+                ProcessMemory.LimitHeap(node.Memory.HeapBytes(node.Storage));
                 NativeHeap.LimitRetention();
             }
             node = node.Under(FolderOf(arguments.ConfigFile));

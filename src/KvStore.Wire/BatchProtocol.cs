@@ -43,7 +43,7 @@ internal static class BatchProtocol
     /// <summary>The replies to some entries of a batch. Within a node, they may be messages without a wire format.</summary>
     public sealed record EntryReplies(NodeId Node, EntryReply[] Replies) : IWireMessage, INoSerializationVerificationNeeded;
 
-    public readonly record struct ReadEntry(PartitionId Partition, BucketKey Key);
+    public readonly record struct ReadEntry(PartitionId Partition, BucketKey Key, int MaxBytes = 0);
 
     /// <param name="Index">The entry's index in its batch.</param>
     /// <param name="Message">The reply that the entry would get alone; null if <paramref name="Stored"/> is the reply.</param>

@@ -26,6 +26,16 @@ internal static class ClientProtocol
         TimeSpan Budget { get; }
     }
 
+    /// <summary>A request whose reply may be large.</summary>
+    public interface ILimitedRequest : IClientRequest
+    {
+        /// <summary>
+        /// The largest reply for which a port has memory, or 0 if the sender reserves none. A request with a larger reply changes
+        /// nothing, and returns the size. Set from cluster version 5, and never sent for a <see cref="Get"/>.
+        /// </summary>
+        int ReplyLimit { get; set; }
+    }
+
     /// <summary>A request that runs at the leader of its key, and may change it.</summary>
     public interface ILeaderRequest : IClientRequest
     {
@@ -37,8 +47,10 @@ internal static class ClientProtocol
     }
 
     /// <summary>Reads a key. The reply is <see cref="GetDone"/>.</summary>
-    public sealed record Get(RequestId Request, BucketKey Key, TimeSpan Budget) : IClientRequest
+    public sealed record Get(RequestId Request, BucketKey Key, TimeSpan Budget) : ILimitedRequest
     {
+        public int ReplyLimit { get; set; }
+
         /// <summary>The quorum for this read; null uses the bucket's.</summary>
         public Quorum? Quorum { get; init; }
 
@@ -148,8 +160,10 @@ internal static class ClientProtocol
 
     /// <summary>An operation on a strong key. The reply is <see cref="StrongKeyDone"/>.</summary>
     public sealed record StrongKeyRequest(RequestId Request, BucketKey Key, RegisterCommand Command, TimeSpan Budget)
-        : ILeaderRequest
+        : ILeaderRequest, ILimitedRequest
     {
+        public int ReplyLimit { get; set; }
+
         /// <summary>
         /// Whether an earlier attempt with the same <paramref name="Request"/> may have made the change, or still may.
         /// </summary>
@@ -173,8 +187,10 @@ internal static class ClientProtocol
     /// <param name="Invocation">The encoded command, or another <see cref="InvocationKind"/>.</param>
     /// <param name="Budget">The client's remaining time.</param>
     public sealed record RunCommand(RequestId Request, BucketKey Key, ReadOnlyMemory<byte> Invocation, TimeSpan Budget)
-        : ILeaderRequest
+        : ILeaderRequest, ILimitedRequest
     {
+        public int ReplyLimit { get; set; }
+
         public InvocationKind Kind => InvocationFormat.KindOf(Invocation);
 
         /// <summary>

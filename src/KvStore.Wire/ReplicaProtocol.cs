@@ -107,6 +107,9 @@ internal static class ReplicaProtocol
         /// <summary>The id of a plain write that may already have run. Sent from <see cref="ClusterVersion.V5"/>.</summary>
         public RequestId RepeatedWrite { get; init; }
 
+        /// <summary>The largest state to return; 0 for no limit. Sent from <see cref="ClusterVersion.V5"/>.</summary>
+        public int MaxBytes { get; init; }
+
         /// <summary>The leader's term, which the replica promises before it replies; none for a client's read.</summary>
         public Term Term { get; init; }
     }
@@ -149,7 +152,11 @@ internal static class ReplicaProtocol
     /// <summary>
     /// A refusal; nothing was changed. <paramref name="Epoch"/> is the replica's epoch, for a request that carried an older one.
     /// </summary>
-    public sealed record ReplicaRefused(NodeId Node, Refusal Refusal, RingEpoch Epoch) : IWireMessage;
+    public sealed record ReplicaRefused(NodeId Node, Refusal Refusal, RingEpoch Epoch) : IWireMessage
+    {
+        /// <summary>The size of a state that exceeds <see cref="ReadReplica.MaxBytes"/>; otherwise 0.</summary>
+        public int Bytes { get; init; }
+    }
 
     /// <summary>
     /// Requests that the receiver yield to a node that wants to run commands on the partition. The receiver replies with

@@ -26,22 +26,31 @@ public sealed class MemoryBudgetSpec(ITestOutputHelper output)
         AssertWithinBudget(cluster, "pipelines");
     }
 
-    [Fact]
-    public async Task Large_requests_and_replies_at_every_port_keep_the_nodes_within_their_budget()
+    /// <summary>The long form sends the largest size of each request.</summary>
+    [Theory]
+    [InlineData("reads")]
+    [InlineData("writes")]
+    [InlineData("others")]
+    public async Task The_worst_requests_of_64_clients_at_every_port_keep_the_nodes_within_their_budget(string kind)
     {
         await using var cluster = await Start();
         var unserved = new List<string>();
         (await cluster.Kv("bucket", "create", "strong", "--policy", "strong")).EnsureSuccess("kv bucket create");
         foreach (var request in Data()) await Store(cluster, request);
-        foreach (var (request, served) in Bursts())
+        foreach (var (request, served) in kind switch { "reads" => RedisReads(), "writes" => RedisWrites(), _ => Others() })
         {
             var replies = await request.Send(cluster, Clients);
             var summary = $"{request.Name}: {string.Join(", ", replies.CountBy(reply => reply))}";
             AssertWithinBudget(cluster, summary);
-            if (!replies.Any(reply => reply.StartsWith(served, StringComparison.Ordinal))) unserved.Add(summary);
+            // Redis clients wait for their turns. The others may be refused.
+            if (replies.Count(reply => reply.StartsWith(served, StringComparison.Ordinal)) < (kind == "others" ? 1 : Clients))
+                unserved.Add(summary);
         }
-        Assert.Contains(true, await Task.WhenAll(Enumerable.Range(0, Clients).Select(number => UseClient(cluster, number))));
-        AssertWithinBudget(cluster, ".NET clients");
+        if (kind == "others")
+        {
+            Assert.Contains(true, await Task.WhenAll(Enumerable.Range(0, Clients).Select(number => UseClient(cluster, number))));
+            AssertWithinBudget(cluster, ".NET clients");
+        }
         Assert.Empty(unserved);
     }
 
@@ -52,7 +61,8 @@ public sealed class MemoryBudgetSpec(ITestOutputHelper output)
     {
         yield return RequestBurst.Redis(["SET", "large", Largest]);
         yield return RequestBurst.Http("PUT /v1/buckets/strong/keys/large", Largest);
-        foreach (var field in Numbers(6)) yield return RequestBurst.Redis(["HSET", "hash", field, Value]);
+        foreach (var field in Numbers(TestLength.Of(6, 16))) yield return RequestBurst.Redis(["HSET", "hash", field, Value]);
+        yield return RequestBurst.Redis(["HSET", "small", "f", "v"]);
         yield return RequestBurst.DynamoDb(
             "CreateTable",
             "{'TableName':'docs','BillingMode':'PAY_PER_REQUEST','KeySchema':[{'AttributeName':'id','KeyType':'HASH'}],"
@@ -60,18 +70,41 @@ public sealed class MemoryBudgetSpec(ITestOutputHelper output)
         foreach (var id in Numbers(25)) yield return RequestBurst.DynamoDb("PutItem", $"{{'TableName':'docs',{ItemOf(id)}}}");
     }
 
-    /// <summary>Each request, with the beginning of a reply that at least one client must get.</summary>
-    private static IEnumerable<(RequestBurst Request, string Served)> Bursts()
+    /// <summary>Each request, with the beginning of its reply.</summary>
+    private static IEnumerable<(RequestBurst Request, string Served)> RedisReads()
+    {
+        var state = $"local t = {{}} for i = 1, {TestLength.Of(8, 100)} do t[i] = ('x'):rep(1e3):rep(1e3) end return #t";
+        var ofState = TestLength.IsLong ? "-ERR the script" : ":8";
+        yield return (RequestBurst.Redis(["HGETALL", "hash"]), "*");
+        yield return (RequestBurst.Redis(["KV.USE", "strong"], ["GET", "large"]), "$4");
+        yield return (RequestBurst.Redis(["EVAL", "return redis.call('GET', KEYS[1])", "1", "large"]), "$4");
+        yield return (RequestBurst.Redis(["EVAL", state, "1", RequestBurst.Own]), ofState);
+        yield return (RequestBurst.Redis(["EVAL", state, "0"]), ofState);
+        yield return (RequestBurst.Redis(["HRANDFIELD", "small", $"-{TestLength.Of(20_000, 900_000)}"]), "*");
+        yield return (RequestBurst.Redis(["MGET", .. Enumerable.Repeat("large", TestLength.Of(2, 16))]), "*");
+    }
+
+    private static IEnumerable<(RequestBurst Request, string Served)> RedisWrites()
+    {
+        const string own = RequestBurst.Own;
+        var size = $"{TestLength.Of(Value.Length, Largest.Length)}";
+        yield return (RequestBurst.Redis(["SETRANGE", own, size, "x"]), ":");
+        yield return (RequestBurst.Redis(["APPEND", own, "x"]), ":");
+        yield return (RequestBurst.Redis(["MULTI"], ["GET", own], ["INCR", $"n{own}"], ["EXEC"]), "*2");
+        yield return (RequestBurst.Redis(["GETDEL", own]), $"${size[0]}");
+        yield return (RequestBurst.Redis(["MSET", .. Numbers(TestLength.Of(100_001, 1_000_001))]), "-ERR");
+        if (!TestLength.IsLong) yield break;
+        yield return (RequestBurst.Redis(["SADD", "set", .. Numbers(1_000_000)]), "-ERR");
+        yield return (RequestBurst.Redis(["MSET", .. Numbers(16).SelectMany(key => new[] { key, Largest })]), "+OK");
+    }
+
+    private static IEnumerable<(RequestBurst Request, string Served)> Others()
     {
         const string ok = "HTTP/1.1 20", invalid = "HTTP/1.1 400";
         yield return (RequestBurst.Http("GET /v1/keys/large"), ok);
         yield return (RequestBurst.Http("GET /v1/buckets/strong/keys/large"), ok);
         yield return (RequestBurst.Http("PUT /v1/keys/other", TestLength.IsLong ? Largest : Value), ok);
         yield return (RequestBurst.Http("GET /v1/hashes/hash"), ok);
-        yield return (RequestBurst.Redis(["HGETALL", "hash"]), "*12");
-        yield return (RequestBurst.Redis(["MGET", "large", "large"]), "*");
-        yield return (RequestBurst.Redis(["EVAL", "return redis.call('GET', KEYS[1])", "1", "large"]), "$");
-        yield return (RequestBurst.Redis(["MSET", .. Numbers(TestLength.Of(100_001, 1_000_001))]), "-ERR");
         var keys = Numbers(25).Select(id => $"{{'id':{{'S':'{id}'}}}}").ToList();
         yield return (Batch("BatchGetItem", "{'RequestItems':{'docs':{'Keys':[@]}}}", keys), ok);
         var gets = keys.Take(10).Select(key => $"{{'Get':{{'TableName':'docs','Key':{key}}}}}");
@@ -81,11 +114,7 @@ public sealed class MemoryBudgetSpec(ITestOutputHelper output)
         yield return (Batch("BatchWriteItem", "{'RequestItems':{'docs':[@]}}", puts), ok);
         yield return (Batch("BatchWriteItem", "{'RequestItems':{'docs':[@]}}", Enumerable.Repeat("{}", 800_000)), invalid);
         if (!TestLength.IsLong) yield break;
-        // The largest reply needs a larger budget, so all may be refused.
-        yield return (RequestBurst.Redis(["MGET", .. Enumerable.Repeat("large", 16)]), "");
         yield return (Batch("GetItem", "{'Key':[@]}", Enumerable.Repeat("0", 8_000_000)), invalid);
-        yield return (RequestBurst.Redis(["MSET", .. Numbers(16).SelectMany(key => new[] { key, Largest })]), "+OK");
-        yield return (RequestBurst.Redis(["SADD", "set", .. Numbers(1_000_000)]), "-ERR");
     }
 
     private static IEnumerable<string> Numbers(int count) => Enumerable.Range(0, count).Select(number => $"{number}");

@@ -10,6 +10,9 @@ namespace KvStore.EndToEnd;
 /// <param name="Bytes">The request.</param>
 internal sealed record RequestBurst(string Name, Func<RealCluster, int, int> PortOf, byte[] Bytes)
 {
+    /// <summary>At the start of a request, each client replaces this by its number.</summary>
+    public const string Own = "??";
+
     public static RequestBurst Redis(params string[][] commands) => new(
         $"{commands[^1][0]} with {commands[^1].Length} words", (cluster, node) => cluster.RespPort(node),
         commands.Append(["QUIT"]).Select(RespConnection.Encode).Aggregate((byte[] all, byte[] next) => [.. all, .. next]));
@@ -28,25 +31,28 @@ internal sealed record RequestBurst(string Name, Func<RealCluster, int, int> Por
     };
 
     /// <summary>
-    /// Returns the first line of each reply. Most clients use the first node. Each has a thread, because the node disconnects one
-    /// that stalls while it waits for the thread pool.
+    /// Returns the first line of each reply that says more than OK. Most clients use the first node. Each has a thread, because
+    /// the node disconnects one that stalls while it waits for the thread pool.
     /// </summary>
     public Task<string[]> Send(RealCluster cluster, int clients) =>
         Task.WhenAll(Enumerable.Range(0, clients).Select(number => Task.Factory.StartNew(
-            () => Exchange(PortOf(cluster, Math.Max(1, (number % 8) - 4))),
+            () => Exchange(PortOf(cluster, Math.Max(1, (number % 8) - 4)), number),
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))).WaitAsync(TimeSpan.FromMinutes(30));
 
-    private string Exchange(int port)
+    private string Exchange(int port, int number)
     {
         using var client = new TcpClient();
         client.Connect(IPAddress.Loopback, port);
-        var (stream, start) = (client.GetStream(), new byte[60]);
+        var (stream, start) = (client.GetStream(), new byte[200]);
         try
         {
-            stream.Write(Bytes);
+            var head = Encoding.Latin1.GetString(Bytes, 0, Math.Min(Bytes.Length, 1000));
+            stream.Write(Encoding.Latin1.GetBytes(head.Replace(Own, $"{number:D2}", StringComparison.Ordinal)));
+            stream.Write(Bytes.AsSpan(head.Length));
             var length = stream.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
             stream.CopyTo(Stream.Null);
-            return Encoding.ASCII.GetString(start, 0, length).Split('\r')[0];
+            var lines = Encoding.ASCII.GetString(start, 0, length).Split("\r\n");
+            return lines.FirstOrDefault(line => line is not ("+OK" or "+QUEUED" or ""), lines[0]);
         }
         catch (IOException)
         {

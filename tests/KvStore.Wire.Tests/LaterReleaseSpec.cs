@@ -27,7 +27,9 @@ public sealed class LaterReleaseSpec
         var omitted = new byte[message switch
         {
             ReplicaProtocol.StoreReplica store => (store.Term.IsNone ? 1 + NodeId.Size : 0) + 1,
-            ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 2,
+            ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 3,
+            ClientProtocol.RunCommand or ClientProtocol.StrongKeyRequest or ReplicaProtocol.ReplicaRefused => 1,
+            BatchProtocol.ReadKeys reads => reads.Count,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,
             ReplicaProtocol.ReplicaRead => 2,
             ReplicaProtocol.ListReplica => 1,
@@ -37,6 +39,21 @@ public sealed class LaterReleaseSpec
             WireCodec.Decode(WireCodec.ManifestOf(message), (byte[])[.. WireCodec.Encode(message), .. omitted, .. Later]);
         Assert.Equal(Structure.Of(message), Structure.Of(decoded));
     }
+
+    [Fact]
+    public void The_optional_limits_on_replies_are_transmitted() => Assert.All(WireSamples.All, sample =>
+    {
+        var message = sample.Message switch
+        {
+            ClientProtocol.RunCommand command => command with { ReplyLimit = 300 },
+            ClientProtocol.StrongKeyRequest strong => strong with { ReplyLimit = 300 },
+            ReplicaProtocol.ReadReplica read => read with { MaxBytes = 300 },
+            ReplicaProtocol.ReplicaRefused refused => refused with { Bytes = 300 },
+            BatchProtocol.ReadKeys reads => reads with { Entries = [.. reads.Entries, reads.Entries[0] with { MaxBytes = 300 }] },
+            _ => sample.Message,
+        };
+        Assert.Equal(Structure.Of(message), Structure.Of(WireCodec.DecodeNumbered(WireCodec.EncodeNumbered(message))));
+    });
 
     [Fact]
     public void Trailing_bytes_beyond_the_limit_for_later_fields_are_refused()

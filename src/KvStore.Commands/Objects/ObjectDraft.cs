@@ -137,7 +137,7 @@ internal sealed class ObjectDraft
 
     private bool SetMembers(Members members, long bytes)
     {
-        Work.Spend(WorkBudget.Write, bytes);
+        Work.OnMemberWritten(bytes);
         var before = Count;
         (_members, _writes) = (members, _writes + 1);
         return Count != before;
@@ -162,7 +162,7 @@ internal sealed class ObjectDraft
         Work.Spend(WorkBudget.Search);
         foreach (var member in members)
         {
-            Work.Spend(WorkBudget.Pass, member.Name.Length + member.Value.Length);
+            Work.OnMemberRead(member.Name.Length + member.Value.Length);
             yield return member;
             if (--count == 0) yield break;
         }

@@ -20,7 +20,7 @@ internal sealed record RunScript(
         if (keys.Effort.IsOver) return ScriptLimits.Explain(ScriptLimit.Time);
         var draft = keys.Draft();
         var (reply, reached) = LuaVmPool.Use(
-            machine => machine.Run(this, new ScriptCalls(draft, Keys, at, OnlyReads), keys.Effort, at));
+            machine => machine.Run(this, new ScriptCalls(draft, Keys, at, OnlyReads), keys.Effort, keys.Work, at));
         if (reached != ScriptLimit.None) return ScriptLimits.Explain(reached);
         keys.Keep(draft);
         return reply;

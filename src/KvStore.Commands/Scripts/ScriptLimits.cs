@@ -25,9 +25,7 @@ internal static class ScriptLimits
     /// <summary>The maximum number of "and", "or", "elseif", "break" and "%" tokens in a source.</summary>
     public const int Branches = 10_000;
 
-    /// <summary>
-    /// The maximum size of a reply, counting 32 bytes per item. A connection reserves this much for each script in flight.
-    /// </summary>
+    /// <summary>The maximum size of a reply, counting 32 bytes per item.</summary>
     public const int AnswerBytes = 8 * MiB;
 
     /// <summary>The maximum nesting of tables in a reply. It leaves room for a transaction's enclosing list.</summary>

@@ -23,7 +23,7 @@ internal sealed class ItemOperations(ITableService tables)
         where T : PagedRequest
     {
         call.Authorize(request.TableName);
-        if (request is ScanRequest) await call.Memory.ReserveItems(CallMemory.ItemsOfScan);
+        await call.Memory.ReserveItems(CallMemory.ItemsOfScan);
         var (page, capacity) = await read(request);
         return new Reply(json =>
         {
@@ -46,6 +46,7 @@ internal sealed class ItemOperations(ITableService tables)
     {
         var request = GetItemRequest.Parse(call.Json);
         call.Authorize(request.TableName);
+        await call.Memory.ReserveItems(1);
         var (item, capacity) = await tables.GetItem(request);
         return new Reply(json =>
         {
@@ -57,6 +58,7 @@ internal sealed class ItemOperations(ITableService tables)
     private async Task<Reply> Write(Call call, ItemWrite request)
     {
         call.Authorize(request.TableName);
+        if (request.ReturnValues != ReturnValues.None || request.ReturnsItemOnFailure) await call.Memory.ReserveItems(1);
         var (result, _) = await tables.WriteItem(request, call.Invocation);
         if (result.Error is { } error) return Reply.Of(ErrorReply.Of(error));
         return new Reply(json =>

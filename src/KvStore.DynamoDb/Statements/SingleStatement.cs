@@ -29,7 +29,7 @@ internal sealed class SingleStatement(ITableService tables)
         var request = ExecuteStatementRequest.Parse(call.Json);
         call.Authorize(request.Statement);
         return request.Statement is SelectStatement select
-            ? Select(request, select)
+            ? Select(request, select, call.Memory)
             : Write(call, (WriteStatement)request.Statement);
     }
 
@@ -44,8 +44,9 @@ internal sealed class SingleStatement(ITableService tables)
         });
     }
 
-    private async Task<Reply> Select(ExecuteStatementRequest request, SelectStatement select)
+    private async Task<Reply> Select(ExecuteStatementRequest request, SelectStatement select, CallMemory memory)
     {
+        await memory.ReserveItems(CallMemory.ItemsOfScan);
         var (rows, lastKey, capacity) = await _runner.Run(select, Plan, read => read());
         return new Reply(json =>
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Requests;
 using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -33,23 +34,23 @@ internal sealed class ValueEndpoints(KeySpaces spaces)
     private async Task Read(HttpContext context)
     {
         using var share = spaces.Gateway.Memory.Open();
-        var answer = await Find(context, share);
+        ReplyMemory.Current = new ResponseMemory(share);
+        var answer = await Find(context);
         await share.AwaitClient(answer.ExecuteAsync(context), context);
     }
 
-    private async Task<IResult> Find(HttpContext context, RequestMemory.Share share)
+    private async Task<IResult> Find(HttpContext context)
     {
         if (!Asked(context).TryGet(out var asked, out var problem)) return ValueResponses.Of(problem);
         if (!(await spaces.Versions.Read(asked.Key, asked.Options, context.RequestAborted)).TryGet(out var found, out problem))
             return ValueResponses.Of(problem);
-        return share.TryTake(found.Values.Sum(value => (long)value.Length))
-            ? ValueResponses.Of(found, context)
-            : ValueResponses.Of(ValueBody.Busy);
+        return ValueResponses.Of(found, context);
     }
 
     private async Task Write(HttpContext context)
     {
         using var share = spaces.Gateway.Memory.Open();
+        ReplyMemory.Current = new ResponseMemory(share);
         var answer = await Change(context, share);
         await answer.ExecuteAsync(context);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Commands;
@@ -6,7 +7,9 @@ using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
+using KvStore.Listeners.Requests;
 using KvStore.Listeners.Runtime;
+using KvStore.Node.Calls;
 using KvStore.Node.Overload;
 using KvStore.Node.Transactions;
 using KvStore.Wire;
@@ -22,25 +25,53 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
     private static readonly Problem RepliesLost = new(
         "UNKNOWN", "the transaction is committed, but some of its replies were lost: read the keys to find out the result");
 
+    private static readonly Problem TooLarge = Problem.Wrong(
+        $"the replies together need more than {CommandLimits.MaxGathered} bytes; nothing was changed. Use fewer keys at a time.");
+
     private readonly IActorRef _coordinator =
         gateway.Admission is { } gate ? new CountedCoordinator(gateway.Coordinator, gate) : gateway.Coordinator;
 
+    /// <summary>A part that lacks memory aborts the transaction, which runs again once that memory is reserved.</summary>
     public async Task<Outcome<Reply>> Run(
         SplitTransaction transaction, IEnumerable<TransactionPart> parts, int decider, CancellationToken cancelled)
+    {
+        var run = new TransactionsActor.Run([.. parts], gateway.MaxBudget, decider);
+        var (memory, larger, reserved) = (ReplyMemory.Current, ImmutableDictionary<Key, int>.Empty, 0L);
+        var common = memory is null ? 0 : gateway.FirstReplyLimit();
+        for (var refusals = 1; ; refusals++)
+        {
+            var (outcome, lacks) = await Attempt(transaction, run with { ReplyLimitOf = LimitOf }, cancelled);
+            memory?.Settle(reserved, isUsed: lacks is null);
+            if (lacks is not { } shortage) return outcome;
+            // The other parts are often similar, and each would cost another attempt.
+            common = Math.Max(common, Math.Min(shortage.NextLimit, CommandLimits.MaxAtomicBytes / run.Parts.Length));
+            var key = Key.Create(shortage.Part);
+            if (shortage.NextLimit > larger.GetValueOrDefault(key))
+                (larger, refusals) = (larger.SetItem(key, shortage.NextLimit), 1);
+            if (larger.Values.Sum(bytes => (long)bytes) > CommandLimits.MaxGathered) return TooLarge;
+            reserved = run.Parts.Sum(part => (long)LimitOf(part.Key));
+            if (!await memory!.Reserve(reserved, refusals, gateway.Time)) return ReplyMemory.Busy;
+        }
+
+        int LimitOf(BucketKey part) => Math.Max(common, larger.GetValueOrDefault(part.Key));
+    }
+
+    private async Task<(Outcome<Reply> Outcome, ReplyShortage? Lacks)> Attempt(
+        SplitTransaction transaction, TransactionsActor.Run run, CancellationToken cancelled)
     {
         TransactionsActor.Ended ended;
         try
         {
-            ended = await gateway.Time.Ask<TransactionsActor.Ended>(
-                _coordinator, new TransactionsActor.Run([.. parts], gateway.MaxBudget, decider),
-                Timeouts * gateway.MaxBudget, cancelled);
+            ended = await gateway.Time.Ask<TransactionsActor.Ended>(_coordinator, run, Timeouts * gateway.MaxBudget, cancelled);
         }
         catch (AskTimeoutException)
         {
-            return Problems.OfCommand(answer: null, onlyReads: false);
+            return (Problems.OfCommand(answer: null, onlyReads: false), null);
         }
 
-        return ended.Outcome switch
+        if (ended.Outcome is TransactionOutcome.Rejected refused && ReplyShortage.In(refused.Reply) is { } shortage)
+            return (ReplyMemory.Busy, shortage);
+        var outcome = ended.Outcome switch
         {
             null => Problems.OfCommand(new ClientProtocol.Busy(RequestId.None), onlyReads: false),
             TransactionOutcome.Done done => Gather(transaction, done.Replies),
@@ -50,6 +81,7 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
             TransactionOutcome.Unknown => OutcomeOf(RequestResult.Unknown, CommandFailure.TooFewPrimaries),
             _ => throw new UnreachableException(),
         };
+        return (outcome, null);
     }
 
     private static Outcome<Reply> OutcomeOf(RequestResult result, CommandFailure failure, ReadOnlyMemory<byte> reply = default) =>

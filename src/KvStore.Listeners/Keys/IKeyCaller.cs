@@ -1,4 +1,5 @@
 using KvStore.Commands;
+using KvStore.Listeners.Requests;
 
 namespace KvStore.Listeners.Keys;
 
@@ -7,6 +8,12 @@ internal interface IKeyCaller
 {
     /// <summary>Whether other work waits for the result, and continues on the thread that delivers it.</summary>
     bool IsAwaited { get; }
+
+    /// <summary>Whether <see cref="Memory"/> exists, or would be created.</summary>
+    bool HasMemory { get; }
+
+    /// <summary>The memory for a large reply.</summary>
+    ReplyMemory? Memory { get; }
 
     /// <summary>Handles the result, which was known at the timestamp.</summary>
     void OnOutcome(Outcome<Reply> outcome, long timestamp);
@@ -19,6 +26,10 @@ internal interface IKeyCaller
 internal sealed class AwaitingCaller : TaskCompletionSource<Outcome<Reply>>, IKeyCaller
 {
     public bool IsAwaited => true;
+
+    public bool HasMemory => Memory is not null;
+
+    public ReplyMemory? Memory { get; } = ReplyMemory.Current;
 
     public void OnOutcome(Outcome<Reply> outcome, long timestamp) => SetResult(outcome);
 

@@ -9,6 +9,10 @@ internal abstract class KeyRequest(IKeyCaller caller) : PendingRequest
 {
     protected sealed override bool ResumesOtherWork => caller.IsAwaited;
 
+    protected sealed override bool HasMemory => caller.HasMemory;
+
+    protected sealed override ReplyMemory? Memory => caller.Memory;
+
     /// <summary>Returns the command's outcome. A null reply means a timeout.</summary>
     protected abstract Outcome<Reply> OutcomeOf(IWireMessage? reply, ref ReplyTime time);
 

@@ -6,6 +6,8 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
+using KvStore.Listeners.Requests;
+using KvStore.Node.Calls;
 using KvStore.Node.PubSub;
 
 namespace KvStore.Listeners.Keys;
@@ -51,11 +53,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         var first = command.KeysIn(invocation).FirstOrDefault();
         if (first.IsEmpty)
         {
-            var keys = new KeyValues();
-            var reply = keys.Run(command, invocation, gateway.CurrentContext() with
-            {
-                Placement = bucket.Placement, Level = ring().Level, ReceiversOf = gateway.PubSub.ReceiversOf,
-            });
+            var (keys, reply) = await RunHere(bucket, command, invocation);
             if (keys.Undeclared.Missing is not [var undeclared, ..])
             {
                 if (keys.EffectsOrNull is not { } effects) return reply;
@@ -88,6 +86,37 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         }
 
         return new Problem("TRYAGAIN", $"{Problems.Why(CommandFailure.Contention)}; nothing was changed, try again");
+    }
+
+    /// <summary>Evaluates a command without keys, under the same rules for memory as at a leader.</summary>
+    private async ValueTask<(KeyValues Keys, Reply Reply)> RunHere(
+        BucketDefinition bucket, Command command, Invocation invocation)
+    {
+        var (replies, reserved) = (ReplyMemory.Current, 0);
+        for (var refusals = 1; ; refusals++)
+        {
+            var limit = replies is null ? 0 : Math.Max(reserved, gateway.Memory.SmallReplyBytes);
+            var memory = new CommandMemory(gateway.Memory, limit, inputBytes: 0, TimeSpan.MaxValue, clock: null);
+            try
+            {
+                var keys = new KeyValues { Work = new WorkBudget { Memory = memory } };
+                var reply = keys.Run(command, invocation, gateway.CurrentContext() with
+                {
+                    Placement = bucket.Placement, Level = ring().Level, ReceiversOf = gateway.PubSub.ReceiversOf,
+                });
+                var fits = memory.TryKeep(CommandMemory.SizeOf(reply), writtenBytes: 0, key: default);
+                replies?.Settle(reserved, isUsed: fits);
+                if (fits) return (keys, reply);
+                if (memory.TooLarge is { } tooLarge) return (new KeyValues(), tooLarge);
+                reserved = Math.Max(reserved, new ReplyShortage(memory.Needs).NextLimit);
+            }
+            finally
+            {
+                memory.Release();
+            }
+            if (replies is null || !await replies.Reserve(reserved, refusals, gateway.Time))
+                return (new KeyValues(), new Reply.Error(ReplyMemory.Busy.Code, ReplyMemory.Busy.Text));
+        }
     }
 
     private async Task<Outcome<Reply>> RunAt(BucketKey key, Invocation invocation, bool isRead, CancellationToken cancelled) =>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Routing;
 using KvStore.Listeners.Runtime;
 using KvStore.Node.Calls;
+using KvStore.Node.Memory;
 using KvStore.Node.Routing;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
@@ -22,6 +23,9 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     private RequestAttempts _attempts;
     private bool _isAwaiting, _hasBegun;
 
+    /// <summary>How often it was refused for lack of memory. If positive, its reply limit is reserved.</summary>
+    private byte _refusals;
+
     public override ActorPath Path => _sender.Coordinator.Path / $"ask-{_request.Request.Session}-{_request.Request.Sequence}";
 
     public override IActorRefProvider Provider => ((IInternalActorRef)_sender.Coordinator).Provider;
@@ -41,12 +45,20 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     /// <summary>Whether <see cref="OnEnded"/> may run further commands, for which the other replies must not wait.</summary>
     protected virtual bool ResumesOtherWork => false;
 
+    protected virtual bool HasMemory => Memory is not null;
+
+    /// <summary>The memory for a large reply; null if none is reserved.</summary>
+    protected virtual ReplyMemory? Memory => null;
+
     /// <summary>Queues the first attempt. After <paramref name="cancelled"/>, no further attempt is made.</summary>
     internal void Start(RequestSender sender, ClientProtocol.IClientRequest request, CancellationToken cancelled)
     {
         _sender = sender;
         _request = request;
         _cancelled = cancelled;
+        // Several clients may await one read of an internal bucket, so it must not wait for the memory of any.
+        if (request is ClientProtocol.ILimitedRequest limited && HasMemory && !request.Key.Bucket.IsReserved)
+            limited.ReplyLimit = sender.FirstReplyLimit();
         if (sender.WriteObserver is { } observer && request is ClientProtocol.ILeaderRequest write) observer(write, cancelled);
         sender.Enqueue(this);
     }
@@ -107,8 +119,42 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     private void End(ref ReplyTime time)
     {
         _sender.OnEnded(_request);
+        if (_reply is ClientProtocol.CommandDone done && ReplyShortage.In(done.Answer) is { } shortage
+            && _request is ClientProtocol.ILimitedRequest { ReplyLimit: > 0 } limited)
+        {
+            _ = RepeatWithMemory(limited, shortage);
+            return;
+        }
+        if (_refusals > 0) Memory!.Settle(((ClientProtocol.ILimitedRequest)_request).ReplyLimit, MayBeLarge(_reply));
         var hasTimedOut = _reply is null && _attempts.MayHaveRun;
         OnEnded(hasTimedOut ? null : _attempts.FinalReply(_request, _reply), ref time);
+    }
+
+    private static bool MayBeLarge(IWireMessage? reply) => reply is ClientProtocol.GetDone or ClientProtocol.StrongKeyDone
+        or ClientProtocol.CommandDone { Answer.Length: > RequestMemory.MinRequestBytes };
+
+    /// <summary>Starts again, with a new timeout. A command gets a new id, because its leader remembers the refusal.</summary>
+    private async Task RepeatWithMemory(ClientProtocol.ILimitedRequest refused, ReplyShortage shortage)
+    {
+        var (memory, limit) = (Memory!, Math.Max(refused.ReplyLimit, shortage.NextLimit));
+        if (_refusals > 0) memory.Settle(refused.ReplyLimit, isUsed: false);
+        if (_refusals < byte.MaxValue) _refusals++;
+        if (!await memory.Reserve(limit, _refusals, _sender.Time) || _cancelled.IsCancellationRequested)
+        {
+            var time = new ReplyTime(_sender.Time.GetTimestamp());
+            OnEnded(new ClientProtocol.Busy(refused.Request), ref time);
+            return;
+        }
+        var next = refused switch
+        {
+            ClientProtocol.RunCommand command => _sender.NextCommand(command.Key, command.Invocation, command.Budget),
+            ClientProtocol.StrongKeyRequest strong => strong with { StartBy = null },
+            _ => refused,
+        };
+        next.ReplyLimit = limit;
+        (_request, _reply, _hasBegun) = (next, null, false);
+        if (next is ClientProtocol.ILeaderRequest write) _sender.WriteObserver?.Invoke(write, _cancelled);
+        _sender.Enqueue(this);
     }
 
     private async Task AttemptAfter(TimeSpan pause)

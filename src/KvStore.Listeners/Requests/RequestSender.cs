@@ -42,6 +42,9 @@ internal sealed class RequestSender
     /// <summary>Counts the attempts in flight as load, unless it is null.</summary>
     public AdmissionGate? Admission { get; set; }
 
+    /// <summary>Returns the largest reply to a request that has reserved nothing, or 0 for no limit.</summary>
+    public Func<int> FirstReplyLimit { get; set; } = static () => 0;
+
     public IWorkQueue Queue { get; }
 
     /// <summary>Is given each write and command before it is sent, with the token of its connection; normally null.</summary>
@@ -139,6 +142,8 @@ internal sealed class RequestSender
         private readonly TaskCompletionSource<IWireMessage?> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task<IWireMessage?> Reply => _reply.Task;
+
+        protected override ReplyMemory? Memory { get; } = ReplyMemory.Current;
 
         protected override void OnEnded(IWireMessage? reply, ref ReplyTime time) => _reply.SetResult(reply);
     }

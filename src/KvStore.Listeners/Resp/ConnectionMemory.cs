@@ -2,65 +2,39 @@ using KvStore.Commands.Codecs;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Runtime;
 using KvStore.Node.Memory;
-using KvStore.Node.Settings;
+using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 
 namespace KvStore.Listeners.Resp;
 
 /// <summary>
-/// One connection's share of the node's <see cref="RequestMemory"/>. Reserving the largest possible reply, as the connection's
-/// own <see cref="ByteBudget"/> does, would allow only a few commands on the whole node. So it reserves by the sizes that the
-/// connection has recently sent and received. A read whose reply turns out not to fit is repeated once its memory is reserved.
-/// The connection's reader takes the memory of commands, and its writer that of repeats. Any thread may release it.
+/// One connection's share of the node's <see cref="RequestMemory"/>, and its limits on that share and on commands in flight.
+/// The connection's reader takes the memory of commands, and its writer waits for that of replies. Any thread may release it.
 /// </summary>
 internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = null) : IDisposable
 {
-    private static readonly RespReply.Error ReplyLost = new(
-        "UNKNOWN", "the command was done, but this node has no memory for its reply: read the key to find out");
-
-    /// <summary>About what the node holds for a small command.</summary>
-    private const int MinCommandBytes = 4 * 1024;
-
     /// <summary>A smaller incomplete command is not charged. It includes every command before authentication.</summary>
     private const int FreeInputBytes = 64 * 1024;
 
-    /// <summary>A read holds the value of each replica in its quorum.</summary>
-    private const int CopiesOfRead = 2;
-
-    /// <summary>The expected size falls by this fraction with each smaller reply.</summary>
-    private const int Decay = 8;
-
     /// <summary>Taken ahead for a run of commands, so that the run takes the node's lock once.</summary>
-    private const int RunBytes = 64 * MinCommandBytes;
+    private const int RunBytes = 64 * RequestMemory.MinRequestBytes;
 
-    private readonly RequestMemory.Share? _share = limits.Memory?.Open();
-
-    /// <summary>One reply may reserve only so much, or a long MGET of small values would wait for all other commands.</summary>
-    private readonly long _maxReply = limits.Memory?.Limit / 16 ?? 0;
-
-    private readonly ReplyEstimate _replies = new(Decay);
+    private readonly RequestMemory.Share _share = (limits.Memory ?? RequestMemory.Unlimited()).Open();
+    private readonly CancellationTokenSource _closed = new();
+    private Waiter? _reader;
+    private int _slots;
 
     /// <summary>The bytes that were taken ahead and are unused, and those that await <see cref="Settle"/>.</summary>
     private long _spare, _released;
 
     private bool _isDeferring;
 
-    /// <summary>The size that the connection's own budget reserves for a value that has not been read yet.</summary>
-    public long ValueBytes => Math.Max(ReplyEstimate.InitialBytes, _replies.Bytes);
+    /// <summary>Is cancelled when the connection has ended.</summary>
+    public CancellationToken Closed => _closed.Token;
 
-    /// <summary>A new connection's estimate is high, so the node's applies if that is lower.</summary>
-    private long ExpectedBytes => Math.Min(_replies.Bytes, limits.Memory?.Replies.Bytes ?? long.MaxValue);
-
-    /// <summary>Returns the bytes to reserve for a command.</summary>
-    /// <param name="argumentBytes">The size of its arguments.</param>
-    /// <param name="keys">The number of its keys.</param>
-    /// <param name="largestReply">The size of its largest reply.</param>
-    public long ReservationFor(long argumentBytes, int keys, long largestReply)
-    {
-        var expected = ExpectedBytes;
-        var reply = Math.Min(largestReply, Math.Max(expected, Math.Min(_maxReply, keys * expected)));
-        return Math.Max(MinCommandBytes, CopiesOf(argumentBytes, keys) + (CopiesOfRead * reply));
-    }
+    /// <summary>Returns the bytes to reserve for a command with arguments of this size.</summary>
+    public static long ReservationFor(long argumentBytes, int keys) =>
+        Math.Max(RequestMemory.MinRequestBytes, CopiesOf(argumentBytes, keys));
 
     /// <summary>Returns the error for a command that the node could not run even alone, or null.</summary>
     public RespReply.Error? TooLarge(long argumentBytes, int keys) =>
@@ -68,38 +42,41 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
             ? new RespReply.Error("ERR", $"the command {node.NeedsTooMuch("Nothing was changed")}")
             : null;
 
-    /// <summary>Records the bytes per key of a finished command: of its reply or its arguments, whichever is larger.</summary>
-    public void Observe(long bytes)
+    /// <summary>Whether a command fits into the connection's own limits, or would be alone.</summary>
+    /// <param name="slots">The part of <see cref="RespLimits.MaxInFlight"/> that it takes.</param>
+    /// <param name="bytes">Its reservation.</param>
+    /// <param name="most">The limit on the connection's memory.</param>
+    public bool Fits(int slots, long bytes, long most) => Volatile.Read(ref _slots) + slots <= limits.MaxInFlight
+        && _share.Held - _share.Input - _spare is var held && (held <= 0 || held + bytes <= most);
+
+    /// <summary>Waits until a command fits. The reader resumes as deferred work, and then finds room for many.</summary>
+    public ValueTask WaitUntilFits(int slots, long bytes, long most, IWorkQueue queue, CancellationToken closed)
     {
-        limits.Memory?.Replies.Observe(bytes);
-        _replies.Observe(bytes);
+        if (Fits(slots, bytes, most)) return default;
+        var waiter = new Waiter((slots, bytes, most), queue);
+        // Either a concurrent release sees the waiter, or this sees the release.
+        Interlocked.Exchange(ref _reader, waiter);
+        ResumeReader();
+        return new ValueTask(waiter.Task.WaitAsync(closed));
     }
 
-    /// <summary>
-    /// Charges a large reply that exceeds its command's reservation. Returns 0, or the bytes with which a read must be repeated,
-    /// because this node or the key's leader has had no memory for its reply.
-    /// </summary>
-    public long Accept(PipelinedCommand command, ref RespReply reply, long size)
+    public void ChangeSlots(int by)
     {
-        if (_share is null) return 0;
-        if (reply is RespReply.Error { Code: "BUSY" }) return command.MayRepeat ? _share.Node.Limit : 0;
-        var missing = size - command.NodeBytes;
-        if (size <= RequestMemory.SmallBytes || missing <= 0) return 0;
-        // The overdraft covers one reply, and a pipeline may have many.
-        if (_share.TryTake(missing, mayOverdraw: _share.Held <= command.NodeBytes)) command.NodeBytes = size;
-        else if (command.MayRepeat) return CopiesOfRead * size;
-        else if (ProcessMemory.Guard?.IsExhausted() == true) reply = ReplyLost;
-        return 0;
+        Interlocked.Add(ref _slots, by);
+        ResumeReader();
     }
+
+    /// <summary>Reserves bytes if memory is plentiful, for the node and for the connection.</summary>
+    public bool TryTakeForReply(long bytes) => _share.Held + bytes <= limits.MaxBytesInFlight && _share.TryTakeAhead(bytes);
 
     /// <inheritdoc cref="RequestMemory.Share.TakeForReply"/>
-    public ValueTask TakeForRepeat(long bytes, CancellationToken closed) => _share!.TakeForReply(bytes, closed);
+    public ValueTask TakeForReply(long bytes, CancellationToken closed) => _share.TakeForReply(bytes, closed);
 
     /// <inheritdoc cref="RequestMemory.Share.Take"/>
     public ValueTask Take(long bytes, long input, CancellationToken closed)
     {
         if (input <= FreeInputBytes) input = 0;
-        return _share is null || (bytes == 0 && input == _share.Input) ? default : _share.Take(bytes, input, closed);
+        return bytes == 0 && input == _share.Input ? default : _share.Take(bytes, input, closed);
     }
 
     /// <summary>Reserves bytes if memory is plentiful. Call <see cref="EndRun"/> before the reader waits for anything.</summary>
@@ -107,7 +84,6 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
     /// <param name="expectsMore">Whether further commands follow at once.</param>
     public bool TryTake(long bytes, bool expectsMore)
     {
-        if (_share is null) return true;
         if (_spare < bytes)
         {
             var wanted = bytes - _spare + (expectsMore ? RunBytes : 0);
@@ -121,7 +97,7 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
     /// <summary>Returns what was taken ahead and not used.</summary>
     public void EndRun()
     {
-        if (_spare > 0) _share?.Change(-_spare);
+        if (_spare > 0) _share.Change(-_spare);
         _spare = 0;
     }
 
@@ -130,7 +106,7 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
     {
         if (by > 0)
         {
-            _share?.Change(by);
+            _share.Change(by);
             return;
         }
         Interlocked.Add(ref _released, -by);
@@ -150,16 +126,20 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
     /// <summary>Awaits a read from the client, which may stall only while it holds no memory for an incomplete command.</summary>
     /// <inheritdoc cref="AwaitClient"/>
     public ValueTask<T> AwaitInput<T>(ValueTask<T> operation, Action cancel) =>
-        _share?.Input > 0 ? AwaitClient(operation, cancel) : operation;
+        _share.Input > 0 ? AwaitClient(operation, cancel) : operation;
 
     /// <summary>Awaits an operation that only the client can complete.</summary>
     /// <param name="operation">A read or a flush.</param>
     /// <param name="cancel">Makes the operation complete.</param>
     /// <exception cref="ConnectionAbortedException">The client has stalled, and holds memory that others need.</exception>
     public ValueTask<T> AwaitClient<T>(ValueTask<T> operation, Action cancel) =>
-        _share is null || operation.IsCompleted ? operation : new ValueTask<T>(Watch(_share, operation.AsTask(), cancel));
+        operation.IsCompleted ? operation : new ValueTask<T>(Watch(_share, operation.AsTask(), cancel));
 
-    public void Dispose() => _share?.Dispose();
+    public void Dispose()
+    {
+        _share.Dispose();
+        _closed.Cancel();
+    }
 
     /// <summary>A command on many keys that is too large to be atomic copies one window at a time.</summary>
     private static long CopiesOf(long argumentBytes, int keys) => argumentBytes + ((RequestMemory.CopiesOfWrite - 1)
@@ -168,7 +148,15 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
     private void Release(long bytes)
     {
         bytes += Interlocked.Exchange(ref _released, 0);
-        if (bytes > 0) _share?.Change(-bytes);
+        if (bytes > 0) _share.Change(-bytes);
+        ResumeReader();
+    }
+
+    private void ResumeReader()
+    {
+        if (Volatile.Read(ref _reader) is { Wants: var (slots, bytes, most) } waiter && Fits(slots, bytes, most)
+            && Interlocked.CompareExchange(ref _reader, null, waiter) == waiter)
+            waiter.Resume();
     }
 
     private async Task<T> Watch<T>(RequestMemory.Share share, Task<T> operation, Action cancel)
@@ -178,5 +166,19 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
         cancel();
         await operation.IgnoringFailure();
         throw new ConnectionAbortedException("The client has stalled, and holds memory that other clients need.");
+    }
+
+    private sealed class Waiter((int Slots, long Bytes, long Most) wants, IWorkQueue queue)
+        : TaskCompletionSource, IThreadPoolWorkItem
+    {
+        public (int Slots, long Bytes, long Most) Wants => wants;
+
+        public void Resume() => queue.Defer(this);
+
+        public void Execute()
+        {
+            StageMeter.Enter(Stage.Port);
+            SetResult();
+        }
     }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using KvStore.Commands;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Requests;
 using KvStore.Listeners.Resp.Statistics;
 
 namespace KvStore.Listeners.Resp;
@@ -18,10 +19,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <summary>The reply, or an <see cref="ExceptionDispatchInfo"/>.</summary>
     private object? _result;
     private volatile bool _hasBlocked;
-
-    /// <summary>The definition of a read that has started and may be repeated; otherwise null.</summary>
-    private RespCommandInfo? _read;
-    private bool _isTracked;
+    private volatile CommandReplies? _replies;
 
     /// <summary>The command's name, or "unknown".</summary>
     public string Name => name;
@@ -30,16 +28,13 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
 
     public long StartedAt => startedAt;
 
-    /// <summary>The bytes that the command holds in its connection's budget.</summary>
-    public long ReservedBytes { get; set; }
+    /// <summary>The part of <see cref="RespLimits.MaxInFlight"/> that the command takes.</summary>
+    public int Slots { get; set; }
 
     /// <summary>The bytes that the command holds in the node's memory.</summary>
     public long NodeBytes { get; set; }
 
     public long ArgumentBytes { get; init; }
-
-    /// <summary>The number of its keys; 0 if its reply cannot hold a value.</summary>
-    public int KeyCount { get; init; }
 
     /// <summary>Null for an unknown command.</summary>
     public CommandStatistics? Statistics { get; init; }
@@ -63,14 +58,12 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <summary>The time until the command finished or blocked.</summary>
     public TimeSpan Duration { get; private set; }
 
-    public bool MayRepeat => _read is not null;
+    public ReplyMemory Memory => _replies ??= pipeline.NewReplies(blocking: null);
 
-    /// <summary>If positive, the read's reply did not fit, and it awaits <see cref="Repeat"/> with this much memory.</summary>
-    public long RepeatBytes
-    {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
-    }
+    public bool HasMemory => true;
+
+    /// <summary>Null unless the command waits for the memory of its reply.</summary>
+    public CommandReplies? Waiting => _replies is { IsWaiting: true } waiting ? waiting : null;
 
     public bool HasBlocked => _hasBlocked;
 
@@ -97,28 +90,14 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <summary>Runs the command, and returns when it has to wait.</summary>
     public void Execute(RespCommandInfo info, in RespRequest request)
     {
-        if (info.Has(CommandFlags.Reads) && !info.IsWrite && request is { Blocking: null, IsRepeat: false })
-            (_read, _isTracked) = (info, request.IsTracked);
         try
         {
-            if (info.TryStart?.Invoke(request, this) != true) _ = FinishWith(info.Execute(request));
+            if (info.TryStart?.Invoke(request, this) != true) _ = Run(info, request);
         }
         catch (Exception failure)
         {
             OnFailure(failure);
         }
-    }
-
-    /// <summary>Runs a read again. The commands that change its keys or its session are still waiting for it.</summary>
-    public async Task Repeat(RespSession session, ConnectionMemory memory, CancellationToken closed)
-    {
-        var (info, sent, bytes) = (_read!, Sent!, RepeatBytes);
-        await memory.TakeForRepeat(bytes, closed);
-        (_read, RepeatBytes, NodeBytes) = (null, 0, NodeBytes + bytes);
-        Execute(info, new RespRequest(session, session.Selected, sent.Name, sent.Arguments, closed)
-        {
-            IsTracked = _isTracked, IsRepeat = true,
-        });
     }
 
     public void OnOutcome(Outcome<Reply> outcome, long timestamp)
@@ -155,19 +134,22 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     private void Finish(object result, RespReply charged, long timestamp)
     {
         if (!_hasBlocked) Duration = pipeline.Time.GetElapsedTime(startedAt, timestamp);
-        if (!pipeline.TryCharge(this, ref charged)) return;
-        _result = result is RespReply ? charged : result;
+        pipeline.Charge(this, charged);
+        _replies?.Close();
+        _result = result;
         var end = Interlocked.Exchange(ref _end, Finished);
         pipeline.OnFinished();
         end?.SetResult();
     }
 
-    private async Task FinishWith(ValueTask<RespResult> execution)
+    private async Task Run(RespCommandInfo info, RespRequest request)
     {
+        var memory = _replies = pipeline.NewReplies(request.Blocking);
+        ReplyMemory.Current = memory;
         RespReply reply;
         try
         {
-            reply = (await execution).Reply;
+            reply = (await info.Execute(request with { Memory = memory })).Reply;
         }
         catch (Exception failure)
         {

@@ -13,6 +13,9 @@ internal sealed record RespLimits
     /// <summary>The maximum total size of the values in one reply. A larger MGET is refused.</summary>
     public const int MaxReplyBytes = CommandLimits.MaxGathered;
 
+    /// <summary>The maximum numbers of a connection's unfinished scripts, and commands that may return many members.</summary>
+    public const int MaxScriptsInFlight = 16, MaxRangesInFlight = 8;
+
     /// <summary>The limits of an unauthenticated connection: enough to authenticate, but not for anything expensive.</summary>
     public static readonly RespLimits BeforeAuthentication = new()
     {
@@ -47,9 +50,8 @@ internal sealed record RespLimits
     public int MaxValueBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// The maximum bytes in flight per connection: the arguments of unfinished commands, the values that they may return, and
-    /// unsent replies. Reading pauses at this limit. It fits the maximum number of in-flight commands with 1 MiB values, or the
-    /// replies to a few hundred thousand small commands for clients that send everything before they read.
+    /// The maximum part of <see cref="Memory"/> that one connection holds. Reading pauses at this limit. It fits the replies to a
+    /// few hundred thousand small commands, for clients that send everything before they read.
     /// </summary>
     public long MaxBytesInFlight { get; init; } = 128 * 1024 * 1024;
 
@@ -57,7 +59,7 @@ internal sealed record RespLimits
     public int MaxInlineBytes { get; init; } = 64 * 1024;
 
     /// <summary>The maximum number of unfinished commands per connection.</summary>
-    public int MaxInFlight { get; init; } = 128;
+    public int MaxInFlight { get; init; } = 1024;
 
     /// <summary>
     /// The time that a client may leave replies unread while they block further input; then its connection is closed. Otherwise,

@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using KvStore.Commands;
-using KvStore.Commands.Codecs;
-using KvStore.Commands.Scripts;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Resp.Pushes;
 using KvStore.Listeners.Resp.Statistics;
@@ -25,9 +23,9 @@ namespace KvStore.Listeners.Resp;
 /// <item>A command that changes the session runs alone.</item>
 /// <item>At most <see cref="RespLimits.MaxInFlight"/> commands are in flight, and a large command starts after all earlier ones
 /// have finished.</item>
-/// <item>A command starts when its arguments and its largest expected reply fit into <see cref="RespLimits.MaxBytesInFlight"/>
-/// with everything in flight or unsent, or when it is alone. This bounds a connection's memory, even if the client never
-/// reads. It also waits for its share of the node's memory (<see cref="ConnectionMemory"/>).</item>
+/// <item>A command starts when its arguments fit into <see cref="RespLimits.MaxBytesInFlight"/> with everything in flight or
+/// unsent, or when it is alone. It also waits for its share of the node's memory (<see cref="ConnectionMemory"/>). A large reply
+/// is reserved before it is produced (<see cref="CommandReplies"/>).</item>
 /// <item>The pipeline never deadlocks with its client. A client that leaves replies unread while the budget is full is
 /// disconnected (<see cref="RespLimits.ReadsWithin"/>).</item>
 /// <item>A reply is released once it is written, so an idle connection holds none.</item>
@@ -53,7 +51,7 @@ internal sealed class RespPipeline(
     private readonly CommandOrder _order = new();
     private readonly RecentCommands _recent = new(commands, session.Statistics);
     private readonly Action _cancelFlush = output.CancelPendingFlush;
-    private readonly ByteBudget _budget = new(queue ?? ThreadPoolQueue.Instance);
+    private readonly IWorkQueue _queue = queue ?? ThreadPoolQueue.Instance;
     private readonly PushQueue _pushes = session.Pushes = new PushQueue(limits, queue ?? ThreadPoolQueue.Instance, () =>
     {
         session.Statistics.RecordPushOverflow();
@@ -142,16 +140,13 @@ internal sealed class RespPipeline(
         var toExecute = open is not null && command.Name == "EXEC" ? open : null;
         if (toExecute is not null) (session.Transaction, argumentBytes) = (null, toExecute.Bytes);
         var keys = toExecute?.Commands.Count ?? info!.Keys.CountOf(command.Arguments.Count);
-        var replyBytes = toExecute is null ? ReplyReservation(info!, command.Arguments) : ReplyReservation(toExecute);
-        // Each command reserves at least an equal share of the budget, which enforces MaxInFlight.
-        var bytes = Math.Max(limits.MaxBytesInFlight / limits.MaxInFlight, argumentBytes + replyBytes);
-        var admitted = new Admitted(command, info!, statistics, toExecute, keys, argumentBytes, replyBytes, bytes);
-        if (info!.TryStart is null || session.Transaction is not null || !_budget.TryTake(bytes, MaxBytesInFlight))
-            return StartOutsideRun(admitted, hasBudget: false, closed);
-        var nodeBytes = memory.ReservationFor(argumentBytes, keys, replyBytes);
-        return memory.TryTake(nodeBytes, hasMoreInput)
-            ? Start(admitted, nodeBytes, _runBegan ??= Time.GetTimestamp(), closed)
-            : StartOutsideRun(admitted, hasBudget: true, closed);
+        var slots = toExecute is null ? SlotsOf(info!, command.Arguments) : SlotsOf(toExecute);
+        var bytes = ConnectionMemory.ReservationFor(argumentBytes, keys);
+        var admitted = new Admitted(command, info!, statistics, toExecute, keys, argumentBytes, slots, bytes);
+        return info!.TryStart is not null && session.Transaction is null && memory.Fits(slots, bytes, MaxBytesInFlight)
+            && memory.TryTake(bytes, hasMoreInput)
+            ? Start(admitted, _runBegan ??= Time.GetTimestamp(), closed)
+            : StartOutsideRun(admitted, closed);
     }
 
     /// <summary>Signals that no more commands will arrive, and ends the wait of a blocked command.</summary>
@@ -179,10 +174,10 @@ internal sealed class RespPipeline(
                 // Read first: the pushes that precede a reply were all added before its command entered the pipeline.
                 var next = NextToWrite;
                 if (_pushes.Bytes > 0 && !await WritePushes(next, closed)) return;
-                if (next is { RepeatBytes: > 0 })
+                if (next?.Waiting is { } waiting)
                 {
                     if (!await Flush(closed)) return;
-                    await next.Repeat(session, memory, closed);
+                    await waiting.WaitInTurn(closed);
                     continue;
                 }
                 if (next is not { IsFinished: true }) break;
@@ -194,25 +189,15 @@ internal sealed class RespPipeline(
         }
     }
 
-    /// <summary>
-    /// Replaces a command's reservation with the size of its reply, and logs it if it was slow. Returns false for a read that the
-    /// reply writer must repeat.
-    /// </summary>
-    internal bool TryCharge(PipelinedCommand command, ref RespReply reply)
+    internal CommandReplies NewReplies(BlockingCommand? blocking) => new(memory, HasOutput) { Blocking = blocking };
+
+    /// <summary>Replaces a command's reservation with the size of its reply, and logs it if it was slow.</summary>
+    internal void Charge(PipelinedCommand command, RespReply reply)
     {
-        var size = reply.Size;
-        if (command.KeyCount > 0) memory.Observe(Math.Max(size, command.ArgumentBytes) / command.KeyCount);
-        if (memory.Accept(command, ref reply, size) is > 0 and var needed)
-        {
-            command.RepeatBytes = needed;
-            HasOutput.Set();
-            return false;
-        }
         if (command.Sent is { } sent) session.Statistics.SlowLog.Observe(session, sent, command.ArgumentBytes, command.Duration);
         command.Sent = null;
-        SetReservation(command, CommandSize + size);
-        session.Activity.ChangeUnsent(1, command.ReservedBytes);
-        return true;
+        SetReservation(command, CommandSize + reply.Size);
+        session.Activity.ChangeUnsent(1, command.NodeBytes);
     }
 
     internal void OnFinished() => HasOutput.Set();
@@ -229,34 +214,34 @@ internal sealed class RespPipeline(
     {
         EndRun();
         var size = CommandSize + reply.Size;
-        await ReserveBytes(size, closed);
+        await WaitUntilFits(0, size, closed);
         await Await(memory.Take(size, QueuedBytes, closed), closed);
         Enqueue(new PipelinedCommand(this, name, session.Version, Time.GetTimestamp())
         {
-            ReservedBytes = size, NodeBytes = size, Statistics = statistics, IsRejected = reply is RespReply.Error,
+            NodeBytes = size, Statistics = statistics, IsRejected = reply is RespReply.Error,
             IsSilent = session.ReplyMode != ReplyMode.On,
         }).Finish(reply);
         return true;
     }
 
     /// <summary>Starts a command that may have to wait for capacity, or may run for long on the reader's thread.</summary>
-    private async ValueTask<bool> StartOutsideRun(Admitted admitted, bool hasBudget, CancellationToken closed)
+    private async ValueTask<bool> StartOutsideRun(Admitted admitted, CancellationToken closed)
     {
         EndRun();
-        if (!hasBudget) await ReserveBytes(admitted.ReservedBytes, closed);
-        var nodeBytes = memory.ReservationFor(admitted.ArgumentBytes, admitted.Keys, admitted.ReplyBytes);
-        await Await(memory.Take(nodeBytes, QueuedBytes, closed), closed);
-        return await Start(admitted, nodeBytes, Time.GetTimestamp(), closed);
+        await WaitUntilFits(admitted.Slots, admitted.Bytes, closed);
+        await Await(memory.Take(admitted.Bytes, QueuedBytes, closed), closed);
+        return await Start(admitted, Time.GetTimestamp(), closed);
     }
 
     /// <summary>Starts a command whose memory is reserved.</summary>
-    private ValueTask<bool> Start(in Admitted admitted, long nodeBytes, long timestamp, CancellationToken closed)
+    private ValueTask<bool> Start(in Admitted admitted, long timestamp, CancellationToken closed)
     {
         var (command, info, argumentBytes) = (admitted.Command, admitted.Info, admitted.ArgumentBytes);
+        memory.ChangeSlots(admitted.Slots);
         var next = new PipelinedCommand(this, info.Name, session.Version, timestamp)
         {
-            ReservedBytes = admitted.ReservedBytes, NodeBytes = nodeBytes, ArgumentBytes = argumentBytes,
-            Statistics = admitted.Statistics, KeyCount = admitted.ReplyBytes > 0 ? Math.Max(1, admitted.Keys) : 0, Sent = command,
+            Slots = admitted.Slots, NodeBytes = admitted.Bytes, ArgumentBytes = argumentBytes,
+            Statistics = admitted.Statistics, Sent = command,
             IsSilent = session.ReplyMode != ReplyMode.On && info.Pushes == PushEffect.None,
         };
         var request = new RespRequest(session, session.Selected, command.Name, command.Arguments, closed)
@@ -273,7 +258,7 @@ internal sealed class RespPipeline(
         var earlier = info.IsOrderedByFirstArgument && argumentBytes <= LargeBytes
             ? _order.Add(next, [CommandOrder.HashOf(command.Arguments[0].Span)], usesWholeTags: false)
             : EarlierOf(next, info, request, argumentBytes);
-        var keys = Math.Max(admitted.Keys, admitted.ReplyBytes > 0 || request.Blocking is not null ? 1 : 0);
+        var keys = Math.Max(admitted.Keys, admitted.Slots > 1 || request.Blocking is not null ? 1 : 0);
         var started = Turns.Start(next, info, request, keys, earlier);
         if (!started.IsCompleted) EndRun();
         return started;
@@ -312,7 +297,7 @@ internal sealed class RespPipeline(
         {
             RetryCodes.OnReply();
             OnWritten(command, command.TakeReply(), now);
-            (length, count, bytes) = (length + written, count + 1, bytes + command.ReservedBytes);
+            (length, count, bytes) = (length + written, count + 1, bytes + command.NodeBytes);
             command = command.Next;
         }
         output.Advance(length);
@@ -329,7 +314,7 @@ internal sealed class RespPipeline(
         RetryCodes.OnReply();
         if (!command.IsSilent && !await Write(reply, command.Version, closed)) return false;
         OnWritten(command, reply, Time.GetTimestamp());
-        Release(1, command.ReservedBytes);
+        Release(1, command.NodeBytes);
         memory.Settle(command.NodeBytes);
         return true;
     }
@@ -348,13 +333,12 @@ internal sealed class RespPipeline(
         if (!command.IsRejected && errorCode is null) command.Statistics?.RecordLookups(reply);
     }
 
-    /// <summary>Counts written replies, and returns their bytes to the connection's budget.</summary>
+    /// <summary>Counts written replies.</summary>
     private void Release(int replies, long bytes)
     {
         _repliesWritten += replies;
         session.Activity.ChangeUnsent(-replies, -bytes);
         session.Statistics.CountReplies(replies);
-        _budget.Change(-bytes);
     }
 
     /// <summary>
@@ -437,8 +421,8 @@ internal sealed class RespPipeline(
         return true;
     }
 
-    private ValueTask ReserveBytes(long bytes, CancellationToken closed) =>
-        Await(_budget.Take(bytes, MaxBytesInFlight, closed), closed);
+    private ValueTask WaitUntilFits(int slots, long bytes, CancellationToken closed) =>
+        Await(memory.WaitUntilFits(slots, bytes, MaxBytesInFlight, _queue, closed), closed);
 
     private ValueTask Await(ValueTask room, CancellationToken closed) =>
         room.IsCompletedSuccessfully ? room : new ValueTask(WaitFor(room.AsTask(), closed));
@@ -485,9 +469,9 @@ internal sealed class RespPipeline(
 
     private void SetReservation(PipelinedCommand command, long bytes)
     {
-        _budget.Change(bytes - command.ReservedBytes);
         memory.Change(bytes - command.NodeBytes);
-        command.NodeBytes = command.ReservedBytes = bytes;
+        memory.ChangeSlots(-command.Slots);
+        (command.NodeBytes, command.Slots) = (bytes, 0);
     }
 
     private PipelinedCommand Enqueue(PipelinedCommand command)
@@ -512,19 +496,16 @@ internal sealed class RespPipeline(
         return tooLarge;
     }
 
-    /// <summary>Returns the bytes to reserve for a reply of unknown size: normally one value for each key that is read.</summary>
-    private long ReplyReservation(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
-        info.Has(CommandFlags.TouchesAnyKey) ? RespLimits.MaxReplyBytes
-        : info.Has(CommandFlags.CountsKeys) ? ScriptLimits.AnswerBytes
+    /// <summary>Returns the part of <see cref="RespLimits.MaxInFlight"/> that a command takes.</summary>
+    private int SlotsOf(RespCommandInfo info, IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
+        info.Has(CommandFlags.TouchesAnyKey) ? limits.MaxInFlight / 2
+        : info.Has(CommandFlags.CountsKeys) ? limits.MaxInFlight / RespLimits.MaxScriptsInFlight
         : info.Has(CommandFlags.Many) || (info.Has(CommandFlags.ManyIfCounted) && arguments.Count > 1)
-            ? CommandLimits.MaxAtomicBytes
-        : info.Keys == KeyRange.Pairs ? 0 // writes without reading
-        : Math.Min(
-            info.Keys.CountOf(arguments.Count) * Math.Min(limits.MaxValueBytes, memory.ValueBytes), RespLimits.MaxReplyBytes);
+            ? limits.MaxInFlight / RespLimits.MaxRangesInFlight
+        : Math.Clamp(info.Keys.CountOf(arguments.Count), 1, limits.MaxInFlight / 2);
 
-    private long ReplyReservation(RespTransaction transaction) => Math.Min(
-        transaction.Commands.Sum(step => CommandSize + ReplyReservation(step.Info, step.Command.Arguments)),
-        RespLimits.MaxReplyBytes);
+    private int SlotsOf(RespTransaction transaction) =>
+        Math.Min(1 + transaction.Commands.Sum(step => SlotsOf(step.Info, step.Command.Arguments)), limits.MaxInFlight / 2);
 
     /// <summary>Flushes the output. Returns false if the connection is closed.</summary>
     private async ValueTask<bool> Flush(CancellationToken closed)
@@ -546,5 +527,5 @@ internal sealed class RespPipeline(
     /// <summary>A command that may run once its memory is reserved.</summary>
     private readonly record struct Admitted(
         RespCommand Command, RespCommandInfo Info, CommandStatistics? Statistics, RespTransaction? Transaction, int Keys,
-        long ArgumentBytes, long ReplyBytes, long ReservedBytes);
+        long ArgumentBytes, int Slots, long Bytes);
 }

@@ -21,6 +21,6 @@ internal readonly record struct RespRequest(
     /// <summary>Whether the keys that the command reads are tracked for the connection.</summary>
     internal bool IsTracked { get; init; }
 
-    /// <summary>Whether the read runs again, with memory reserved for its reply.</summary>
-    internal bool IsRepeat { get; init; }
+    /// <summary>The memory for the reply; null if it is not charged in advance.</summary>
+    internal CommandReplies? Memory { get; init; }
 }

@@ -23,6 +23,7 @@ internal static class CommandFormats
                 writer.Flag(message.IsRepeat);
                 writer.Number(message.Settled);
                 writer.Epoch(message.ForwardedAtEpoch);
+                if (message.ReplyLimit > 0) writer.Count(message.ReplyLimit);
             },
             static (ref WireReader reader) =>
                 new(reader.Request(), reader.Key(), reader.Bytes(WireLimits.MaxCommand), reader.Budget())
@@ -30,6 +31,7 @@ internal static class CommandFormats
                     IsRepeat = reader.Flag(),
                     Settled = reader.Number(),
                     ForwardedAtEpoch = reader.Epoch(),
+                    ReplyLimit = reader.HasMore ? reader.Count(int.MaxValue) : 0,
                 }),
         new MessageFormat<ClientProtocol.CommandDone>(
             91,

@@ -30,13 +30,15 @@ internal static class EntryFormats
         writer.Budget(message.Budget);
         writer.Count(message.Count);
         var bucket = BucketName.Default;
-        foreach (var (partition, key) in message.Entries)
+        foreach (var (partition, key, _) in message.Entries)
         {
             var isNewBucket = key.Bucket != bucket;
             writer.Count((partition.Value << 1) | (isNewBucket ? 1 : 0));
             if (isNewBucket) writer.Bucket(bucket = key.Bucket);
             writer.Bytes(key.Key.Span);
         }
+        if (Array.TrueForAll(message.Entries, static entry => entry.MaxBytes == 0)) return;
+        foreach (ref var entry in message.Entries.AsSpan()) writer.Count(entry.MaxBytes);
     }
 
     private static ReadKeys ReadReads(ref WireReader reader)
@@ -49,6 +51,8 @@ internal static class EntryFormats
             if ((head & 1) != 0) bucket = reader.Bucket();
             entries[i] = new ReadEntry(new PartitionId(head >> 1), new BucketKey(bucket, reader.BareKey()));
         }
+        if (reader.HasMore)
+            foreach (ref var entry in entries.AsSpan()) entry = entry with { MaxBytes = reader.Count(int.MaxValue) };
         return new ReadKeys(epoch, budget, entries);
     }
 

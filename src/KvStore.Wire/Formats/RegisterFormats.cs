@@ -63,6 +63,7 @@ internal static class RegisterFormats
                 writer.Flag(message.IsRepeat);
                 writer.Epoch(message.ForwardedAtEpoch);
                 writer.Number((ulong)message.Command.ExpiresAt);
+                if (message.ReplyLimit > 0) writer.Count(message.ReplyLimit);
             },
             static (ref WireReader reader) =>
             {
@@ -72,6 +73,7 @@ internal static class RegisterFormats
                     IsRepeat = reader.Flag(), ForwardedAtEpoch = reader.Epoch(),
                 };
                 var expiresAt = reader.HasMore ? (long)reader.Number(long.MaxValue) : 0;
+                message.ReplyLimit = reader.HasMore ? reader.Count(int.MaxValue) : 0;
                 return expiresAt == 0 ? message : message with { Command = message.Command with { ExpiresAt = expiresAt } };
             }),
         new MessageFormat<ClientProtocol.StrongKeyDone>(

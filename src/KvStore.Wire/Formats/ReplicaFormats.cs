@@ -24,14 +24,17 @@ internal static class ReplicaFormats
                 writer.Key(message.Key);
                 writer.Budget(message.Budget);
                 writer.LaterRequests(message.Repeats);
-                if (!message.Term.IsNone || !message.RepeatedWrite.IsNone) writer.Term(message.Term);
-                if (!message.RepeatedWrite.IsNone) writer.Request(message.RepeatedWrite);
+                var hasRequest = !message.RepeatedWrite.IsNone || message.MaxBytes > 0;
+                if (!message.Term.IsNone || hasRequest) writer.Term(message.Term);
+                if (hasRequest) writer.Request(message.RepeatedWrite);
+                if (message.MaxBytes > 0) writer.Count(message.MaxBytes);
             },
             static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Key(), reader.Budget())
             {
                 Repeats = reader.LaterRequests(),
                 Term = reader.LaterTerm(),
                 RepeatedWrite = reader.HasMore ? reader.Request() : default,
+                MaxBytes = reader.HasMore ? reader.Count(int.MaxValue) : 0,
             }),
         new MessageFormat<ReplicaProtocol.ReplicaStored>(
             3,
@@ -49,9 +52,12 @@ internal static class ReplicaFormats
                 writer.Node(message.Node);
                 writer.Byte((byte)message.Refusal);
                 writer.Epoch(message.Epoch);
+                if (message.Bytes > 0) writer.Count(message.Bytes);
             },
-            static (ref WireReader reader) => new(
-                reader.Node(), reader.Choice<Refusal>(), reader.Epoch())),
+            static (ref WireReader reader) => new(reader.Node(), reader.Choice<Refusal>(), reader.Epoch())
+            {
+                Bytes = reader.HasMore ? reader.Count(int.MaxValue) : 0,
+            }),
     ];
 
     private static IEnumerable<MessageFormat> Moves() =>

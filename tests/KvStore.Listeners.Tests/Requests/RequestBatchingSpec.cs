@@ -77,7 +77,7 @@ public sealed class RequestBatchingSpec : ActorSpec
         for (byte key = 0; key < replies.Length; key++)
             await pipeline.Begin(new RespCommand("ONE", [new[] { key }]), hasMoreInput: true, default);
         pipeline.EndRun();
-        Assert.Equal(replies.Length * memory.ReservationFor(0, 0, 0), node.Held);
+        Assert.Equal(replies.Length * RequestMemory.MinRequestBytes, node.Held);
 
         for (var i = replies.Length - 1; i >= 0; i--) callers[i].OnOutcome(replies[i], pipeline.Time.GetTimestamp());
         var expected = $"+OK\r\n$-1\r\n$5000\r\n{value}\r\n:-7\r\n";

@@ -116,16 +116,15 @@ public sealed class RespConnectionHandlerSpec : IDisposable
     }
 
     [Fact]
-    public async Task The_commands_of_a_new_connection_do_not_wait_behind_large_ones_if_values_are_small()
+    public async Task The_commands_of_a_new_connection_do_not_wait_behind_large_ones()
     {
         var memory = new RequestMemory(1 << 20);
-        for (var i = 0; i < 2000; i++) memory.Replies.Observe(100);
         using var full = memory.Open();
         Assert.True(full.TryTake(memory.Limit));
         using var connection = new ConnectionMemory(new RespLimits { Memory = memory });
 
-        await connection.Take(connection.ReservationFor(100, keys: 1, 1 << 20), input: 0, default).AsTask().WaitAsync(Timeout);
-        Assert.True(connection.ReservationFor(100, keys: 1, 1 << 20) <= RequestMemory.SmallBytes);
+        await connection.Take(ConnectionMemory.ReservationFor(100, keys: 1), input: 0, default).AsTask().WaitAsync(Timeout);
+        Assert.True(ConnectionMemory.ReservationFor(100, keys: 1) <= RequestMemory.SmallBytes);
     }
 
     [Fact]

@@ -19,8 +19,8 @@ public sealed class RespPipelineSpec : IDisposable
     private static readonly string B = Apart[1];
     private static readonly string C = Apart[2];
 
-    /// <summary>Room for nine single-key commands, with the values that they may return.</summary>
-    private static readonly RespLimits LittleRoom = new() { MaxValueBytes = 1000, MaxBytesInFlight = 10_000 };
+    /// <summary>Room for nine single-key commands.</summary>
+    private static readonly RespLimits LittleRoom = new() { MaxValueBytes = 1000, MaxBytesInFlight = 38_000 };
 
     private readonly Pipe _pipe = new();
     private readonly RespSession _session = TestAccounts.Session();
@@ -174,7 +174,7 @@ public sealed class RespPipelineSpec : IDisposable
     }
 
     [Fact]
-    public async Task No_more_commands_start_while_the_budget_for_expected_values_is_used_up()
+    public async Task No_more_commands_start_while_the_memory_of_the_connection_is_used_up()
     {
         WithLittleRoom();
         foreach (var key in Apart[1..]) await Send("ONE", key);
@@ -191,7 +191,7 @@ public sealed class RespPipelineSpec : IDisposable
     {
         WithLittleRoom();
         foreach (var key in Apart[1..]) await Send("ONE", key);
-        foreach (var key in Apart[1..]) _begun[$"ONE {key}"].SetResult(new RespReply.Bulk(new byte[1000]));
+        foreach (var key in Apart[1..]) _begun[$"ONE {key}"].SetResult(new RespReply.Bulk(new byte[4000]));
         var oneMore = Send("ONE", Apart[0]);
         Assert.False(oneMore.IsCompleted);
 

@@ -226,7 +226,7 @@ public sealed class LimitsDocumentSpec
                 "`TRYAGAIN`"),
             ("text of a floating-point number", Bytes(OfCommands("FloatLiteral", "MaxBytes")), Error),
             ("concurrent commands on a connection that may return many members",
-                Number((Resp.MaxBytesInFlight - 1) / CommandLimits.MaxAtomicBytes), Wait),
+                Number(RespLimits.MaxRangesInFlight), Wait),
         ]);
 
     [Fact]
@@ -257,7 +257,7 @@ public sealed class LimitsDocumentSpec
             Error),
         ("argument of `EVAL`, `EVALSHA` or `FCALL`", AsValue, Error),
         ("repetitions and captures in a pattern", Number(ScriptLimits.PatternDepth), "an error inside the script"),
-        ("concurrent scripts on a connection", Number((Resp.MaxBytesInFlight - 1) / ScriptLimits.AnswerBytes), Wait),
+        ("concurrent scripts on a connection", Number(RespLimits.MaxScriptsInFlight), Wait),
         ("scripts cached by a node",
             $"{Number(Constant(typeof(ScriptCache), "MaxScripts"))}, and {Bytes(Constant(typeof(ScriptCache), "MaxBytes"))}",
             "the least recently used script is evicted: `NOSCRIPT`"),

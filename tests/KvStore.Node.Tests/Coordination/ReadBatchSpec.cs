@@ -13,6 +13,7 @@ using KvStore.Node.Coordination;
 using KvStore.Node.Coordinator;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
+using KvStore.Node.Memory;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Wire;
@@ -50,6 +51,7 @@ public sealed class ReadBatchSpec : ActorSpec
             ContextSigner.Of(settings.Cluster, ring), new BallotSource(settings.Id, 1))
         {
             Hints = TestActor,
+            Memory = RequestMemory.OfNode(1 << 20),
             AntiEntropy = TestActor,
             Requests = new RequestCounters(),
             Alarms = new Alarms(_time),
@@ -63,6 +65,24 @@ public sealed class ReadBatchSpec : ActorSpec
             _context.Peers.OnLinkOpened(_context.Peers.AddressOf(ring.Member(node)!), link.Ref);
         _coordinators = new Coordinators(_context, count: 2, maxInFlight: 2, Sys.ActorOf);
         _batch = StartTwoReads();
+    }
+
+    [Fact]
+    public void A_large_state_is_read_again_once_its_memory_is_reserved()
+    {
+        using var other = _context.Memory.Reads!.Open();
+        Assert.True(other.TryTake(1 << 20));
+        var refusal = new ReplicaProtocol.ReplicaRefused(_primaries[0].Node, Refusal.TooLarge, default) { Bytes = 1 << 20 };
+        Reply(0, new(0, refusal), new(1, null));
+        Reply(1, new(0, null), new(1, null));
+        ExpectDone(1);
+        Assert.Equal(1, _context.Memory.Reads.Waiting);
+
+        other.Dispose();
+        AnswerAlone(0, version: 1);
+        Assert.True(_context.Memory.Held >= 2 << 20);
+        AnswerAlone(1, version: 1);
+        Assert.True(ExpectDone(0).State.StateEquals(State(1)));
     }
 
     [Fact]

@@ -21,8 +21,11 @@ internal unsafe struct LuaMeter
     [ThreadStatic]
     private static ScriptTimeBudget? _effort;
 
+    [ThreadStatic]
+    private static WorkBudget? _work;
+
     private nint _lua;
-    private long _steps, _ceiling;
+    private long _steps, _ceiling, _bytesAtStart, _charged;
     private int _stride;
 
     public long Bytes { get; private set; }
@@ -48,8 +51,9 @@ internal unsafe struct LuaMeter
         return meter;
     }
 
-    public void Begin(nint lua, ScriptTimeBudget effort)
+    public void Begin(nint lua, ScriptTimeBudget effort, WorkBudget work)
     {
+        (_work, _bytesAtStart, _charged) = (work, Bytes, Bytes);
         (_lua, _steps, _ceiling, _effort) = (lua, effort.StepsLeft - LongestStride, Bytes + ScriptLimits.MemoryBytes, effort);
         LookEvery(LongestStride);
     }
@@ -57,7 +61,8 @@ internal unsafe struct LuaMeter
     /// <summary>Ends the run, and returns the remaining steps.</summary>
     public long End()
     {
-        (_lua, _effort) = (0, null);
+        if (_lua != 0) _work?.Hold(_bytesAtStart - _charged);
+        (_lua, _effort, _work) = (0, null, null);
         return _steps;
     }
 
@@ -109,6 +114,11 @@ internal unsafe struct LuaMeter
 
     private bool Grants(long bytes)
     {
+        if (Bytes + bytes > _charged && Bytes + bytes <= _ceiling)
+        {
+            if (!_work!.Hold(Bytes + bytes - _charged)) _ceiling = Bytes;
+            _charged = Bytes + bytes;
+        }
         if (Bytes + bytes > _ceiling) Stop(ScriptLimit.Memory);
         // The larger a script's values, the longer an instruction may take.
         if (Spend(8 + bytes / BytesPerStep) && bytes * _stride > BytesPerStride && _stride > 1)

@@ -18,7 +18,7 @@ internal sealed unsafe class LuaVm : IDisposable
     /// </summary>
     private const int CompiledSlot = 1, SharedSlot = 2, RunnerSlot = 3;
 
-    private const int MaxScripts = 1000, MaxBytes = 16 * 1024 * 1024;
+    private const int MaxScripts = 1000, MaxBytes = 4 * 1024 * 1024;
 
     private static readonly string[] Libraries =
         ["shared", "base", "string", "table", "math", "bit", "struct", "cjson", "cmsgpack", "redis", "run"];
@@ -52,7 +52,7 @@ internal sealed unsafe class LuaVm : IDisposable
 
     /// <summary>
     /// Whether the VM can be reused. After a large script Lua collects rarely, and the garbage could push the next script over
-    /// its limit.
+    /// its limit. An idle VM is not charged to any request, so it must be small.
     /// </summary>
     public bool IsWorthKeeping =>
         _meter->Reached == ScriptLimit.None && _compiled.Count < MaxScripts && _meter->PeakBytes + _sourceBytes < MaxBytes;
@@ -82,12 +82,12 @@ internal sealed unsafe class LuaVm : IDisposable
 
     /// <summary>Runs a script. The reply is valid only if no limit was reached.</summary>
     public (Reply Answer, ScriptLimit Reached) Run(
-        RunScript script, ScriptCalls calls, ScriptTimeBudget effort, CommandContext at)
+        RunScript script, ScriptCalls calls, ScriptTimeBudget effort, WorkBudget work, CommandContext at)
     {
         var wrong = Compile(script.Source, out var digest);
         effort.Begin(at);
         if (wrong is not null) return (wrong, ScriptLimit.None);
-        _meter->Begin(_lua, effort);
+        _meter->Begin(_lua, effort, work);
         PushBoolean(_lua, script.Source.Library is null ? 0 : 1);
         Push(_lua, script.Source.Library is null ? digest : script.Function.Span);
         PushList(script.Keys);

@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Commands.Calls;
 using KvStore.Commands.Codecs;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Requests;
 using KvStore.Node.Memory;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -35,6 +36,7 @@ internal sealed class ObjectEndpoints(KeySpaces spaces)
     private async Task Serve(HttpContext context, IEnumerable<ObjectRoute> forms)
     {
         using var share = spaces.Gateway.Memory.Open();
+        ReplyMemory.Current = new ResponseMemory(share);
         ValueResponses.Guard(context.Response);
         var route = forms.FirstOrDefault(form => form.Selector is null || context.Request.Query.ContainsKey(form.Selector));
         var outcome = route is null ? Incomplete(forms.First()) : await Run(context, route, share);
@@ -65,10 +67,14 @@ internal sealed class ObjectEndpoints(KeySpaces spaces)
         if (!Problems.OfCommand(told, isRead).TryGet(out var answer, out problem)) return problem;
         if (answer is Reply.Error wrong) return ProblemOf(wrong);
         var result = call.Show(answer);
-        // The budget never blocks the reply to a write: it may hold the only copy of an element.
-        return isRead && result is FileContentHttpResult bytes && !share.TryTake(bytes.FileContents.Length)
-            ? ValueBody.Busy
-            : new Outcome<IResult>(result);
+        // JSON escapes can exceed the reservation. The reply to a write may hold the only copy of an element.
+        if (result is FileContentHttpResult bytes && bytes.FileContents.Length - share.Held is > 0 and var more
+            && !share.TryTake(more))
+        {
+            if (isRead) return ValueBody.Busy;
+            share.Change(more);
+        }
+        return new Outcome<IResult>(result);
     }
 
     public static Problem ProblemOf(Reply.Error wrong) => wrong.Code switch

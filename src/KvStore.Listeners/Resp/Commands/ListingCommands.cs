@@ -6,6 +6,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Requests;
 using static KvStore.Commands.CommandTips;
 
 namespace KvStore.Listeners.Resp.Commands;
@@ -59,17 +60,22 @@ internal static class ListingCommands
         var pattern = request.Arguments[0];
         if (pattern.Length > GlobPattern.MaxBytes) return RespArguments.PatternTooLong;
         var found = new List<RespReply>();
-        using var gathered = new GatheredReply(spaces.Gateway.Memory, request.IsRepeat);
         var (bytes, fits) = (0L, true);
         bool IsTooMuch() => found.Count > MaxKeys || bytes > RespLimits.MaxReplyBytes;
         var problem = await listing.Preferring(pattern).Each(request.Bucket, keys =>
         {
-            var (before, charged) = (found.Count, bytes);
+            var before = found.Count;
             Add(found, Readable(request, keys), pattern);
             for (var i = before; i < found.Count; i++) bytes += found[i].Size;
-            return !IsTooMuch() && (fits = gathered.TryAdd(bytes - charged));
+            return !IsTooMuch() && (fits = request.Memory?.TryHold(bytes) != false);
         }, request.Cancelled, request.Session.Share());
-        if (!fits) problem = GatheredReply.NoMemory;
+        if (!fits)
+        {
+            // The listing cannot pause, so it starts again with the memory of the largest reply.
+            found.Clear();
+            if (await request.Memory!.Hold(RespLimits.MaxReplyBytes)) return await Keys(spaces, listing, request);
+            problem = ReplyMemory.Busy;
+        }
         return problem is not null ? RespArguments.Error(problem) : IsTooMuch() ? TooMany : new RespReply.Array(found);
     }
 

@@ -1,5 +1,6 @@
 using KvStore.Commands;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Requests;
 
 namespace KvStore.Listeners.Resp.Commands;
 
@@ -51,28 +52,29 @@ internal static class ScatterGather
 
     private static async Task<Outcome<Reply>> Read(KeyAccess keys, ScatterCommand command, RespRequest request)
     {
-        var (replies, memory, bytes) = (new List<Reply>(), keys.Spaces.Gateway.Memory, 0L);
-        using var gathered = new GatheredReply(memory, request.IsRepeat);
+        var (replies, bytes) = (new List<Reply>(), 0L);
         using var parts = command.Parts.GetEnumerator();
-        var expected = request.IsRepeat ? WindowBytes : memory.Replies.Bytes;
-        while (await Window(keys, replies.Count > 0, parts, MaxWindow, _ => expected, ReadPart) is { Length: > 0 } reads)
+        while (await Window(keys, replies.Count > 0, parts, MaxWindow, _ => 0, ReadPart) is { Length: > 0 } reads)
         {
-            expected /= 8;
+            if (bytes > RespLimits.MaxReplyBytes) return OverBudget;
             foreach (var read in reads)
             {
                 if (!Checked(read).TryGet(out var reply, out var problem)) return problem;
                 replies.Add(reply);
-                expected = Math.Max(expected, SizeOf(reply));
             }
+            if (request.Memory is { } memory && !await memory.Hold(bytes + ((long)PartBytes * replies.Count)))
+                return ReplyMemory.Busy;
         }
         return command.Gather(replies);
 
         async Task<Outcome<Reply>> ReadPart(Invocation part)
         {
             var read = await Run(keys, request, part);
-            if (!read.TryGet(out var reply, out _)) return read;
-            if (Interlocked.Add(ref bytes, SizeOf(reply)) > RespLimits.MaxReplyBytes) return OverBudget;
-            return gathered.TryAdd(PartBytes + SizeOf(reply)) ? read : GatheredReply.NoMemory;
+            if (!read.TryGet(out var reply, out _) || Interlocked.Add(ref bytes, SizeOf(reply)) <= RespLimits.MaxReplyBytes)
+                return read;
+            // The rest of the window need not be read.
+            request.Memory?.Close();
+            return OverBudget;
         }
     }
 

@@ -12,7 +12,6 @@ using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
 using KvStore.Node.Overload;
 using KvStore.Node.Routing;
-using KvStore.Node.Settings;
 using KvStore.Wire;
 
 namespace KvStore.Node.PartitionLogs;
@@ -64,8 +63,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         if (call.Function is not RowRequest)
             context.Requests.OnRegister(result.Status, (result.Answer as StrongCommand.Decided)?.Outcome, clock() - since);
         var reply = ReplyTo(request, result);
-        if (call.Function.IsRead && reply is ClientProtocol.CommandDone done && ProcessMemory.Refuses(done.Answer.Length))
-            reply = new ClientProtocol.Busy(request.Request);
+        if (call.Function.IsRead) reply = ReplyShortage.Limit(request, reply, context.Memory);
         Messages.Tell(PacedCommand.RecipientOf(client), reply, sender: null);
     }
 
@@ -148,6 +146,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
             return refusal is null ? new StrongRestore(run.Key.Bucket, batch) : null;
         }
         if (!ReceivedCommand.TryRead(run, now, out var command, out refusal)) return null;
+        command.ChargeTo(context.Memory, run);
         if (command.Keys.Length == 1 || LiveTogether(run.Key, command.Keys))
             return new StrongCommandFunction(command, context, clock, CommandSeed.Of(run.Request, ++_seedCounter))
             {
@@ -173,6 +172,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     {
         _open--;
         context.LogSlots.Release(1);
+        (call.Function as StrongCommandFunction)?.Command.ReleaseMemory();
         return (Requester)call.Tag!;
     }
 

@@ -18,6 +18,8 @@ internal sealed class StrongCommandFunction(
     ReceivedCommand command, RequestContext context, Func<TimeSpan> clock, ulong random)
     : StrongFunction(command.Keys[0].Bucket, Array.ConvertAll(command.Keys, static key => key.Key))
 {
+    public ReceivedCommand Command => command;
+
     public override bool IsRead => command.Command.IsRead;
 
     public override bool MayStoreValue => command.Command.MayStoreValue;

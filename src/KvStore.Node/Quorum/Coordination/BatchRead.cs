@@ -14,7 +14,7 @@ namespace KvStore.Node.Coordination;
 /// </summary>
 internal sealed class BatchRead(
     RequestContext context, PreferenceList preferenceList, Quorum quorum, CommandBatch batch, IActorRef self,
-    MessageBatcher outbox)
+    MessageBatcher outbox, BatchMemory? memory)
 {
     /// <summary>The number of concurrent reads. A link can buffer this many values of the usual maximum size.</summary>
     private const int MaxConcurrent = 16;
@@ -34,7 +34,10 @@ internal sealed class BatchRead(
         for (; Outcome is null && _open.Count < MaxConcurrent && _next < batch.Keys.Length; _next++)
         {
             if (!batch.Keys[_next].NeedsQuorumRead) continue;
-            var read = new KeyRead(context, PreferenceList, quorum, batch, batch.Keys[_next], timeout) { ReadOutbox = outbox };
+            var read = new KeyRead(context, PreferenceList, quorum, batch, batch.Keys[_next], timeout)
+            {
+                ReadOutbox = outbox, Memory = memory,
+            };
             _open.Add(_next, read);
             read.Start(new TaggedRef(self, _next));
             Collect(_next, read);

@@ -34,6 +34,10 @@ internal sealed class KeyRead(
     private List<SiblingSet>? _furtherStates;
     private Alarm? _lateReplies;
     private bool _isSloppy;
+    private int _reservedBytes;
+
+    /// <summary>Null for no limit.</summary>
+    public BatchMemory? Memory { get; init; }
 
     /// <summary>Null while the read is in flight.</summary>
     public GetResult? Outcome { get; private set; }
@@ -44,6 +48,8 @@ internal sealed class KeyRead(
 
     protected override Mandate? Mandate => batch.Mandate;
 
+    protected override int MaxBytes => Memory is null ? 0 : Math.Max(_reservedBytes, Node.Memory.SmallReplyBytes);
+
     private bool AsksAll => _needsAll || !Repeats.IsEmpty;
 
     public void Start(IActorRef self) =>
@@ -51,6 +57,13 @@ internal sealed class KeyRead(
 
     public override bool OnMessage(object message)
     {
+        if (message is ReplicaProtocol.ReplicaRefused { Bytes: > 0 } large && Memory is not null)
+        {
+            _reservedBytes = new ReplyShortage(large.Bytes).NextLimit;
+            if (Memory.TryReserve(_reservedBytes)) ReadAgain(large.Node);
+            else Finish(GetResult.QuorumImpossible);
+            return true;
+        }
         if (message is ReplicaProtocol.ReplicaRead read && AsksAll)
         {
             var report = new Witness(read.Node, read.IntactFor);

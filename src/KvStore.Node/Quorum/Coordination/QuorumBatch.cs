@@ -30,6 +30,7 @@ internal sealed class QuorumBatch : WriteDriver
     private readonly IActorRef _leader;
     private readonly bool _reads;
     private BatchRead? _read;
+    private BatchMemory? _memory;
     private TimeSpan? _confirmedAt;
     private TimeSpan _sentAt;
     private bool _hasReplied;
@@ -62,6 +63,7 @@ internal sealed class QuorumBatch : WriteDriver
     public override void OnEnded()
     {
         _read?.Stop();
+        _memory?.Release();
         base.OnEnded();
         // After a failure the callers time out, and the leader continues with the next batch.
         if (!_hasReplied) _leader.Tell(new Ended(_batch, IsDone: false, ConfirmedAt: null));
@@ -170,7 +172,8 @@ internal sealed class QuorumBatch : WriteDriver
     private void Read()
     {
         _confirmedAt = Now;
-        _read = new BatchRead(Node, PreferenceList, Quorum, _batch, Self, Owner.Outbox);
+        _memory ??= BatchMemory.Of(_batch, Node.Memory);
+        _read = new BatchRead(Node, PreferenceList, Quorum, _batch, Self, Owner.Outbox, _memory);
         ContinueRead(_read);
     }
 
@@ -186,7 +189,15 @@ internal sealed class QuorumBatch : WriteDriver
         read.Stop();
         (PreferenceList, _read) = (read.PreferenceList, null);
         if (outcome == CommandFailure.None) Write();
+        else if (_memory is { Missing: > 0 }) RefuseForMemory(_memory);
         else Abort(outcome);
+    }
+
+    private void RefuseForMemory(BatchMemory memory)
+    {
+        foreach (var call in _batch.Calls) ((LeaderCall)call).Client.Tell(memory.RefusalOf(call));
+        OnReplied(RequestResult.NotDone, confirmedAt: null);
+        IsFinished = true;
     }
 
     private void Write()
@@ -243,6 +254,7 @@ internal sealed class QuorumBatch : WriteDriver
     private void OnReplied(RequestResult result, TimeSpan? confirmedAt)
     {
         _hasReplied = true;
+        _memory?.Release();
         Owner.OnCommandsReplied(result);
         Owner.Outbox.Tell(_leader, new Ended(_batch, result == RequestResult.Done, confirmedAt), sender: null);
     }

@@ -39,7 +39,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
     protected IActorRef Self { get; private set; } = ActorRefs.Nobody;
 
     /// <summary>Whether the read and its repairs are complete.</summary>
-    public bool IsFinished { get; private set; }
+    public bool IsFinished { get; protected set; }
 
     /// <summary>The states that are merged into the outcome.</summary>
     protected IEnumerable<SiblingSet> States => _operation.States;
@@ -52,6 +52,9 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
 
     /// <summary>The ids of retried commands, for which the replicas also return their cached replies.</summary>
     protected virtual ImmutableArray<RequestId> Repeats => [];
+
+    /// <summary>The largest state for which memory is reserved; 0 for no limit.</summary>
+    protected abstract int MaxBytes { get; }
 
     /// <summary>The term in which a leader reads; null for a client's read.</summary>
     protected virtual Mandate? Mandate => null;
@@ -169,6 +172,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
                 var request = new ReplicaProtocol.ReadReplica(epoch, PreferenceList.Partition, key, timeout)
                 {
                     Repeats = Repeats,
+                    MaxBytes = read.Node == context.Self || context.Current.Value?.Level >= ClusterVersion.V5 ? MaxBytes : 0,
                     Term = term,
                 };
                 if (ReadOutbox is null) replica.Tell(request, Self);

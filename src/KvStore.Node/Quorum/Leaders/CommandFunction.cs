@@ -28,6 +28,8 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
 
     public ImmutableArray<BucketKey> Keys { get; private set; } = ImmutableCollectionsMarshal.AsImmutableArray(command.Keys);
 
+    public ReceivedCommand Received => command;
+
     public bool MayStoreValue => command.Command.MayStoreValue;
 
     public bool OnlyReads => command.Command.IsRead;
@@ -45,6 +47,10 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
     public CommandEffects? Effects { get; private set; }
 
     public long Time { get; private set; }
+
+    /// <summary>Returns the command of a call or of its transaction's part, if it has one.</summary>
+    public static ReceivedCommand? CommandOf(IKeyFunction function) =>
+        ((function is StepFunction step ? step.Part : function) as CommandFunction)?.Received;
 
     /// <summary>Adopts the keys and the time of a reservation's trial run, so that the next run uses the same keys.</summary>
     public void Continue(Reservation reserved) => (Keys, _now) = ([.. Keys.Union(reserved.BucketKeys)], reserved.Time);

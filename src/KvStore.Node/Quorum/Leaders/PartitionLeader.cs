@@ -123,6 +123,7 @@ internal sealed class PartitionLeader
         }
         else
         {
+            command.ChargeTo(_context.Memory, request);
             Call(run, command.Keys, new CommandFunction(command, InputsOf(run, CommandSeed.Of(request.Request, ++_seedCounter))));
         }
     }
@@ -151,6 +152,7 @@ internal sealed class PartitionLeader
         if (!ReceivedCommand.TryRead(run.Request.Key, commands, deadline, out var command, out _)
             || !AreLocal(command, run.Bucket))
             return null;
+        command.ChargeTo(_context.Memory, run.Request);
         // The trial run and the real one use the same random number.
         var inputs = InputsOf(run, CommandSeed.Of(step.Transaction, (ulong)_partition.Value));
         var part = new CommandFunction(command, inputs with { IsCommitted = committed is not null });
@@ -202,6 +204,7 @@ internal sealed class PartitionLeader
         var ended = 0;
         for (var i = 0; i < batch.Calls.Count; i++) ended += isDone && batch.Calls[i].Postponement is not null ? 0 : 1;
         _slots.Release(ended);
+        for (var i = 0; i < batch.Calls.Count; i++) CommandFunction.CommandOf(batch.Calls[i].Function)?.ReleaseMemory();
         if (batch.Mandate is null) _termless.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
         else _inTerm.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
     }

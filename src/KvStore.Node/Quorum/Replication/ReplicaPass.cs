@@ -6,7 +6,6 @@ using KvStore.Core.Identity;
 using KvStore.Node.Actors;
 using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
-using KvStore.Node.Settings;
 using KvStore.Wire;
 using static KvStore.Wire.BatchProtocol;
 
@@ -56,7 +55,7 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
     public void Reply(Requester to, object reply)
     {
         var bytes = reply is ReplicaProtocol.ReplicaRead read ? SiblingSetCodec.MaxSize(read.Answer.Set) : 0;
-        if (ProcessMemory.Refuses(bytes)) RefuseRead(to);
+        if (!to.Accepts(bytes)) RefuseRead(to, bytes);
         else if (to.IsEntry) Add(to.ReplyTo, new EntryReply(to.Index, reply), bytes);
         else _loneReplies.Add((to.ReplyTo, reply));
     }
@@ -64,7 +63,7 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
     /// <summary>Replies to an entry of <see cref="ReadKeys"/> with an undecoded state.</summary>
     public void ReplyWithBytes(Requester to, ReadOnlyMemory<byte> stored, bool isChanging)
     {
-        if (ProcessMemory.Refuses(stored.Length)) RefuseRead(to);
+        if (!to.Accepts(stored.Length)) RefuseRead(to, stored.Length);
         else Add(to.ReplyTo, new EntryReply(to.Index, Message: null, stored) { IsChanging = isChanging }, stored.Length);
     }
 
@@ -86,7 +85,8 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
         _outbox.Flush();
     }
 
-    private void RefuseRead(Requester to) => Reply(to, new ReplicaProtocol.ReplicaRefused(self, Refusal.Busy, RingEpoch.None));
+    private void RefuseRead(Requester to, long bytes) =>
+        Reply(to, new ReplicaProtocol.ReplicaRefused(self, Refusal.TooLarge, RingEpoch.None) { Bytes = (int)bytes });
 
     /// <summary>An address may encode a large reply at once. If that fails, only this reply is lost.</summary>
     private void Send(IActorRef to, object reply)

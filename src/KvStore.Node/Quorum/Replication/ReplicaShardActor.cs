@@ -134,9 +134,9 @@ internal sealed class ReplicaShardActor : UntypedActor
         var isKnown = reads.Epoch <= _context.Ring.Epoch;
         for (var i = 0; i < reads.Entries.Length; i++)
         {
-            var (partition, key) = reads.Entries[i];
+            var (partition, key, maxBytes) = reads.Entries[i];
             if (!IsOwn(partition)) continue;
-            var from = new Requester(replyTo, i);
+            var from = new Requester(replyTo, i) { MaxBytes = maxBytes };
             if (isKnown && partition.Value < _slots.Length && _backlogs[partition.Value] is null
                 && _slots[partition.Value] is { } slot && slot.TryRead(reads.Epoch, key, from))
                 continue;
@@ -189,6 +189,7 @@ internal sealed class ReplicaShardActor : UntypedActor
 
     private void Deliver(PartitionId partition, object message, Requester from)
     {
+        if (message is ReplicaProtocol.ReadReplica { MaxBytes: > 0 } read) from = from with { MaxBytes = read.MaxBytes };
         if ((_slots[partition.Value] ?? (_isClosing ? null : Open(partition))) is not { } slot) return;
         if (_backlogs[partition.Value] is { } backlog) backlog.Enqueue((message, from));
         else if (slot.MayBlock(message)) Lend(slot, new([(message, from)]));

@@ -11,6 +11,11 @@ internal readonly record struct Requester(IActorRef ReplyTo, int Index)
 {
     public bool IsEntry => Index >= 0;
 
+    /// <inheritdoc cref="ReplicaProtocol.ReadReplica.MaxBytes"/>
+    public int MaxBytes { get; init; }
+
+    public bool Accepts(long stateBytes) => MaxBytes == 0 || stateBytes <= MaxBytes;
+
     /// <summary>Returns the requester of a message. It is the inverse of <see cref="ToSender"/>.</summary>
     public static Requester Of(IActorRef sender) => sender is EntryRef entry ? entry.Entry : new Requester(sender, -1);
 

@@ -20,10 +20,13 @@ internal sealed class StepSender(Alarms alarms, Func<IActorRef> coordinator, IAc
     private readonly Dictionary<long, Sent> _sent = [];
     private readonly SessionNumbers _numbers = new();
 
-    public void Send(StepRequest request, Action<StepResult> done)
+    public void Send(StepRequest request, Action<StepResult> done, int replyLimit = 0)
     {
         var number = _numbers.Begin();
-        var command = new ClientProtocol.RunCommand(new RequestId(session, number), request.Key, request.Step.Encode(), default);
+        var command = new ClientProtocol.RunCommand(new RequestId(session, number), request.Key, request.Step.Encode(), default)
+        {
+            ReplyLimit = replyLimit,
+        };
         var sent = _sent[(long)number] = new Sent(command, request.Deadline, new TaggedRef(self, (long)number), done);
         if (alarms.Now + request.Delay < request.Deadline) AttemptAfter(sent, request.Delay);
         else End(sent);

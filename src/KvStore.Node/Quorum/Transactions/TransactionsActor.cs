@@ -97,7 +97,7 @@ internal sealed class TransactionsActor : ReceiveActor
                 ? "unknown"
                 : "aborted");
             client.Tell(new Ended(outcome));
-        });
+        }, run.ReplyLimitOf);
     }
 
     private void OnAwaitRelease(AwaitRelease delayed)
@@ -139,7 +139,7 @@ internal sealed class TransactionsActor : ReceiveActor
     /// <summary>
     /// Runs a sequence to its end. After each result, calls <paramref name="progressed"/> with whether it has ended.
     /// </summary>
-    private void Drive(IStepSequence sequence, Action<bool> progressed)
+    private void Drive(IStepSequence sequence, Action<bool> progressed, Func<BucketKey, int>? replyLimitOf = null)
     {
         var (first, inFlight) = (new List<StepRequest>(), 0);
         _open++;
@@ -149,7 +149,8 @@ internal sealed class TransactionsActor : ReceiveActor
         void Send(List<StepRequest> requests)
         {
             inFlight += requests.Count;
-            foreach (var request in requests) _steps.Send(request, result => OnResult(request, result));
+            foreach (var request in requests)
+                _steps.Send(request, result => OnResult(request, result), replyLimitOf?.Invoke(request.Key) ?? 0);
         }
 
         void OnResult(StepRequest request, StepResult result)
@@ -171,6 +172,9 @@ internal sealed class TransactionsActor : ReceiveActor
     {
         /// <summary>Selects the shard.</summary>
         public BucketKey Key => Parts[Decider].Key;
+
+        /// <summary>Returns the largest reply of the part with a key. If null, there is no limit.</summary>
+        public Func<BucketKey, int>? ReplyLimitOf { get; init; }
     }
 
     /// <param name="Outcome">Null if the node was too busy to begin.</param>

@@ -6,13 +6,12 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Node.Memory;
-using KvStore.Node.Settings;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node.Calls;
 
-/// <summary>A command that its leader has received and parsed. Immutable.</summary>
+/// <summary>A command that its leader has received and parsed. One thread at a time runs it.</summary>
 internal sealed class ReceivedCommand(Command command, Invocation invocation, BucketKey[] keys, TimeSpan deadline)
 {
     private static readonly Reply.Error TooLate = new(
@@ -23,10 +22,15 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
 
     private static readonly Func<TimeSpan>? ProcessorTime = ThreadClock.IsSupported ? ThreadClock.Read : null;
 
+    private RequestMemory? _node;
+    private CommandMemory? _memory;
+    private int _inputBytes;
+    private bool _isPart;
+
     public Command Command => command;
 
-    /// <summary>Null if the heap has no limit.</summary>
-    public HeapGuard? Heap { get; init; } = ProcessMemory.Guard;
+    /// <inheritdoc cref="ClientProtocol.ILimitedRequest.ReplyLimit"/>
+    public int ReplyLimit { get; private set; }
 
     public string Name => invocation.Name;
 
@@ -52,6 +56,17 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         return received is not null;
     }
 
+    /// <summary>Charges each evaluation to a node's memory, until the next one or <see cref="ReleaseMemory"/>.</summary>
+    public void ChargeTo(RequestMemory node, ClientProtocol.RunCommand request) => (_node, ReplyLimit, _inputBytes, _isPart) =
+        (node, request.ReplyLimit, request.Invocation.Length, request.Kind == InvocationKind.TransactionStep);
+
+    public void ReleaseMemory() => _memory?.Release();
+
+    /// <summary>Returns the result of a command that has changed nothing for lack of memory.</summary>
+    public CommandResult Refusal(int needs) => ReplyLimit == 0
+        ? Encoded(ResultOf(NoMemory))
+        : new CommandResult(NoMemory, new ReplyShortage(needs, _isPart ? keys[0].Key.Memory : default).Encode(), Effects: null);
+
     /// <summary>Evaluates the command once.</summary>
     /// <param name="names">The command's <see cref="Keys"/>, followed by those that earlier evaluations have missed.</param>
     /// <param name="values">The value of each key. On return, the new value, or null if it is unchanged.</param>
@@ -59,25 +74,34 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     /// <param name="evaluation">The number of this evaluation, from 1.</param>
     public CommandResult Run(ReadOnlySpan<BucketKey> names, Span<KeyValue?> values, CommandContext at, int evaluation = 1)
     {
-        // A part of a committed transaction must be applied.
-        var heap = at.IsCommitted ? null : Heap;
-        if (heap is not null && command is not KeyCommand { ReadsMembers: false })
-            at = at with { Work = new WorkBudget { IsMemoryShort = heap.IsExhausted } };
+        ReleaseMemory();
+        _memory = null;
+        // A part of a committed transaction must be applied. Its trial run has checked its size.
+        var isLimited = _node is not null && !at.IsCommitted;
+        if (isLimited && command is not KeyCommand { ReadsMembers: false })
+            at = at with { Work = new WorkBudget { Memory = MemoryAt(at) } };
         var result = command is KeyCommand one && !at.RecordsChanges
             ? ResultOf(Run(one, ref values[0], at))
             : RunTogether(names, values, at, evaluation);
-        if (heap is null
-            || (at.Work?.LacksMemory != true && (result.Answer.Length <= RequestMemory.SmallBytes || !heap.IsFull())))
-            return result;
+        var (size, written) = (CommandMemory.SizeOf(result.Reply), 0L);
+        foreach (ref var value in values) written += value is { } after ? after.Members?.TouchedBytes ?? after.Bytes.Length : 0;
+        if (!isLimited || (_memory is null && size + written <= RequestMemory.MinRequestBytes)
+            || MemoryAt(at).TryKeep(size, written, keys[0]))
+            return Encoded(result, result.Reply is Reply.Bytes ? (int)size : 0);
         values.Clear();
-        return ResultOf(NoMemory);
+        ReleaseMemory();
+        return _memory!.TooLarge is { } tooLarge ? Encoded(ResultOf(tooLarge)) : Refusal(_memory.Needs);
     }
 
-    private static CommandResult ResultOf(Reply reply, CommandEffects? effects = null)
+    private CommandMemory MemoryAt(in CommandContext at) => _memory ??= new(_node!, ReplyLimit, _inputBytes, deadline, at.Clock);
+
+    private static CommandResult ResultOf(Reply reply, CommandEffects? effects = null) => new(reply, Answer: default, effects);
+
+    private static CommandResult Encoded(in CommandResult result, int capacity = 0)
     {
-        var bytes = new ArrayBufferWriter<byte>(32);
-        ReplyCodec.Write(bytes, reply);
-        return new CommandResult(reply, bytes.WrittenMemory, effects);
+        var bytes = new ArrayBufferWriter<byte>(Math.Max(32, capacity));
+        ReplyCodec.Write(bytes, result.Reply);
+        return result with { Answer = bytes.WrittenMemory };
     }
 
     private static Reply Run(KeyCommand one, ref KeyValue? values, CommandContext at)

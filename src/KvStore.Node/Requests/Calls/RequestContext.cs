@@ -14,6 +14,7 @@ using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
+using KvStore.Node.Memory;
 using KvStore.Node.Settings;
 
 namespace KvStore.Node.Calls;
@@ -57,6 +58,9 @@ internal sealed record RequestContext(
 
     /// <summary>The maximum size of a value that a command may write, in bytes.</summary>
     public int MaxValueBytes { get; init; } = LimitSettings.LargestString;
+
+    /// <summary>The node's memory for requests.</summary>
+    public RequestMemory Memory { get; init; } = RequestMemory.Unlimited();
 
     /// <summary>Counts and limits the commands that wait at leaders.</summary>
     public LeaderCapacity LeaderCapacity

@@ -4,7 +4,6 @@ using Akka.Event;
 using KvStore.Core.Health;
 using KvStore.Node.Coordination;
 using KvStore.Node.Memory;
-using KvStore.Node.Settings;
 using KvStore.Transport;
 using KvStore.Transport.Connections;
 using KvStore.Wire;
@@ -51,12 +50,8 @@ internal sealed class ClientConnection(
     {
         if (message is not IWireMessage reply) return;
         var frame = WireCodec.EncodeTransient(reply);
-        var isLarge = frame.Length > RequestMemory.SmallBytes;
-        var read = isLarge ? reply as ClientProtocol.GetDone : null;
-        // The client then repeats its requests under the same ids.
-        if (isLarge && ProcessMemory.Guard?.IsExhausted() == true) connection.Cut();
-        else if (_memory.TryQueue(FrameReader.PrefixBytes + frame.Length, mayWithhold: read is not null))
-            connection.SendSoon(frame);
+        var read = frame.Length > RequestMemory.SmallBytes ? reply as ClientProtocol.GetDone : null;
+        if (_memory.TryQueue(FrameReader.PrefixBytes + frame.Length, mayWithhold: read is not null)) connection.SendSoon(frame);
         else
         {
             RequestCounters.OnRefused("busy");
@@ -80,6 +75,7 @@ internal sealed class ClientConnection(
             var message = WireCodec.DecodeNumbered(bytes);
             var timed = message as ClientConnectionProtocol.Timed;
             if (timed is not null) message = WireCodec.DecodeNumbered(bytes = timed.Request);
+            (message as ClientProtocol.ILimitedRequest)?.ReplyLimit = 0; // only a port can reserve memory
             var now = time.MonotonicClock;
             if (message is ClientConnectionProtocol.Ping ping)
                 Reply(new ClientConnectionProtocol.Pong(ping.SentAt, now, storage()));

@@ -56,9 +56,9 @@ internal sealed class ClientMemory(RequestMemory.Share memory, IActionScheduler 
         lock (_lock)
         {
             var missing = Volatile.Read(ref _unsent) - _charged;
-            if (missing <= 0) return true;
+            if (missing <= 0 || _isClosed) return true;
             Volatile.Write(ref _hasGrown, true);
-            if (!memory.TryTake(missing))
+            if (!memory.TryTake(missing, mayOverdraw: _charged < memory.Node.Limit))
             {
                 if (mayWithhold)
                 {
@@ -68,6 +68,7 @@ internal sealed class ClientMemory(RequestMemory.Share memory, IActionScheduler 
                 memory.Change(missing);
             }
             _charged += missing;
+            memory.Node.ChangeUnsent(missing);
         }
         Watch();
         return true;
@@ -82,13 +83,18 @@ internal sealed class ClientMemory(RequestMemory.Share memory, IActionScheduler 
             Interlocked.Increment(ref _progress);
             if (_charged <= unsent) return;
             memory.Change(unsent - _charged);
+            memory.Node.ChangeUnsent(unsent - _charged);
             _charged = unsent;
         }
     }
 
     public void Close()
     {
-        Volatile.Write(ref _isClosed, true);
+        lock (_lock)
+        {
+            memory.Node.ChangeUnsent(-_charged);
+            (_charged, _isClosed) = (0, true);
+        }
         memory.Dispose();
     }
 

@@ -22,12 +22,18 @@ internal sealed class RequestMemory(long limit)
     /// </summary>
     public const int CopiesOfWrite = 4;
 
+    /// <summary>A reply in transit is in memory twice: from two replicas, or encoded and decoded.</summary>
+    public const int CopiesOfReply = 2;
+
+    /// <summary>About what the node holds for any request.</summary>
+    public const int MinRequestBytes = 4 * 1024;
+
     /// <summary>The time for which a client may neither send nor read while others need its memory.</summary>
     public static readonly TimeSpan StallsWithin = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private readonly Lane _small = new(limit), _large = new(limit / 4 * 3), _bulk = new(limit / 2);
-    private long _held, _overdraft, _tickets, _refusals;
+    private long _held, _overdraft, _tickets, _refusals, _unsent;
     private Share? _overdrawn;
 
     public long Limit => limit;
@@ -38,10 +44,22 @@ internal sealed class RequestMemory(long limit)
     /// <summary>The time for which a request that can be refused waits.</summary>
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The size of the node's recent replies, for connections that have had none.</summary>
-    public ReplyEstimate Replies { get; } = new(decay: 256);
+    /// <summary>
+    /// The stage for the states that replicas return to leaders and to .NET clients. Each stage has its own limit and overdraft,
+    /// because a request holds the memory of the earlier ones while it needs that of the next. Null for no limit.
+    /// </summary>
+    public RequestMemory? Reads { get; private init; }
 
-    public long Held => Volatile.Read(ref _held);
+    /// <summary>The stage for the commands that run here, for the clients of any node. Null for no limit.</summary>
+    public RunningCommands? Commands { get; private init; }
+
+    /// <summary>The largest reply that needs no reservation. Admission limits how many of them are in flight.</summary>
+    public int SmallReplyBytes => Volatile.Read(ref _held) - Volatile.Read(ref _overdraft) > limit
+        ? MinRequestBytes
+        : (int)Math.Clamp(limit / 1024, SmallBytes, 1 << 20);
+
+    /// <summary>The total of all stages.</summary>
+    public long Held => Volatile.Read(ref _held) + (Reads?.Held ?? 0) + (Commands?.Held ?? 0);
 
     /// <summary>The number of requests that are waiting.</summary>
     public int Waiting
@@ -53,6 +71,23 @@ internal sealed class RequestMemory(long limit)
     }
 
     private int WaiterCount => _small.Waiters.Count + _large.Waiters.Count + _bulk.Waiters.Count;
+
+    /// <summary>Returns the memory of a node, with all stages.</summary>
+    public static RequestMemory OfNode(long limit) =>
+        new(limit) { Reads = new RequestMemory(limit), Commands = new RunningCommands(new RequestMemory(limit)) };
+
+    public static RequestMemory Unlimited() => new(1L << 50);
+
+    /// <summary>Counts the bytes that .NET clients, which reserve nothing for their replies, have yet to read.</summary>
+    public void ChangeUnsent(long by) => Interlocked.Add(ref _unsent, by);
+
+    /// <summary>Whether a reply for which nothing is reserved may be produced.</summary>
+    public bool AllowsUnreserved(long bytes)
+    {
+        if (bytes <= SmallBytes || Volatile.Read(ref _unsent) <= limit) return true;
+        lock (_lock) _refusals++;
+        return false;
+    }
 
     /// <summary>Opens a share. Disposing of it releases all that it holds.</summary>
     public Share Open() => new(this);

@@ -17,7 +17,7 @@ internal sealed record MemoryBudget(long TotalBytes, bool IsStrict)
     /// <summary>What an idle node needs: the runtime, the code and the actors.</summary>
     private const long IdleBytes = 192 * MiB;
 
-    /// <summary>The memory outside the managed heap and the engine: the runtime, the code, stacks and Lua states.</summary>
+    /// <summary>The memory outside the managed heap and the engine: the runtime, the code, stacks and idle Lua states.</summary>
     private const long RuntimeBytes = 168 * MiB;
 
     /// <summary>The estimated memory of one hint with a short key.</summary>

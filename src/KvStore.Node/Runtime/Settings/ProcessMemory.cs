@@ -1,5 +1,3 @@
-using KvStore.Node.Memory;
-
 namespace KvStore.Node.Settings;
 
 /// <summary>The memory limits of this process, as the .NET runtime found them at its start.</summary>
@@ -20,19 +18,12 @@ internal static class ProcessMemory
     /// <summary>The machine's memory, if there is no <see cref="Limit"/>.</summary>
     public static long Available { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
-    /// <summary>Null unless <see cref="LimitHeap"/> has been called.</summary>
-    public static HeapGuard? Guard { get; private set; }
-
-    /// <summary>Whether a replica or a leader must refuse a reply of this size.</summary>
-    public static bool Refuses(long bytes) => bytes > RequestMemory.SmallBytes && Guard?.IsFull() == true;
-
     /// <summary>In a container, the heap's limit is three quarters of the memory, unless the operator has set it.</summary>
     public static long? LimitOf(long heapLimit, long physical) => heapLimit > 0 ? Math.Min(heapLimit / 3 * 4, physical) : null;
 
     /// <summary>Lowers the limit on the managed heap. The collector then works harder as the heap approaches it.</summary>
-    public static void LimitHeap(long bytes, TimeProvider time)
+    public static void LimitHeap(long bytes)
     {
-        Guard = new HeapGuard(Math.Min(bytes, Available), () => GC.GetTotalMemory(false), GC.Collect, time);
         if (bytes >= Available) return;
         AppContext.SetData(HeapLimitName, (ulong)bytes);
         GC.RefreshMemoryLimit();

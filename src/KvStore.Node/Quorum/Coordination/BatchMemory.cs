@@ -1,0 +1,44 @@
+using KvStore.Core.Calls;
+using KvStore.Core.Leaders;
+using KvStore.Core.Transactions;
+using KvStore.Node.Leaders;
+using KvStore.Node.Memory;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>
+/// Reserves the large states that a batch reads. Without memory, the batch is refused: waiting would use up the time for its
+/// write. Owned by a <see cref="QuorumBatch"/>.
+/// </summary>
+internal sealed class BatchMemory(RequestMemory reads)
+{
+    private RequestMemory.Share? _share;
+
+    /// <summary>The size of the state that did not fit; otherwise 0.</summary>
+    public int Missing { get; private set; }
+
+    /// <summary>Returns null for a batch that must not be refused, because it settles an earlier attempt or step.</summary>
+    public static BatchMemory? Of(CommandBatch batch, RequestMemory node) =>
+        node.Reads is { } stage && batch.Calls.All(static call => !call.IsRepeat
+            && call.Function is CommandFunction or StepFunction { Role: not ReservationRole.Settles, Part: CommandFunction })
+            ? new BatchMemory(stage)
+            : null;
+
+    public bool TryReserve(int bytes)
+    {
+        if (!(_share ??= reads.Open()).TryTake(bytes)) Missing = bytes;
+        return Missing == 0;
+    }
+
+    public IWireMessage RefusalOf(BatchCall call)
+    {
+        var command = CommandFunction.CommandOf(call.Function)!;
+        if (command.ReplyLimit == 0) return new ClientProtocol.Busy(call.Request);
+        var answer = command.Refusal(Missing).Answer;
+        if (call.Function is StepFunction) answer = StepResult.Encode(StepOutcome.Rejected, answer);
+        return new ClientProtocol.CommandDone(call.Request, RequestResult.Done, CommandFailure.None, answer);
+    }
+
+    public void Release() => _share?.Dispose();
+}

@@ -1,0 +1,51 @@
+using System.Text;
+using KvStore.Node.Memory;
+
+namespace KvStore.Listeners.Tests.Resp;
+
+/// <summary>Tests large replies while other clients hold the node's memory.</summary>
+public sealed class ReservedRepliesSpec(RespNode node) : IClassFixture<RespNode>
+{
+    private static readonly string Value = new('v', 1_100_000);
+
+    [Theory]
+    [InlineData("default", "GET a;GET b;SET a x", 2, 0)]
+    [InlineData("default", "MGET a b a", 3, 0)]
+    [InlineData("default", "GETDEL a;GET a", 1, 0)]
+    [InlineData("default", "BLPOP list 0", 1, 0)]
+    [InlineData("default", "EVAL return(('v'):rep(1100000)) 0", 1, 0)]
+    [InlineData("default", "MULTI;INCR {a}n;GETDEL a;GETDEL b;EXEC", 2, 1)]
+    [InlineData("default", "MULTI;INCR {a}n;GETDEL a;EXEC", 1, 1)]
+    [InlineData(RespNode.Strong, "MULTI;INCR {a}n;GETDEL a;EXEC", 1, 1)]
+    [InlineData(RespNode.Strong, "KV.GET a", 1, 0)]
+    public async Task A_command_waits_for_the_memory_of_its_reply_and_then_takes_effect_once(
+        string bucket, string pipeline, int values, int increments)
+    {
+        using RespConnection client = new(node.Port), observer = new(node.Port);
+        client.Require("KV.USE", bucket);
+        observer.Require("KV.USE", bucket);
+        client.Require("MSET", "a", Value, "b", Value, "{a}n", "0");
+        if (pipeline.Contains("list", StringComparison.Ordinal)) client.Require("RPUSH", "list", Value);
+        var (memory, commands, replies) = (node.Node.RequestMemory, pipeline.Split(';'), "");
+        using (RequestMemory.Share full = memory.Open(), overdrawn = memory.Open())
+        {
+            full.Change(memory.Limit / 4 * 3);
+            Assert.True(overdrawn.TryTake(memory.Limit));
+            foreach (var command in commands) client.Write(command.Split(' '));
+            client.Flush();
+            Assert.True(SpinWait.SpinUntil(() => memory.Waiting == 1, HangGuard.Timeout));
+            AssertCounter(observer, 0);
+        }
+
+        foreach (var _ in commands) replies += Encoding.ASCII.GetString((await client.ReadAsync()).Span);
+        Assert.Equal(values, replies.Length / Value.Length);
+        AssertCounter(observer, increments);
+        Assert.True(SpinWait.SpinUntil(() => memory.Held == 0, HangGuard.Timeout));
+    }
+
+    private static void AssertCounter(RespConnection client, int expected)
+    {
+        client.Send(RespConnection.Encode("GET", "{a}n"));
+        Assert.Equal($"$1\r\n{expected}\r\n", Encoding.ASCII.GetString(client.Read().Span));
+    }
+}

@@ -1,0 +1,90 @@
+using System.Text;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Core.Identity;
+using KvStore.Node.Calls;
+using KvStore.Node.Memory;
+using KvStore.Wire;
+
+namespace KvStore.Node.Tests.Memory;
+
+/// <summary>Tests the memory of commands at their leader.</summary>
+public sealed class CommandMemorySpec
+{
+    private const int Small = RequestMemory.SmallBytes, Heavy = CommandMemory.HeavyLimit, ValueBytes = 1_000_000;
+    private const string LargeState = "redis.call('del', KEYS[1]) return #string.rep('x', 5e6)";
+
+    private readonly RequestMemory _node = RequestMemory.OfNode(1 << 20);
+    private TimeSpan _now;
+    private bool _isCommitted;
+
+    [Fact]
+    public void A_write_whose_reply_exceeds_its_limit_changes_nothing_unless_it_is_committed()
+    {
+        Assert.InRange(Run(Small, "GETDEL", "k").Needs, ValueBytes, ValueBytes + 100);
+        Assert.Equal(0, _node.Held);
+        _isCommitted = true;
+        Assert.True(Run(Small, "GETDEL", "k").HasChanged);
+    }
+
+    [Theory]
+    [InlineData("GETDEL", "k")]
+    [InlineData("APPEND", "k", "x")]
+    [InlineData("EVAL", LargeState, "1", "k")]
+    public void Replies_values_and_Lua_states_need_the_memory_that_another_command_holds(params string[] words)
+    {
+        var holder = Run(Heavy, "GETDEL", "k").Command;
+        Assert.True(Run(Heavy, words).Needs > 0);
+        holder.ReleaseMemory();
+        var (command, _, hasChanged) = Run(Heavy, words);
+        command.ReleaseMemory();
+        Assert.Equal((true, 0L), (hasChanged, _node.Held));
+    }
+
+    [Fact]
+    public void Heavy_work_needs_a_reservation_at_its_port()
+    {
+        Assert.Equal(Heavy, Run(Small, "EVAL", LargeState, "1", "k").Needs);
+        Assert.Equal(Heavy, Run(Small, ["SADD", "k", .. Enumerable.Range(0, 30_000).Select(i => $"{i}")]).Needs);
+    }
+
+    [Fact]
+    public void The_writers_of_one_key_are_charged_once() =>
+        Assert.True(Run(Small, "APPEND", "k", "x").HasChanged && Run(Small, "APPEND", "k", "y").HasChanged);
+
+    [Fact]
+    public void A_command_that_never_ends_loses_its_memory_after_its_deadline()
+    {
+        Run(Heavy, "GETDEL", "k");
+        _now = TimeSpan.FromMinutes(1);
+        Assert.True(Run(Heavy, "GETDEL", "k").HasChanged);
+    }
+
+    [Fact]
+    public void A_client_that_reserves_nothing_is_refused_while_too_many_replies_are_unsent()
+    {
+        _node.ChangeUnsent(_node.Limit + 1);
+        Assert.False(Run(0, "GETDEL", "k").HasChanged);
+        _node.ChangeUnsent(-1);
+        Assert.True(Run(0, "GETDEL", "k").HasChanged);
+    }
+
+    private static byte[] BytesOf(string word) => Encoding.ASCII.GetBytes(word);
+
+    private (ReceivedCommand Command, int Needs, bool HasChanged) Run(int replyLimit, params string[] words)
+    {
+        var encoded = InvocationCodec.Encode(new Invocation(words[0], [.. words.Skip(1).Select(BytesOf)]));
+        var request = new ClientProtocol.RunCommand(
+            default, new BucketKey(BucketName.Default, Key.Of("k")), encoded, TimeSpan.FromSeconds(5))
+        {
+            ReplyLimit = replyLimit,
+        };
+        Assert.True(ReceivedCommand.TryRead(request, _now, out var command, out _));
+        command.ChargeTo(_node, request);
+        KeyValue?[] values = [words[0] == "SADD" ? KeyValue.Nothing : new KeyValue(true, new byte[ValueBytes], 0)];
+        var at = new CommandContext(1, 1, 1 << 20, () => _now) { IsCommitted = _isCommitted };
+        var needs = ReplyShortage.In(command.Run(command.Keys, values, at).Answer)?.Bytes ?? 0;
+        Assert.True(needs == 0 || values[0] is null, "a refused command has changed its key");
+        return (command, needs, values[0] is not null);
+    }
+}
