@@ -33,11 +33,14 @@ internal sealed class CommandPacer(
     private PacedCommand.Waiting? _released;
     private Alarm? _alarm;
     private long _bytes;
+    private bool _isRepeated;
 
     /// <summary>Returns the reply address with which a command starts now, or null if it waits or has been refused.</summary>
     public IActorRef? Admit(ClientProtocol.RunCommand request, in Arrival arrival, TimeSpan now)
     {
-        if (request.IsRepeat || arrival.EarlierAttempts is not null || !MayBeCostly(request)) return arrival.ReplyTo;
+        var isRepeat = request.IsRepeat || arrival.EarlierAttempts is not null;
+        if (isRepeat && _waiting.Count > 0) StartAheadOfRepeat(request.Request, now);
+        if (isRepeat || _isRepeated || !MayBeCostly(request)) return arrival.ReplyTo;
         var command = _released ?? new PacedCommand.Waiting(request, arrival, now);
         if (_released is not null || _waiting.Count == 0) return new PacedCommand(context, coordinator, command, now);
         Add(command);
@@ -69,13 +72,10 @@ internal sealed class CommandPacer(
     {
         while (_waiting.TryPeek(out var next, out var until) && (until <= now || room-- > 0))
         {
-            _released = _waiting.Dequeue();
-            var (request, arrival, since) = next;
-            _bytes -= request.Invocation.Length;
+            _bytes -= _waiting.Dequeue().Request.Invocation.Length;
             if (until <= now) Refuse(next);
-            else start(request with { Budget = request.Budget - (now - since), StartBy = next.StartBy }, arrival);
+            else Start(next, now, isRepeated: false);
         }
-        _released = null;
     }
 
     public void Stop()
@@ -89,6 +89,23 @@ internal sealed class CommandPacer(
         if (request.Kind != InvocationKind.Command) return false;
         Span<char> name = stackalloc char[CommandLimits.MaxName];
         return !Cheap.Contains(name[..Encoding.ASCII.GetChars(InvocationCodec.NameOf(request.Invocation), name)]);
+    }
+
+    /// <summary>A repeat that overtook its first attempt would not find that attempt's reply.</summary>
+    private void StartAheadOfRepeat(RequestId id, TimeSpan now)
+    {
+        if (_waiting.UnorderedItems.FirstOrDefault(item => item.Element.Request.Request == id).Element is not { } first) return;
+        _waiting.Remove(first, out _, out _, ReferenceEqualityComparer.Instance);
+        _bytes -= first.Request.Invocation.Length;
+        Start(first, now, isRepeated: true);
+    }
+
+    private void Start(PacedCommand.Waiting command, TimeSpan now, bool isRepeated)
+    {
+        var (request, arrival, since) = command;
+        (_released, _isRepeated) = (command, isRepeated);
+        start(request with { Budget = request.Budget - (now - since), StartBy = command.StartBy }, arrival);
+        (_released, _isRepeated) = (null, false);
     }
 
     private void Refuse(PacedCommand.Waiting command)
