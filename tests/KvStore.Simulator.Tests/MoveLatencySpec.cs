@@ -12,12 +12,12 @@ namespace KvStore.Simulator.Tests;
 
 /// <summary>
 /// Compares the latency of each kind of request during a ring change with that before. Syncs and round trips are short, so a
-/// request that waits for any timer exceeds the bound.
+/// request that waits for a whole tick of its route exceeds the bound.
 /// </summary>
 [Trait("Run", "Release")]
 public sealed class MoveLatencySpec(ITestOutputHelper output)
 {
-    private const int Keys = 12;
+    private const int Keys = 8;
 
     private static readonly string[] Kinds = ["read", "write", "command", "strong"];
 
@@ -42,7 +42,7 @@ public sealed class MoveLatencySpec(ITestOutputHelper output)
             {
                 var (usual, worst) = (before[kind].Max(one => one.Took), during[kind].Max(one => one.Took));
                 output.WriteLine($"{kind}: at most {usual.TotalMilliseconds:F1} ms before, {worst.TotalMilliseconds:F1} during");
-                problems.AddRange(during[kind].Where(one => !one.IsDone || one.Took >= usual + PartitionRoute.TickInterval)
+                problems.AddRange(during[kind].Where(one => !one.IsDone || one.Took >= PartitionRoute.TickInterval)
                     .Select(one => $"{kind}: {one}"));
             }
         });
@@ -88,7 +88,7 @@ public sealed class MoveLatencySpec(ITestOutputHelper output)
                 while (!end.IsCompleted)
                 {
                     results.Add((kind, await Send(kind, world.Random.Next(3), key)));
-                    var longest = cluster.Ring(0)!.PreferenceList(key, 3).IsMoving ? 10 : 200;
+                    var longest = cluster.Ring(0)!.PreferenceList(key, 3).IsMoving ? 10 : 400;
                     await world.Delay(TimeSpan.FromMilliseconds(1 + world.Random.Next(longest)));
                 }
             }

@@ -203,6 +203,8 @@ internal sealed class LogLeader(
         if (seen.Epoch > view.Ring.Epoch || member.State.Agenda.Epoch > view.Ring.Epoch)
         {
             // Only a newer ring helps. It arrives as an event.
+            if (member.State.Agenda.Epoch > view.Ring.Epoch && view.Ring.Contains(seen.Node))
+                output.Effects.Add(new LogEffect.RefreshRing(seen.Node, member.State.Agenda.Epoch));
             (_retryAt, _outdated) = (view.Now + options.ResendAfter, view.Ring.Epoch);
             return;
         }

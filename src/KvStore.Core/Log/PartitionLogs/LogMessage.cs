@@ -60,7 +60,7 @@ internal abstract record LogMessage
     public sealed record Checksum(ulong Slot, ulong Hash) : LogMessage;
 
     /// <summary>The sender's state, for comparing histories and recovering a vote. From cluster version 5.</summary>
-    /// <param name="Epoch">The epoch of the sender's ring. It rejects the ballots of earlier ones.</param>
+    /// <param name="Epoch">The partition's epoch at the sender. It rejects the ballots of earlier ones.</param>
     /// <param name="State">Its state.</param>
     /// <param name="Open">The batch in its open slot, in a reply to a member that abstains.</param>
     /// <param name="RefutedSlot">The receiver's applied slot when the sender found that their histories differ, or 0.</param>

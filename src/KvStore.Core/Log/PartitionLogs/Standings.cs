@@ -130,6 +130,6 @@ internal sealed class Standings(LogMember member, LogOptions options, LogOutput 
     {
         if (to == output.Self || view.Ring.Level < ClusterVersion.V5) return;
         var refuted = _foreign.GetValueOrDefault(to).Slot;
-        output.Send(to, new LogMessage.Standing(view.Ring.Epoch, member.State, open, refuted, wantsReply));
+        output.Send(to, new LogMessage.Standing(view.Epoch, member.State, open, refuted, wantsReply));
     }
 }

@@ -45,7 +45,7 @@ internal sealed class VoteRecovery(LogMember member, Standings standings, LogOut
         foreach (var node in view.List.Primaries)
         {
             if (node == output.Self || view.Ring.IsLost(node)) continue;
-            if (standings.Of(node, view.Ring.Epoch) is { HasVote: true } standing) heard[node] = standing;
+            if (standings.Of(node, view.Epoch) is { HasVote: true } standing) heard[node] = standing;
             else hasHeardAll = false;
         }
         var voters = heard.Keys.Where(node => !heard[node].State.Abstains).ToHashSet();
