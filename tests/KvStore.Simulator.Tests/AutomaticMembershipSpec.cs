@@ -88,6 +88,7 @@ public sealed class AutomaticMembershipSpec
         await Do(cluster, 2, new RingCommands.LeaveNow(), RingCommands.Outcome.Refused);
         var leaver = nodes.Add();
         await nodes.UntilSafe(members: 4);
+        await world.Delay(TimeSpan.FromSeconds(3));
         await Do(cluster, leaver, new RingCommands.LeaveNow());
         await nodes.UntilExited(leaver);
         await nodes.StartTwice(leaver);

@@ -59,7 +59,7 @@ internal static class FormerData
         }
         // The stored ring is unreadable, so only the settings tell whether other nodes would replace this one.
         catch (StorageException failure) when (failure.InnerException is CorruptionException damage
-            && settings.Cluster is { IsMembershipAutomatic: true, GeneratesId: true, InitialNodes: not 1 })
+            && settings.Cluster is { IsMembershipAutomatic: true, GeneratesId: true, InitialNodes: 0 or > 2 })
         {
             NodeDisk.Get(system).Discard();
             Mark(settings, files, DateTimeOffset.UnixEpoch);
@@ -69,7 +69,8 @@ internal static class FormerData
 
         void MoveBecause(string why) => Logging.GetLogger(system, typeof(FormerData)).Warning(
             "{Why}. The data was moved to {Folder}, and this node joins under a new id. "
-            + "Delete that folder when kv status reports that the data is safe", why, SetAside(settings, files));
+            + "Delete that folder when kv status reports that the data is safe. "
+            + "If no majority of the nodes is left, run kv recover or restore a backup", why, SetAside(settings, files));
     }
 
     /// <summary>Moves marked data, and returns its new folder.</summary>

@@ -19,6 +19,8 @@ internal sealed class MemberView(RingOwnerContext context, RingLog rings)
     public bool IsLive(NodeId node) =>
         rings.Current?.Member(node) is { Status: not RingMemberStatus.Removing } && IsReachable(node);
 
+    public NodeDescription? DescriptionOf(NodeId node) => context.Descriptions.Of(node);
+
     /// <summary>Returns the live member with the lowest id.</summary>
     public NodeId MoveCoordinatorOf(Ring ring) => ring.Members.Select(member => member.Id).FirstOrDefault(IsLive);
 

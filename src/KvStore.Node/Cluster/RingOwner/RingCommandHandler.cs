@@ -136,12 +136,17 @@ internal sealed class RingCommandHandler(
         else if (ring.Member(members.Self) is not { Stays: true }) requester.Tell(ReplyOf(null));
         else if (RingPlanner.Plan(ring, [new RingChange.Leave(members.Self)], partitionBytes: null, out var plan) is { } refusal)
             requester.Tell(ReplyOf(refusal));
-        else if (MembershipGuards.ForbidsLeaving(plan!, members.IsReachable) is { } objection)
+        else if ((MembershipGuards.ForbidsLeaving(plan!, members.IsReachable) ?? FillsDisk(plan!)) is { } objection)
             requester.Tell(Refused(
                 $"This node does not leave: {objection} Nothing was changed. "
                 + $"To decide yourself, run kv leave {members.Self.Short()} and kv plan."));
         else Propose(command, requester, plan!.Next);
     }
+
+    /// <summary>Nodes report their disks only while membership is automatic.</summary>
+    private string? FillsDisk(RingPlan plan) => plan.Base.IsAutomatic
+        ? MembershipGuards.FillsDisk(new MembershipFacts(plan.Base, members.DescriptionOf, _ => null, [], TimeSpan.Zero), plan)
+        : null;
 
     private void Propose(object command, IActorRef requester, Ring next)
     {
