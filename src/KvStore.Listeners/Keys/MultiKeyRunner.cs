@@ -8,6 +8,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
 using KvStore.Listeners.Requests;
 using KvStore.Node.Calls;
+using KvStore.Node.Overload;
 using KvStore.Node.PubSub;
 
 namespace KvStore.Listeners.Keys;
@@ -33,6 +34,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     public static readonly Problem TooLong = Problem.Wrong(
         $"an atomic operation can have at most {CommandLimits.MaxAtomicBytes} bytes; nothing was done. Send less at a time.");
 
+    private readonly LocalEvaluations _local = new(gateway.Admission, gateway.Time);
     private readonly CrossPartitionRunner _acrossPartitions = new(gateway);
     private readonly ScriptPublisher _publisher = new(gateway.PubSub);
 
@@ -100,10 +102,10 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
             try
             {
                 var keys = new KeyValues { Work = new WorkBudget { Memory = memory } };
-                var reply = keys.Run(command, invocation, gateway.CurrentContext() with
+                var reply = await _local.Run(() => keys.Run(command, invocation, gateway.CurrentContext() with
                 {
                     Placement = bucket.Placement, Level = ring().Level, ReceiversOf = gateway.PubSub.ReceiversOf,
-                });
+                })) ?? new Reply.Error("BUSY", AdmissionGate.Refusal);
                 var fits = memory.TryKeep(CommandMemory.SizeOf(reply), writtenBytes: 0, key: default);
                 replies?.Settle(reserved, isUsed: fits);
                 if (fits) return (keys, reply);

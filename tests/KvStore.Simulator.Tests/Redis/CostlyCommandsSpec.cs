@@ -18,6 +18,10 @@ public sealed class CostlyCommandsSpec
             .Select(gate => (Gate: gate, Began: gate.Now)).ToList();
         foreach (var (gate, began) in running) gate.Commands.TryBegin(null, began);
         await world.Delay(Second / 10);
+
+        var keyless = Task.WhenAll(Enumerable.Range(0, 50).Select(async _ =>
+            await (await cluster.Connect(0, bucket)).Expect("EVAL return(1) 0", ":1")));
+        Assert.InRange(await world.Time(keyless), Second / 25, Second);
         foreach (var (gate, began) in running[..3]) gate.Commands.End(began, gate.Now);
 
         var late = clients[0].Ask(Script);
