@@ -5,6 +5,7 @@ using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
 using KvStore.Client;
+using KvStore.Client.Connection;
 using KvStore.Listeners;
 using KvStore.Listeners.Palettes;
 using KvStore.Listeners.Security;
@@ -25,6 +26,11 @@ namespace KvStore.Hosting;
 /// </summary>
 internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
 {
+    private const string Waiting = "The node is waiting to form or to join its cluster. The log has the details.";
+
+    /// <summary>The time in which an empty node finds a cluster that is running.</summary>
+    private static readonly TimeSpan SearchTime = TimeSpan.FromSeconds(10);
+
     private Task<KvNode>? _ready;
 
     public AkkaConfigurationBuilder AddTo(AkkaConfigurationBuilder builder)
@@ -52,9 +58,15 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
                     : node.Settings.Storage.MemoryWarning is { } warning ? HealthCheckResult.Degraded(warning)
                     : HealthCheckResult.Healthy($"Node {node.Settings.Id} is a member of ring {node.Ring.Epoch}."),
             { Exception.InnerException: { } problem } => HealthCheckResult.Unhealthy(problem.Message, problem),
+            _ when MustLetOthersStart(context.ActorSystem) => HealthCheckResult.Degraded(Waiting),
             // Not Degraded, which ASP.NET Core answers with 200: an orchestrator would stop the next node.
-            _ => HealthCheckResult.Unhealthy("The node is waiting to form or to join its cluster. The log has the details."),
+            _ => HealthCheckResult.Unhealthy(Waiting),
         });
+
+    /// <summary>With manual membership, the other founders may be started or discovered only once this one is ready.</summary>
+    private static bool MustLetOthersStart(ActorSystem system) =>
+        system.Settings.Config.GetString("kv-store.cluster.membership") != "automatic"
+        && system.Scheduler.MonotonicClock - LocalNode.Of(system).FormingSince >= SearchTime;
 
     private static ILoggerFactory? LoggerFactoryOf(ActorSystem system) =>
         DependencyResolver.For(system).Resolver.GetService<ILoggerFactory>();

@@ -13,6 +13,13 @@ public sealed class HealthChecksSpec
         await Waiting.Until(
             async () => (await group.Redis(1, "SENTINEL", "MASTERS")).Contains("num-slaves\n2", StringComparison.Ordinal),
             "all nodes are ready");
+        // Clients without a service name must not take the node for a sentinel, whichever commands they have disabled.
+        foreach (var disabled in (string[])["$INFO=,$CONFIG=,$CLUSTER=,$PING=,$ECHO=,$CLIENT=", "$CONFIG=,$CLIENT=", "$INFO="])
+        {
+            await using var plain = await ConnectionMultiplexer.ConnectAsync($"{group.Endpoints[0]},{disabled}");
+            Assert.Equal(ServerType.Standalone, plain.GetServer(group.Endpoints[0]).ServerType);
+            Assert.True(await plain.GetDatabase(1).StringSetAsync("k", "v"));
+        }
         await using var client = await ConnectionMultiplexer.ConnectAsync($"{group.Endpoints[0]},serviceName=mymaster");
         var used = await client.GetDatabase().IdentifyEndpointAsync("k");
         var master = Enumerable.Range(1, 3).Single(node => group.Endpoints[node - 1].Equals(used));

@@ -27,7 +27,7 @@ public sealed class LifecycleSpec
     {
         await using var group = new HostGroup(3);
         await Task.WhenAll(group[0].Start(), group[1].Start());
-        Assert.Equal(HealthStatus.Unhealthy, (await group[0].Health("kvstore-node")).Status);
+        await group[0].UntilHealth("kvstore-node", HealthStatus.Degraded);
         await group[2].Start();
         var before = await Task.WhenAll(group.Hosts.Select(host => host.Node()));
         await group.UntilLinked();

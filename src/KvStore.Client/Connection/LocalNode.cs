@@ -10,12 +10,20 @@ namespace KvStore.Client.Connection;
 /// </summary>
 internal sealed class LocalNode(ActorSystem system) : IExtension
 {
+    private readonly Lock _lock = new();
     private readonly TaskCompletionSource<Endpoint> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Task<Endpoint> Ready => _ready.Task;
 
     /// <summary>Whether the application has started a node. It may not be ready yet.</summary>
     public bool IsStarted { get; set; }
+
+    /// <summary>Since when the node is empty and has found no cluster, on the monotonic clock; otherwise null.</summary>
+    public TimeSpan? FormingSince
+    {
+        get { lock (_lock) return field; }
+        set { lock (_lock) field = value; }
+    }
 
     /// <summary>Returns other systems that may have a node, for the time in which this one waits to join.</summary>
     public Func<IEnumerable<Address>> Peers { get; set; } = () => [];

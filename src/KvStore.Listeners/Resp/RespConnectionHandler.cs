@@ -47,6 +47,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             return;
         }
         if (connection.Features.Get<SlotDirectory>() is { } slots) session.Slots = new SlotClient(slots);
+        if (session.Slots is not null || listener.Failover is not { MasterName.Length: > 0 }) session.Purpose.AssumeData();
         using var gone = new CancellationTokenSource(Timeout.InfiniteTimeSpan, Time);
         using var endsOnClose = connection.ConnectionClosed.Register(gone.Cancel);
         var input = connection.Transport.Input;

@@ -80,7 +80,7 @@ internal sealed class RespListener
     ]);
 
     internal static string ModeOf(RespSession session) =>
-        session.Slots is not null ? "cluster" : session.Purpose == ConnectionPurpose.Discovery ? "sentinel" : "standalone";
+        session.Slots is not null ? "cluster" : session.Purpose.IsDiscovery ? "sentinel" : "standalone";
 
     private static KeyValuePair<RespReply, RespReply> Entry(string name, string value) =>
         KeyValuePair.Create(RespReply.OfText(name), RespReply.OfText(value));

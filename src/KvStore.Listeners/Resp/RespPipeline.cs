@@ -126,6 +126,7 @@ internal sealed class RespPipeline(
         Turns.OnCommand(hasMoreInput);
         if (session.ReplyMode >= ReplyMode.SkipsNext)
             session.ReplyMode = session.ReplyMode == ReplyMode.Skips ? ReplyMode.On : ReplyMode.Skips;
+        if (!session.Purpose.IsData) session.Purpose.OnCommand(command);
         var (known, statistics) = _recent.Find(command);
         var refused = commands.Refusal(known, command, session);
         var info = refused is null ? known : null;

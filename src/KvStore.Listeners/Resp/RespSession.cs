@@ -47,7 +47,7 @@ internal sealed class RespSession(
     /// <summary>Null unless the connection is to the cluster port.</summary>
     internal SlotClient? Slots { get; set; }
 
-    public ConnectionPurpose Purpose { get; set; }
+    public ConnectionPurpose Purpose => field ??= new ConnectionPurpose(this);
 
     public RespVersion Version { get; set; } = RespVersion.Resp2;
 
@@ -187,7 +187,6 @@ internal sealed class RespSession(
         ReplyMode = ReplyMode.On;
         Transaction = null;
         Name = "";
-        Purpose = ConnectionPurpose.Unknown;
         if (Slots is not null) Slots = new SlotClient(Slots.Directory);
         Bucket = firstBucket ?? BucketName.Default;
         Database = 0;

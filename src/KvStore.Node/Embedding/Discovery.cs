@@ -60,7 +60,9 @@ internal sealed class Discovery
         _actor.Tell(new FormationActor.Begin(
             self, hasCluster, hadCluster, mayFound ? founders => StaticRing.Of(_settings, startup, founders) : null));
         if (!mayFound) return First;
+        LocalNode.Of(_system).FormingSince = _system.Scheduler.MonotonicClock;
         await Task.WhenAny(_first.Task, _system.WhenTerminated);
+        LocalNode.Of(_system).FormingSince = null;
         return _first.Task.IsCompleted
             ? First
             : throw new NodeStoppedException("The actor system terminated before this node had a cluster. Nothing was stored.");

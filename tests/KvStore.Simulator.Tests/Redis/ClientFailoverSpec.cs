@@ -26,6 +26,7 @@ public sealed class ClientFailoverSpec
         await Handshake("CLIENT SETINFO lib-name redis-py", '*', "standalone");
         await Handshake("CLIENT SETINFO lib-name SE.Redis", '-', "standalone");
         await Handshake("CONFIG GET databases", '-', "standalone");
+        await Handshake("PING", '-', "standalone", last: "GET __Booksleeve_TieBreak");
         await subscriber.Ask("SUBSCRIBE +switch-master");
 
         cluster.Nodes.Crash(nodes[0], CrashKind.Reset);
@@ -35,13 +36,15 @@ public sealed class ClientFailoverSpec
         Assert.Equal($"*[$message $+switch-master $mymaster n{nodes[0]} 6380 n{nodes[1]} 6380]", await announced);
         await client.Expect(AskMaster, $"*[$n{nodes[1]} $6380]");
 
-        async Task Handshake(string first, char kind, string mode)
+        async Task Handshake(string first, char kind, string mode, string last = "PING")
         {
             var connection = await cluster.Connect(0);
-            connection.Send(first, "SENTINEL MASTERS", "HELLO 2");
+            connection.Send(first, "SENTINEL MASTERS", "INFO server");
+            await world.Delay(Second / 5);
+            connection.Send(last);
             var replies = await connection.Receive(3);
             Assert.Equal(kind, replies[1].Kind);
-            Assert.Contains(mode, replies[2].Texts);
+            Assert.Contains($"redis_mode:{mode}", replies[2].Text, StringComparison.Ordinal);
         }
     });
 

@@ -1,19 +1,63 @@
+using KvStore.Listeners.Runtime;
+
 namespace KvStore.Listeners.Resp.Failover;
 
 /// <summary>
-/// What a connection's commands have revealed about its use. StackExchange.Redis sends SENTINEL MASTERS and INFO to every server,
-/// and needs different replies from a sentinel and from a master. It sends CLIENT and CONFIG first, but only to a master.
+/// Tells from a connection's commands whether its client expects a sentinel. StackExchange.Redis sends SENTINEL MASTERS and INFO
+/// to every server, and takes the server's kind from the replies. Only the rest of that pipeline differs: a sentinel gets just
+/// PING, and a master gets commands that Redis Sentinel lacks. The two replies therefore wait for the rest.
+/// <para>Owner: the connection's reader. Its commands may read the state on any thread.</para>
 /// </summary>
-internal enum ConnectionPurpose
+internal sealed class ConnectionPurpose(RespSession session)
 {
-    Unknown,
+    /// <summary>Older redis-py sends nothing more, and names no library. Its manual suggests a timeout of 0.1 s.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>It has sent SENTINEL MASTERS before any CLIENT or CONFIG. INFO reports the mode sentinel.</summary>
-    Discovery,
+    /// <summary>After INFO, the rest is certain to follow.</summary>
+    private static readonly TimeSpan MaxWaitAfterInfo = TimeSpan.FromSeconds(1);
 
-    /// <summary>It has sent CLIENT, as other libraries do to sentinels too.</summary>
-    Either,
+    private volatile TaskCompletionSource? _probe;
+    private volatile bool _isData, _hasInfo;
 
-    /// <summary>It has sent CONFIG, which Redis Sentinel lacks.</summary>
-    Data,
+    public bool IsData => _isData;
+
+    /// <summary>Whether the connection is told the mode sentinel.</summary>
+    public bool IsDiscovery => !_isData && _probe is not null;
+
+    public Task Known => _probe?.Task ?? Task.CompletedTask;
+
+    /// <summary>Called on a port without discovery, which must never report the mode sentinel.</summary>
+    public void AssumeData() => _isData = true;
+
+    /// <summary>Called for each command as it arrives, until <see cref="IsData"/>.</summary>
+    public void OnCommand(RespCommand command)
+    {
+        switch (command.Name)
+        {
+            case "SENTINEL" when command.Arguments is [var only] && RespArguments.Keyword(only) == "MASTERS":
+                if (session.Library.StartsWith("SE.Redis", StringComparison.Ordinal)) _isData = true;
+                else if (_probe is null && session.Library.Length == 0) _ = Expire(_probe = new TaskCompletionSource());
+                break;
+            case "INFO":
+                _hasInfo = _probe is not null;
+                break;
+            case "PING":
+                _probe?.TrySetResult();
+                break;
+            case "SENTINEL" or "AUTH" or "HELLO" or "CLIENT" or "COMMAND" or "ROLE" or "ACL":
+            case "SUBSCRIBE" or "PSUBSCRIBE" or "UNSUBSCRIBE" or "PUNSUBSCRIBE":
+                break;
+            default:
+                _isData = true;
+                _probe?.TrySetResult();
+                break;
+        }
+    }
+
+    private async Task Expire(TaskCompletionSource probe)
+    {
+        await session.Runtime.Time.Delay(MaxWait);
+        if (_hasInfo && !probe.Task.IsCompleted) await session.Runtime.Time.Delay(MaxWaitAfterInfo);
+        probe.TrySetResult();
+    }
 }

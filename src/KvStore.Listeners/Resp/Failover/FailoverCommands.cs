@@ -16,8 +16,7 @@ internal sealed class FailoverCommands(RespListener listener)
     private static readonly RespReply.Error NoMaster = new("NOQUORUM", "This node reaches no ready node. Ask another one.");
 
     public RespCommandInfo Define() => RespCommandGroup.Server.Sync(
-        "SENTINEL", -2, CommandFlags.ChangesSession, "Names a ready node as the master, for clients of Redis Sentinel.",
-        Sentinel) with
+        "SENTINEL", -2, CommandFlags.None, "Names a ready node as the master, for clients of Redis Sentinel.", Sentinel) with
     {
         Subcommands =
         [
@@ -29,19 +28,15 @@ internal sealed class FailoverCommands(RespListener listener)
     public RespCommandInfo Extend(RespCommandInfo command) => command.Name switch
     {
         "PING" or "ECHO" => command with { Execute = request => Probe(command, request) },
-        "CLIENT" => Revealing(command, ConnectionPurpose.Either),
-        "CONFIG" => Revealing(command, ConnectionPurpose.Data),
+        "SENTINEL" or "INFO" => command with { Execute = request => WhenPurposeIsKnown(command, request) },
         _ => command,
     };
 
-    private static RespCommandInfo Revealing(RespCommandInfo command, ConnectionPurpose purpose) => command with
+    private static async ValueTask<RespResult> WhenPurposeIsKnown(RespCommandInfo command, RespRequest request)
     {
-        Execute = request =>
-        {
-            if (request.Session.Purpose < purpose) request.Session.Purpose = purpose;
-            return command.Execute(request);
-        },
-    };
+        await request.Session.Purpose.Known;
+        return await command.Execute(request);
+    }
 
     /// <summary>StackExchange.Redis tests a new connection with ECHO, and returns to any master that passes.</summary>
     private ValueTask<RespResult> Probe(RespCommandInfo command, RespRequest request) =>
@@ -58,7 +53,8 @@ internal sealed class FailoverCommands(RespListener listener)
         var isKnown = arguments.Count == 2 && RespArguments.Text(arguments[1]) == name;
         return (RespArguments.Keyword(arguments[0]), arguments.Count) switch
         {
-            ("MASTERS", 1) => Masters(request.Session, name, view),
+            ("MASTERS", 1) when request.Session.Purpose.IsData => NotForData,
+            ("MASTERS", 1) => view.Master is null ? RespReply.Empty : new RespReply.Array([Master(name, view)]),
             ("GET-MASTER-ADDR-BY-NAME", 2) => isKnown && view.Master is { } master
                 ? new RespReply.Array([RespReply.OfText(master.Host), RespReply.OfText($"{master.Port}")])
                 : RespReply.NullArray,
@@ -71,14 +67,6 @@ internal sealed class FailoverCommands(RespListener listener)
             ("SENTINELS", 2) => new RespReply.Array([.. view.Sentinels.Select(one => Instance(one.Name, one, "sentinel"))]),
             _ => CommandCommand.OtherSubcommand(listener, request),
         };
-    }
-
-    private static RespReply Masters(RespSession session, string name, SentinelView view)
-    {
-        if (session.Purpose == ConnectionPurpose.Data || session.Library.StartsWith("SE.Redis", StringComparison.Ordinal))
-            return NotForData;
-        if (session.Purpose == ConnectionPurpose.Unknown) session.Purpose = ConnectionPurpose.Discovery;
-        return view.Master is null ? RespReply.Empty : new RespReply.Array([Master(name, view)]);
     }
 
     private static RespReply.Map Master(string name, SentinelView view) => Instance(
