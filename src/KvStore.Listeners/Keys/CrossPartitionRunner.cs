@@ -25,9 +25,6 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
     private static readonly Problem RepliesLost = new(
         "UNKNOWN", "the transaction is committed, but some of its replies were lost: read the keys to find out the result");
 
-    private static readonly Problem TooLarge = Problem.Wrong(
-        $"the replies together need more than {CommandLimits.MaxGathered} bytes; nothing was changed. Use fewer keys at a time.");
-
     private readonly IActorRef _coordinator =
         gateway.Admission is { } gate ? new CountedCoordinator(gateway.Coordinator, gate) : gateway.Coordinator;
 
@@ -37,7 +34,7 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
     {
         var run = new TransactionsActor.Run([.. parts], gateway.MaxBudget, decider);
         var (memory, larger, reserved) = (ReplyMemory.Current, ImmutableDictionary<Key, int>.Empty, 0L);
-        var common = memory is null ? 0 : gateway.FirstReplyLimit();
+        var common = memory is null ? 0 : Math.Min(gateway.FirstReplyLimit(), gateway.Memory.SmallReplyBytes);
         for (var refusals = 1; ; refusals++)
         {
             var (outcome, lacks) = await Attempt(transaction, run with { ReplyLimitOf = LimitOf }, cancelled);
@@ -48,7 +45,8 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
             var key = Key.Create(shortage.Part);
             if (shortage.NextLimit > larger.GetValueOrDefault(key))
                 (larger, refusals) = (larger.SetItem(key, shortage.NextLimit), 1);
-            if (larger.Values.Sum(bytes => (long)bytes) > CommandLimits.MaxGathered) return TooLarge;
+            if (larger.Values.Sum(bytes => (long)bytes) > gateway.Memory.MaxRequestBytes)
+                return Problem.Wrong($"the reply {gateway.Memory.NeedsTooMuch("Nothing was changed")}");
             reserved = run.Parts.Sum(part => (long)LimitOf(part.Key));
             if (!await memory!.Reserve(reserved, refusals, gateway.Time)) return ReplyMemory.Busy;
         }

@@ -21,6 +21,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     private CancellationToken _cancelled;
     private IWireMessage? _reply;
     private RequestAttempts _attempts;
+    private TimeSpan _budget;
     private bool _isAwaiting, _hasBegun;
 
     /// <summary>How often it was refused for lack of memory. If positive, its reply limit is reserved.</summary>
@@ -73,7 +74,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
             _attempts = command is null
                 ? new RequestAttempts(RequestKind.Plain, TimeSpan.MaxValue)
                 : new RequestAttempts(RequestKind.Command, now + command.Budget);
-            _hasBegun = true;
+            (_hasBegun, _budget) = (true, command?.Budget ?? default);
         }
         if (_attempts.Begin(now) is not { } budget) return null;
         if (command is not null) _request = command = _attempts.CommandFor(command, budget);
@@ -147,7 +148,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         }
         var next = refused switch
         {
-            ClientProtocol.RunCommand command => _sender.NextCommand(command.Key, command.Invocation, command.Budget),
+            ClientProtocol.RunCommand command => _sender.NextCommand(command.Key, command.Invocation, _budget),
             ClientProtocol.StrongKeyRequest strong => strong with { StartBy = null },
             _ => refused,
         };

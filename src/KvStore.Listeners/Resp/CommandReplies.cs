@@ -9,7 +9,8 @@ namespace KvStore.Listeners.Resp;
 /// </summary>
 /// <param name="memory">The connection's memory.</param>
 /// <param name="writer">Wakes the reply writer, which calls <see cref="WaitInTurn"/>.</param>
-internal sealed class CommandReplies(ConnectionMemory memory, WakeSignal writer) : ReplyMemory
+/// <param name="turns">Detects a reset, after which the client may have written a newer value elsewhere.</param>
+internal sealed class CommandReplies(ConnectionMemory memory, WakeSignal writer, ConnectionTurns turns) : ReplyMemory
 {
     /// <summary>The limit on a command's replies in transit, unless there is only one. They must fit into a link.</summary>
     private const int WindowBytes = 8 << 20;
@@ -75,7 +76,8 @@ internal sealed class CommandReplies(ConnectionMemory memory, WakeSignal writer)
         foreach (var claim in refused) claim.TrySetResult(false);
     }
 
-    protected override bool Continues(int refusals) => !_isClosed && Blocking is not { Interrupted.IsCompleted: true };
+    protected override bool Continues(int refusals) =>
+        !_isClosed && Blocking is not { Interrupted.IsCompleted: true } && !turns.IsReset();
 
     protected override Task<bool> Take(long bytes) => Ask(new Claim(bytes, isInTransit: true));
 

@@ -109,7 +109,7 @@ internal sealed class ConnectionTurns(AdmissionGate? gate, IWorkQueue queue, Soc
 
     private static ConnectionAbortedException Reset() => new("The client has disconnected while its commands waited.");
 
-    private bool IsReset()
+    public bool IsReset()
     {
         try
         {

@@ -190,7 +190,7 @@ internal sealed class RespPipeline(
         }
     }
 
-    internal CommandReplies NewReplies(BlockingCommand? blocking) => new(memory, HasOutput) { Blocking = blocking };
+    internal CommandReplies NewReplies(BlockingCommand? blocking) => new(memory, HasOutput, Turns) { Blocking = blocking };
 
     /// <summary>Replaces a command's reservation with the size of its reply, and logs it if it was slow.</summary>
     internal void Charge(PipelinedCommand command, RespReply reply)

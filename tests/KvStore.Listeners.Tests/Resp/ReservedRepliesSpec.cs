@@ -43,6 +43,20 @@ public sealed class ReservedRepliesSpec(RespNode node) : IClassFixture<RespNode>
         Assert.True(SpinWait.SpinUntil(() => memory.Held == 0, HangGuard.Timeout));
     }
 
+    [Theory]
+    [InlineData(1_000_000, 1)]
+    [InlineData(1_100_000, 2)]
+    public void An_idle_node_sends_a_second_request_only_for_a_reply_over_one_MiB(int bytes, int requests)
+    {
+        using var client = new RespConnection(node.Port);
+        var (gateway, sent) = (node.Spaces.Gateway, 0);
+        client.Require("SET", "a", Value[..bytes]);
+        gateway.WriteObserver = (_, _) => sent++;
+        client.Require("GETDEL", "a");
+        gateway.WriteObserver = null;
+        Assert.Equal(requests, sent);
+    }
+
     private static void AssertCounter(RespConnection client, int expected)
     {
         client.Send(RespConnection.Encode("GET", "{a}n"));

@@ -7,6 +7,13 @@ public sealed class RequestMemorySpec
     private const long MiB = 1 << 20, Limit = 8 * MiB;
     private readonly RequestMemory _memory = new(Limit);
 
+    [Theory]
+    [InlineData(0, 1 << 20)]
+    [InlineData(64, 160 << 10)]
+    [InlineData(2048, 20 << 10)]
+    public void The_requests_in_flight_divide_the_room_for_their_first_replies(int inFlight, int bytes) =>
+        Assert.Equal(bytes, RequestMemory.OfNode(20 << 20, () => inFlight).FirstReplyBytes);
+
     [Fact]
     public void Requests_wait_at_the_limit_and_proceed_in_order()
     {

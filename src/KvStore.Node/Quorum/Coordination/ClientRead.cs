@@ -32,7 +32,7 @@ internal sealed class ClientRead(
 
     /// <summary>Returns the largest state that replicas may return at first.</summary>
     public static int LimitOf(RequestContext node, ClientProtocol.Get get) =>
-        get.ReplyLimit > 0 ? get.ReplyLimit : node.Memory.Reads is null ? 0 : node.Memory.SmallReplyBytes;
+        get.ReplyLimit > 0 ? get.ReplyLimit : node.Memory.Reads is null ? 0 : node.Memory.FirstReplyBytes;
 
     /// <summary>Records a read in the metrics, and returns the reply to its client.</summary>
     public static IWireMessage Conclude(RequestContext node, ClientProtocol.Get get, GetOutcome outcome, TimeSpan took)
@@ -64,7 +64,7 @@ internal sealed class ClientRead(
         else if (message is not ReplicaProtocol.ReplicaRefused { Bytes: > 0 } large || _hasOutcome)
             return base.OnMessage(message);
         // A smaller one answers a query from before the restart.
-        else if (large.Bytes > _maxBytes) OnTooLarge(new ReplyShortage(large.Bytes));
+        else if (_memory is null || large.Bytes > _maxBytes) OnTooLarge(new ReplyShortage(large.Bytes));
         return true;
     }
 

@@ -61,9 +61,9 @@ internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, R
             for (var i = 0; i < keys.Length; i++)
             {
                 var partition = _round.PreferenceListOf(reads[i]).Partition;
-            {
                 var get = At(reads[i]).Get!;
-                keys[i] = new(_round.PreferenceListOf(reads[i]).Partition, get.Key, ClientRead.LimitOf(context, get));
+                keys[i] = new BatchProtocol.ReadEntry(partition, get.Key, ClientRead.LimitOf(context, get));
+                if (needed != epoch && ring.OldestLike(partition, epoch) is var oldest && oldest > needed) needed = oldest;
             }
             var request = new BatchProtocol.ReadKeys(needed, _longestBudget, keys);
             if (node != context.Self) Outbox.Tell(context.Peers.Link(node), request, Self);

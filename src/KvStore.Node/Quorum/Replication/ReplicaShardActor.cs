@@ -189,7 +189,8 @@ internal sealed class ReplicaShardActor : UntypedActor
 
     private void Deliver(PartitionId partition, object message, Requester from)
     {
-        if (message is ReplicaProtocol.ReadReplica { MaxBytes: > 0 } read) from = from with { MaxBytes = read.MaxBytes };
+        if (message is ReplicaProtocol.ReadReplica { MaxBytes: > 0 } read)
+            from = new Requester(from.ReplyTo, from.Index) { MaxBytes = read.MaxBytes };
         if ((_slots[partition.Value] ?? (_isClosing ? null : Open(partition))) is not { } slot) return;
         if (_backlogs[partition.Value] is { } backlog) backlog.Enqueue((message, from));
         else if (slot.MayBlock(message)) Lend(slot, new([(message, from)]));

@@ -58,6 +58,11 @@ internal sealed class RequestMemory(long limit)
         ? MinRequestBytes
         : (int)Math.Clamp(limit / 1024, SmallBytes, 1 << 20);
 
+    /// <summary>The largest reply to a client's first request. The fewer are in flight, the more each may have.</summary>
+    public int FirstReplyBytes => SmallReplyBytes is var small && small > MinRequestBytes && InFlight is { } inFlight
+        ? (int)Math.Clamp(limit / 2 / Math.Max(1, inFlight()), small, 1 << 20)
+        : small;
+
     /// <summary>The total of all stages.</summary>
     public long Held => Volatile.Read(ref _held) + (Reads?.Held ?? 0) + (Commands?.Held ?? 0);
 
@@ -70,11 +75,15 @@ internal sealed class RequestMemory(long limit)
         }
     }
 
+    private Func<int>? InFlight { get; init; }
+
     private int WaiterCount => _small.Waiters.Count + _large.Waiters.Count + _bulk.Waiters.Count;
 
     /// <summary>Returns the memory of a node, with all stages.</summary>
-    public static RequestMemory OfNode(long limit) =>
-        new(limit) { Reads = new RequestMemory(limit), Commands = new RunningCommands(new RequestMemory(limit)) };
+    public static RequestMemory OfNode(long limit, Func<int>? inFlight = null) => new(limit)
+    {
+        Reads = new RequestMemory(limit), Commands = new RunningCommands(new RequestMemory(limit)), InFlight = inFlight,
+    };
 
     public static RequestMemory Unlimited() => new(1L << 50);
 
