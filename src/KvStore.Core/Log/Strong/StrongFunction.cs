@@ -33,7 +33,7 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
 
     public LogResult Run(BatchContext batch, in CallIdentity call)
     {
-        var meter = call.MayHaveRun ? null : Meter;
+        var meter = call.MayHaveRun && Meter is { IsRepeat: false } ? null : Meter;
         if (meter?.TryBegin() == false) return LogResult.NotDone(CommandFailure.Contention);
         try
         {

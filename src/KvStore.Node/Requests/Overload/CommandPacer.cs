@@ -14,8 +14,8 @@ namespace KvStore.Node.Overload;
 /// <summary>
 /// Holds the costly commands of a leader that has too many, and releases them as fast as the <see cref="CommandMeter"/> allows.
 /// They hold no key, partition or thread meanwhile. Owned by a coordinator, and used only on its thread.
-/// <para>Invariants: (1) nothing waits until a command has yielded; (2) a repeat neither waits nor yields, because refusing it
-/// would leave its outcome unknown.</para>
+/// <para>Invariants: (1) nothing waits until a command has yielded; (2) a repeat waits only after it has yielded, because it may
+/// find the reply of an earlier attempt.</para>
 /// </summary>
 /// <param name="context">The coordinator's context.</param>
 /// <param name="coordinator">Receives the alarms and the commands that have yielded.</param>
@@ -39,10 +39,11 @@ internal sealed class CommandPacer(
     public IActorRef? Admit(ClientProtocol.RunCommand request, in Arrival arrival, TimeSpan now)
     {
         var isRepeat = request.IsRepeat || arrival.EarlierAttempts is not null;
-        if (isRepeat && _waiting.Count > 0) StartAheadOfRepeat(request.Request, now);
-        if (isRepeat || _isRepeated || !MayBeCostly(request)) return arrival.ReplyTo;
+        if (isRepeat && _released is null && _waiting.Count > 0) StartAheadOfRepeat(request.Request, now);
+        if (_isRepeated || !MayBeCostly(request)) return arrival.ReplyTo;
         var command = _released ?? new PacedCommand.Waiting(request, arrival, now);
-        if (_released is not null || _waiting.Count == 0) return new PacedCommand(context, coordinator, command, now);
+        if (isRepeat || _released is not null || _waiting.Count == 0)
+            return new PacedCommand(context, coordinator, command, now);
         Add(command);
         return null;
     }

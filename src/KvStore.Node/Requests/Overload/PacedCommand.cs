@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node.Overload;
@@ -9,7 +10,7 @@ namespace KvStore.Node.Overload;
 /// <summary>
 /// One start of a costly command at its leader, and its reply address. If it yields instead of running, it returns to its
 /// <see cref="CommandPacer"/>. Used by one evaluation at a time.
-/// <para>Invariant: it returns only if its outcome is "not done", so it takes effect at most once.</para>
+/// <para>Invariant: it returns only if its outcome is "not done" or it is a repeat, so it takes effect at most once.</para>
 /// </summary>
 internal sealed class PacedCommand(RequestContext context, IActorRef coordinator, PacedCommand.Waiting waiting, TimeSpan now)
     : MinimalActorRef, IMetered
@@ -25,6 +26,8 @@ internal sealed class PacedCommand(RequestContext context, IActorRef coordinator
 
     public override IActorRefProvider Provider => ((IInternalActorRef)coordinator).Provider;
 
+    public bool IsRepeat => waiting.Request.IsRepeat || waiting.Arrival.EarlierAttempts is not null;
+
     private IActorRef Client => waiting.Arrival.ReplyTo;
 
     /// <summary>Returns the address for a reply. Only replies to the client's own address are sent in batches.</summary>
@@ -35,6 +38,8 @@ internal sealed class PacedCommand(RequestContext context, IActorRef coordinator
     {
         _began = context.Alarms.Now;
         _hasYielded = _hasYielded || !context.CommandMeter.TryBegin(_own < MaxLost ? _spentAtStart : null, _began);
+        // The watchdog would replace the thread only after a stall, and many of those make the node look slow.
+        if (!_hasYielded && context.CommandMeter.Room() <= 1) EventLoop.BeforeBlocking();
         return !_hasYielded;
     }
 
