@@ -425,7 +425,11 @@ internal static class DataKeys
     /// </summary>
     private static void WriteName(Span<byte> target, BucketKey name)
     {
-        var length = Encoding.ASCII.GetBytes(name.Bucket.Value, target);
+        var bucket = name.Bucket.Value;
+        var length = bucket.Length;
+        // An encoder costs more than the rest of the key.
+        if (bucket == "default") "default"u8.CopyTo(target);
+        else Encoding.ASCII.GetBytes(bucket, target);
         target[length] = 0;
         name.Key.Span.CopyTo(target[(length + 1)..]);
     }

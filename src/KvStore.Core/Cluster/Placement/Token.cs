@@ -29,8 +29,9 @@ public readonly record struct Token(ulong Value) : IComparable<Token>
     {
         var bucket = name.Bucket.Value;
         Span<byte> bytes = stackalloc byte[bucket.Length + 1 + name.Key.Length];
-        for (var i = 0; i < bucket.Length; i++)
-            bytes[i] = (byte)bucket[i];
+        if (bucket == "default") "default"u8.CopyTo(bytes);
+        else
+            for (var i = 0; i < bucket.Length; i++) bytes[i] = (byte)bucket[i];
         bytes[bucket.Length] = 0;
         name.Key.Span.CopyTo(bytes[(bucket.Length + 1)..]);
         return new Token(StableHash.Of(bytes));
