@@ -7,7 +7,7 @@ using static KvStore.Simulator.Tests.Redis.RedisScript;
 namespace KvStore.Simulator.Tests.Redis;
 
 /// <summary>Readiness, and how clients are led to a ready node. Node i announces the address ni:6380.</summary>
-public sealed class ClientFailoverSpec
+public sealed class ReadyNodesSpec
 {
     private const string AskMaster = "SENTINEL get-master-addr-by-name mymaster";
 
@@ -38,7 +38,7 @@ public sealed class ClientFailoverSpec
 
         async Task Handshake(string first, char kind, string mode, string last = "PING")
         {
-            var connection = await cluster.Connect(0);
+            var connection = cluster.Nodes.Listener(0)!.Connect();
             connection.Send(first, "SENTINEL MASTERS", "INFO server");
             await world.Delay(Second / 5);
             connection.Send(last);
@@ -149,6 +149,8 @@ public sealed class ClientFailoverSpec
                 var node = round % 3;
                 if (round <= 3) await cluster.Nodes.Stop(node);
                 else cluster.Nodes.Crash(node, CrashKind.Reset);
+                // A command that is forwarded before the reset arrives has an unknown outcome.
+                await world.Delay(Second / 20);
                 foreach (var bucket in (string[])[RedisCluster.Default, RedisCluster.Strong])
                 {
                     var client = await cluster.Connect((round - 1) % 3, bucket);
