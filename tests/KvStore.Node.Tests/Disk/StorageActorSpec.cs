@@ -126,9 +126,8 @@ public sealed class StorageActorSpec : ActorSpec
         Assert.All(ReceiveN(100), reply => Assert.IsType<StorageProtocol.Loaded>(reply));
         _storage.Tell(relay.ExpectMsg<CommitGroup>());
 
-        var part = ExpectMsg<CommitGroup.Insert>().Part;
-        Assert.Equal((200, false), (part.Count, part.HasEnded));
-        if (isShardAlive) Assert.True(part.TryRun());
+        var insert = ExpectMsg<CommitGroup.Insert>();
+        if (isShardAlive) Assert.Equal(200, insert.Run());
         _engine.RunAll();
         Assert.Equal(200, ExpectMsg<CommitGroup.AllCommitted>().Members.Length);
         Assert.Equal([BytesOf(1), BytesOf(2), null], _disk.Store.MultiGet([KeyOf("a99"), KeyOf("b99"), KeyOf("abandoned")]));

@@ -97,7 +97,7 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
         {
             var origin = PartitionAddress.Unwrap(ref message);
             if (message is CommitGroup.AllCommitted committed) OnCommitted(committed.Members);
-            else if (message is CommitGroup.Insert insert) insert.Part.TryRun();
+            else if (message is CommitGroup.Insert insert) insert.Run();
             else Deliver(LogOf(address.Partition), message, origin);
             return;
         }

@@ -105,7 +105,7 @@ internal sealed class ReplicaShardActor : UntypedActor
             case BatchProtocol.StoreKeys stores: OnStores(stores.Entries, sender); break;
             case CommitGroup.AllCommitted committed: OnCommitted(committed.Members); break;
             case CommitGroup.AllLogged logged: OnLogged(logged.Members); break;
-            case CommitGroup.Insert insert: insert.Part.TryRun(); break;
+            case CommitGroup.Insert insert: insert.Run(); break;
             case MintKeys mints: OnWrites(mints, mints.Entries, sender); break;
             case RunBatches runs: OnWrites(runs, runs.Entries, sender); break;
             default: Deliver(address.Partition, message, Requester.Of(sender)); break;

@@ -80,7 +80,11 @@ internal sealed class CommitGroup(
     }
 
     /// <summary>Asks the shard to insert its logged records. If it does not, the engine does so after the sync.</summary>
-    public sealed record Insert(DeferredInsertion Part) : ILocalMessage;
+    public sealed record Insert(DeferredInsertion Part) : ILocalMessage
+    {
+        /// <summary>Returns the number of records that this call has inserted.</summary>
+        public int Run() => Part.TryRun() ? Part.Count : 0;
+    }
 
     /// <summary>One commit. <c>End</c> is the number of the group's records up to its last one.</summary>
     public readonly record struct Member(IActorRef Writer, long WriterId, long Tag, int End, bool WantsLogged);
