@@ -75,13 +75,13 @@ public sealed class MemoryBudgetSpec(ITestOutputHelper output)
     {
         var state = $"local t = {{}} for i = 1, {TestLength.Of(8, 100)} do t[i] = ('x'):rep(1e3):rep(1e3) end return #t";
         var ofState = TestLength.IsLong ? "-ERR the script" : ":8";
+        yield return (RequestBurst.Redis(["MGET", .. Enumerable.Repeat("large", TestLength.Of(2, 16))]), "*");
+        yield return (RequestBurst.Redis(["HRANDFIELD", "small", $"-{TestLength.Of(20_000, 900_000)}"]), "*");
         yield return (RequestBurst.Redis(["HGETALL", "hash"]), "*");
         yield return (RequestBurst.Redis(["KV.USE", "strong"], ["GET", "large"]), "$4");
         yield return (RequestBurst.Redis(["EVAL", "return redis.call('GET', KEYS[1])", "1", "large"]), "$4");
         yield return (RequestBurst.Redis(["EVAL", state, "1", RequestBurst.Own]), ofState);
         yield return (RequestBurst.Redis(["EVAL", state, "0"]), ofState);
-        yield return (RequestBurst.Redis(["HRANDFIELD", "small", $"-{TestLength.Of(20_000, 900_000)}"]), "*");
-        yield return (RequestBurst.Redis(["MGET", .. Enumerable.Repeat("large", TestLength.Of(2, 16))]), "*");
     }
 
     private static IEnumerable<(RequestBurst Request, string Served)> RedisWrites()
@@ -94,6 +94,8 @@ public sealed class MemoryBudgetSpec(ITestOutputHelper output)
         yield return (RequestBurst.Redis(["GETDEL", own]), $"${size[0]}");
         yield return (RequestBurst.Redis(["MSET", .. Numbers(TestLength.Of(100_001, 1_000_001))]), "-ERR");
         if (!TestLength.IsLong) yield break;
+        yield return (RequestBurst.Redis(["KV.USE", "strong"], ["SETRANGE", own, size, "x"]), ":");
+        yield return (RequestBurst.Redis(["KV.USE", "strong"], ["GETDEL", own]), "$4");
         yield return (RequestBurst.Redis(["SADD", "set", .. Numbers(1_000_000)]), "-ERR");
         yield return (RequestBurst.Redis(["MSET", .. Numbers(16).SelectMany(key => new[] { key, Largest })]), "+OK");
     }

@@ -48,6 +48,8 @@ internal static class SharedCommands
     /// <summary>Reads all members in rank order before it returns the first, so that no page is read twice.</summary>
     private static IEnumerable<Member> InRankOrder(ObjectDraft draft, IEnumerable<long> ranks, long count)
     {
+        const int bytesPerDraw = 48;
+        if (!draft.Work.Hold(bytesPerDraw * count)) throw new RefusedException(WorkBudget.OverBudget);
         var (chosen, last) = (new Member[count], (Rank: -1L, Member: default(Member)));
         foreach (var (place, rank) in ranks.Index().OrderBy(drawn => drawn.Item))
         {

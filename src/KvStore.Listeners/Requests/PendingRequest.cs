@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Calls;
 using KvStore.Core.Routing;
 using KvStore.Listeners.Runtime;
 using KvStore.Node.Calls;
@@ -16,6 +17,8 @@ namespace KvStore.Listeners.Requests;
 /// </summary>
 internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
 {
+    private const int MaxRefusalsInBurst = 3, BytesInBurst = 4 << 20;
+
     private RequestSender _sender = null!;
     private ClientProtocol.IClientRequest _request = null!;
     private CancellationToken _cancelled;
@@ -120,8 +123,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     private void End(ref ReplyTime time)
     {
         _sender.OnEnded(_request);
-        if (_reply is ClientProtocol.CommandDone done && ReplyShortage.In(done.Answer) is { } shortage
-            && _request is ClientProtocol.ILimitedRequest { ReplyLimit: > 0 } limited)
+        if (ShortageOf(_reply) is { } shortage && _request is ClientProtocol.ILimitedRequest { ReplyLimit: > 0 } limited)
         {
             _ = RepeatWithMemory(limited, shortage);
             return;
@@ -130,6 +132,16 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         var hasTimedOut = _reply is null && _attempts.MayHaveRun;
         OnEnded(hasTimedOut ? null : _attempts.FinalReply(_request, _reply), ref time);
     }
+
+    /// <summary>In a burst of large requests, even finding their sizes can take too long. They then join the queue.</summary>
+    private ReplyShortage? ShortageOf(IWireMessage? reply) => reply switch
+    {
+        ClientProtocol.CommandDone done => ReplyShortage.In(done.Answer),
+        ClientProtocol.Busy or ClientProtocol.GetDone { Result: GetResult.Timeout }
+            when !_attempts.MayHaveRun && _refusals < MaxRefusalsInBurst && Memory is { IsContended: true } =>
+            new ReplyShortage(BytesInBurst),
+        _ => null,
+    };
 
     private static bool MayBeLarge(IWireMessage? reply) => reply is ClientProtocol.GetDone or ClientProtocol.StrongKeyDone
         or ClientProtocol.CommandDone { Answer.Length: > RequestMemory.MinRequestBytes };

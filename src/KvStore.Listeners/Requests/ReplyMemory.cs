@@ -20,6 +20,9 @@ internal abstract class ReplyMemory
         set => Flowing.Value = value;
     }
 
+    /// <summary>Whether other requests wait for memory, and this one may wait behind them.</summary>
+    public virtual bool IsContended => false;
+
     /// <summary>Whether a request that has been refused so often should be sent again.</summary>
     protected abstract bool Continues(int refusals);
 

@@ -32,6 +32,8 @@ internal sealed class ConnectionMemory(RespLimits limits, TimeProvider? time = n
     /// <summary>Is cancelled when the connection has ended.</summary>
     public CancellationToken Closed => _closed.Token;
 
+    public bool IsContended => _share.Node.Waiting > 0;
+
     /// <summary>Returns the bytes to reserve for a command with arguments of this size.</summary>
     public static long ReservationFor(long argumentBytes, int keys) =>
         Math.Max(RequestMemory.MinRequestBytes, CopiesOf(argumentBytes, keys));

@@ -48,6 +48,9 @@ internal sealed class RespPipeline(
     /// <summary>The memory overhead of each unfinished command or unsent reply.</summary>
     private const int CommandSize = 256;
 
+    /// <summary>Commands that wait for each other run one by one, and a node that stops must finish them all.</summary>
+    private const int SlotsOfDependent = 8;
+
     private readonly CommandOrder _order = new();
     private readonly RecentCommands _recent = new(commands, session.Statistics);
     private readonly Action _cancelFlush = output.CancelPendingFlush;
@@ -259,6 +262,11 @@ internal sealed class RespPipeline(
         var earlier = info.IsOrderedByFirstArgument && argumentBytes <= LargeBytes
             ? _order.Add(next, [CommandOrder.HashOf(command.Arguments[0].Span)], usesWholeTags: false)
             : EarlierOf(next, info, request, argumentBytes);
+        if (earlier is not null && next.Slots < SlotsOfDependent)
+        {
+            memory.ChangeSlots(SlotsOfDependent - next.Slots);
+            next.Slots = SlotsOfDependent;
+        }
         var keys = Math.Max(admitted.Keys, admitted.Slots > 1 || request.Blocking is not null ? 1 : 0);
         var started = Turns.Start(next, info, request, keys, earlier);
         if (!started.IsCompleted) EndRun();

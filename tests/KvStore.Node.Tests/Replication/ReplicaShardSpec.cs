@@ -40,6 +40,17 @@ public sealed class ReplicaShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.
     }
 
     [Fact]
+    public async Task A_read_learns_only_the_size_of_a_state_beyond_its_limit()
+    {
+        _node = await TestNodes.Start(Sys);
+        Write(Mint(0, bytes: 5000));
+        var read = Reads(0).Entries[0] with { MaxBytes = 4000 };
+        Send(Reads() with { Entries = [read, read, read with { MaxBytes = 6000 }] });
+        var replies = Next();
+        Assert.All(replies[..2], one => Assert.Equal(replies[2].Stored.Length, Assert.IsType<ReplicaRefused>(one.Message).Bytes));
+    }
+
+    [Fact]
     public async Task A_large_value_is_sent_apart_from_the_other_replies()
     {
         _node = await TestNodes.Start(Sys);

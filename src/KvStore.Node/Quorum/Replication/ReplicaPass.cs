@@ -46,6 +46,9 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
         }
     }
 
+    /// <summary>After a state was too large, so many further reads look up their size first, which saves copies.</summary>
+    public int ReadsToMeasure { get; set; }
+
     public StorageOutbox Storage => _storage;
 
     public void DiscardTime() => _hasTime = false;
@@ -85,8 +88,11 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
         _outbox.Flush();
     }
 
-    private void RefuseRead(Requester to, long bytes) =>
+    public void RefuseRead(Requester to, long bytes)
+    {
+        ReadsToMeasure = MaxEntries;
         Reply(to, new ReplicaProtocol.ReplicaRefused(self, Refusal.TooLarge, RingEpoch.None) { Bytes = (int)bytes });
+    }
 
     /// <summary>An address may encode a large reply at once. If that fails, only this reply is lost.</summary>
     private void Send(IActorRef to, object reply)

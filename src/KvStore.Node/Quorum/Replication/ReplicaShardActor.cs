@@ -137,11 +137,22 @@ internal sealed class ReplicaShardActor : UntypedActor
             var (partition, key, maxBytes) = reads.Entries[i];
             if (!IsOwn(partition)) continue;
             var from = new Requester(replyTo, i) { MaxBytes = maxBytes };
+            if (RefusesBySize(partition, key, from)) continue;
             if (isKnown && partition.Value < _slots.Length && _backlogs[partition.Value] is null
                 && _slots[partition.Value] is { } slot && slot.TryRead(reads.Epoch, key, from))
                 continue;
             Admit(partition, reads.Epoch, new ReplicaProtocol.ReadReplica(reads.Epoch, partition, key, reads.Budget), from);
         }
+    }
+
+    private bool RefusesBySize(PartitionId partition, BucketKey key, in Requester from)
+    {
+        if (_pass.ReadsToMeasure == 0) return false;
+        _pass.ReadsToMeasure--;
+        var bytes = _context.Disk.CachedSizeOf(partition, key);
+        if (from.Accepts(bytes)) return false;
+        _pass.RefuseRead(from, bytes);
+        return true;
     }
 
     private void OnStores(ReplicaProtocol.StoreReplica[] stores, IActorRef replyTo)
@@ -190,7 +201,10 @@ internal sealed class ReplicaShardActor : UntypedActor
     private void Deliver(PartitionId partition, object message, Requester from)
     {
         if (message is ReplicaProtocol.ReadReplica { MaxBytes: > 0 } read)
+        {
             from = new Requester(from.ReplyTo, from.Index) { MaxBytes = read.MaxBytes };
+            if (RefusesBySize(partition, read.Key, from)) return;
+        }
         if ((_slots[partition.Value] ?? (_isClosing ? null : Open(partition))) is not { } slot) return;
         if (_backlogs[partition.Value] is { } backlog) backlog.Enqueue((message, from));
         else if (slot.MayBlock(message)) Lend(slot, new([(message, from)]));

@@ -228,6 +228,19 @@ public sealed class NodeDisk : IExtension
         return TryReadCached(key, out bytes);
     }
 
+    /// <summary>Returns the size of a key's state without copying it; 0 if it is absent, unreadable or not cached.</summary>
+    internal int CachedSizeOf(PartitionId partition, BucketKey name)
+    {
+        try
+        {
+            return Store.TryGetCached(DataKeys.State(partition, name), [], out var length) == CachedLookup.Found ? length : 0;
+        }
+        catch (StorageException)
+        {
+            return 0;
+        }
+    }
+
     internal void AddRows(RowCounts change)
     {
         lock (_rowsGate) _rows = _rows.Plus(change);
