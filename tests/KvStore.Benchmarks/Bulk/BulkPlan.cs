@@ -12,7 +12,7 @@ internal sealed class BulkPlan(Options options)
         new("keys", "N", "1000000", "the number of keys, with JSON values of about 400 bytes"),
         new("parts", "LIST", string.Join(',', AllParts), "the measurements to make"),
         new("no-baseline", null, "off", $"leave out release {LastRelease.Name}"),
-        new("seconds", "S", "10", "length of the load before the join of the part latency, and of its warm-up"),
+        new("seconds", "S", "10", "length of the load before the join of the part latency"),
         new("app", "DIR", "", "the built programs to measure. Empty: artifacts/app of this checkout"),
         new("beside", "DIR", "", $"the built programs of release {LastRelease.Name}. Empty: built once under artifacts/earlier"),
         new("port-offset", "N", "800", "added to the ports of the nodes"),

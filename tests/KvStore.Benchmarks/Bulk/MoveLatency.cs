@@ -9,15 +9,18 @@ internal static class MoveLatency
 {
     private const int CalibrationSteps = 5;
 
+    /// <summary>Until the JIT compiler has finished, it uses the time meant for the load, and raises the first p99.</summary>
+    private const int WarmUpSeconds = 40;
+
     public static void Measure(BulkPlan plan, RealCluster cluster, Func<double> join)
     {
         var load = new SessionLoad(cluster.Endpoints, plan.Keys);
-        var rate = load.Run(plan.Seconds).Rate / 8;
+        var rate = load.Run(WarmUpSeconds).Rate / 8;
         ProcessorLoad.AwaitIdle();
         for (var step = 0; step < CalibrationSteps; step++)
         {
             var trial = new ProcessorLoad();
-            load.Run(1, rate);
+            load.Run(2, rate);
             rate *= Math.Clamp(0.5 / trial.Busy, 0.5, 2);
         }
         Report.Heading($"Half reads at {rate:N0} ops/s. The target is at most 3 times the p99");
