@@ -9,7 +9,7 @@ namespace KvStore.Wire.Formats;
 /// <summary>
 /// Encodes a ring as <c>cluster | epoch | replicas | members | Q | primary of each partition | changing (1 byte) | [next
 /// primaries | phase of each partition] | removed | buckets | dropped buckets | [cluster version | placement of each bucket |
-/// [strong epochs | accounts | [limits | rewinds | partition epochs | [membership]]]]</c>.
+/// [strong epochs | accounts | [limits | rewinds | partition epochs | membership]]]</c>.
 /// Primaries are varint indexes into the member list: a ring of 256 partitions and 10 nodes takes about 1 KB.
 /// <para>The same bytes are stored on disk. Every release must be able to parse as far as the cluster version, to report that it
 /// does not support it. So existing fields keep their positions and values, and new attributes of members, partitions or buckets
@@ -58,8 +58,7 @@ internal static class RingFields
         writer.Limits(accounts.Limits);
         writer.Rewinds(ring.Rewinds);
         writer.PartitionEpochs(ring);
-        if (ring.Membership != MembershipMode.Unset)
-            writer.Byte((byte)ring.Membership);
+        writer.Byte((byte)ring.Membership);
     }
 
     public static Ring Ring(this ref WireReader reader)
@@ -88,7 +87,7 @@ internal static class RingFields
             strongEpochs = strongEpochs with { Rewinds = reader.Rewinds() };
             partitionEpochs = reader.PartitionEpochs(partitions, epoch);
         }
-        var membership = clusterVersion >= ClusterVersion.V5 && reader.HasMore ? reader.Choice<MembershipMode>() : default;
+        var membership = clusterVersion >= ClusterVersion.V5 ? reader.Choice<MembershipMode>() : default;
         try
         {
             return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)
