@@ -30,6 +30,8 @@ public sealed class BulkWorkSpec : IDisposable
         Assert.Equal(Keys, (await Ask<ClientProtocol.KeysListed>(list)).Outcome.Keys.Length);
         var matched = await Ask<ClientProtocol.KeysListed>(list with { Pattern = Key.Of("*}7") });
         Assert.Equal(new ListedKey(KeyOf(7).Key, true), Assert.Single(matched.Outcome.Keys));
+        foreach (var (glob, keys) in new[] { ("{tag}7", 1), ("{tag}7?", 10), (@"{t\ag}[78]", 2), ("{tag}7*", 111), ("x*", 0) })
+            Assert.Equal(keys, (await Ask<ClientProtocol.KeysListed>(list with { Pattern = Key.Of(glob) })).Outcome.Keys.Length);
 
         await BeginJoin();
         await Moved();

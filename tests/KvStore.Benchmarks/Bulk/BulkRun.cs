@@ -60,6 +60,7 @@ internal sealed class BulkRun(BulkPlan plan, string cli, string directory, IRead
         CheckCount("--scan", listed);
         Add("`redis-cli --scan`", seconds, target: 5);
         Add("`KEYS` without a match", RedisCli(cluster, "-e KEYS 'absent:*'").Seconds, target: 5);
+        Add("`KEYS` without a match or a prefix", RedisCli(cluster, "-e KEYS '*:absent'").Seconds, target: 5);
     }
 
     private (string Output, double Seconds) RedisCli(RealCluster cluster, string rest) =>

@@ -68,12 +68,16 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
     {
         var (partition, bucket) = (request.Request.Partition, request.Bucket);
         var page = new KeyPageBuilder(request.Request.From, request.Max);
-        var prefix = DataKeys.States(partition, bucket.Name);
+        var ofBucket = DataKeys.States(partition, bucket.Name);
+        var pattern = request.Request.Pattern is { } sent ? sent.Span : "*"u8;
+        // States are stored in the order of their names, so the literal start of the pattern selects a range.
+        var literal = pattern.IndexOfAny(@"*?[\"u8);
+        byte[] prefix = [.. ofBucket, .. literal < 0 ? pattern : pattern[..literal]];
         using var records = store.NewIterator(new IterateOptions { Prefix = prefix, FillCache = false });
         for (records.SeekToFirst(); records.Valid; records.Next())
         {
+            if (pattern is not [(byte)'*'] && !GlobPattern.Matches(pattern, records.Key[ofBucket.Length..])) continue;
             if (!DataKeys.TryReadState(records.Key, out _, out var name)) return null;
-            if (!Matches(name.Key)) continue;
             var token = bucket.TokenOf(name.Key);
             if (!page.Wants(token)) continue;
             var state = records.Value;
