@@ -19,8 +19,12 @@ internal sealed class TableInstaller(
 {
     private readonly Lock _installing = new();
 
-    internal TableIngestion Begin(bool isSmall) =>
-        new(context, this, new TableWriting(context, catalog, level: isSmall ? 0 : 1, [], long.MaxValue), commits.Visible);
+    internal TableIngestion Begin(bool isSmall)
+    {
+        // While the store fits into level 1, the next compaction out of level 0 rewrites the table.
+        bool isShortLived = isSmall || catalog.Current.All.Sum(table => table.FileSize) < context.Options.LevelBaseBytes;
+        return new(context, this, new TableWriting(context, catalog, isShortLived ? 0 : 1, [], long.MaxValue), commits.Visible);
+    }
 
     /// <summary>Whether an inclusive range has no entry, and no range tombstone that is newer than a sequence number.</summary>
     internal bool IsVacant(byte[] first, byte[] last, SequenceNumber sequence)
