@@ -17,6 +17,7 @@ internal sealed class RepeatedKeys(int inMemory = 8_000_000) : IDisposable
     private const int HashBytes = 16;
 
     private readonly FileStream _hashes = TemporaryFile.OpenStream();
+    private readonly IncrementalHash _sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
 
     public int Count { get; private set; }
 
@@ -24,7 +25,8 @@ internal sealed class RepeatedKeys(int inMemory = 8_000_000) : IDisposable
 
     public void Add(ReadOnlySpan<byte> qualifiedKey)
     {
-        _hashes.Write(SHA256.HashData(qualifiedKey), 0, HashBytes);
+        _sha.AppendData(qualifiedKey);
+        _hashes.Write(_sha.GetHashAndReset(), 0, HashBytes);
         Count++;
     }
 
@@ -51,5 +53,9 @@ internal sealed class RepeatedKeys(int inMemory = 8_000_000) : IDisposable
         return repeated;
     }
 
-    public void Dispose() => _hashes.Dispose();
+    public void Dispose()
+    {
+        _sha.Dispose();
+        _hashes.Dispose();
+    }
 }

@@ -7,8 +7,8 @@ namespace KvStore.Cli.Restoring;
 /// <summary>Sends the keys of a backup, several batches at a time.</summary>
 internal sealed class BatchSender(MergedBackup backup, TargetCluster target, bool replaces)
 {
-    /// <summary>Far below the batch limits, because client commands wait while the leader runs a restore batch.</summary>
-    private const int BatchValues = 256, BatchBytes = 1024 * 1024;
+    /// <summary>Too few for a table, because client commands wait while a replica stores a restore batch.</summary>
+    private const int BatchValues = 250, BatchBytes = 1024 * 1024;
     private const int InFlight = 8, KeysInFlight = 4 * RestoreBatch.MaxValues;
 
     private readonly Queue<(BackupPart Part, int Keys, Task<OutcomeCounts> Answer)> _sent = new();
