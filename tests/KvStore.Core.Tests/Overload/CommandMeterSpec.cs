@@ -23,6 +23,8 @@ public sealed class CommandMeterSpec
         foreach (var now in (int[])[0, 500, 520]) Assert.Equal(now < 520, _meter.TryBegin(_meter.Spent(Ms(now)), Ms(now)));
         _meter.End(Ms(0), Ms(600));
         Assert.Equal(0, _meter.Room());
+        Assert.True(_meter.TryBegin(_meter.Spent(Ms(600)), Ms(600)));
+        Assert.False(_meter.TryBegin(_meter.Spent(Ms(600)), Ms(600)));
     }
 
     private static TimeSpan Ms(double count) => TimeSpan.FromMilliseconds(count);

@@ -38,8 +38,9 @@ internal sealed class CommandMeter(int threads)
     {
         lock (_lock)
         {
+            // After long ones, a new one is presumed to be long too.
             var longOnes = 0;
-            foreach (var began in _running) longOnes += now - began > Tick ? 1 : 0;
+            foreach (var began in _running) longOnes += now - began > Tick || _mean > Tick / 2 ? 1 : 0;
             if (spentAtStart is { } before && (longOnes > threads || Spent(now) - before > threads * MaxAhead)) return false;
             _running.Add(now);
             return true;
