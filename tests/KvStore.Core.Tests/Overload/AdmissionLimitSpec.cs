@@ -15,12 +15,12 @@ public sealed class AdmissionLimitSpec
     [Theory]
     [InlineData(5_000)]
     [InlineData(20_000)]
-    public void The_limit_settles_at_the_work_of_50_ms_and_costs_no_throughput(int rate)
+    public void The_limit_settles_at_the_work_of_40_ms_and_costs_no_throughput(int rate)
     {
         Run(30_000);
         Run(rate);
         Assert.Equal(rate, Run(rate));
-        Assert.InRange(_limit.Limit, rate * 0.04, rate * 0.06);
+        Assert.InRange(_limit.Limit, rate * 0.032, rate * 0.048);
     }
 
     [Fact]
@@ -43,12 +43,14 @@ public sealed class AdmissionLimitSpec
     }
 
     [Fact]
-    public void One_pause_does_not_lower_the_limit_and_a_slow_cluster_has_small_rounds()
+    public void One_pause_lowers_the_limit_only_briefly_and_a_slow_cluster_has_small_rounds()
     {
         Run(10_000);
         var before = _limit.Limit;
         _limit.OnEnded([.. _open], _now += Ms(100));
         _open.Clear();
+        Assert.InRange(_limit.Limit, before * 0.48, before * 0.52);
+        _limit.Advance(_now += _limit.Target);
         Assert.InRange(_limit.Limit, before * 0.98, before * 1.02);
         for (var i = 0; i < 5; i++) Run(500);
         Assert.InRange(_limit.Round, AdmissionLimit.Floor, 500);

@@ -27,7 +27,7 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
     /// <summary>A replica lags when it is behind by this many times the limit.</summary>
     private const int LimitsBehind = 4;
 
-    private const double MaxDecrease = 0.8, MaxIncrease = 1.25, Gain = 0.2;
+    private const double MaxDecrease = 0.8, MaxIncrease = 1.25, Gain = 0.2, LateFactor = 1.5;
 
     /// <summary>A round of turns must end within the shortest wait, which is a fifth of the timeout.</summary>
     private const int RoundsPerTimeout = 8, MaxLimitsPerRound = 12;
@@ -38,16 +38,16 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
     private TimeSpan _agesAt, _stalledAt, _neededAt;
     private int _limit = Initial, _stalled, _limitsPerRound = MaxLimitsPerRound / 2;
     private (long Older, long Last) _delays;
-    private bool _isLagging;
+    private bool _isLagging, _isBraking;
 
-    public int Limit => _isLagging ? WhileLagging : _limit;
+    public int Limit => _isLagging ? WhileLagging : _isBraking ? Math.Max(Floor, (_limit + 1) / 2) : _limit;
 
     /// <summary>The number of requests that a round of turns may start.</summary>
     public int Round => _limitsPerRound * Limit;
 
     public int Load => _young.Open + _old.Open;
 
-    /// <summary>The mean delay above which the limit falls.</summary>
+    /// <summary>The delay within which most requests should finish.</summary>
     public TimeSpan Target { get; private set; } = timeout / TargetsPerTimeout;
 
     public void OnSent(int count, TimeSpan now)
@@ -59,6 +59,7 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
 
     public void OnEnded(ReadOnlySpan<TimeSpan> sentAt, TimeSpan now)
     {
+        var lateBefore = now - (Target * LateFactor);
         foreach (var sent in sentAt)
         {
             if (sent < _old.Since)
@@ -71,7 +72,9 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
             generation.Ended++;
             _window.Samples++;
             _window.Delays += now - sent;
+            if (sent < lateBefore) _window.Late++;
         }
+        _isBraking |= _window.IsLate;
         Advance(now);
     }
 
@@ -113,6 +116,7 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
             _neededAt = now;
             if (_window.Samples > 0) Follow(_window.Delays / _window.Samples);
         }
+        _isBraking = _window.IsLate;
         _window = new Window { Since = now, Peak = Load };
     }
 
@@ -125,7 +129,8 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
         var (older, last) = _delays;
         _delays = (last, delay.Ticks);
         var median = Math.Max(1, Math.Clamp(delay.Ticks, Math.Min(older, last), Math.Max(older, last)));
-        var factor = Math.Pow((double)Target.Ticks / median, Gain);
+        var factor = Math.Pow((double)(Target - (timeout / TargetsPerTimeout / 5)).Ticks / median, Gain);
+        if (_isBraking) factor = Math.Min(factor, 1);
         _limit = Math.Clamp((int)Math.Round(_limit * Math.Clamp(factor, MaxDecrease, MaxIncrease)), Floor, _ceiling);
         _limitsPerRound = (int)Math.Clamp(timeout.Ticks / RoundsPerTimeout / median, 1, MaxLimitsPerRound);
     }
@@ -133,5 +138,9 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
     /// <summary>The requests that were sent from a time on, and how many have ended since the last aging.</summary>
     private record struct Generation(TimeSpan Since, int Open, int Ended);
 
-    private record struct Window(TimeSpan Since, int Peak, int Samples, TimeSpan Delays);
+    private record struct Window(TimeSpan Since, int Peak, int Samples, TimeSpan Delays, int Late)
+    {
+        /// <summary>Requests pile up at a leader that slows down briefly, as in a compaction. The mean hides that.</summary>
+        public readonly bool IsLate => Late >= Floor / 8 && 8 * Late > Samples;
+    }
 }
