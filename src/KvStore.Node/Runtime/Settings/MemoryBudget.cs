@@ -17,8 +17,11 @@ internal sealed record MemoryBudget(long TotalBytes, bool IsStrict)
     /// <summary>What an idle node needs: the runtime, the code and the actors.</summary>
     private const long IdleBytes = 192 * MiB;
 
-    /// <summary>The memory outside the managed heap and the engine: the runtime, the code, stacks and idle Lua states.</summary>
-    private const long RuntimeBytes = 168 * MiB;
+    /// <summary>
+    /// The memory outside the managed heap and the engine's shares: the runtime, the code, stacks, Lua states, and the blocks of
+    /// large values that the engine is writing or merging.
+    /// </summary>
+    private const long RuntimeBytes = 200 * MiB;
 
     /// <summary>The estimated memory of one hint with a short key.</summary>
     private const long HintBytes = 320;
