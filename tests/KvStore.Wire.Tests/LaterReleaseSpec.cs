@@ -161,6 +161,8 @@ public sealed class LaterReleaseSpec
         writer.Bytes([]);
         writer.Bytes([]);
         writer.Count(0);
+        writer.Flag(false);
+        writer.Flag(false);
         writer.Text("dynamo:1");
     }
 

@@ -145,6 +145,7 @@ internal static class GossipFields
         writer.Bytes(copies.Logs.ToByteArray(isUnsigned: true));
         writer.Count((int)copies.Faults);
         writer.Flag(beat.Description.IsUnready);
+        writer.Flag(disk is not null);
         if (disk is null)
             return;
         writer.Number((ulong)disk.DataBytes);
@@ -165,7 +166,9 @@ internal static class GossipFields
                 ? new CopyReport(reader.PartitionBits(), reader.PartitionBits(), (CopyFaults)reader.Count(int.MaxValue))
                 : default,
             IsUnready = reader.HasMore && reader.Flag(),
-            Disk = reader.HasMore ? new DiskUse((long)reader.Number(long.MaxValue), (long)reader.Number(long.MaxValue)) : null,
+            Disk = reader.HasMore && reader.Flag()
+                ? new DiskUse((long)reader.Number(long.MaxValue), (long)reader.Number(long.MaxValue))
+                : null,
         },
     };
 
