@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using KvStore.Benchmarks.Capacity;
+using KvStore.Benchmarks.Engine;
 using KvStore.Benchmarks.Requests;
 
 namespace KvStore.Benchmarks.Bulk;
@@ -26,25 +27,27 @@ internal static class MoveLatency
         Report.Heading($"Half reads at {rate:N0} ops/s. The target is at most 3 times the p99");
         Report.Row("period", "seconds", "p99, ms", "times", "failed", "processor time used");
         Console.WriteLine("|---|---:|---:|---:|---:|---:|");
-        var before = Row("before", null, () => load.Run(plan.Seconds, rate));
+        var before = Row("before", null, () => load.Run(plan.Seconds, rate)).P99;
+        During("a backup", Backup("first"));
         // A cluster is joined only once, so the join begins beside a backup and continues alone.
-        var (joined, saved) = (OnThread(join), Backup("first"));
-        During("a join and a backup", Task.WhenAny(joined, saved));
-        if (!joined.IsCompleted) During("the rest of the join", joined);
-        Task.WaitAll(joined, saved);
-        During("a backup", Backup("second"));
+        var (joined, saved) = (OnThread(join), Backup("second"));
+        var whole = During("a join and a backup", Task.WhenAny(joined, saved));
+        whole.Add(During(joined.IsCompleted ? "the rest of the backup" : "the rest of the join", Task.WhenAll(joined, saved)));
+        var p99 = whole.Percentile(0.99) / 1e6;
+        Console.WriteLine($"\nThe last two periods together: {p99:F1} ms, {p99 / before:F1} times.");
 
         Task<double> Backup(string name) =>
             OnThread(() => cluster.TimeKv("backup", $"{cluster.Folder}/{name}-backup", "--quick").Seconds);
 
-        void During(string period, Task work)
+        LatencyHistogram During(string period, Task work)
         {
-            Row(period, before, () => load.RunUntil(() => work.IsCompleted, rate));
+            var result = Row(period, before, () => load.RunUntil(() => work.IsCompleted, rate));
             work.GetAwaiter().GetResult();
+            return result.All;
         }
     }
 
-    private static double Row(string period, double? before, Func<SessionLoad.Result> run)
+    private static SessionLoad.Result Row(string period, double? before, Func<SessionLoad.Result> run)
     {
         var (processors, clock) = (new ProcessorLoad(), Stopwatch.StartNew());
         var result = run();
@@ -52,7 +55,7 @@ internal static class MoveLatency
             period, $"{clock.Elapsed.TotalSeconds:F0}", $"{result.P99:F1}", $"{result.P99 / before:F1}", $"{result.Errors}",
             $"{processors.Busy:P0}");
         Console.Error.WriteLine($"the slowest request of each second, in ms: {string.Join(' ', result.Slowest)}");
-        return result.P99;
+        return result;
     }
 
     private static Task<double> OnThread(Func<double> blocking) =>

@@ -45,7 +45,7 @@ internal sealed class SessionLoad(IReadOnlyList<IPEndPoint> endpoints, int keys)
         });
         return new Result(
             all.Count / load.Clock.Elapsed.TotalSeconds, all.Percentile(0.99) / 1e6, errors,
-            [.. slowest.OrderBy(second => second.Key).Select(second => second.Value)]);
+            [.. slowest.OrderBy(second => second.Key).Select(second => second.Value)], all);
     }
 
     /// <summary>Returns whether the operation succeeded. Every key has been written, so a GET must find it.</summary>
@@ -60,5 +60,6 @@ internal sealed class SessionLoad(IReadOnlyList<IPEndPoint> endpoints, int keys)
     /// <param name="Rate">Successful operations per second.</param>
     /// <param name="P99">In milliseconds.</param>
     /// <param name="Slowest">About the highest latency in each second, in milliseconds.</param>
-    internal sealed record Result(double Rate, double P99, long Errors, IReadOnlyList<int> Slowest);
+    /// <param name="All">All latencies.</param>
+    internal sealed record Result(double Rate, double P99, long Errors, IReadOnlyList<int> Slowest, LatencyHistogram All);
 }
