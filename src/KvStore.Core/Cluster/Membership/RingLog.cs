@@ -79,6 +79,7 @@ internal sealed class RingLog
     {
         if (IsProposing || Current is null || next.Cluster != Cluster || next.Epoch != Epoch.Next())
             return false;
+        next.ReuseOrdersOf(Current);
         _ownProposal = PartitionEpochs.Carry(Current, next);
         _backoff.Reset();
         BeginRound(effects);
@@ -279,6 +280,7 @@ internal sealed class RingLog
             return;
         }
 
+        ring.ReuseOrdersOf(Current ?? ring);
         Current = ring;
         Cluster = ring.Cluster;
         _vote = AcceptorState<Ring>.Empty;

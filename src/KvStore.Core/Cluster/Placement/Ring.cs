@@ -37,6 +37,9 @@ public sealed class Ring
     private readonly int _clusterVersion = ClusterVersion.First;
     private ImmutableArray<RingEpoch> _partitionEpochs = [];
 
+    /// <summary>The orders that have been computed: those of the owners, then those of the next owners.</summary>
+    private ImmutableArray<NodeId>[]? _orders;
+
     /// <exception cref="ArgumentException">The arguments do not form a valid ring.</exception>
     public Ring(
         ClusterId cluster,
@@ -244,8 +247,23 @@ public sealed class Ring
     }
 
     internal ImmutableArray<NodeId> OldOrder(PartitionId partition) =>
-        RingWalk.Order(Owners, partition, _racks, _distinctOwners);
+        Order(Owners, partition, _distinctOwners, offset: 0);
 
     internal ImmutableArray<NodeId> NewOrder(PartitionId partition) =>
-        NextOwners == Owners ? OldOrder(partition) : RingWalk.Order(NextOwners, partition, _racks, _distinctNextOwners);
+        NextOwners == Owners ? OldOrder(partition) : Order(NextOwners, partition, _distinctNextOwners, offset: PartitionCount);
+
+    /// <summary>Shares the orders of another step of the same change, so that an epoch need not walk the ring again.</summary>
+    internal void ReuseOrdersOf(Ring other)
+    {
+        if (Members.SequenceEqual(other.Members) && Owners.SequenceEqual(other.Owners)
+            && NextOwners.SequenceEqual(other.NextOwners))
+            _orders ??= other._orders;
+    }
+
+    private ImmutableArray<NodeId> Order(ImmutableArray<NodeId> owners, PartitionId partition, int distinctOwners, int offset)
+    {
+        ref var order = ref (_orders ??= new ImmutableArray<NodeId>[2 * PartitionCount])[offset + partition.Value];
+        if (order.IsDefault) order = RingWalk.Order(owners, partition, _racks, distinctOwners);
+        return order;
+    }
 }

@@ -33,8 +33,8 @@ internal sealed class BackgroundPace(ITimeProvider clock)
         }
     }
 
-    /// <summary>The least time between two ring epochs of a move: none at the full share, and 0.5 s at the minimum.</summary>
-    public TimeSpan MoveStepInterval => TimeSpan.FromMilliseconds(8) * ((1 / Share) - 1);
+    /// <summary>The least time between two ring epochs of a move: none at the full share, and 0.75 s at the minimum.</summary>
+    public TimeSpan MoveStepInterval => TimeSpan.FromMilliseconds(12) * ((1 / Share) - 1);
 
     private TimeSpan Now => clock.MonotonicClock - _startedAt;
 
