@@ -20,8 +20,9 @@ internal static class LeaveCommand
             : MembershipCommands.Stage(context, "leave", context.Parsed.GetValue(node)!, acceptsRisk: false), node, self, wait);
         command.Validators.Add(result =>
         {
-            if (result.GetValue(self) == result.GetResult(node) is { Tokens.Count: > 0 })
-                result.AddError("Give either a node or --self.");
+            var isNamed = result.GetResult(node) is { Tokens.Count: > 0 };
+            if (result.GetValue(self) == isNamed)
+                result.AddError(isNamed ? "Give either a node or --self." : "Required argument missing for command: 'leave'.");
             else if (result.GetValue(wait) && !result.GetValue(self)) result.AddError("--wait needs --self.");
         });
         return command;
