@@ -115,8 +115,9 @@ internal sealed class ReplicaServer
 
     /// <summary>Whether handling a message may run a script or read pages. Any message can resume a waiting call.</summary>
     public bool MayBlock(object message) => _driver.HasLargeObjects() || _calls.HasLongCalls || _fetches.IsRunning
-        || message is RunBatch { Batch.MayRunLong: true } or ReplicaProtocol.AskCells or ServeCells or HandoffMessages.IngestTable
-            or StorageProtocol.Loaded { Result.Set.Cells.IsLarge: true };
+        || (message is not (StorageProtocol.Committed or ReplicaProtocol.StoreReplica) && message is ReplicaProtocol.AskCells
+            or RunBatch { Batch.MayRunLong: true } or ServeCells or HandoffMessages.IngestTable
+            or StorageProtocol.Loaded { Result.Set.Cells.IsLarge: true });
 
     /// <summary>Reads a key for <see cref="BatchProtocol.EntryReply.Stored"/>, under an epoch that this node has.</summary>
     public bool TryReadBytes(RingEpoch epoch, BucketKey key, out ReadOnlyMemory<byte> stored, out bool isChanging)
@@ -135,13 +136,13 @@ internal sealed class ReplicaServer
         _from = from;
         switch (message)
         {
-            case ReplicaProtocol.ReadReplica m: OnRead(m); break;
             case ReplicaProtocol.StoreReplica m: OnStore(m); break;
             case StorageProtocol.Committed m when m.WriterId == _disk.WriterId: OnCommitted(m.Tag); break;
             case MintReplica m: OnMint(m); break;
             case Verdict m: OnVerdict(m); break;
             case RunBatch m: OnBatch(m); break;
             case StorageProtocol.Logged m when m.WriterId == _disk.WriterId: OnLogged(m.Tag); break;
+            case ReplicaProtocol.ReadReplica m: OnRead(m); break;
             case StorageProtocol.Loaded m when m.WriterId == _disk.WriterId: OnLoaded(m); break;
             default: OnRareMessage(message); break;
         }
