@@ -62,14 +62,20 @@ app.MapGet("/accounts/{account}/deposits", (string account, ActorSystem system) 
 app.MapGet("/totals", (IKvClient client) => TotalsProjection.Read(client));
 await app.RunAsync();
 
+// Cluster Sharding may drop a message while its account moves to another node. Every command is safe to repeat.
 static async Task<IResult> Ask(IRequiredActor<Account> accounts, IAccountCommand command)
 {
-    try
+    var region = await accounts.GetAsync();
+    foreach (var seconds in (int[])[1, 2, 5])
     {
-        return Results.Ok(await (await accounts.GetAsync()).Ask<Balance>(command, TimeSpan.FromSeconds(5)));
+        try
+        {
+            return Results.Ok(await region.Ask<Balance>(command, TimeSpan.FromSeconds(seconds)));
+        }
+        catch (AskTimeoutException)
+        {
+            // The next attempt waits longer.
+        }
     }
-    catch (AskTimeoutException)
-    {
-        return Results.Problem("The account did not answer. Send the same request again.", statusCode: 503);
-    }
+    return Results.Problem("The account did not answer. Send the same request again.", statusCode: 503);
 }
