@@ -32,6 +32,8 @@ builder.Services.AddAkka("bank", akka =>
 {
     akka.WithRemoting(remoting)
         .WithClustering(new ClusterOptions { SeedNodes = [.. seeds.Select(seed => $"akka.tcp://bank@{seed}")] })
+        // The accounts of a crashed node wait twice this long. Akka.NET's default of 20 s allows for much larger clusters.
+        .AddHocon("akka.cluster.split-brain-resolver.stable-after = 10s", HoconAddMode.Prepend)
         .WithKvStore(store);
 
     // A backup is restored into a store that the application has not used yet.

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace KvStore.EndToEnd;
 
-/// <summary>Runs examples/Bank, with the default settings of KvStore and Akka.NET.</summary>
+/// <summary>Runs examples/Bank, with no settings but its own.</summary>
 public sealed class BankSpec(ITestOutputHelper output)
 {
     private static readonly int Ports = TestPorts.OffsetOf(nameof(BankSpec));
