@@ -48,15 +48,23 @@ internal static class SharedCommands
     /// <summary>Reads all members in rank order before it returns the first, so that no page is read twice.</summary>
     private static IEnumerable<Member> InRankOrder(ObjectDraft draft, IEnumerable<long> ranks, long count)
     {
-        const int bytesPerDraw = 48;
+        const int bytesPerDraw = 56;
         if (!draft.Work.Hold(bytesPerDraw * count)) throw new RefusedException(WorkBudget.OverBudget);
-        var (chosen, last) = (new Member[count], (Rank: -1L, Member: default(Member)));
-        foreach (var (place, rank) in ranks.Index().OrderBy(drawn => drawn.Item))
+        // LINQ's sorting would need several times this memory, and leave it in the shared pool.
+        var (drawn, places, indexes, length) = (new long[count], new int[count], new int[count], 0);
+        foreach (var rank in ranks)
         {
-            if (rank != last.Rank) last = (rank, draft.MemberAt(rank));
-            chosen[place] = last.Member;
+            (drawn[length], places[length]) = (rank, length);
+            length++;
         }
-        foreach (var member in chosen) yield return member;
+        Array.Sort(drawn, places, 0, length);
+        var distinct = new List<Member>((int)Math.Min(count, draft.Ranks));
+        for (var i = 0; i < length; i++)
+        {
+            if (i == 0 || drawn[i] != drawn[i - 1]) distinct.Add(draft.MemberAt(drawn[i]));
+            indexes[places[i]] = distinct.Count - 1;
+        }
+        for (var i = 0; i < length; i++) yield return distinct[indexes[i]];
     }
 
     /// <summary><c>numkeys key... low|high [COUNT count]</c>: pops from the first key that has members.</summary>

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Diagnostics;
 using KvStore.Commands;
 using KvStore.Listeners.Keys;
@@ -7,6 +8,8 @@ namespace KvStore.Listeners.Resp;
 /// <summary>Converts command replies to RESP types.</summary>
 internal static class Replies
 {
+    private const int MaxCopiedItems = 4096;
+
     public static RespReply Of(Reply reply) => reply switch
     {
         Reply.Status { Word: "OK" } => RespReply.Ok,
@@ -15,6 +18,7 @@ internal static class Replies
         Reply.Integer integer => RespArguments.Integer(integer.Value),
         Reply.Bytes bytes => new RespReply.Bulk(bytes.Value),
         Reply.Nothing => RespReply.Null,
+        Reply.List { Items.Count: > MaxCopiedItems } large => new RespReply.Array(new ConvertedItems(large.Items)),
         Reply.List list => new RespReply.Array([.. list.Items.Select(Of)]),
         Reply.Map map => new RespReply.Map(
             [.. map.Entries.Select(entry => KeyValuePair.Create(RespReply.OfText(entry.Key), Of(entry.Value)))]),
@@ -27,4 +31,16 @@ internal static class Replies
         outcome.TryGet(out var reply, out var problem) ? Of(reply) : RespArguments.Error(problem);
 
     public static RespReply.Error Of(Reply.Error error) => new(error.Code, error.Text);
+
+    /// <summary>Converts each item when it is used, so that a long reply is in memory only once.</summary>
+    private sealed class ConvertedItems(IReadOnlyList<Reply> items) : IReadOnlyList<RespReply>
+    {
+        public int Count => items.Count;
+
+        public RespReply this[int index] => Of(items[index]);
+
+        public IEnumerator<RespReply> GetEnumerator() => items.Select(Of).GetEnumerator();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
 }
