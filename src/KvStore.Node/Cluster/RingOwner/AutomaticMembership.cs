@@ -68,6 +68,8 @@ internal sealed class AutomaticMembership(
             {
                 HasStagedChange = staged.Changes.Any(change => change is not RingChange.Join),
             });
+        // A member counts as missing until its first heartbeat, which is not worth reporting.
+        waits = [.. waits.Where(wait => !members.IsLive(wait.Node))];
         var known = context.Waits.Value;
         context.Waits.Value = waits;
         if (!acts) return;
