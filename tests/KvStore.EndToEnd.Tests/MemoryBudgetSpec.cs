@@ -115,6 +115,8 @@ public sealed class MemoryBudgetSpec(ITestOutputHelper output)
         var puts = Numbers(TestLength.Of(5, 25)).Select(id => $"{{'PutRequest':{{{ItemOf(id)}}}}}");
         yield return (Batch("BatchWriteItem", "{'RequestItems':{'docs':[@]}}", puts), ok);
         yield return (Batch("BatchWriteItem", "{'RequestItems':{'docs':[@]}}", Enumerable.Repeat("{}", 800_000)), invalid);
+        // About the most tokens that these nodes parse.
+        yield return (Batch("BatchWriteItem", "{'RequestItems':{'docs':[@]}}", Enumerable.Repeat("{}", 650_000)), invalid);
         if (!TestLength.IsLong) yield break;
         yield return (Batch("GetItem", "{'Key':[@]}", Enumerable.Repeat("0", 8_000_000)), invalid);
     }

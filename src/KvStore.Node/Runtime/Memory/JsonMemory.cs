@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Numerics;
 using System.Text.Json;
 
 namespace KvStore.Node.Memory;
@@ -10,7 +11,7 @@ internal static class JsonMemory
     private const int RowBytes = 12;
 
     /// <summary>Its row in an array that grows by doubling, and what a request builds from it.</summary>
-    private const int TokenBytes = 72;
+    private const int TokenBytes = 96;
 
     private const int MaxPooledBytes = 1 << 20;
 
@@ -40,14 +41,21 @@ internal static class JsonMemory
     /// </summary>
     public static JsonDocument Parse(ReadOnlyMemory<byte> body, long parsedBytes, Func<ReadOnlyMemory<byte>, JsonDocument> parse)
     {
+        var (rows, kept) = (parsedBytes / TokenBytes * RowBytes, 0u);
         try
         {
-            return parse(body);
+            var document = parse(body);
+            kept = BitOperations.RoundUpToPowerOf2((uint)rows);
+            return document;
         }
         finally
         {
-            var largest = Math.Max(body.Length + RowBytes, parsedBytes / TokenBytes * RowBytes);
-            for (var size = (int)largest; size > MaxPooledBytes; size /= 2) _ = ArrayPool<byte>.Shared.Rent(size);
+            var largest = BitOperations.RoundUpToPowerOf2((uint)Math.Min(Math.Max(body.Length + RowBytes, rows), 1 << 30));
+            for (var size = largest; size > MaxPooledBytes; size /= 2)
+            {
+                // The document still has that array, so renting one would allocate a second.
+                if (size != kept) _ = ArrayPool<byte>.Shared.Rent((int)size);
+            }
         }
     }
 }
