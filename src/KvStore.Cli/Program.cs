@@ -11,7 +11,6 @@ internal static class Program
 {
     public static async Task<int> Main(string[] args)
     {
-        BackgroundPriority.ApplyTo(args);
         var root = AllCommands.Create();
         if (Suggestions.AreAsked(args))
         {
