@@ -63,10 +63,12 @@ internal static partial class NodeProcess
             .Contains($"\0--config\0{directory.ConfigFile(node)}\0", StringComparison.Ordinal);
 
     /// <summary>
-    /// Returns whether a node started by this command exited with code 0: it was stopped or is no longer a member.
+    /// Returns whether a node started by this command exited with code 0: it was stopped or is no longer a member. Its main
+    /// thread is a zombie before the other threads have ended, so the exit code may take a moment.
     /// </summary>
     public static bool HasEndedInOrder(LocalNode node) =>
-        Started.TryGetValue(node.Pid, out var process) && process.HasExited && process.ExitCode == 0;
+        Started.TryGetValue(node.Pid, out var process) && !IsRunning(node) && process.WaitForExit(ReadyWithin)
+        && process.ExitCode == 0;
 
     public static async Task WaitUntilReady(
         ClusterDirectory directory, LocalNode node, ClientCredentials keys, CancellationToken cancelled)
