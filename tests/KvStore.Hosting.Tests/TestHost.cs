@@ -54,7 +54,8 @@ public sealed class TestHost(HostGroup group, int port)
     public Task Start() => Task.Run(async () =>
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Logging.AddProvider(group.Log.For(port)).AddFilter("Microsoft", LogLevel.None);
+        builder.Logging.AddProvider(group.Log.For(port)).AddFilter("Microsoft", LogLevel.None)
+            .AddFilter("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Error);
         builder.Services.AddKvStoreClient(group.ContactPoints);
         builder.Services.AddAkka("shop", akka =>
         {

@@ -11,7 +11,7 @@ namespace KvStore.Data.Backups;
 /// </summary>
 internal static class BackupJson
 {
-    public static JsonSerializerOptions Options { get; } = new()
+    public static JsonSerializerOptions Options { get; } = ReadOnly(new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
         RespectNullableAnnotations = true,
@@ -25,7 +25,14 @@ internal static class BackupJson
             new WrittenAs<RingEpoch, string>(epoch => epoch.ToString(), EpochOf),
             new WrittenAs<Ring, RingDocument>(RingDocument.Of, document => document.ToRing()),
         },
-    };
+    });
+
+    /// <summary>ASP.NET Core modifies options that are still mutable, which throws if another request is using them.</summary>
+    private static JsonSerializerOptions ReadOnly(JsonSerializerOptions options)
+    {
+        options.MakeReadOnly(populateMissingResolver: true);
+        return options;
+    }
 
     private static NodeId NodeOf(string text) =>
         NodeId.TryParse(text, out var id) ? id : throw new FormatException("An id has 32 hexadecimal digits.");
