@@ -32,8 +32,9 @@ builder.Services.AddAkka("bank", akka =>
 {
     akka.WithRemoting(remoting)
         .WithClustering(new ClusterOptions { SeedNodes = [.. seeds.Select(seed => $"akka.tcp://bank@{seed}")] })
-        // The accounts of a crashed node wait twice this long. Akka.NET's default of 20 s allows for much larger clusters.
-        .AddHocon("akka.cluster.split-brain-resolver.stable-after = 10s", HoconAddMode.Prepend)
+        // The accounts of a crashed node wait for both periods, which default to 20 s. The first suits about five nodes. The
+        // second can be short, because the journal fences an account's earlier instance, and the projection holds a lease.
+        .AddHocon("akka.cluster { split-brain-resolver.stable-after = 7s, down-removal-margin = 1s }", HoconAddMode.Prepend)
         .WithKvStore(store);
 
     // A backup is restored into a store that the application has not used yet.
