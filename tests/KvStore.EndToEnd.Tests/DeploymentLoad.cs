@@ -8,11 +8,16 @@ namespace KvStore.EndToEnd;
 /// The probes of a <see cref="Deployment"/>, and clients that alternate between a new write and a read of an earlier one. A
 /// client waits for each reply, and repeats nothing. Standalone nodes get keys in a default and a strong bucket.
 /// </summary>
-internal sealed class DeploymentLoad(Deployment deployment, Action<string> report) : IAsyncDisposable
+/// <param name="deployment">The instances.</param>
+/// <param name="isSteady">Sends ten requests a second from so many clients that a stalled request does not lower the rate.
+/// Otherwise two clients send up to a hundred.</param>
+/// <param name="report">Receives the failures.</param>
+internal sealed class DeploymentLoad(Deployment deployment, bool isSteady, Action<string> report) : IAsyncDisposable
 {
-    private const int Clients = 2, Accounts = 64, MaxReported = 200;
+    private const int Accounts = 64, MaxReported = 200;
 
-    private readonly LoadLoop _clients = new(Clients), _probes = new(Deployment.MaxInstances);
+    private readonly LoadLoop _clients = isSteady ? new(100) { Rate = 5 } : new(2);
+    private readonly LoadLoop _probes = new(Deployment.MaxInstances);
     private readonly ConcurrentDictionary<int, bool> _isAcknowledged = [];
     private int _writes, _requests, _failures;
 
@@ -27,7 +32,7 @@ internal sealed class DeploymentLoad(Deployment deployment, Action<string> repor
     {
         if (!deployment.IsBank) await deployment.Api(1).Put("buckets/strong?policy=strong");
         _probes.Start(turns => Probe(turns.Client + 1));
-        _clients.Start(turns => Run(new Random(turns.Client)));
+        _clients.Start(Run);
     }
 
     /// <summary>Stops the clients, checks every write, and returns the number of keys or events that exist.</summary>
@@ -64,11 +69,11 @@ internal sealed class DeploymentLoad(Deployment deployment, Action<string> repor
             if (deployment.Wanted.Contains(node)) await deployment.Ready(node);
     }
 
-    private async Task Run(Random random)
+    private async Task Run(LoadTurns turns)
     {
-        var written = new List<int>();
+        var (random, written) = (new Random(turns.Client), new List<int>());
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(40));
-        while (!_clients.IsStopped && await pace.WaitForNextTickAsync())
+        while (await turns.NextAsync() && await pace.WaitForNextTickAsync())
         {
             var number = Interlocked.Increment(ref _writes) - 1;
             var path = PathOf(number) + (deployment.IsBank ? $"/deposits/d{number}?amount={number + 1}" : "");

@@ -31,7 +31,7 @@ public sealed class OrchestratorSpec(ITestOutputHelper output)
         if (Directory.Exists(_results)) Directory.Delete(_results, recursive: true);
         Directory.CreateDirectory(_results);
         await using var cluster = new Deployment(TestPorts.OffsetOf(nameof(OrchestratorSpec)), isBank, RemoveAfter);
-        await using var load = new DeploymentLoad(cluster, Report);
+        await using var load = new DeploymentLoad(cluster, isSteady: RemoveAfter is null, Report);
 
         Step("start three");
         await Start(cluster, 1, 2, 3);
