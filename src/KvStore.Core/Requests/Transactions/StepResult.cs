@@ -1,9 +1,10 @@
+using System.Buffers.Binary;
 using KvStore.Core.Calls;
 
 namespace KvStore.Core.Transactions;
 
 /// <summary>
-/// The outcome of a <see cref="TransactionStep"/>. Those up to <see cref="OverBudget"/> are sent between nodes.
+/// The outcome of a <see cref="TransactionStep"/>. Those up to <see cref="ReplyLost"/> are sent between nodes.
 /// </summary>
 internal enum StepOutcome : byte
 {
@@ -16,7 +17,7 @@ internal enum StepOutcome : byte
     /// <summary>The transaction is committed. If this step has run a part, the result has that part's reply.</summary>
     Committed = 2,
 
-    /// <summary>An abort is recorded.</summary>
+    /// <summary>An abort is recorded, or the bucket has been emptied since the transaction began.</summary>
     Aborted = 3,
 
     /// <summary>The part cannot run, as its reply says: a watched key has changed, or it exceeds a limit.</summary>
@@ -25,11 +26,17 @@ internal enum StepOutcome : byte
     /// <summary>The part would write more than a batch may.</summary>
     OverBudget = 5,
 
-    /// <summary>The step has run, but its reply is no longer cached.</summary>
-    ReplyLost = 6,
+    /// <summary>The part's result is stored in a reservation. The step's result has its stamp and the part's reply.</summary>
+    Prepared = 6,
 
-    NotDone = 7,
-    Unknown = 8,
+    /// <summary>The part has run, and nothing is stored. The result has its reply.</summary>
+    Read = 7,
+
+    /// <summary>The step may have run before, and its reply is not known.</summary>
+    ReplyLost = 8,
+
+    NotDone = 9,
+    Unknown = 10,
 }
 
 /// <summary>The result of a <see cref="TransactionStep"/> after all its attempts.</summary>
@@ -39,6 +46,11 @@ internal enum StepOutcome : byte
 internal readonly record struct StepResult(
     StepOutcome Outcome, ReadOnlyMemory<byte> Reply = default, CommandFailure Failure = CommandFailure.None)
 {
+    private const int PreparedHeader = 1 + sizeof(ulong);
+
+    /// <summary>Names one evaluation of a part, whose result a reservation holds. Its leader chooses it.</summary>
+    public ulong Stamp { get; init; }
+
     public bool HasRun => Outcome is not (StepOutcome.NotDone or StepOutcome.Unknown);
 
     /// <summary>Returns the result that a leader's reply to a step stands for.</summary>
@@ -46,10 +58,26 @@ internal readonly record struct StepResult(
     {
         RequestResult.NotDone => new(StepOutcome.NotDone, Failure: failure),
         RequestResult.Unknown => new(StepOutcome.Unknown, Failure: failure),
-        _ when answer.Span is [<= (byte)StepOutcome.OverBudget and var outcome, ..] => new((StepOutcome)outcome, answer[1..]),
+        _ when answer.Span is [(byte)StepOutcome.Prepared, ..] && answer.Length >= PreparedHeader =>
+            new(StepOutcome.Prepared, answer[PreparedHeader..])
+            {
+                Stamp = BinaryPrimitives.ReadUInt64LittleEndian(answer.Span[1..]),
+            },
+        _ when answer.Span is [(<= (byte)StepOutcome.OverBudget or (byte)StepOutcome.Read) and var outcome, ..] =>
+            new((StepOutcome)outcome, answer[1..]),
         _ => new(StepOutcome.ReplyLost, Failure: CommandFailure.Forgotten),
     };
 
     /// <summary>Returns a leader's reply to a step.</summary>
     public static byte[] Encode(StepOutcome outcome, ReadOnlyMemory<byte> reply = default) => [(byte)outcome, .. reply.Span];
+
+    /// <summary>Returns a leader's reply to a step that has stored a part's result.</summary>
+    public static byte[] EncodePrepared(ulong stamp, ReadOnlyMemory<byte> reply)
+    {
+        var answer = new byte[PreparedHeader + reply.Length];
+        answer[0] = (byte)StepOutcome.Prepared;
+        BinaryPrimitives.WriteUInt64LittleEndian(answer.AsSpan(1), stamp);
+        reply.Span.CopyTo(answer.AsSpan(PreparedHeader));
+        return answer;
+    }
 }
