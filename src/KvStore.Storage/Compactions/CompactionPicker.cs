@@ -20,6 +20,9 @@ internal static class CompactionPicker
     /// <summary>The limit on the small tables of a level, which ingestion adds. Each costs a file.</summary>
     internal const int MaxSmallTables = 800;
 
+    /// <summary>The blocks that a merge of level 0 holds may have the size of two memtables, or this size.</summary>
+    private const long MinMergeBytes = 20 << 20;
+
     internal static Compaction? Pick(
         TableSet tables, EngineOptions options, IReadOnlySet<FileNumber> busy, SequenceNumber oldestSnapshot)
     {
@@ -135,11 +138,19 @@ internal static class CompactionPicker
     {
         if (tables.Levels[0].Any(table => busy.Contains(table.Number)))
             return null;
-        Compaction compaction = Build(tables, 0, 1, OldestOfLevel0(tables));
+        Compaction compaction = Build(tables, 0, 1, OldestThatFit(OldestOfLevel0(tables), options));
         if (compaction.Inputs.Length == tables.Levels[0].Length && StaysInLevel0(compaction, options))
             return Build(tables, 0, 0, WithoutLargeOldest(compaction.Inputs));
         return compaction.All.Any(table => busy.Contains(table.Number)) ? null : compaction;
     }
+
+    /// <summary>Omits the newest tables while a block of each is too much memory. A block holds a whole value.</summary>
+    private static TableInfo[] OldestThatFit(TableInfo[] newestFirst, EngineOptions options) =>
+        newestFirst.Length > options.Level0CompactionTrigger
+        && newestFirst.Sum(table => Math.Max(table.LargestValue, table.RawBytes / Math.Max(1, table.Entries)))
+            > Math.Max(MinMergeBytes, 2 * options.MemtableBytes)
+            ? OldestThatFit(newestFirst[1..], options)
+            : newestFirst;
 
     /// <summary>
     /// Whether the inputs are too small to be worth rewriting level 1, as the flushes of checkpoints are. Tombstones are small

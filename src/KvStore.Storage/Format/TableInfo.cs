@@ -34,6 +34,9 @@ public sealed class TableInfo
     /// <summary>The size of all keys and values before prefix and block compression.</summary>
     public required long RawBytes { get; init; }
 
+    /// <summary>The size of the largest value, if this process has written the table; otherwise 0.</summary>
+    internal int LargestValue;
+
     /// <summary>The open table. Only the table cache uses this field.</summary>
     internal object? CacheSlot;
 

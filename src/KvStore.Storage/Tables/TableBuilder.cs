@@ -14,6 +14,9 @@ public sealed class TableBuilder : IDisposable
 {
     private const int DataSeparatorSlack = 64;
 
+    /// <summary>A value of this size begins a block, so that reading its small neighbors does not load it.</summary>
+    private const int LargeValue = 256 << 10;
+
     private readonly EngineOptions _options;
     private readonly FileNumber _number;
     private readonly TableOutput _output;
@@ -27,6 +30,7 @@ public sealed class TableBuilder : IDisposable
     private int _lastLength;        // The length of the last user key; negative before the first entry.
     private ulong _lastTrailer;
     private BlockLocation _cutBlock; // A written block whose separator depends on the next key.
+    private int _largestValue;
     private bool _finished;
 
     public TableBuilder(IWritableFile file, FileNumber number, EngineOptions options)
@@ -55,6 +59,9 @@ public sealed class TableBuilder : IDisposable
         ReadOnlySpan<byte> userKey = InternalKey.UserKey(internalKey);
         ulong trailer = InternalKey.Trailer(internalKey);
         int shared = SharedWithLast(userKey, trailer);
+        _largestValue = Math.Max(_largestValue, value.Length);
+        if (value.Length >= LargeValue && _data.Entries > 0)
+            CutBlock();
         if (!_cutBlock.IsNone)
             IndexCutBlock(userKey, shared);
 
@@ -106,7 +113,9 @@ public sealed class TableBuilder : IDisposable
         TableProperties properties = _statistics.ToProperties(dataBlocks, dataSize, filter.IsNone ? 0 : _options.BloomBitsPerKey);
         BlockLocation propertiesAt = properties.Write(_output);
         _output.WriteFooter(new TableFooter(_number, index, filter, rangeTombstones, propertiesAt, levels));
-        return properties.ToInfo(_number, _output.Position);
+        TableInfo info = properties.ToInfo(_number, _output.Position);
+        info.LargestValue = _largestValue;
+        return info;
     }
 
     public void Dispose()

@@ -19,6 +19,17 @@ public class CompactionPickerSpec
         Assert.Null(Pick(Set((0, "a", "m", 100), (1, "a", "z", 4000))));
 
     [Fact]
+    public void Tables_with_large_values_leave_level_0_a_few_at_a_time_and_the_oldest_first()
+    {
+        TableSet tables = Set(Enumerable.Repeat((0, "a", "z", 10L), 12).ToArray());
+        foreach (TableInfo table in tables.Levels[0])
+            table.LargestValue = (int)(Options.MemtableBytes / 2);
+        Compaction picked = Pick(tables)!;
+        Assert.Equal(1, picked.OutputLevel);
+        Assert.Equal("4 3 2 1", string.Join(' ', picked.Inputs.Select(table => table.Number.Value)));
+    }
+
+    [Fact]
     public void Too_many_small_tables_are_merged_within_their_level()
     {
         TableSet Small(int count) => Set(Enumerable.Range(1000, count).Select(key => (1, $"{key}a", $"{key}b", 1L)).ToArray());
