@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using KvStore.DynamoDb.Logins;
 using KvStore.DynamoDb.Operations;
 using KvStore.DynamoDb.Streams;
+using KvStore.Node.Memory;
 using static KvStore.Manual.LimitsPage;
 
 namespace KvStore.DynamoDb.Tests;
@@ -39,6 +40,8 @@ public sealed partial class ManualSpec(PortNode node)
         ("request", Bytes(ApiLimits.RequestBytes), "413"),
         ("requests and replies in transit, for all clients together",
             "a share of the [memory budget](../operations/sizing.md#when-requests-exceed-their-share)", "`ThrottlingException`"),
+        ($"JSON tokens of a request, at {JsonMemory.TokenBytes} bytes each",
+            "six times that share: 1.3 million tokens with a budget of 512 MiB", "`ValidationException`"),
         ("items in a reply to `BatchGetItem`", Bytes(ApiLimits.BatchGetBytes), "the rest is in `UnprocessedKeys`"),
         ("difference between a signature's time and the node's", $"{RequestSignature.MaxClockSkew.TotalMinutes} minutes",
             "`InvalidSignatureException`"),

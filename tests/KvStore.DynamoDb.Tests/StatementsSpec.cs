@@ -142,11 +142,11 @@ public sealed class StatementsSpec(PortNode node) : IDisposable
     }
 
     [Fact]
-    public async Task When_memory_is_short_the_reply_to_a_read_is_withheld_and_that_to_a_write_is_not()
+    public async Task When_memory_is_short_a_statement_that_returns_an_item_is_refused_before_it_runs()
     {
         await Port.CreateTable("ql_large");
         await Execute("INSERT INTO ql_large VALUE {'id': 'a', 'v': ?}", $",'Parameters':[{{'S':'{new string('x', 200_000)}'}}]");
-        var memory = new RequestMemory(limit: 100_000) { MaxWait = TimeSpan.Zero };
+        var memory = new RequestMemory(limit: 10 << 20) { MaxWait = TimeSpan.Zero };
         var port = await Serve(memory);
         using RequestMemory.Share others = memory.Open(), overdrawn = memory.Open();
         others.Change(memory.Limit);
@@ -154,6 +154,14 @@ public sealed class StatementsSpec(PortNode node) : IDisposable
         var read = Part("SELECT * FROM ql_large WHERE id = 'a'");
         var write = Part("UPDATE ql_large SET n = 1 WHERE id = 'a' RETURNING ALL NEW *");
         Assert.StartsWith("ThrottlingException", await port.Refuse("ExecuteStatement", read), StringComparison.Ordinal);
+        Assert.StartsWith("ThrottlingException", await port.Refuse("ExecuteStatement", write), StringComparison.Ordinal);
+        var onFailure = Part("DELETE FROM ql_large WHERE id = 'a'", ",'ReturnValuesOnConditionCheckFailure':'ALL_OLD'");
+        foreach (var name in (string[])["BatchExecuteStatement", "ExecuteTransaction"])
+            Assert.StartsWith("Throttling", await port.Refuse(name, Request(name, [onFailure])), StringComparison.Ordinal);
+        await port.Do("ExecuteStatement", Part("UPDATE ql_large SET m = 1 WHERE id = 'a' AND n IS MISSING"));
+
+        overdrawn.Dispose();
+        others.Dispose();
         AssertJson("{'N':'1'}", (await port.Do("ExecuteStatement", write))["Items"]![0]!["n"]);
         var batch = await port.Do("BatchExecuteStatement", Request("BatchExecuteStatement", [write]));
         AssertJson("{'N':'1'}", batch["Responses"]![0]!["Item"]!["n"]);

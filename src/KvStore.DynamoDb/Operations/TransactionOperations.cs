@@ -17,6 +17,7 @@ internal sealed class TransactionOperations(ITableService tables)
     private async Task<Reply> Write(Call call, TransactWriteRequest request)
     {
         var names = request.Actions.Select(action => call.Authorize(action.TableName)).ToList();
+        await call.Memory.ReserveItems(request.Actions.Count(action => action.ReturnsItemOnFailure));
         var capacities = await tables.WriteItems(request.Actions, call.TransactionToken);
         return new Reply(json => json.WriteCapacities(names.Zip(capacities), request.Capacity));
     }

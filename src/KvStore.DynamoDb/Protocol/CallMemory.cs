@@ -13,6 +13,9 @@ internal sealed class CallMemory(RequestMemory.Share share, TimeProvider time)
     /// <summary>The largest items that fill a page, which a scan holds while it asks further partitions.</summary>
     public const int ItemsOfScan = 3;
 
+    /// <summary>A page of a stream, whose last record may have two images.</summary>
+    public const int ItemsOfRecords = ItemsOfScan + 2;
+
     /// <summary>The bytes that are reserved and unused.</summary>
     private long _spare;
 
@@ -33,6 +36,7 @@ internal sealed class CallMemory(RequestMemory.Share share, TimeProvider time)
     /// <summary>Reserves the largest size of items that are about to be read, waiting briefly if necessary.</summary>
     public async ValueTask ReserveItems(int count)
     {
+        if (count == 0) return;
         var bytes = (long)count * ItemLimits.ItemBytes;
         if (!await share.TakeSoon(bytes, input: 0, time)) throw ProtocolErrors.OutOfMemory();
         _spare += bytes;

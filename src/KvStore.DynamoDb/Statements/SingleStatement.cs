@@ -35,6 +35,7 @@ internal sealed class SingleStatement(ITableService tables)
 
     private async Task<Reply> Write(Call call, WriteStatement statement)
     {
+        if (statement.MayReturnItem) await call.Memory.ReserveItems(1);
         var result = await _runner.Write(call, statement);
         if (result.Error is { } error) return Reply.Of(ErrorReply.Of(error));
         return new Reply(json =>

@@ -57,8 +57,8 @@ internal sealed class StatementBatch(ITableService tables)
         var batch = BatchStatementsRequest.Parse(call.Json);
         foreach (var statement in batch.Statements) call.Authorize(statement);
         await Task.WhenAll(batch.Statements.GroupBy(statement => statement.TableName).Select(RequireDistinctItems));
-        if (batch.Statements.Count(statement => statement is SelectStatement) is > 1 and var reads)
-            await call.Memory.ReserveItems(reads);
+        await call.Memory.ReserveItems(
+            batch.Statements.Count(statement => statement is not WriteStatement { MayReturnItem: false }));
         var outcomes = await Task.WhenAll(batch.Parts.Select(part =>
             part.Statement is { } statement ? Run(call, statement) : Task.FromResult(new Outcome(null, Error: part.Error))));
         return new Reply(json =>

@@ -5,7 +5,6 @@ using KvStore.Node.Tables;
 using KvStore.Tables.Errors;
 using KvStore.Tables.PartiQL;
 using KvStore.Tables.Requests;
-using KvStore.Tables.Transactions;
 
 namespace KvStore.DynamoDb.Statements;
 
@@ -24,7 +23,7 @@ internal sealed class StatementTransaction(ITableService tables)
         foreach (var statement in request.Statements) call.Authorize(statement);
         return request.Statements[0] is SelectStatement
             ? Read([.. request.Statements.Cast<SelectStatement>()], request.Capacity, call.Memory)
-            : Write([.. request.Statements.Cast<WriteStatement>()], request.Capacity, call.TransactionToken);
+            : Write([.. request.Statements.Cast<WriteStatement>()], request.Capacity, call);
     }
 
     private async Task<Reply> Read(List<SelectStatement> selects, CapacityDetail detail, CallMemory memory)
@@ -50,8 +49,10 @@ internal sealed class StatementTransaction(ITableService tables)
         });
     }
 
-    private async Task<Reply> Write(List<WriteStatement> writes, CapacityDetail detail, RequestToken? token)
+    private async Task<Reply> Write(List<WriteStatement> writes, CapacityDetail detail, Call call)
     {
+        var token = call.TransactionToken;
+        await call.Memory.ReserveItems(writes.Count(write => write.MayReturnItem));
         try
         {
             var capacities = await _runner.Run(

@@ -102,6 +102,7 @@ internal sealed class RecordOperations(ITableService tables, TimeProvider time)
             throw new TableException(new TableError(
                 ErrorType.ExpiredIterator, "The shard iterator is older than 15 minutes. Get a new one with GetShardIterator."));
         }
+        await call.Memory.ReserveItems(CallMemory.ItemsOfRecords);
         var page = await tables.Streams.Read(shard, from, (int)(call.Json.Integer("Limit") ?? ItemLimits.StreamRecords));
         // A shard without rows may also be one of a stream that does not exist.
         if (page is { Next: 1, IsClosed: false } && await tables.Streams.Find(shard.Stream) is null)

@@ -11,6 +11,8 @@ internal abstract record WriteStatement(string TableName) : Statement(TableName)
 {
     public ReturnValues ReturnValues { get; init; }
 
+    public bool MayReturnItem => ReturnValues != ReturnValues.None || ReturnsItemOnFailure;
+
     /// <exception cref="TableException">The statement does not name one item of the table.</exception>
     public ItemWrite Plan(TableDefinition table) => RequestFor(table.Key) with
     {

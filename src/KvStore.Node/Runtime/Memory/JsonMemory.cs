@@ -11,7 +11,7 @@ internal static class JsonMemory
     private const int RowBytes = 12;
 
     /// <summary>Its row in an array that grows by doubling, and what a request builds from it.</summary>
-    private const int TokenBytes = 96;
+    public const int TokenBytes = 96;
 
     private const int MaxPooledBytes = 1 << 20;
 
