@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using KvStore.Client;
 using Xunit.Abstractions;
@@ -10,6 +11,8 @@ public sealed class MemoryBudgetSpec(ITestOutputHelper output)
     private const int Nodes = 3, Clients = 64, Pipelines = 50, Depth = 8, BudgetMiB = 512;
     private static readonly string Value = new('x', 1_000_000), ValueReply = $"${Value.Length}\r\n{Value}\r\n";
     private static readonly string Largest = new('x', 4_000_000);
+
+    private readonly Stopwatch _step = Stopwatch.StartNew();
 
     [Fact]
     public async Task Large_values_on_many_connections_keep_the_nodes_within_their_budget()
@@ -26,21 +29,30 @@ public sealed class MemoryBudgetSpec(ITestOutputHelper output)
         AssertWithinBudget(cluster, "pipelines");
     }
 
-    /// <summary>The long form sends the largest size of each request.</summary>
+    /// <summary>
+    /// The long form sends the largest size of each request. KV_TEST_STEPS=writes:1,writes:2 runs only those steps. A step on a
+    /// client's own key needs the SETRANGE before it.
+    /// </summary>
     [Theory]
     [InlineData("reads")]
     [InlineData("writes")]
     [InlineData("others")]
     public async Task The_worst_requests_of_64_clients_at_every_port_keep_the_nodes_within_their_budget(string kind)
     {
+        var selected = Environment.GetEnvironmentVariable("KV_TEST_STEPS")?.Split(',');
+        if (selected?.Any(step => step.StartsWith(kind, StringComparison.Ordinal)) == false) return;
         await using var cluster = await Start();
         var unserved = new List<string>();
         (await cluster.Kv("bucket", "create", "strong", "--policy", "strong")).EnsureSuccess("kv bucket create");
         foreach (var request in Data()) await Store(cluster, request);
-        foreach (var (request, served) in kind switch { "reads" => RedisReads(), "writes" => RedisWrites(), _ => Others() })
+        AssertWithinBudget(cluster, "storing the data");
+        var steps = kind switch { "reads" => RedisReads(), "writes" => RedisWrites(), _ => Others() };
+        foreach (var (index, (request, served)) in steps.Index())
         {
+            var name = $"{kind}:{index + 1}";
+            if (selected?.Any(step => step == name || step == kind) == false) continue;
             var replies = await request.Send(cluster, Clients);
-            var summary = $"{request.Name}: {string.Join(", ", replies.CountBy(reply => reply))}";
+            var summary = $"{name}, {request.Name}: {string.Join(", ", replies.CountBy(reply => reply))}";
             AssertWithinBudget(cluster, summary);
             // Redis clients wait for their turns. The others may be refused.
             if (replies.Count(reply => reply.StartsWith(served, StringComparison.Ordinal)) < (kind == "others" ? 1 : Clients))
@@ -142,7 +154,10 @@ public sealed class MemoryBudgetSpec(ITestOutputHelper output)
     private void AssertWithinBudget(RealCluster cluster, string after)
     {
         var peaks = Enumerable.Range(1, Nodes).Select(node => PeakMiB(cluster.Pid(node))).ToList();
-        output.WriteLine($"{DateTime.UtcNow:T}, peaks of {string.Join(", ", peaks)} MiB after {after}");
+        output.WriteLine($"{_step.Elapsed.TotalSeconds:F1} s, peaks of {string.Join(", ", peaks)} MiB: {after}");
+        _step.Restart();
+        // This resets the peak, so that each step has its own (proc_pid_clear_refs(5)).
+        for (var node = 1; node <= Nodes; node++) File.WriteAllText($"/proc/{cluster.Pid(node)}/clear_refs", "5");
         for (var node = 1; node <= Nodes; node++) Assert.DoesNotMatch("OutOfMemory|Out of memory", cluster.Log(node));
         Assert.InRange(peaks.Max(), 1, BudgetMiB);
     }

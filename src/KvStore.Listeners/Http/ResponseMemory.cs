@@ -9,6 +9,8 @@ internal sealed class ResponseMemory(RequestMemory.Share share) : ReplyMemory
 {
     private const int MaxRefusals = 8;
 
+    public override bool StartsAfter(TimeSpan waited) => waited <= share.Node.MaxWait;
+
     protected override bool Continues(int refusals) => refusals < MaxRefusals;
 
     protected override Task<bool> Take(long bytes) => share.TakeSoon(bytes, input: 0, ListenerRuntime.Machine.Time).AsTask();

@@ -19,10 +19,14 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
 {
     private const int MaxRefusalsInBurst = 3, BytesInBurst = 4 << 20;
 
+    /// <summary>A request that has waited for less is sent even if its client has left, like one that never waits.</summary>
+    private static readonly TimeSpan BriefWait = TimeSpan.FromMilliseconds(100);
+
     private RequestSender _sender = null!;
     private ClientProtocol.IClientRequest _request = null!;
     private CancellationToken _cancelled;
     private IWireMessage? _reply;
+    private ByteWindow.Entry? _large;
     private RequestAttempts _attempts;
     private TimeSpan _budget;
     private bool _isAwaiting, _hasBegun;
@@ -64,7 +68,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         if (request is ClientProtocol.ILimitedRequest limited && HasMemory && !request.Key.Bucket.IsReserved)
             limited.ReplyLimit = sender.FirstReplyLimit();
         if (sender.WriteObserver is { } observer && request is ClientProtocol.ILeaderRequest write) observer(write, cancelled);
-        sender.Enqueue(this);
+        Send(reserved: 0);
     }
 
     /// <summary>Returns the message for the coordinator, or null if no time remains.</summary>
@@ -120,10 +124,42 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         if (message is IWireMessage reply) EndAttempt(reply);
     }
 
+    /// <summary>Queues the first attempt under its present id. A large request to a leader first waits for its turn.</summary>
+    private void Send(int reserved)
+    {
+        var bytes = _request switch
+        {
+            ClientProtocol.Put put => put.Value?.Length ?? 0,
+            ClientProtocol.RunCommand command => Math.Max(command.Invocation.Length, reserved),
+            ClientProtocol.StrongKeyRequest strong => strong.Command.NewData?.Length ?? reserved,
+            _ => 0,
+        };
+        if (bytes < ByteWindow.MinRequestBytes || !HasMemory || _request.Key.Bucket.IsReserved) _sender.Enqueue(this);
+        else _sender.Window.Add(_large = new ByteWindow.Entry(bytes, _request.Budget, TryStart));
+    }
+
+    private bool TryStart(TimeSpan waited)
+    {
+        if (waited < BriefWait || Memory!.StartsAfter(waited))
+        {
+            _sender.Enqueue(this);
+            return true;
+        }
+        (_large, _attempts, _reply) = (null, default, new ClientProtocol.Busy(_request.Request));
+        _sender.Queue.Post(this);
+        return false;
+    }
+
     private void End(ref ReplyTime time)
     {
         _sender.OnEnded(_request);
-        if (ShortageOf(_reply) is { } shortage && _request is ClientProtocol.ILimitedRequest { ReplyLimit: > 0 } limited)
+        var lacks = _hasBegun ? ShortageOf(_reply) : null;
+        if (_large is { } large)
+        {
+            _large = null;
+            _sender.Window.End(large, isServed: lacks is null && RoutedReplies.KindOf(_reply) == ReplyKind.Answered);
+        }
+        if (lacks is { } shortage && _request is ClientProtocol.ILimitedRequest { ReplyLimit: > 0 } limited)
         {
             _ = RepeatWithMemory(limited, shortage);
             return;
@@ -136,8 +172,12 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     /// <summary>In a burst of large requests, even finding their sizes can take too long. They then join the queue.</summary>
     private ReplyShortage? ShortageOf(IWireMessage? reply) => reply switch
     {
-        ClientProtocol.CommandDone done => ReplyShortage.In(done.Answer),
+        ClientProtocol.CommandDone { Result: RequestResult.Done } done => ReplyShortage.In(done.Answer),
         ClientProtocol.Busy or ClientProtocol.GetDone { Result: GetResult.Timeout }
+            or ClientProtocol.CommandDone
+            {
+                Result: RequestResult.NotDone, Failure: CommandFailure.TooFewPrimaries or CommandFailure.Unreachable,
+            }
             when !_attempts.MayHaveRun && _refusals < MaxRefusalsInBurst && Memory is { IsContended: true } =>
             new ReplyShortage(BytesInBurst),
         _ => null,
@@ -167,7 +207,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         next.ReplyLimit = limit;
         (_request, _reply, _hasBegun) = (next, null, false);
         if (next is ClientProtocol.ILeaderRequest write) _sender.WriteObserver?.Invoke(write, _cancelled);
-        _sender.Enqueue(this);
+        Send(reserved: limit);
     }
 
     private async Task AttemptAfter(TimeSpan pause)

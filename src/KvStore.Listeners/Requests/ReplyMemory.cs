@@ -23,6 +23,9 @@ internal abstract class ReplyMemory
     /// <summary>Whether other requests wait for memory, and this one may wait behind them.</summary>
     public virtual bool IsContended => false;
 
+    /// <summary>Whether a request that has waited so long in the <see cref="ByteWindow"/> should still be sent.</summary>
+    public virtual bool StartsAfter(TimeSpan waited) => Continues(refusals: 0);
+
     /// <summary>Whether a request that has been refused so often should be sent again.</summary>
     protected abstract bool Continues(int refusals);
 

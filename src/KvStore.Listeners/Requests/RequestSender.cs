@@ -34,6 +34,7 @@ internal sealed class RequestSender
         (Coordinator, Grace, Time, Queue) = (coordinator, grace, source.Time, queue ?? ThreadPoolQueue.Instance);
         (_session, _timeouts) = (source.NewSession(), new RequestTimeouts(Time, _gate));
         (Unsent, Answered) = (new RequestInbox(Queue, SendAttempts), new RequestInbox(Queue, HandleReplies));
+        Window = new ByteWindow(Time);
     }
 
     /// <summary>Whether the commands come from the store itself, and so may write to internal buckets.</summary>
@@ -51,6 +52,8 @@ internal sealed class RequestSender
     public Action<ClientProtocol.ILeaderRequest, CancellationToken>? WriteObserver { get; set; }
 
     internal IActorRef Coordinator { get; }
+
+    internal ByteWindow Window { get; }
 
     internal TimeSpan Grace { get; }
 

@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Core.Identity;
+using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Requests;
 using KvStore.Listeners.Resp;
@@ -49,6 +50,26 @@ public sealed class RequestBatchingSpec : ActorSpec
         Assert.Equal((false, true), (awaiting.Task.IsCompleted, other.IsCompleted));
         Assert.True(_loop.RunOne());
         Assert.True(awaiting.Task.IsCompleted);
+    }
+
+    [Fact]
+    public void Large_writes_leave_one_at_a_time_and_small_requests_pass_them()
+    {
+        var sender = new RequestSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
+        using var share = new RequestMemory(1 << 30) { MaxWait = HangGuard.Timeout }.Open();
+        ReplyMemory.Current = new ResponseMemory(share);
+        var puts = Reads(2).ConvertAll(read => new ClientProtocol.Put(read.Request, read.Key, new byte[2 << 20], read.Budget));
+        foreach (var put in puts) _ = sender.Send(put, default);
+        ReplyMemory.Current = null;
+        foreach (var put in puts)
+        {
+            _ = sender.Send(Reads(1)[0], default);
+            Assert.True(_loop.RunOne());
+            var entries = ExpectMsg<MessageBatch>().Entries;
+            Assert.Same(put, Assert.Single(entries.Select(entry => entry.Message).OfType<ClientProtocol.Put>()));
+            foreach (var entry in entries) entry.Sender.Tell(new ClientProtocol.Busy(default));
+            Assert.True(_loop.RunOne());
+        }
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed class CommandMemorySpec
 
     private readonly RequestMemory _node = RequestMemory.OfNode(1 << 20);
     private TimeSpan _now;
-    private bool _isCommitted;
+    private bool _isCommitted, _isWithdrawn;
 
     [Fact]
     public void A_write_whose_reply_exceeds_its_limit_changes_nothing_unless_it_is_committed()
@@ -50,7 +50,25 @@ public sealed class CommandMemorySpec
 
     [Fact]
     public void The_writers_of_one_key_are_charged_once() =>
-        Assert.True(Run(Small, "APPEND", "k", "x").HasChanged && Run(Small, "APPEND", "k", "y").HasChanged);
+        Assert.True(Run(Heavy, "APPEND", "k", "x").HasChanged && Run(Heavy, "APPEND", "k", "y").HasChanged);
+
+    [Fact]
+    public void A_large_write_runs_only_if_its_port_or_its_leader_expects_it()
+    {
+        var (command, needs, _) = Run(Small, "APPEND", "k", "x");
+        Assert.InRange(needs, ValueBytes - 100, ValueBytes);
+        Assert.Equal(ValueBytes, _node.LargeValues.SizeOf(command.Keys[0]));
+        Assert.NotNull(_node.InUse.TryBegin(command.Keys[0], ValueBytes, limit: 0, _now, _now));
+        Assert.True(Run(Small, "APPEND", "k", "x").HasChanged);
+    }
+
+    [Fact]
+    public void A_command_is_either_withdrawn_or_evaluated()
+    {
+        Assert.False(Run(Heavy, "PEXPIRE", "k", "0").Command.TryWithdraw());
+        _isWithdrawn = true;
+        Assert.False(Run(Heavy, "PEXPIRE", "k", "0").HasChanged);
+    }
 
     [Fact]
     public void A_command_that_never_ends_loses_its_memory_after_its_deadline()
@@ -81,6 +99,7 @@ public sealed class CommandMemorySpec
         };
         Assert.True(ReceivedCommand.TryRead(request, _now, out var command, out _));
         command.ChargeTo(_node, request);
+        if (_isWithdrawn) Assert.True(command.TryWithdraw());
         KeyValue?[] values = [words[0] == "SADD" ? KeyValue.Nothing : new KeyValue(true, new byte[ValueBytes], 0)];
         var at = new CommandContext(1, 1, 1 << 20, () => _now) { IsCommitted = _isCommitted };
         var needs = ReplyShortage.In(command.Run(command.Keys, values, at).Answer)?.Bytes ?? 0;

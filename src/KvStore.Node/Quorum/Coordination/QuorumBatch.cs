@@ -9,6 +9,7 @@ using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
+using KvStore.Node.Calls;
 using KvStore.Node.Hints;
 using KvStore.Node.Leaders;
 using KvStore.Node.Replication;
@@ -31,6 +32,9 @@ internal sealed class QuorumBatch : WriteDriver
     private readonly bool _reads;
     private BatchRead? _read;
     private BatchMemory? _memory;
+
+    /// <summary>The charges that last until every primary has the change, so that the slowest gathers no backlog.</summary>
+    private List<CommandMemory>? _charges;
     private TimeSpan? _confirmedAt;
     private TimeSpan _sentAt;
     private bool _hasReplied;
@@ -64,6 +68,7 @@ internal sealed class QuorumBatch : WriteDriver
     {
         _read?.Stop();
         _memory?.Release();
+        _charges?.ForEach(static charge => charge.Release());
         base.OnEnded();
         // After a failure the callers time out, and the leader continues with the next batch.
         if (!_hasReplied) _leader.Tell(new Ended(_batch, IsDone: false, ConfirmedAt: null));
@@ -237,6 +242,8 @@ internal sealed class QuorumBatch : WriteDriver
         {
             if (_batch.Calls[i] is not LeaderCall { Postponement: null } call) continue;
             if (call.Effects is { } effects) Node.OnAcknowledged(_batch.Bucket.Name, effects);
+            if (!_changesNothing && CommandFunction.CommandOf(call.Function)?.TakeLargeWrite() is { } charge)
+                (_charges ??= []).Add(charge);
             Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Aggregate);
         }
 
@@ -247,7 +254,14 @@ internal sealed class QuorumBatch : WriteDriver
     {
         if (_hasReplied) return;
         foreach (var call in _batch.Calls)
-            ((LeaderCall)call).Tell(call.Postponement is null ? result : RequestResult.NotDone, _batch.FailureOf(call, failure));
+        {
+            // A command that has timed out while the replica was loading its value has a known outcome. After other failures,
+            // its id is used again, and the withdrawn command's cached reply could be taken for that attempt's.
+            var hasNotRun = call.Postponement is not null
+                || (failure == CommandFailure.TooFewPrimaries
+                    && call is { IsRepeat: false, Function: CommandFunction command } && command.Received.TryWithdraw());
+            ((LeaderCall)call).Tell(hasNotRun ? RequestResult.NotDone : result, _batch.FailureOf(call, failure));
+        }
         OnReplied(result, confirmedAt: null);
     }
 

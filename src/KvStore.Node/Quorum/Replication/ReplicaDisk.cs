@@ -127,6 +127,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
             Span<byte> key = stackalloc byte[DataKeys.StateSize(store.Key)];
             DataKeys.WriteState(key, partition, store.Key);
             slot.Pass.Storage.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), key, store.Set, derived);
+            context.Disk.LargeValues.Record(store.Key, bytes: 0);
         }
         else StoreRecords(store, derived, wasDue, due);
     }
@@ -136,6 +137,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         // In a conditional expression, null would be converted to an empty value instead of an absent one.
         ReadOnlyMemory<byte>? bytes = null;
         if (!store.Set.IsEmpty) bytes = BytesOf(store.Set);
+        context.Disk.LargeValues.Record(store.Key, bytes?.Length ?? 0);
         _batch.Add(new StorageProtocol.DataWrite(DataKeys.State(partition, store.Key), bytes));
         _batch.AddRange(derived);
         if (wasDue is { } removed && wasDue != due) _batch.Add(DueRecord(removed, isPresent: false));

@@ -147,9 +147,12 @@ internal sealed class ReplicaShardActor : UntypedActor
 
     private bool RefusesBySize(PartitionId partition, BucketKey key, in Requester from)
     {
-        if (_pass.ReadsToMeasure == 0) return false;
-        _pass.ReadsToMeasure--;
-        var bytes = _context.Disk.CachedSizeOf(partition, key);
+        var bytes = _context.Disk.LargeValues.SizeOf(key);
+        if (bytes == 0 && _pass.ReadsToMeasure > 0)
+        {
+            _pass.ReadsToMeasure--;
+            bytes = _context.Disk.CachedSizeOf(partition, key);
+        }
         if (from.Accepts(bytes)) return false;
         _pass.RefuseRead(from, bytes);
         return true;

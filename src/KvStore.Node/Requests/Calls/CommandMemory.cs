@@ -37,6 +37,8 @@ internal sealed class CommandMemory(RequestMemory node, int replyLimit, int inpu
     /// <summary>The error of a command that this node could not run even alone; otherwise null.</summary>
     public Reply.Error? TooLarge { get; private set; }
 
+    public bool IsLargeWrite { get; private set; }
+
     public static long SizeOf(Reply reply) => ItemBytes + reply switch
     {
         Reply.Bytes bytes => bytes.Value.Length,
@@ -59,7 +61,11 @@ internal sealed class CommandMemory(RequestMemory node, int replyLimit, int inpu
         if (replyLimit > 0 ? replyBytes > replyLimit : !node.AllowsUnreserved(replyBytes)) return Refuse(replyBytes);
         // The batch refuses a larger change.
         var written = Math.Min(writtenBytes, BatchLimits.MaxWrittenBytes) - inputBytes;
+        // Neither its port nor its leader has expected a large write.
+        if (replyLimit > 0 && written > Math.Max(replyLimit, LargeValues.MinBytes) && !node.InUse.Contains(key))
+            return Refuse(Math.Max(replyBytes, written));
         if (written <= node.SmallReplyBytes || node.Commands?.IsFirstWriter(this, _written = key) != true) written = 0;
+        IsLargeWrite = written >= LargeValues.MinBytes;
         var total = replyBytes + (RequestMemory.CopiesOfWrite * written);
         if (total > node.SmallReplyBytes) return TryCharge(total) || Refuse(replyBytes + written);
         Release();

@@ -26,6 +26,14 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     private CommandMemory? _memory;
     private int _inputBytes;
     private bool _isPart;
+    private Progress _progress;
+
+    private enum Progress
+    {
+        Waiting,
+        Evaluated,
+        Withdrawn,
+    }
 
     public Command Command => command;
 
@@ -62,6 +70,14 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
 
     public void ReleaseMemory() => _memory?.Release();
 
+    /// <summary>Hands over the charge of a large write whose client can wait. The caller must release it.</summary>
+    public CommandMemory? TakeLargeWrite() =>
+        _memory is { IsLargeWrite: true } && ReplyLimit > 0 ? Interlocked.Exchange(ref _memory, null) : null;
+
+    /// <summary>Returns true if the command has never been evaluated. It then never will be. Any thread may call it.</summary>
+    public bool TryWithdraw() =>
+        Interlocked.CompareExchange(ref _progress, Progress.Withdrawn, Progress.Waiting) != Progress.Evaluated;
+
     /// <summary>Returns the result of a command that has changed nothing for lack of memory.</summary>
     public CommandResult Refusal(int needs) => ReplyLimit == 0
         ? Encoded(ResultOf(NoMemory))
@@ -76,6 +92,12 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     {
         ReleaseMemory();
         _memory = null;
+        for (var i = 0; i < names.Length; i++) _node?.LargeValues.Record(names[i], values[i]!.Value.Bytes.Length);
+        if (Interlocked.CompareExchange(ref _progress, Progress.Evaluated, Progress.Waiting) == Progress.Withdrawn)
+        {
+            values.Clear();
+            return Encoded(ResultOf(TooLate));
+        }
         // A part of a committed transaction must be applied. Its trial run has checked its size.
         var isLimited = _node is not null && !at.IsCommitted;
         if (isLimited && command is not KeyCommand { ReadsMembers: false })
@@ -87,7 +109,13 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         foreach (ref var value in values) written += value is { } after ? after.Members?.TouchedBytes ?? after.Bytes.Length : 0;
         if (!isLimited || (_memory is null && size + written <= RequestMemory.MinRequestBytes)
             || MemoryAt(at).TryKeep(size, written, keys[0]))
+        {
+            for (var i = 0; i < names.Length; i++)
+            {
+                if (values[i] is { } changed) _node?.LargeValues.Record(names[i], changed.Bytes.Length);
+            }
             return Encoded(result, result.Reply is Reply.Bytes ? (int)size : 0);
+        }
         values.Clear();
         ReleaseMemory();
         return _memory!.TooLarge is { } tooLarge ? Encoded(ResultOf(tooLarge)) : Refusal(_memory.Needs);

@@ -40,8 +40,11 @@ internal sealed class CommandPacer(
     {
         var isRepeat = request.IsRepeat || arrival.EarlierAttempts is not null;
         if (isRepeat && _released is null && _waiting.Count > 0) StartAheadOfRepeat(request.Request, now);
-        if (_isRepeated || !MayBeCostly(request)) return arrival.ReplyTo;
-        var command = _released ?? new PacedCommand.Waiting(request, arrival, now);
+        var client = isRepeat || _released is not null || request.Kind != InvocationKind.Command
+            ? arrival.ReplyTo
+            : LargeCommand.Admit(context.Memory, request, arrival.ReplyTo, now);
+        if (client is null || _isRepeated || !MayBeCostly(request)) return client;
+        var command = _released ?? new PacedCommand.Waiting(request, arrival with { ReplyTo = client }, now);
         if (isRepeat || _released is not null || _waiting.Count == 0)
             return new PacedCommand(context, coordinator, command, now);
         Add(command);

@@ -28,6 +28,9 @@ internal sealed class RequestMemory(long limit)
     /// <summary>About what the node holds for any request.</summary>
     public const int MinRequestBytes = 4 * 1024;
 
+    /// <summary>The upper bound of <see cref="FirstReplyBytes"/>.</summary>
+    public const int MaxFirstReplyBytes = 1 << 20;
+
     /// <summary>The time for which a client may neither send nor read while others need its memory.</summary>
     public static readonly TimeSpan StallsWithin = TimeSpan.FromSeconds(10);
 
@@ -53,14 +56,18 @@ internal sealed class RequestMemory(long limit)
     /// <summary>The stage for the commands that run here, for the clients of any node. Null for no limit.</summary>
     public RunningCommands? Commands { get; private init; }
 
+    public LargeValues LargeValues { get; private init; } = new();
+
+    public ValuesInUse InUse { get; } = new();
+
     /// <summary>The largest reply that needs no reservation. Admission limits how many of them are in flight.</summary>
     public int SmallReplyBytes => Volatile.Read(ref _held) - Volatile.Read(ref _overdraft) > limit
         ? MinRequestBytes
-        : (int)Math.Clamp(limit / 1024, SmallBytes, 1 << 20);
+        : (int)Math.Clamp(limit / 1024, SmallBytes, MaxFirstReplyBytes);
 
     /// <summary>The largest reply to a client's first request. The fewer are in flight, the more each may have.</summary>
     public int FirstReplyBytes => SmallReplyBytes is var small && small > MinRequestBytes && InFlight is { } inFlight
-        ? (int)Math.Clamp(limit / 2 / Math.Max(1, inFlight()), small, 1 << 20)
+        ? (int)Math.Clamp(limit / 2 / Math.Max(1, inFlight()), small, MaxFirstReplyBytes)
         : small;
 
     /// <summary>The total of all stages.</summary>
@@ -80,9 +87,10 @@ internal sealed class RequestMemory(long limit)
     private int WaiterCount => _small.Waiters.Count + _large.Waiters.Count + _bulk.Waiters.Count;
 
     /// <summary>Returns the memory of a node, with all stages.</summary>
-    public static RequestMemory OfNode(long limit, Func<int>? inFlight = null) => new(limit)
+    public static RequestMemory OfNode(long limit, Func<int>? inFlight = null, LargeValues? values = null) => new(limit)
     {
         Reads = new RequestMemory(limit), Commands = new RunningCommands(new RequestMemory(limit)), InFlight = inFlight,
+        LargeValues = values ?? new LargeValues(),
     };
 
     public static RequestMemory Unlimited() => new(1L << 50);

@@ -9,6 +9,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
+using KvStore.Node.Memory;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Storage.Iterators;
@@ -49,6 +50,8 @@ public sealed class NodeDisk : IExtension
     internal ActorSystem ActorSystem => _system;
 
     internal BackgroundPace Pace { get; }
+
+    internal LargeValues LargeValues { get; } = new();
 
     internal DiskDamage Damage { get; } = new();
 
