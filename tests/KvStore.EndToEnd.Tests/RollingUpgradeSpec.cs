@@ -29,6 +29,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     public async Task DisposeAsync()
     {
         if (_group is not null) await _group.DisposeAsync();
+        if (_load is not null) await _load.Transactions.DisposeAsync();
     }
 
     public void Dispose() => _load?.Dispose();
@@ -195,6 +196,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         _group[node].Build = build;
         await _group.Restart(node);
         await UntilReady(through: node, clusterVersion);
+        if (clusterVersion > Released) Load.Transactions.RequireAtomicity();
         output.WriteLine(
             $"node {node} runs {build.Name}, ready at cluster version {clusterVersion} after "
             + $"{taken.Elapsed.TotalSeconds:0.0} s: {Load.Report()}");
