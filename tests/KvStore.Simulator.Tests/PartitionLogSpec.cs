@@ -72,7 +72,7 @@ public sealed class PartitionLogSpec : IDisposable
     });
 
     [Fact]
-    public void The_logs_are_deleted_with_the_last_strong_bucket_even_on_a_node_that_misses_the_drop() => Run(async () =>
+    public void Version_4_deletes_the_logs_with_the_last_strong_bucket_even_on_a_node_that_misses_the_drop() => Run(async () =>
     {
         foreach (var name in Names) await Send(Strong, "SET", name, "old");
         _cluster.Crash(2, CrashKind.Reset);
@@ -83,7 +83,7 @@ public sealed class PartitionLogSpec : IDisposable
         Assert.Empty(await LogCheck.Check(_world, _cluster));
         var node = _cluster.Node(2)!;
         Assert.Single(node.Ring.Partitions, partition => LogCheck.LogOf(node, partition).Scan(RowRange.All).Any());
-    });
+    }, ClusterVersion.V4);
 
     [Fact]
     public void Keys_with_one_copy_are_migrated_from_their_own_primary_and_then_move_with_the_ring() => Run(async () =>

@@ -173,7 +173,7 @@ public sealed class TableSimulationSpec : IDisposable
     [Fact]
     public void The_bucket_is_created_on_first_use_and_is_closed_to_other_clients() => Run(async () =>
     {
-        Assert.Null(_cluster.Ring(0)!.LogsSince);
+        Assert.False(_cluster.Ring(0)!.Buckets.HasStrong);
         Assert.All(await Task.WhenAll(On(0).Find(), On(1).Find(), On(2).Find()), table => Assert.Null(table));
         var (inBucket, inLog) = (new BucketKey(TableBucket.Name, Core.Identity.Key.Of("k")), PartitionKeys.Of(default, 64));
         foreach (var (key, request) in ((BucketKey, RowRequest)[])

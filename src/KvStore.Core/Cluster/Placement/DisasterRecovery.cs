@@ -67,7 +67,18 @@ internal static class DisasterRecovery
     public static Ring RecoverAtRisk(Ring ring, IReadOnlySet<NodeId> lost) =>
         CanRewind(ring) ? LogRewinds.Rewind(ring, Recover(ring, lost), [.. ring.Partitions]) : Recover(ring, lost);
 
-    /// <summary>Whether there is strong data, and all of it is in logs.</summary>
+    /// <summary>
+    /// Returns the ring that an operator's command produces. Logs without strong data hold only the decisions of transactions,
+    /// and are rewound whenever they need it.
+    /// </summary>
+    public static Ring After(Ring ring, IReadOnlySet<NodeId> lost, bool acceptsRisk)
+    {
+        var recovered = Recover(ring, lost);
+        var rewinds = ring.Buckets.HasStrong ? acceptsRisk : !KeepsStrongKeys(ring, recovered, ring.Replicas);
+        return rewinds ? RecoverAtRisk(ring, lost) : recovered;
+    }
+
+    /// <summary>Whether there are logs, and all strong data is in them.</summary>
     public static bool CanRewind(Ring ring) => ring.LogsSince is not null && !ring.IsMigrating;
 
     /// <summary>Tells an operator what a ring's rewind may cost. Empty unless this ring begins one.</summary>
@@ -76,13 +87,15 @@ internal static class DisasterRecovery
         if (ring.Rewinds.Epoch != ring.Epoch) yield break;
         var logs = ring.Rewinds.Groups.Where(group => group.Epoch == ring.Epoch).Sum(group => group.Partitions.Length);
         var strong = ring.Buckets.Definitions.Where(bucket => bucket.IsStrong).Select(bucket => bucket.Name).ToList();
-        yield return $"The strong data of {logs} partitions continues from its best surviving copy, or starts empty.";
+        if (strong.Count > 0)
+            yield return $"The strong data of {logs} partitions continues from its best surviving copy, or starts empty.";
         if (strong.Remove(TableBucket.Name))
             yield return "Tables may lack their latest writes, and parts of their latest transactions. "
                 + "Global indexes are rebuilt, and each stream is replaced by a new one.";
         if (strong.Count > 0)
             yield return $"The latest keys, locks and journal events may be missing in: {string.Join(", ", strong)}. "
                 + "Restart the applications that hold locks or run persistent actors.";
+        yield return "Redis transactions across partitions that were in flight may be applied in part.";
     }
 
     /// <summary>Whether the running cluster cannot remove these members: it has no majority, or its change cannot end.</summary>

@@ -19,8 +19,8 @@ internal static class LostMembers
     public static IEnumerable<NodeId> SurvivingPrimaries(this Ring ring, PartitionId partition) =>
         ring.PreferenceList(partition, ring.Replicas).WriteTargets.Where(node => !ring.IsLost(node));
 
-    /// <summary>The partitions whose strong data would have to move without a majority of their primaries.</summary>
-    public static IEnumerable<PartitionId> LogsWithoutMajority(Ring ring) => !ring.Buckets.HasStrong
+    /// <summary>The partitions whose logs or registers would have to move without a majority of their primaries.</summary>
+    public static IEnumerable<PartitionId> LogsWithoutMajority(Ring ring) => !ring.Buckets.HasStrong && ring.LogsSince is null
         ? []
         : ring.Partitions.Where(partition =>
             !ring.HasMajority([.. ring.NextPrimaries(partition)])

@@ -106,11 +106,11 @@ public sealed class Ring
     }
 
     /// <summary>
-    /// The epoch from which the cluster has had strong buckets without interruption, or null if it has none that use partition
-    /// logs. Logs from before that epoch are void: without a strong bucket, partitions move without their logs.
+    /// The epoch from which the cluster has had partition logs without interruption, or null if it has none. Older logs are void.
+    /// At cluster version 4, they need a strong bucket. Later they are permanent, because they decide transactions.
     /// </summary>
     internal RingEpoch? LogsSince =>
-        _clusterVersion >= ClusterVersion.V4 && Buckets.HasStrong ? StrongEpochs.FirstBucket : null;
+        _clusterVersion >= (Buckets.HasStrong ? ClusterVersion.V4 : ClusterVersion.V5) ? StrongEpochs.FirstBucket : null;
 
     internal StrongEpochs StrongEpochs { get; init; }
 

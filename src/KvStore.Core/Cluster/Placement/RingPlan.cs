@@ -27,6 +27,8 @@ internal sealed record RingPlan(
     /// <summary>Whether acknowledged writes may be lost: such a plan is committed only when the operator accepts that.</summary>
     public bool IsAtRisk => Rewinds || Moves.Any(move => move.IsAtRisk);
 
-    /// <summary>Whether it lets logs continue without a majority of their members.</summary>
-    public bool Rewinds => Next.Rewinds.Count > Base.Rewinds.Count;
+    /// <summary>
+    /// Whether it lets strong data continue without a majority. The decisions of transactions are only at risk if a move is.
+    /// </summary>
+    public bool Rewinds => Next.Buckets.HasStrong && Next.Rewinds.Count > Base.Rewinds.Count;
 }

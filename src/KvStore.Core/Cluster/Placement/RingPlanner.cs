@@ -190,7 +190,8 @@ internal static class RingPlanner
         var atRisk = moves.Where(move => move.IsAtRisk).DistinctBy(move => move.Partition).Count();
         if (atRisk > 0)
             warnings.Add($"{atRisk} partitions have lost so many copies that confirmed writes may be lost.");
-        warnings.AddRange(DisasterRecovery.ConsequencesOfRewind(ring));
+        if (atRisk > 0 || ring.Buckets.HasStrong)
+            warnings.AddRange(DisasterRecovery.ConsequencesOfRewind(ring));
         return warnings.DrainToImmutable();
     }
 

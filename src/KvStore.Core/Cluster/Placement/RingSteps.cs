@@ -103,7 +103,7 @@ internal static class RingSteps
             return new BucketRefusal(
                 BucketProblem.Invalid,
                 "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.");
-        var isFirstStrong = ring.Level >= ClusterVersion.V4 && buckets.HasStrong && !ring.Buckets.HasStrong;
+        var isFirstStrong = ring.Level >= ClusterVersion.V4 && buckets.HasStrong && ring.LogsSince is null;
         next = ring.Next(
             buckets: buckets,
             strongEpochs: isFirstStrong ? ring.StrongEpochs with { FirstBucket = ring.Epoch.Next(), Rewinds = null } : null);
@@ -155,7 +155,10 @@ internal static class RingSteps
         if (clusterVersion <= ring.Level)
             return null;
         var migrates = ring.Level < ClusterVersion.V4 && clusterVersion >= ClusterVersion.V4 && ring.Buckets.HasStrong;
-        return ring.Next(
-            level: clusterVersion, strongEpochs: migrates ? ring.StrongEpochs with { Migration = ring.Epoch.Next() } : null);
+        var epochs = migrates ? ring.StrongEpochs with { Migration = ring.Epoch.Next() } : ring.StrongEpochs;
+        // A node may still have the logs of dropped buckets, which have not moved with their partitions.
+        if (ring.LogsSince is null && clusterVersion >= ClusterVersion.V5 && !migrates)
+            epochs = epochs with { FirstBucket = ring.Epoch.Next() };
+        return ring.Next(level: clusterVersion, strongEpochs: epochs);
     }
 }

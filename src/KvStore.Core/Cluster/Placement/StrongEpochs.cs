@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Placement;
 
 /// <summary>The ring's record of how strong keys are stored, from cluster version 4. Either epoch may be none.</summary>
-/// <param name="FirstBucket">The last epoch in which a strong bucket was created in a cluster that had none.</param>
+/// <param name="FirstBucket">The epoch in which the logs last began: with a strong bucket, or with cluster version 5.</param>
 /// <param name="Migration">While registers are being migrated, the epoch in which they were frozen.</param>
 internal readonly record struct StrongEpochs(RingEpoch FirstBucket, RingEpoch Migration)
 {

@@ -92,8 +92,7 @@ internal sealed class RingRecovery : IAsyncDisposable
     }
 
     /// <summary>Returns the ring that recovery would produce.</summary>
-    public Ring After(IReadOnlySet<NodeId> lost, bool acceptsRisk) =>
-        acceptsRisk ? DisasterRecovery.RecoverAtRisk(Ring, lost) : DisasterRecovery.Recover(Ring, lost);
+    public Ring After(IReadOnlySet<NodeId> lost, bool acceptsRisk) => DisasterRecovery.After(Ring, lost, acceptsRisk);
 
     /// <summary>Persists the recovered ring. It is durable on return, and takes effect at the node's next start.</summary>
     /// <exception cref="StorageException">The ring was not written.</exception>

@@ -109,7 +109,7 @@ internal sealed class MigrationActor : ReceiveActor, IWithTimers
         var (ring, requests) = (Ring, _context.Requests);
         var first = ring.Members.First(member => member.Id == requests.Self || requests.Reachability.IsReachable(member.Id));
         if (!ring.IsMigrating || first.Id != requests.Self) return;
-        if (_done.Count == ring.PartitionCount || ring.LogsSince is null)
+        if (_done.Count == ring.PartitionCount || !ring.Buckets.HasStrong)
         {
             requests.RingOwner.Tell(RingCommands.EndMigration.Instance);
             return;

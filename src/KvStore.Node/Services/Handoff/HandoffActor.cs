@@ -82,15 +82,15 @@ internal sealed class HandoffActor : ReceiveActor
     {
         var (ring, keys) = (_context.Ring.Value!, (ask.Partition, ask.Epoch));
         if (ring.Epoch < ask.Epoch || ring.PhaseOf(ask.Partition) != MovePhase.WriteBothReadOld) return;
+        if (ring.LogsSince is not null)
+        {
+            _context.Logs.For(ask.Partition).Tell(ask);
+            return;
+        }
         if (!ring.Buckets.HasStrong)
         {
             // A strong bucket that is created later writes to the old and the new primaries from its first key on.
             _context.Announce(new ReplicaProtocol.StrongDataMoved(_context.Self, ask.Partition, ask.Epoch));
-            return;
-        }
-        if (ring.LogsSince is not null)
-        {
-            _context.Logs.For(ask.Partition).Tell(ask);
             return;
         }
         if (!_registerMoves.TryGetValue(keys, out var child))
