@@ -51,4 +51,11 @@ internal static class LogProtocol
         : ReplicaProtocol.IReplicaRequest;
 
     public sealed record RegistersExported(NodeId Node, RegisterPage Page) : IWireMessage;
+
+    /// <summary>From cluster version 5: asks a member of a settled ring for its <see cref="OldestReservation"/>.</summary>
+    public sealed record FindOldestReservation(RingEpoch Epoch) : IWireMessage;
+
+    /// <param name="Node">The member.</param>
+    /// <param name="StartedAt">Its disk holds no reservation of a transaction that began earlier; 0 if it cannot tell.</param>
+    public sealed record OldestReservation(NodeId Node, long StartedAt) : IWireMessage;
 }

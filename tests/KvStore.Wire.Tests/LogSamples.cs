@@ -55,6 +55,8 @@ internal static class LogSamples
         ("export-keys", new LogProtocol.ExportRegisters(Epoch, Partition, Name.Bucket, default, [Name.Key])),
         ("exported", new LogProtocol.RegistersExported(
             Node, new RegisterPage([new FrozenRegister(Name.Key, Low, new RegisterValue(Data, 12, []))], true, 9))),
+        ("find-oldest-reservation", new LogProtocol.FindOldestReservation(Epoch)),
+        ("oldest-reservation", new LogProtocol.OldestReservation(Node, 43)),
     ];
 
     private static (string, IWireMessage) Step(string name, LogMessage message) =>

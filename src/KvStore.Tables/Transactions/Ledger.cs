@@ -1,35 +1,26 @@
 using KvStore.Core.Binary;
+using KvStore.Core.Decisions;
 using KvStore.Tables.Partitions;
 
 namespace KvStore.Tables.Transactions;
 
 /// <summary>
-/// What a partition remembers of transactions; see <see cref="LedgerRow"/>. The rows are grouped in periods of ten minutes, so
-/// that old ones are found without an index. Valid within one call.
+/// What a partition remembers of transactions; see <see cref="LedgerRow"/>. The rows are grouped in
+/// <see cref="LedgerPeriods"/>. Valid within one call.
 /// <para>Invariant: an aborted attempt never commits, whatever the clocks say. When its period is deleted, all attempts of that
 /// period and of earlier ones count as aborted.</para>
 /// </summary>
 internal sealed class Ledger
 {
     /// <summary>The milliseconds for which a token is valid, and the length of a period.</summary>
-    public const long Window = 10 * 60 * 1000;
+    public const long Window = LedgerPeriods.Length;
 
     private const int MaxDeletes = 1024;
 
     private readonly TableBatch _tables;
-    private readonly SortedSet<long> _periods = [];
+    private readonly LedgerPeriods _periods;
 
-    /// <summary>The first period whose attempts may commit.</summary>
-    private long _floor;
-
-    public Ledger(TableBatch tables)
-    {
-        _tables = tables;
-        if (!tables.Rows.TryGet(tables.Keys.LedgerHead, out var row)) return;
-        var reader = new FieldReader(row);
-        _floor = reader.Count();
-        for (var left = reader.Items(); left > 0; left--) _periods.Add(reader.Count());
-    }
+    public Ledger(TableBatch tables) => (_tables, _periods) = (tables, new LedgerPeriods(tables.Batch, tables.Keys.LedgerHead));
 
     /// <summary>Binds a token to its request. Returns false if it is bound to another.</summary>
     public bool Claim(RequestToken token)
@@ -45,39 +36,30 @@ internal sealed class Ledger
 
     public bool IsAborted(TransactionId transaction) =>
         transaction.StartedAt / Window is var period
-        && (period < _floor || _tables.Rows.TryGet(_tables.Keys.Ledger(period, LedgerRow.Abort, transaction.Key), out _));
+        && (period < _periods.Floor || _tables.Rows.TryGet(_tables.Keys.Ledger(period, LedgerRow.Abort, transaction.Key), out _));
 
     /// <summary>Keeps an attempt from committing, unless it already has.</summary>
     public void Abort(TransactionId transaction)
     {
         var period = transaction.StartedAt / Window;
-        if (period >= _floor) Put(period, _tables.Keys.Ledger(period, LedgerRow.Abort, transaction.Key), default);
+        if (period >= _periods.Floor)
+            _periods.Put(period, _tables.Keys.Ledger(period, LedgerRow.Abort, transaction.Key), default);
     }
 
     /// <summary>Deletes a limited number of rows of the oldest period, if it is over, and schedules the next step.</summary>
     public void Sweep()
     {
-        if (_periods.Count == 0) return;
-        var period = _periods.Min;
-        if (ObsoleteAt(period) > _tables.Batch.Time.ExpiryTime)
-        {
-            _tables.Batch.SweepBy(ObsoleteAt(period));
-            return;
-        }
+        if (_periods.Stored is not [var period, ..] || !_periods.TryClose(period)) return;
         var keys = _tables.Rows.Scan(_tables.Keys.LedgerPeriod(period)).Take(MaxDeletes).Select(row => row.Key).ToList();
         keys.ForEach(_tables.Rows.Delete);
-        _floor = Math.Max(_floor, period + 1);
-        if (keys.Count < MaxDeletes) _periods.Remove(period);
-        WriteHead();
-        if (_periods.Count > 0) _tables.Batch.SweepAt(Math.Max(_tables.Now, ObsoleteAt(_periods.Min)));
+        if (keys.Count < MaxDeletes) _periods.Remove(period, period + 1);
+        if (_periods.Stored is [var next, ..]) _tables.Batch.SweepAt(Math.Max(_tables.Now, LedgerPeriods.ObsoleteAt(next)));
     }
-
-    private static long ObsoleteAt(long period) => (period + 2) * Window;
 
     /// <summary>Returns the request of a token's row; null if it has none, or is too old.</summary>
     private ulong? Find(LedgerRow kind, RequestToken token)
     {
-        foreach (var period in _periods.Reverse())
+        foreach (var period in _periods.Stored.Reverse())
         {
             if (!_tables.Rows.TryGet(_tables.Keys.Ledger(period, kind, token.Name), out var row)) continue;
             var reader = new FieldReader(row);
@@ -88,27 +70,10 @@ internal sealed class Ledger
 
     private void Record(LedgerRow kind, RequestToken token)
     {
-        var (period, fields) = (Math.Max(_tables.Now / Window, _floor), new FieldBuffer());
+        var (period, fields) = (Math.Max(_tables.Now / Window, _periods.Floor), new FieldBuffer());
         fields.Count(_tables.Now);
         fields.Number(token.Request);
-        Put(period, _tables.Keys.Ledger(period, kind, token.Name), fields.Written);
-    }
-
-    private void Put(long period, byte[] key, ReadOnlyMemory<byte> value)
-    {
-        _tables.Rows.Put(key, value);
-        if (!_periods.Add(period)) return;
-        WriteHead();
-        _tables.Batch.SweepBy(ObsoleteAt(period));
-    }
-
-    private void WriteHead()
-    {
-        var fields = new FieldBuffer();
-        fields.Count(_floor);
-        fields.Count(_periods.Count);
-        foreach (var period in _periods) fields.Count(period);
-        _tables.Rows.Put(_tables.Keys.LedgerHead, fields.Written);
+        _periods.Put(period, _tables.Keys.Ledger(period, kind, token.Name), fields.Written);
     }
 }
 

@@ -9,7 +9,7 @@ using KvStore.Core.Strong;
 
 namespace KvStore.Wire.Formats;
 
-/// <summary>The partition logs, and the migration to them: numbers 120 to 125. Kind numbers are never reused.</summary>
+/// <summary>The partition logs, and the migration to them: numbers 120 to 127. Kind numbers are never reused.</summary>
 internal static class LogFormats
 {
     private const int MaxRowKey = 8 * 1024;
@@ -36,6 +36,16 @@ internal static class LogFormats
             static (ref WireReader reader) => new(reader.Enclosed(WireCodec.ReadRoutable), reader.Number())),
         .. Inspection(),
         .. Migration(),
+        new MessageFormat<LogProtocol.FindOldestReservation>(
+            126, static (writer, message) => writer.Epoch(message.Epoch), static (ref WireReader reader) => new(reader.Epoch())),
+        new MessageFormat<LogProtocol.OldestReservation>(
+            127,
+            static (writer, message) =>
+            {
+                writer.Node(message.Node);
+                writer.Number((ulong)message.StartedAt);
+            },
+            static (ref WireReader reader) => new(reader.Node(), reader.Long())),
     ];
 
     private static IEnumerable<MessageFormat> Inspection() =>

@@ -33,7 +33,7 @@ public sealed class LinkDispatcherSpec() : ActorSpec(TestNodes.ConfigOf(""))
         typeof(ClientConnectionProtocol.Timed), typeof(ClientConnectionProtocol.Expired),
         typeof(ClientConnectionProtocol.Login), typeof(ClientConnectionProtocol.LoggedIn),
         typeof(ClientConnectionProtocol.LoginRefused),
-        typeof(LogProtocol.KeyInspected), typeof(LogProtocol.RegistersExported),
+        typeof(LogProtocol.KeyInspected), typeof(LogProtocol.RegistersExported), typeof(LogProtocol.OldestReservation),
         typeof(AnnouncementProtocol.Watch), typeof(AnnouncementProtocol.Watched),
         typeof(FormationProtocol.Query), typeof(FormationProtocol.Answer), typeof(FormationProtocol.Admit),
         typeof(FormationProtocol.SeedAnswer), typeof(FormationProtocol.SeedQuery),
@@ -47,7 +47,7 @@ public sealed class LinkDispatcherSpec() : ActorSpec(TestNodes.ConfigOf(""))
         {
             Replicas = TestActor, Coordinator = TestActor, Gossip = TestActor, Ring = TestActor,
             Handoff = TestActor, Hints = TestActor, ClusterJoin = TestActor, Supervisor = TestActor, Health = TestActor,
-            PubSub = TestActor, Announcements = TestActor,
+            PubSub = TestActor, Announcements = TestActor, Decisions = TestActor,
             Logs = new LogTable { Parent = TestActor },
         };
         var messages = typeof(IWireMessage).Assembly.GetTypes()

@@ -1,3 +1,4 @@
+using KvStore.Core.Decisions;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Strong;
@@ -44,6 +45,7 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
     {
         if (call != _call) return;
         (_call, _waitingSince) = (null, null);
+        if (result.Answer is DecisionLedger.Closed closed) output.Effects.Add(new LogEffect.ReviewDecisions(closed.Before));
         // Repeated takeovers pause too: an outbox whose destination is down keeps its leader silent.
         _pause = result.Status == Calls.RequestResult.Done
             && (!member.State.Agenda.HasOutbox || call.Function is StrongSweep)

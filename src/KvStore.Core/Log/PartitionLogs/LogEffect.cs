@@ -75,5 +75,9 @@ internal abstract record LogEffect
     /// <summary>Runs the delivery at its destination, and then calls <see cref="PartitionLog.OnDelivered"/>.</summary>
     public sealed record Deliver(OutboxDelivery Delivery) : LogEffect;
 
+    /// <summary>Has those decisions forgotten that no reservation needs. It is repeated while closed periods remain.</summary>
+    /// <param name="ClosedBefore">No transaction that began before this time can still be decided.</param>
+    public sealed record ReviewDecisions(long ClosedBefore) : LogEffect;
+
     public sealed record RefreshRing(NodeId From, RingEpoch AtLeast) : LogEffect;
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using KvStore.Core.Binary;
+using KvStore.Core.Decisions;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
@@ -49,6 +50,8 @@ internal abstract record RowRequest : IRowFunction
             RequestKind.Extension => extension?.ReadRequest(ref reader),
             RequestKind.CountStrongKeysWithRows => new CountStrongKeys(reader.Bucket(), WithRows: true),
             RequestKind.CountJournal => new CountJournal(reader.Bucket()),
+            RequestKind.Decide => Decide.Read(ref reader),
+            RequestKind.ForgetDecisions => new ForgetDecisions(reader.Time()),
             _ => null,
         };
         if (request is SortedRequest sorted && reader.Flag()) request = sorted with { BucketEpoch = reader.Epoch() };
@@ -77,6 +80,8 @@ internal abstract record RowRequest : IRowFunction
             ExtensionRequest => RequestKind.Extension,
             CountStrongKeys => RequestKind.CountStrongKeysWithRows,
             CountJournal => RequestKind.CountJournal,
+            Decide => RequestKind.Decide,
+            ForgetDecisions => RequestKind.ForgetDecisions,
             _ => throw new UnreachableException(),
         };
         fields.Count((int)kind);
@@ -113,5 +118,7 @@ internal abstract record RowRequest : IRowFunction
         Extension = 14,
         CountStrongKeysWithRows = 15,
         CountJournal = 16,
+        Decide = 17,
+        ForgetDecisions = 18,
     }
 }

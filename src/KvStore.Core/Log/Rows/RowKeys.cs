@@ -14,6 +14,7 @@ internal static class RowKeys
     private const byte PartitionSpace = 0x00;
     private const byte OutboxSpace = 0x01;
     private const byte ReplySpace = 0x02;
+    private const byte DecisionSpace = 0x04;
 
     /// <summary>The highest version of a strong key that was removed from the partition.</summary>
     public static readonly byte[] VersionFloor = [PartitionSpace, 0x01];
@@ -26,6 +27,11 @@ internal static class RowKeys
 
     /// <summary>The progress of the journals that send their events to their indexes again.</summary>
     public static readonly RowRange Reindexes = RowRange.WithPrefix([PartitionSpace, 0x05]);
+
+    /// <summary>The periods that have decisions of transactions.</summary>
+    public static readonly byte[] DecisionPeriods = [PartitionSpace, 0x06];
+
+    public static readonly RowRange Decisions = RowRange.WithPrefix([DecisionSpace]);
 
     public static readonly RowRange Outbox = RowRange.WithPrefix([OutboxSpace]);
 
@@ -42,6 +48,10 @@ internal static class RowKeys
     /// <summary>A reply that is too long for its key's record. Replies are ordered by time, so old ones form a range.</summary>
     public static byte[] Reply(long recordedAt, RequestId request) =>
         [ReplySpace, .. BigEndian((ulong)recordedAt), .. BigEndian(request.Session), .. BigEndian(request.Sequence)];
+
+    /// <summary>Decisions are ordered by the start of their transactions, so old ones form a range.</summary>
+    public static byte[] Decision(long startedAt, RequestId transaction) =>
+        [DecisionSpace, .. BigEndian((ulong)startedAt), .. BigEndian(transaction.Session), .. BigEndian(transaction.Sequence)];
 
     public static long ReadReplyTime(byte[] key) => (long)ReadNumber(key, 1);
 

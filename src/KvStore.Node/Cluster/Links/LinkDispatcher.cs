@@ -18,6 +18,7 @@ internal sealed class LinkDispatcher
     private volatile IActorRef? _ring;
     private volatile IActorRef? _handoff;
     private volatile IActorRef? _hints;
+    private volatile IActorRef? _decisions;
     private volatile IActorRef? _announcements;
     private volatile IActorRef? _clusterJoin;
     private volatile IActorRef? _storage;
@@ -83,6 +84,12 @@ internal sealed class LinkDispatcher
         set => _hints = value;
     }
 
+    public IActorRef? Decisions
+    {
+        get => _decisions;
+        set => _decisions = value;
+    }
+
     /// <summary>Null if the actor system is not clustered.</summary>
     public IActorRef? ClusterJoin
     {
@@ -127,6 +134,7 @@ internal sealed class LinkDispatcher
         HealthProtocol.Probe or HealthProtocol.ProbeReply or HealthProtocol.LagReport => Health,
         PubSubProtocol.PubSubEnvelope or PubSubProtocol.PubSubAck => PubSub,
         NodeProtocol.HintQuotaRequest or NodeProtocol.RangeDirty => Hints,
+        LogProtocol.FindOldestReservation => Decisions,
         ReportProtocol.AskReport => Supervisor,
         NodeProtocol.BootstrapRequest => ClusterJoin,
         NodeProtocol.RingLogEnvelope or NodeProtocol.AskEpoch or ReplicaProtocol.ReplicaFilled

@@ -23,6 +23,9 @@ internal sealed record LogContext(RequestContext Requests, NodeDisk Disk, IActor
 
     public required OutboxMetrics Outboxes { get; init; }
 
+    /// <summary>The actor that finds out which decisions a log may forget.</summary>
+    public IActorRef Decisions { get; init; } = ActorRefs.Nobody;
+
     /// <summary>The number of actors that host the logs.</summary>
     public int Shards { get; init; } = 1;
 

@@ -1,0 +1,102 @@
+using KvStore.Core.Calls;
+using KvStore.Core.Decisions;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
+using KvStore.Core.Rows;
+using KvStore.Core.Strong;
+using KvStore.Core.Tests.Placement;
+using KvStore.Core.Tests.Strong;
+using KvStore.Core.Transactions;
+
+namespace KvStore.Core.Tests.Decisions;
+
+/// <summary>Tests how a log stores and forgets the decisions of transactions.</summary>
+public sealed class DecisionLedgerSpec
+{
+    private static readonly TransactionDecision Commit = TransactionDecision.Commit([7, 8]), Abort = TransactionDecision.Abort;
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    private readonly StrongRows _rows = new();
+    private ulong _last;
+
+    [Fact]
+    public void The_first_proposal_is_chosen_and_names_the_only_reservations_that_commit()
+    {
+        var (one, other) = (Begin(), Begin());
+        var chosen = Decide.ReadReply(_rows.Ask(new Decide([(one, Commit), (other, Abort), (one, Abort), (other, Commit)])))!;
+        Assert.Equal([Commit, Abort, Commit, Abort], chosen);
+        Assert.Equal(Commit, Propose(one, TransactionDecision.Commit([7, 9])));
+        Assert.Empty(_rows.Written);
+    }
+
+    [Fact]
+    public void A_decision_that_fails_after_its_batch_was_proposed_is_unknown()
+    {
+        var (queue, call) = (new CallQueue(new LogOutput(Rings.Node(1))), new LogCall(new Decide([(Begin(), Commit)]), Hour));
+        queue.Add(call);
+        queue.BeginBatch(maxCalls: 1);
+        queue.OnProposed([_rows.Run(call.Function)]);
+        Assert.Equal(RequestResult.Unknown, call.Failure(CommandFailure.TooFewPrimaries).Status);
+    }
+
+    [Fact]
+    public void Time_closes_a_period_but_deletes_no_commit()
+    {
+        var (committed, late) = (Begin(), Begin());
+        Propose(committed, Commit);
+        Assert.Null(_rows.Run(StrongSweep.Instance).Answer);
+        _rows.Wait(24 * Hour);
+        Assert.Equal(Commit, Propose(committed, Abort));
+        var refusal = Propose(late, Commit);
+        Assert.Equal(DecisionKind.Expired, refusal.Kind);
+        Assert.Equal(new DecisionLedger.Closed(refusal.Floor), _rows.Run(StrongSweep.Instance).Answer);
+        Assert.Equal(Commit, Propose(Begin() with { StartedAt = refusal.Floor }, Commit));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(300)]
+    public void Only_closed_decisions_before_the_oldest_reservation_are_forgotten_and_then_the_log_is_idle(int count)
+    {
+        var old = Enumerable.Range(0, count).Select(_ => Begin()).ToList();
+        old.ForEach(name => Propose(name, Commit));
+        _rows.Wait(Hour);
+        var held = Begin();
+        Propose(held, Commit);
+        _rows.Wait(Hour);
+        var recent = Begin();
+        Propose(recent, Abort);
+
+        _rows.Ask(new ForgetDecisions(held.StartedAt));
+        Assert.Equal((DecisionKind.Expired, Commit), (Propose(old[^1], Abort).Kind, Propose(held, Abort)));
+        Assert.NotNull(_rows.Run(StrongSweep.Instance).Answer);
+        _rows.Ask(new ForgetDecisions(long.MaxValue));
+        Assert.Equal((DecisionKind.Expired, Abort), (Propose(held, Abort).Kind, Propose(recent, Commit)));
+
+        _rows.Wait(Hour);
+        _rows.Ask(new ForgetDecisions(long.MaxValue));
+        _rows.Wait(Hour);
+        Assert.Empty(_rows.Disk.Scan(RowKeys.Decisions));
+        Assert.Equal((DecisionKind.Expired, 0L), (Propose(recent, Commit).Kind, _rows.Agenda.DueAt));
+    }
+
+    [Fact]
+    public void A_review_needs_every_member_of_a_settled_ring()
+    {
+        var (ring, closed) = (Rings.Of(2), new Dictionary<PartitionId, long> { [new(1)] = 50, [new(2)] = 90 });
+        Assert.Null(DecisionReview.Begin(ring, node => node != Rings.Node(2), closed));
+        Assert.Null(RingPlanner.Plan(ring, [new RingChange.Remove(Rings.Node(2))], null, out var plan));
+        Assert.Null(DecisionReview.Begin(plan!.Next, _ => true, closed));
+
+        var review = DecisionReview.Begin(ring, _ => true, closed)!;
+        Assert.Empty(review.OnReply(Rings.Node(1), 70));
+        Assert.Empty(review.OnReply(Rings.Node(1), 70));
+        Assert.Equal([50L, 70L], review.OnReply(Rings.Node(2), long.MaxValue).Select(forget => forget.Request.Before));
+    }
+
+    private TransactionName Begin() => new(new RequestId(5, ++_last), _rows.Wall, default);
+
+    private TransactionDecision Propose(TransactionName name, TransactionDecision proposal) =>
+        Decide.ReadReply(_rows.Ask(new Decide([(name, proposal)])))![0];
+}
