@@ -45,6 +45,11 @@ internal sealed class BlockingPop
     /// <summary>In milliseconds; 0 for no limit.</summary>
     public long Timeout { get; }
 
+    /// <summary>The maximum number of elements that it takes.</summary>
+    public int Count => HasCount(Invocation.Name) && ArgumentParser.TryInteger(Invocation.Arguments[^1], out var count)
+        ? (int)Math.Min(count, int.MaxValue)
+        : 1;
+
     public ObjectType Type => Invocation.Name[1] == 'Z' ? ObjectType.SortedSet : ObjectType.List;
 
     private bool Moves => IsMove(Invocation.Name);

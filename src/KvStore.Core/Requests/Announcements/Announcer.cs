@@ -17,6 +17,9 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
     /// <summary>The number of ticks without a registration after which a session ends.</summary>
     public const int SessionTicks = 20;
 
+    /// <summary>The same for a session with places, which hold up the commands of other nodes.</summary>
+    public const int SessionTicksWithPlaces = Subscriptions.SilentTicks + 1;
+
     /// <summary>The number of stored states that are held back. Further ones are sent immediately.</summary>
     private const int MaxHeld = 64 * 1024;
 
@@ -29,6 +32,13 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
 
     /// <summary>Whether it needs no ticks.</summary>
     public bool IsIdle => _sessions.Count == 0;
+
+    /// <summary>The places of the other nodes' blocked commands. They end with their session.</summary>
+    public IEnumerable<PlaceChange> Places =>
+        _sessions.Values.SelectMany(session => session.Places.Select(place => new PlaceChange(session.Node, place, true)));
+
+    /// <summary>The changes of <see cref="Places"/>. The owner clears the list.</summary>
+    public List<PlaceChange> PlaceChanges { get; } = [];
 
     public void OnRegistration(Registration registration)
     {
@@ -47,7 +57,8 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
         session ??= _sessions[registration.From] = new Session(registration.From, registration.Session);
         foreach (var (interest, isAdded) in registration.Changes)
         {
-            if (isAdded ? _interests.Add(interest, session) : _interests.Remove(interest, session))
+            if (WaitPlace.Of(interest) is { } place) ChangePlace(session, place, isAdded);
+            else if (isAdded ? _interests.Add(interest, session) : _interests.Remove(interest, session))
                 filter.Change(interest, isAdded ? 1 : -1);
         }
         (session.Confirmed, session.OwesReply, session.SilentTicks) = (registration.Sequence, true, 0);
@@ -78,11 +89,18 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
         }
     }
 
+    /// <summary>Ends the sessions in which unreachable nodes hold places.</summary>
+    public void OnView(AnnouncerView view)
+    {
+        foreach (var session in _sessions.Values.Where(held => held.Places.Count > 0 && !view.IsReachable(held.Node)).ToList())
+            End(session);
+    }
+
     public void OnTick()
     {
         foreach (var (key, version) in _storedOlder) Send(new Announcement(key, AnnouncementKind.Stored, version));
         (_storedOlder, _storedNewer) = (_storedNewer, []);
-        foreach (var session in _sessions.Values.Where(session => ++session.SilentTicks >= SessionTicks).ToList()) End(session);
+        foreach (var session in _sessions.Values.Where(open => ++open.SilentTicks >= open.MaxSilentTicks).ToList()) End(session);
         if (IsIdle) _storedOlder.Clear();
     }
 
@@ -100,6 +118,12 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
     private static void Release(Dictionary<BucketKey, ulong> held, in Announcement announcement)
     {
         if (held.TryGetValue(announcement.Key, out var version) && version == announcement.Version) held.Remove(announcement.Key);
+    }
+
+    private void ChangePlace(Session session, WaitPlace place, bool isAdded)
+    {
+        if (session.Node != self && (isAdded ? session.Places.Add(place) : session.Places.Remove(place)))
+            PlaceChanges.Add(new PlaceChange(session.Node, place, isAdded));
     }
 
     private void Send(in Announcement announcement)
@@ -128,6 +152,7 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
     private void End(Session session)
     {
         _sessions.Remove(session.Node);
+        foreach (var place in session.Places) PlaceChanges.Add(new PlaceChange(session.Node, place, IsAdded: false));
         foreach (var interest in _interests.RemoveAll(session)) filter.Change(interest, -1);
     }
 
@@ -138,6 +163,10 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
         public ulong Id => id;
 
         public ImmutableArray<Announcement>.Builder Items { get; } = ImmutableArray.CreateBuilder<Announcement>(0);
+
+        public HashSet<WaitPlace> Places { get; } = [];
+
+        public int MaxSilentTicks => Places.Count > 0 ? SessionTicksWithPlaces : SessionTicks;
 
         public int Bytes { get; set; }
 

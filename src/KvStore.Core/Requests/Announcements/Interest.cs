@@ -26,4 +26,7 @@ internal enum InterestKind : byte
     Key = 0,
     Prefix = 1,
     Expiries = 2,
+
+    /// <summary>Selects no key, but carries a <see cref="WaitPlace"/>. From cluster version 5.</summary>
+    Place = 3,
 }

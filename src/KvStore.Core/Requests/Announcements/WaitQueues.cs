@@ -80,6 +80,7 @@ internal sealed class WaitQueues
             var (target, entry) = (waiter.Targets[i], _keys[waiter.Targets[i].Key]);
             if (!entry.Queues.TryGetValue(target.Queue, out var queue)) continue;
             var unused = Later(waiter.Taken[i], waiter.Pending[i]);
+            if (unused == WakeUp.Admitted) unused = WakeUp.Certain;
             if (queue.Count == 0) Close(entry, target.Queue);
             else if (unused > WakeUp.Shared && target.Kind != WaitKind.Read) Wake(queue.First!.Value, unused);
             else if (unused > WakeUp.Shared)
@@ -118,6 +119,17 @@ internal sealed class WaitQueues
         LookAtNext();
     }
 
+    /// <summary>Returns the first waiter for a target, with the index that the target has there.</summary>
+    public (Waiter Waiter, int Index)? FirstOf(WaitTarget target) =>
+        _keys.GetValueOrDefault(target.Key)?.Queues.GetValueOrDefault(target.Queue)?.First!.Value;
+
+    public void Wake((Waiter Waiter, int Index) place, WakeUp reason)
+    {
+        ref var pending = ref place.Waiter.Pending[place.Index];
+        if (pending == WakeUp.None) Woken.Add(place.Waiter);
+        pending = Later(pending, reason);
+    }
+
     private static WakeUp Later(WakeUp one, WakeUp other) => one > other ? one : other;
 
     private void LookAtNext()
@@ -129,13 +141,6 @@ internal sealed class WaitQueues
             entry.MoveTo(_awaited);
             OnChange(entry.Key, AnnouncementKind.Stored);
         }
-    }
-
-    private void Wake((Waiter Waiter, int Index) place, WakeUp reason)
-    {
-        ref var pending = ref place.Waiter.Pending[place.Index];
-        if (pending == WakeUp.None) Woken.Add(place.Waiter);
-        pending = Later(pending, reason);
     }
 
     private Entry Open(BucketKey key)

@@ -2,11 +2,14 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Core.Announcements;
 
-/// <summary>A blocked command in <see cref="WaitQueues"/>, which owns its state.</summary>
+/// <summary>A blocked command in <see cref="WaitQueues"/> and <see cref="WaitLines"/>, which own its state.</summary>
 /// <param name="targets">What it waits for.</param>
 internal class Waiter(IReadOnlyList<WaitTarget> targets)
 {
     public IReadOnlyList<WaitTarget> Targets => targets;
+
+    /// <summary>The maximum number of elements that it takes.</summary>
+    public int Demand { get; init; } = 1;
 
     /// <summary>For each target, the wake-up that its present look answers.</summary>
     public WakeUp[] Taken { get; } = new WakeUp[targets.Count];
@@ -15,6 +18,16 @@ internal class Waiter(IReadOnlyList<WaitTarget> targets)
     internal WakeUp[] Pending { get; } = new WakeUp[targets.Count];
 
     internal LinkedListNode<(Waiter Waiter, int Index)>[] Places { get; } = new LinkedListNode<(Waiter, int)>[targets.Count];
+
+    /// <summary>The line of each target.</summary>
+    internal ulong[] Lines => field ??= [.. targets.Select(WaitPlace.LineOf)];
+
+    internal long Ticket { get; set; }
+
+    internal bool IsInLines { get; set; }
+
+    /// <summary>The demand that had left a line when the command was last denied its turn in it.</summary>
+    internal long DepartedBefore { get; set; }
 }
 
 /// <summary>A key, and what a command wants from it.</summary>
@@ -48,4 +61,7 @@ internal enum WakeUp : byte
 
     /// <summary>The key has changed.</summary>
     Certain,
+
+    /// <summary>The key has elements for this command and all before it. It is passed on as <see cref="Certain"/>.</summary>
+    Admitted,
 }

@@ -5,6 +5,7 @@ using KvStore.Commands.Transactions;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Runtime;
@@ -29,7 +30,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
     private static readonly Problem TooManyWaiting = new(
         "BUSY", "the blocked clients of this node wait for too many different keys; nothing was done, use another node");
 
-    private readonly BlockedClients _clients = new(keys.Spaces.Gateway.Announcements, keys.Spaces.Gateway.Time);
+    private readonly BlockedClients _clients = new(keys.Spaces.Gateway);
 
     private KeyValueGateway Gateway => keys.Spaces.Gateway;
 
@@ -58,8 +59,12 @@ internal sealed class BlockingCommands(KeyAccess keys)
             ? asked
             : null;
         // The ordinary path explains the refusal.
-        if (move is not null && bucket.IsStrong) return await keys.Run(request);
-        var wait = new PopWait(Gateway, request, bucket, pop) { Move = move is null ? null : () => runner.Move(bucket, move) };
+        if (move is not null && bucket.IsStrong && keys.Spaces.Ring.Level < ClusterVersion.V5) return await keys.Run(request);
+        var wait = new PopWait(Gateway, request, bucket, pop)
+        {
+            Clients = _clients,
+            Move = move is null ? null : () => runner.Move(bucket, move),
+        };
         return await Run(request, wait, Gateway.Time.GetTimestamp());
     }
 
@@ -69,7 +74,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
             return Replies.Of(wrong);
         if (!BucketOf(request, read.Keys).TryGet(out var bucket, out var problem)) return RespArguments.Error(problem);
         if (request.Blocking is not null) return await Run(request, read, bucket);
-        var outcome = await new StreamWait(Gateway, request, bucket, read).LookFirst();
+        var outcome = await new StreamWait(Gateway, request, bucket, read) { Clients = _clients }.LookFirst();
         return KeyWait.IsNothing(outcome) ? RespReply.NullArray : Replies.Of(outcome);
     }
 
@@ -91,7 +96,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
             if (last is not RespReply.Bulk id) return last;
             ids[index] = id.Bytes;
         }
-        return await Run(request, new StreamWait(Gateway, request, bucket, read.WithIds(ids)), began);
+        return await Run(request, new StreamWait(Gateway, request, bucket, read.WithIds(ids)) { Clients = _clients }, began);
     }
 
     private double MillisecondsLeft(long timeout, long began) =>
@@ -110,7 +115,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
 
     private async Task<RespReply> Run(RespRequest request, KeyWait wait, long began)
     {
-        var client = new BlockedClient(wait.Targets, new WakeSignal(Gateway.Queue));
+        var client = wait.Client;
         if (!_clients.TryAdd(client)) return RespArguments.Error(TooManyWaiting);
         try
         {
@@ -128,6 +133,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
     private async Task<RespReply> Block(RespRequest request, BlockedClient client, KeyWait wait, bool hasLooked, long began)
     {
         var connection = request.Blocking!;
+        _clients.OnNothingFound(client);
         connection.Block(hasTimeout: wait.Timeout > 0);
         _ = connection.Interrupted.ContinueWith(_ => client.Signal.Set(), TaskScheduler.Default);
         using var timer = Gateway.Time.CreateTimer(_ => client.Signal.Set());

@@ -17,8 +17,16 @@ internal abstract class KeyWait(KeyValueGateway gateway, RespRequest request, Bu
 
     public WaitTarget[] Targets => targets;
 
+    public required BlockedClients Clients { get; init; }
+
+    /// <summary>The command as one of the <see cref="Clients"/>.</summary>
+    public BlockedClient Client => field ??= new BlockedClient(targets, new WakeSignal(gateway.Queue)) { Demand = Demand };
+
     /// <summary>In milliseconds; 0 for no limit.</summary>
     public abstract long Timeout { get; }
+
+    /// <inheritdoc cref="Waiter.Demand"/>
+    protected virtual int Demand => 1;
 
     /// <summary>Whether one atomic command can look at all keys.</summary>
     protected bool AreColocated { get; } =
@@ -48,6 +56,9 @@ internal abstract class KeyWait(KeyValueGateway gateway, RespRequest request, Bu
         outcome.TryGet(out var reply, out var problem) ? (reply as Reply.Error)?.Code : problem.Code;
 
     protected static bool IsWrongType(Outcome<Reply> outcome) => CodeOf(outcome) == CommandErrors.WrongType.Code;
+
+    /// <inheritdoc cref="WaitLines.RequestTurn"/>
+    protected bool HasTurn(int target) => Clients.RequestTurn(Client, target);
 
     /// <summary>Runs a command on the leader of a target. The wait for its outcome is never canceled.</summary>
     protected Task<Outcome<Reply>> Run(int target, Invocation invocation, bool onlyReads)

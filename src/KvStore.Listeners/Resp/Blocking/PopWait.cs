@@ -9,7 +9,8 @@ namespace KvStore.Listeners.Resp.Blocking;
 
 /// <summary>
 /// The looks of a <see cref="BlockingPop"/>. Keys that are not colocated are tried one by one, in order. A command that is woken
-/// takes only from the keys that woke it, because earlier commands may be waiting for its others.
+/// takes only from the keys that woke it, because earlier commands may be waiting for its others. It leaves the
+/// elements to the commands before it in the <see cref="WaitLines"/>.
 /// </summary>
 internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, BucketDefinition bucket, BlockingPop pop)
     : KeyWait(gateway, request, bucket, TargetsOf(bucket.Name, pop.Sources, _ => pop.Type.Name(), WaitKind.Pop))
@@ -19,8 +20,12 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
     /// <summary>Runs the command if it moves an element between lists that are not colocated; otherwise null.</summary>
     public Func<Task<Outcome<Reply>>>? Move { get; init; }
 
+    protected override int Demand => pop.Count;
+
     public override Task<Outcome<Reply>> LookFirst() =>
-        AreColocated && Move is null ? Run(0, pop.Invocation, onlyReads: false) : FirstOf(Pop);
+        AreColocated && Move is null && Enumerable.Range(0, Targets.Length).All(HasTurn)
+            ? Run(0, pop.Invocation, onlyReads: false)
+            : FirstOf(index => HasTurn(index) ? Pop(index) : LookBehindOthers(index));
 
     public override Task<Outcome<Reply>> LookAgain(WakeUp[] wakeUps) => FirstOf(index => Look(index, wakeUps[index]));
 
@@ -37,6 +42,16 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
         return result;
     }
 
+    /// <summary>Waits for the others if all are being served, because a later key or a timeout must not hide the rest.</summary>
+    private async Task<Outcome<Reply>> LookBehindOthers(int index)
+    {
+        var length = await Run(index, pop.LengthOf(index), onlyReads: true);
+        if (!length.TryGet(out var reply, out _) || reply is not Reply.Integer count) return length;
+        var turn = Clients.OnLength(Client, index, count.Value);
+        var mayPop = turn == WaitTurn.Now || (turn == WaitTurn.Soon && await Clients.AwaitTurn(Client, index) && !IsInterrupted);
+        return mayPop && !IsClientGone ? await Pop(index) : Nothing;
+    }
+
     /// <summary>
     /// Without an announced change it reads first, because a read cannot end with an unknown outcome. The read also tells a
     /// source that has another type, for which the command keeps waiting, from a destination that has.
@@ -44,10 +59,14 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
     private async Task<Outcome<Reply>> Look(int index, WakeUp reason)
     {
         if (reason == WakeUp.None || IsInterrupted) return Nothing;
-        if (reason == WakeUp.Certain && await Pop(index) is var popped && !IsWrongType(popped)) return popped;
+        var hasTurn = reason == WakeUp.Admitted || HasTurn(index);
+        if (reason == WakeUp.Certain && !hasTurn) return Nothing;
+        if (reason >= WakeUp.Certain && await Pop(index) is var popped && !IsWrongType(popped)) return popped;
         var length = await Run(index, pop.LengthOf(index), onlyReads: true);
         if (!length.TryGet(out var reply, out _)) return length;
-        return reply is Reply.Integer { Value: > 0 } && !IsInterrupted ? await Pop(index) : Nothing;
+        var count = (reply as Reply.Integer)?.Value ?? 0;
+        var mayPop = hasTurn ? count > 0 : Clients.OnLength(Client, index, count) == WaitTurn.Now;
+        return mayPop && !IsInterrupted ? await Pop(index) : Nothing;
     }
 
     private Task<Outcome<Reply>> Pop(int index) => Move?.Invoke() ?? Run(index, pop.OfSource(index), onlyReads: false);

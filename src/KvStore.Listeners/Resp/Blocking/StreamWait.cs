@@ -42,7 +42,7 @@ internal sealed class StreamWait(KeyValueGateway gateway, RespRequest request, B
         var (streams, failure, bytes) = (new List<Reply>(), Nothing, 0L);
         foreach (var index in indexes.TakeWhile(_ => !IsClientGone))
         {
-            var outcome = await Run(index, read.OfKey(index).Invocation, OnlyReads);
+            var outcome = await (isFirst || OnlyReads || HasTurn(index) ? Read(index) : LookBehindOthers(index));
             if (outcome.TryGet(out var reply, out _) && reply is Reply.Marked { Plain: Reply.List found })
             {
                 streams.AddRange(found.Items);
@@ -54,4 +54,15 @@ internal sealed class StreamWait(KeyValueGateway gateway, RespRequest request, B
         }
         return streams.Count > 0 ? new Reply.Marked(ReplyMark.Keyed, new Reply.List(streams)) : failure;
     }
+
+    /// <summary>Only a read of the group shows whether the first consumer is stuck, so that is tried now and then.</summary>
+    private async Task<Outcome<Reply>> LookBehindOthers(int index)
+    {
+        if (Client.Taken[index] != WakeUp.Possible || !Clients.Suspect(Client, index)) return Nothing;
+        var outcome = await Read(index);
+        if (!MayRetry(outcome)) Clients.OnLength(Client, index, IsNothing(outcome) ? 0 : 1);
+        return outcome;
+    }
+
+    private Task<Outcome<Reply>> Read(int index) => Run(index, read.OfKey(index).Invocation, OnlyReads);
 }

@@ -28,6 +28,7 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
     private readonly List<(NodeId To, AnnouncementBatch Batch)> _batches = [];
     private Ring _ring;
     private AnnouncerView _view;
+    private IPlaceReader? _placeReader;
     private bool _isFlushDue, _isTicking;
 
     public AnnouncementsActor(
@@ -96,6 +97,7 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
                 _announcer.OnRegistration(register.Content);
                 Adopt(register.Content.Setting);
                 break;
+            case NodeAnnouncements.Change { Interest.Kind: InterestKind.Place } when _ring.Level < ClusterVersion.V5: break;
             case NodeAnnouncements.Change { IsAdded: true } added: _subscriptions.Add(added.Reader, added.Interest); break;
             case NodeAnnouncements.Change removed: _subscriptions.Remove(removed.Reader, removed.Interest); break;
             case NodeAnnouncements.Confirmation confirmation: _subscriptions.Confirm(confirmation.Confirmed); break;
@@ -109,7 +111,10 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
                 _watches.OnTick();
                 _expiries.OnTick();
                 break;
-            case AvailabilityChanged: _subscriptions.OnView(_view, _effects); break;
+            case AvailabilityChanged:
+                _announcer.OnView(_view);
+                _subscriptions.OnView(_view, _effects);
+                break;
             default: _expiries.OnMessage(message); break;
         }
     }
@@ -140,6 +145,7 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
     {
         _isFlushDue = false;
         _expiries.Continue(Timers);
+        ReportPlaces();
         _announcer.Flush(_batches);
         foreach (var (to, batch) in _batches) Send(to, new AnnouncementProtocol.Announced(batch));
         _batches.Clear();
@@ -150,6 +156,15 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
         if (needsTicks && !_isTicking) Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, Subscriptions.TickInterval);
         else if (!needsTicks && _isTicking) Timers.Cancel(Tick.Instance);
         _isTicking = needsTicks;
+    }
+
+    private void ReportPlaces()
+    {
+        var reader = _announcements.PlaceReader;
+        if (reader != _placeReader) reader?.OnPlaces(_announcer.Places, replacesAll: true);
+        else if (_announcer.PlaceChanges.Count > 0) reader?.OnPlaces(_announcer.PlaceChanges, replacesAll: false);
+        _placeReader = reader;
+        _announcer.PlaceChanges.Clear();
     }
 
     private void Perform()

@@ -71,7 +71,8 @@ internal sealed class ClientWatches(ClusterContext node, Subscriptions subscript
 
     private string? RefusalOf(AnnouncementProtocol.Watch request) =>
         !VersionGate.IsOpen(node.Ring.Value!) ? AnnouncementProtocol.Watch.NotYet
-        : node.Ring.Value!.Buckets.Find(request.Interest.Bucket) is null || request.Interest.Kind == InterestKind.Expiries
+        : node.Ring.Value!.Buckets.Find(request.Interest.Bucket) is null
+            || request.Interest.Kind is not (InterestKind.Key or InterestKind.Prefix)
             ? BadRequestCodec.NoBucket(request.Interest.Bucket)
         : ReadinessCheck.IsIsolated(node.Ring.Value!, node.IsReachable)
             ? BadRequestCodec.Temporary("This node reaches too few nodes to learn of changes. Nothing was done. Use another.")

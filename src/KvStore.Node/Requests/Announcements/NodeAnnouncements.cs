@@ -15,12 +15,20 @@ namespace KvStore.Node.Announcements;
 internal sealed class NodeAnnouncements(KeyspaceEvents? events = null)
 {
     private volatile IActorRef _actor = ActorRefs.Nobody;
+    private volatile IPlaceReader? _placeReader;
 
     /// <summary>Set by the node supervisor before any request runs.</summary>
     public IActorRef Actor
     {
         get => _actor;
         set => _actor = value;
+    }
+
+    /// <summary>Set by the Redis listener, before or after the actor starts.</summary>
+    public IPlaceReader? PlaceReader
+    {
+        get => _placeReader;
+        set => _placeReader = value;
     }
 
     public InterestFilter Filter { get; } = new();
