@@ -21,6 +21,6 @@ internal sealed record QueueLibrary(string Name, string[] Command, Func<string, 
         Hangfire,
     ];
 
-    private static string Source(string name) =>
+    public static string Source(string name) =>
         Path.Combine(Programs.Root, "tests", "KvStore.EndToEnd.Tests", "RealClients", name);
 }

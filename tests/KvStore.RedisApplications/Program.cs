@@ -14,8 +14,11 @@ switch (args)
     case ["fusioncache", .. var ports]:
         await FusionCaches.Run([.. ports.Select(AddressOf)]);
         return 0;
+    case ["rwlock", .. var ports]:
+        await ReaderWriterLocks.Run([.. ports.Select(AddressOf)]);
+        return 0;
     default:
-        await Console.Error.WriteLineAsync("usage: hangfire worker|producer PORT QUEUE, signalr PORT..., or fusioncache PORT...");
+        await Console.Error.WriteLineAsync("usage: hangfire worker|producer PORT QUEUE, or signalr|fusioncache|rwlock PORT...");
         return 2;
 }
 
