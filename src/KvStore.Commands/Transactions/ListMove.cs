@@ -2,10 +2,7 @@ using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Transactions;
 
-/// <summary>
-/// LMOVE or one of its variants, for two lists that are not colocated. The caller reads the element, and then runs a transaction
-/// that pops and pushes it on the condition that it is still at the end of its list.
-/// </summary>
+/// <summary>LMOVE or one of its variants, as the parts of a transaction on two lists that are not colocated.</summary>
 internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte> Destination, bool FromRight, bool ToRight)
 {
     /// <summary>
@@ -22,6 +19,13 @@ internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte
     /// <summary>Returns the element to move, or nil.</summary>
     public Invocation Peek => new("LINDEX", [Source, Index]);
 
+    /// <summary>The move as one part, for lists that happen to be in one partition.</summary>
+    public Invocation Whole => Transaction.Of([], [new Invocation("LMOVE", [Source, Destination, End(FromRight), End(ToRight)])]);
+
+    public Invocation PopPart => Transaction.Of([], [Pop]);
+
+    private Invocation Pop => new(FromRight ? "RPOP" : "LPOP", [Source]);
+
     private ReadOnlyMemory<byte> Index => ArgumentParser.OfInteger(FromRight ? -1 : 0);
 
     /// <summary>Returns the move that a valid command asks for, or null if it is no move.</summary>
@@ -33,13 +37,11 @@ internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte
         _ => null,
     };
 
-    /// <summary>Returns the transaction, which replies nil if another client has taken the element.</summary>
+    public Invocation PushPart(ReadOnlyMemory<byte> element) => Transaction.Of([], [Push(element)]);
+
+    /// <summary>Returns both parts for a sloppy commit. They reply nil if another client has taken the element.</summary>
     public Transaction TransactionFor(ReadOnlyMemory<byte> element) => Transaction.Parse(new Arguments(Transaction.Of(
-        [],
-        [
-            new Invocation(Condition, [Source, Index, element]), new Invocation(FromRight ? "RPOP" : "LPOP", [Source]),
-            new Invocation(Condition, [Destination]), new Invocation(ToRight ? "RPUSH" : "LPUSH", [Destination, element]),
-        ])));
+        [], [new(Condition, [Source, Index, element]), Pop, new(Condition, [Destination]), Push(element)])));
 
     /// <summary>
     /// Adds the element's position to the part that pops it; returns null for any other part. Recovery can run the part on a list
@@ -53,6 +55,10 @@ internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte
         var position = list.At(pop.Name == "RPOP" ? list.Count - 1 : 0).Name;
         return Transaction.Of([], [new Invocation(Condition, [source, index, element, position]), pop]);
     }
+
+    private static ReadOnlyMemory<byte> End(bool isRight) => (isRight ? "RIGHT"u8 : "LEFT"u8).ToArray();
+
+    private Invocation Push(ReadOnlyMemory<byte> element) => new(ToRight ? "RPUSH" : "LPUSH", [Destination, element]);
 
     private static OnObject Expect(Arguments arguments)
     {

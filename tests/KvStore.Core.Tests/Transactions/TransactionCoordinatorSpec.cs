@@ -1,174 +1,152 @@
 using KvStore.Core.Calls;
-using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
 
 namespace KvStore.Core.Tests.Transactions;
 
-/// <summary>
-/// Runs a coordinator against a model of the leaders, in which any step may fail, lose its reply or run late, and recoveries
-/// start at any time.
-/// </summary>
+/// <summary>Runs competing coordinators against <see cref="ModelLeaders"/>, and single ones through fixed sequences.</summary>
 public sealed class TransactionCoordinatorSpec
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
-    private static readonly RequestId Id = new(1, 1);
+    private static readonly TransactionName Name = new(new RequestId(1, 1), StartedAt: 1_000, new PartitionId(3));
+    private static readonly StepResult Taken = new(StepOutcome.NotDone, Failure: CommandFailure.Contention);
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(5)]
-    public void All_parts_run_once_or_none_runs_and_the_outcome_says_which(int decider)
+    private readonly TransactionCoordinator _coordinator = ModelLeaders.NewCoordinator(Name);
+    private List<StepRequest> _sent = [];
+
+    [Fact]
+    public void Under_faults_all_parts_take_effect_once_or_none_does_and_the_outcome_says_which()
     {
         var outcomes = new HashSet<Type>();
-        Seeds.Run(0, 3_000, fresh: 30_000, seed =>
+        Seeds.Run(0, 300, fresh: 30_000, seed =>
         {
-            var world = new Leaders(new Random(seed), decider);
-            var outcome = world.Run();
-            var runs = Assert.Single(world.Runs.Distinct());
-            Assert.True(
-                outcome switch
-                {
-                    TransactionOutcome.Done or TransactionOutcome.Unknown { IsCommitted: true } => runs == 1,
-                    TransactionOutcome.Unknown => runs <= 1,
-                    _ => runs == 0,
-                },
-                $"{outcome} after {runs} runs");
-            outcomes.Add(outcome.GetType());
+            foreach (var (outcome, applied) in new ModelLeaders(new Random(seed), hasFaults: true).Run())
+            {
+                var times = Assert.Single(applied.Distinct());
+                Assert.InRange(
+                    times, outcome is TransactionOutcome.Done ? 1 : 0,
+                    outcome is TransactionOutcome.Done or TransactionOutcome.Unknown ? 1 : 0);
+                outcomes.Add(outcome.GetType());
+            }
         });
 
         Assert.Equal(4, outcomes.Count);
     }
 
-    [Theory]
-    [InlineData(nameof(StepKind.Reserve))]
-    [InlineData(nameof(StepKind.Inspect))]
-    public void A_step_and_a_reservation_are_decoded_only_if_they_are_complete(string kind)
-    {
-        var step = new TransactionStep(Enum.Parse<StepKind>(kind), Id)
-        {
-            Decider = Key.Of("first"),
-            ChangedKeys = [Key.Of("a"), Key.Of("b")],
-            Commands = "commands"u8.ToArray(),
-        };
-        var reservation = new Reservation(Id, BucketName.Default, RingEpoch.First, step.Decider, [Key.Of("a")], step.Commands)
-        {
-            ChangedKeys = [Key.Of("a")],
-        };
-        var (stepBytes, reservationBytes) = (step.Encode(), Reservation.ContentOf([reservation]).Bytes);
+    [Fact]
+    public void Competing_transactions_all_commit_without_a_timeout() => Seeds.Run(0, 300, fresh: 30_000, seed => Assert.All(
+        new ModelLeaders(new Random(seed), hasFaults: false).Run(),
+        ended => Assert.IsType<TransactionOutcome.Done>(ended.Outcome)));
 
-        Assert.Equal(stepBytes.ToArray(), TransactionStep.Decode(stepBytes)!.Encode().ToArray());
-        Assert.Equal(reservationBytes.ToArray(), Reservation.ContentOf(Reservation.Decode(reservationBytes)).Bytes.ToArray());
-        Assert.All(Enumerable.Range(0, stepBytes.Length), length => Assert.Null(TransactionStep.Decode(stepBytes[..length])));
-        Assert.All(
-            Enumerable.Range(0, reservationBytes.Length), length => Assert.Empty(Reservation.Decode(reservationBytes[..length])));
+    [Fact]
+    public void A_commit_takes_three_rounds_and_is_reported_even_if_a_part_misses_it()
+    {
+        Call(CallEnding.Commit, 1, 2);
+        Answer(StepKind.TryPrepare, Prepared(7), Prepared(8));
+        Answer(StepKind.Propose, StepResult.Of(_sent[0].Step.Decision));
+        Answer(StepKind.Finish, new StepResult(StepOutcome.Released), new StepResult(StepOutcome.Unknown));
+
+        Assert.IsType<TransactionOutcome.Done>(_coordinator.Outcome);
+        Assert.Empty(_sent);
     }
 
     [Fact]
-    public void Concurrent_reservations_in_one_record_are_both_found()
+    public void A_part_with_an_unknown_outcome_is_prepared_again_and_only_that_result_commits()
     {
-        var siblings = Enumerable.Range(1, 2).Select(node =>
-        {
-            var held = new Reservation(
-                new RequestId(1, (ulong)node), BucketName.Default, default, Key.Of("d"), [Key.Of("k")], default);
-            var dot = new Dot(Incarnation.Of(new NodeId((ulong)node, 1), 1, 1), 1);
-            return SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(dot, Reservation.ContentOf([held]).Bytes));
-        }).ToList();
+        Call(CallEnding.Commit, 1, 2);
+        var first = _sent[1].Step.Round;
+        Answer(StepKind.TryPrepare, Prepared(7), new StepResult(StepOutcome.Unknown));
+        Assert.True(_sent[0].Step.Round > first);
+        Answer(StepKind.TryPrepare, Prepared(9));
 
-        Assert.Equal(
-            [1UL, 2UL],
-            Reservation.In(SiblingSet.Sync(siblings[0], siblings[1])).Select(held => held.Transaction.Sequence).Order());
+        Assert.Equal(TransactionDecision.Commit([7, 9]), Assert.Single(_sent).Step.Decision);
     }
 
-    private sealed class Leaders(Random random, int decider)
+    [Theory]
+    [InlineData(nameof(StepOutcome.NotDone))]
+    [InlineData(nameof(StepOutcome.Unknown))]
+    public void A_proposed_commit_without_an_answer_is_unknown_and_releases_nothing(string failure)
     {
-        private static readonly Key[] Keys = [.. Enumerable.Range(0, 6).Select(part => Key.Of($"{part}"))];
+        Call(CallEnding.Commit, 1, 2);
+        Answer(StepKind.TryPrepare, Prepared(7), Prepared(8));
+        Answer(StepKind.Propose, new StepResult(Enum.Parse<StepOutcome>(failure)));
 
-        private readonly List<(IStepSequence? Sender, StepRequest Request)> _inFlight = [];
-        private readonly bool[] _reserved = new bool[Keys.Length];
-        private StepOutcome? _decision;
+        Assert.IsType<TransactionOutcome.Unknown>(_coordinator.Outcome);
+        Assert.Empty(_sent);
+    }
 
-        public int[] Runs { get; } = new int[Keys.Length];
+    [Fact]
+    public void A_commit_that_the_log_may_have_forgotten_is_unknown()
+    {
+        Call(CallEnding.Commit, 1);
+        Answer(StepKind.Prepare, Prepared(7));
+        Answer(StepKind.Propose, StepResult.Of(TransactionDecision.Expired(2_000)));
+        Answer(StepKind.Finish, new StepResult(StepOutcome.Released));
 
-        public TransactionOutcome Run()
+        Assert.IsType<TransactionOutcome.Unknown>(_coordinator.Outcome);
+    }
+
+    [Fact]
+    public void A_later_call_waits_only_below_what_it_holds_and_otherwise_releases_everything()
+    {
+        foreach (var partition in (int[])[3, 2])
         {
-            var coordinator = new TransactionCoordinator(
-                Id, [.. Keys.Select(key => new TransactionPart(new BucketKey(BucketName.Default, key), default))], Timeout,
-                decider);
-            Send(coordinator, requests => coordinator.Start(TimeSpan.Zero, requests));
-            while (_inFlight.Count > 0 || _reserved.Contains(true))
-            {
-                if ((_inFlight.Count == 0 || random.Next(30) == 0) && random.Next(Keys.Length) is var part && _reserved[part])
-                    Recover(part);
-                if (_inFlight.Count > 0) Deliver(random.Next(_inFlight.Count));
-            }
-
-            return coordinator.Outcome!;
+            Call(CallEnding.StayOpen, partition);
+            Answer(StepKind.Prepare, Prepared(7));
         }
 
-        private void Recover(int part)
-        {
-            var recovery = new ReservationRecovery(
-                new Reservation(Id, BucketName.Default, RingEpoch.None, Keys[decider], [Keys[part]], default), Timeout);
-            Send(recovery, requests => recovery.Start(TimeSpan.Zero, requests));
-        }
+        Call(CallEnding.Commit, 4);
+        Answer(StepKind.TryPrepare, Taken);
+        Answer(StepKind.TryPrepare, Taken);
+        Answer(StepKind.Finish, new StepResult(StepOutcome.Released), new StepResult(StepOutcome.Released));
 
-        private void Send(IStepSequence sender, Action<List<StepRequest>> produce)
-        {
-            var requests = new List<StepRequest>();
-            produce(requests);
-            foreach (var waiting in requests.Where(request => request.Step.Kind is StepKind.Reserve or StepKind.Decide))
-                Assert.DoesNotContain(true, _reserved[..Array.IndexOf(Keys, waiting.Key.Key)]);
-            _inFlight.AddRange(requests.Select(request => ((IStepSequence?)sender, request)));
-        }
+        Assert.Equal(new TransactionOutcome.NotDone(CommandFailure.Contention), _coordinator.Outcome);
+        Assert.False(_coordinator.IsOpen);
+    }
 
-        private void Deliver(int index)
-        {
-            var (sender, request) = _inFlight[index];
-            _inFlight.RemoveAt(index);
-            var fault = sender is null ? -1 : random.Next(40);
-            var result = fault is 0 or 1 ? default : Execute(request);
-            if (fault == 1) _inFlight.Add((null, request));
-            if (fault is >= 0 and <= 3)
-                result = new StepResult(
-                    fault switch { 0 => StepOutcome.NotDone, 3 => StepOutcome.ReplyLost, _ => StepOutcome.Unknown });
-            if (sender is not null) Send(sender, requests => sender.OnResult(request, result, TimeSpan.Zero, requests));
-        }
+    [Fact]
+    public void Reads_follow_the_prepared_parts_and_can_prevent_the_commit()
+    {
+        _coordinator.Accept(new([ModelLeaders.PartIn(1)], [ModelLeaders.PartIn(2)], CallEnding.Commit), TimeSpan.MaxValue);
+        _coordinator.Start(TimeSpan.Zero, _sent);
+        Answer(StepKind.Prepare, Prepared(7));
+        Answer(StepKind.Read, new StepResult(StepOutcome.Rejected));
+        Assert.Equal(TransactionDecision.Abort, _sent[0].Step.Decision);
+        Answer(StepKind.Finish, new StepResult(StepOutcome.Released));
 
-        private StepResult Execute(StepRequest request)
-        {
-            var part = Array.IndexOf(Keys, request.Key.Key);
-            switch (request.Step.Kind)
-            {
-                case StepKind.Reserve or StepKind.Decide or StepKind.DecideReserved
-                    when _decision is null && random.Next(30) == 0:
-                    return new StepResult(StepOutcome.Rejected);
-                case StepKind.TryReserve when random.Next(4) == 0:
-                    return new StepResult(StepOutcome.NotDone, Failure: CommandFailure.Contention);
-                case StepKind.Reserve or StepKind.TryReserve:
-                    _reserved[part] = true;
-                    return new StepResult(StepOutcome.Reserved);
-                case StepKind.Decide or StepKind.DecideReserved when _decision is null:
-                    _decision = StepOutcome.Committed;
-                    return RunPart(part);
-                case StepKind.Decide or StepKind.DecideReserved or StepKind.Resolve:
-                    return new StepResult(_decision ??= StepOutcome.Aborted);
-                case StepKind.Forget:
-                    _decision = null;
-                    return new StepResult(StepOutcome.Released);
-                case StepKind.Inspect:
-                    return new StepResult(_reserved[part] ? StepOutcome.Reserved : StepOutcome.Released);
-                default:
-                    var runs = _reserved[part] && request.Step.Kind == StepKind.Commit;
-                    _reserved[part] = false;
-                    if (runs && part == decider) return new StepResult(StepOutcome.Committed);
-                    return runs ? RunPart(part) : new StepResult(StepOutcome.Released);
-            }
-        }
+        Assert.IsType<TransactionOutcome.Rejected>(_coordinator.Outcome);
+    }
 
-        private StepResult RunPart(int part)
+    [Fact]
+    public void A_step_and_its_result_survive_their_encoding()
+    {
+        var step = new TransactionStep(StepKind.Finish, Name)
         {
-            Runs[part]++;
-            return new StepResult(StepOutcome.Committed, "reply"u8.ToArray());
-        }
+            Round = TransactionStep.LastRound,
+            BucketEpoch = RingEpoch.First,
+            Decision = TransactionDecision.Commit([1, ulong.MaxValue]),
+            IsRecovery = true,
+        };
+        var bytes = step.Encode();
+        var result = StepResult.Of(RequestResult.Done, default, StepResult.EncodePrepared(ulong.MaxValue, "ok"u8.ToArray()));
+
+        Assert.Equal(step, TransactionStep.Decode(bytes)! with { Commands = default, ChangedKeys = step.ChangedKeys });
+        Assert.All(Enumerable.Range(0, bytes.Length), length => Assert.Null(TransactionStep.Decode(bytes[..length])));
+        Assert.Equal((StepOutcome.Prepared, ulong.MaxValue, 2), (result.Outcome, result.Stamp, result.Reply.Length));
+    }
+
+    private static StepResult Prepared(ulong stamp) => new(StepOutcome.Prepared) { Stamp = stamp };
+
+    private void Call(CallEnding ending, params int[] partitions)
+    {
+        _coordinator.Accept(new([.. partitions.Select(ModelLeaders.PartIn)], [], ending), TimeSpan.MaxValue);
+        _coordinator.Start(TimeSpan.Zero, _sent);
+    }
+
+    private void Answer(StepKind expected, params StepResult[] results)
+    {
+        var asked = _sent;
+        _sent = [];
+        Assert.Equal(Enumerable.Repeat(expected, results.Length), asked.Select(request => request.Step.Kind));
+        foreach (var (request, result) in asked.Zip(results)) _coordinator.OnResult(request, result, TimeSpan.Zero, _sent);
     }
 }

@@ -21,4 +21,7 @@ internal sealed record StepRequest(BucketKey Key, TransactionStep Step, TimeSpan
 {
     /// <summary>The time to wait before the first attempt.</summary>
     public TimeSpan Delay { get; init; }
+
+    /// <summary>A number by which its sequence recognizes it.</summary>
+    public int Index { get; init; }
 }

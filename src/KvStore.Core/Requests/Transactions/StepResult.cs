@@ -51,7 +51,13 @@ internal readonly record struct StepResult(
     /// <summary>Names one evaluation of a part, whose result a reservation holds. Its leader chooses it.</summary>
     public ulong Stamp { get; init; }
 
+    /// <summary>For <see cref="StepKind.Propose"/>: the chosen decision, or null if it is unknown.</summary>
+    public TransactionDecision? Decision { get; private init; }
+
     public bool HasRun => Outcome is not (StepOutcome.NotDone or StepOutcome.Unknown);
+
+    public static StepResult Of(TransactionDecision chosen) =>
+        new(chosen.Kind == DecisionKind.Committed ? StepOutcome.Committed : StepOutcome.Aborted) { Decision = chosen };
 
     /// <summary>Returns the result that a leader's reply to a step stands for.</summary>
     public static StepResult Of(RequestResult result, CommandFailure failure, ReadOnlyMemory<byte> answer) => result switch

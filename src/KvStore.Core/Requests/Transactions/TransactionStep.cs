@@ -53,6 +53,9 @@ internal enum StepKind : byte
 
     /// <summary>Ends the transaction's reservations up to a round, and applies the result that its decision names.</summary>
     Finish = 14,
+
+    /// <summary>Stores a decision in the deciding log, unless it has one. It is sent as a request on that log's rows.</summary>
+    Propose = 15,
 }
 
 /// <summary>
@@ -76,7 +79,7 @@ internal sealed record TransactionStep(StepKind Kind, RequestId Transaction)
     /// <summary>For a part: the bucket's creation epoch, so that no transaction spans the emptying of its bucket.</summary>
     public RingEpoch BucketEpoch { get; init; }
 
-    /// <summary>For <see cref="StepKind.Finish"/>. It may omit the stamps of other partitions.</summary>
+    /// <summary>The proposed or chosen decision. For a part, it may omit the stamps of other partitions.</summary>
     public TransactionDecision Decision { get; init; } = TransactionDecision.Abort;
 
     /// <summary>For <see cref="StepKind.Finish"/>: whether a reservation may be on fewer than a majority.</summary>

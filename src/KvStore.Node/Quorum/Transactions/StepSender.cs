@@ -20,15 +20,19 @@ internal sealed class StepSender(Alarms alarms, Func<IActorRef> coordinator, IAc
     private readonly Dictionary<long, Sent> _sent = [];
     private readonly SessionNumbers _numbers = new();
 
-    public void Send(StepRequest request, Action<StepResult> done, int replyLimit = 0)
+    public void Send(StepRequest request, Action<StepResult> done, int replyLimit = 0) =>
+        Send(request.Key, request.Step.Encode(), request.Delay, request.Deadline, replyLimit, reply => done(
+            reply is ClientProtocol.CommandDone command
+                ? StepResult.Of(command.Result, command.Failure, command.Answer)
+                : new StepResult(StepOutcome.NotDone, Failure: CommandFailure.TooFewPrimaries)));
+
+    public void Send(
+        BucketKey key, ReadOnlyMemory<byte> request, TimeSpan delay, TimeSpan deadline, int replyLimit, Action<IWireMessage> done)
     {
         var number = _numbers.Begin();
-        var command = new ClientProtocol.RunCommand(new RequestId(session, number), request.Key, request.Step.Encode(), default)
-        {
-            ReplyLimit = replyLimit,
-        };
-        var sent = _sent[(long)number] = new Sent(command, request.Deadline, new TaggedRef(self, (long)number), done);
-        if (alarms.Now + request.Delay < request.Deadline) AttemptAfter(sent, request.Delay);
+        var command = new ClientProtocol.RunCommand(new(session, number), key, request, default) { ReplyLimit = replyLimit };
+        var sent = _sent[(long)number] = new Sent(command, deadline, new TaggedRef(self, (long)number), done);
+        if (alarms.Now + delay < deadline) AttemptAfter(sent, delay);
         else End(sent);
     }
 
@@ -76,12 +80,11 @@ internal sealed class StepSender(Alarms alarms, Func<IActorRef> coordinator, IAc
         _sent.Remove((long)number);
         _numbers.End(number);
         alarms.Cancel(sent.Alarm);
-        sent.Done(sent.Attempts.FinalReply(sent.Command, sent.LastReply) is ClientProtocol.CommandDone done
-            ? StepResult.Of(done.Result, done.Failure, done.Answer)
-            : new StepResult(StepOutcome.NotDone, Failure: CommandFailure.TooFewPrimaries));
+        sent.Done(sent.Attempts.FinalReply(sent.Command, sent.LastReply));
     }
 
-    private sealed record Sent(ClientProtocol.RunCommand Command, TimeSpan Deadline, IActorRef Address, Action<StepResult> Done)
+    private sealed record Sent(
+        ClientProtocol.RunCommand Command, TimeSpan Deadline, IActorRef Address, Action<IWireMessage> Done)
     {
         public RequestAttempts Attempts = new(RequestKind.Step, Deadline);
         public Alarm? Alarm;

@@ -10,6 +10,7 @@ using KvStore.Core.Leaders;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
+using KvStore.Node.Health;
 using KvStore.Node.Routing;
 using KvStore.Wire;
 
@@ -17,7 +18,7 @@ namespace KvStore.Node.Transactions;
 
 /// <summary>
 /// /user/kv/transactions: coordinates the transactions across partitions that this node receives, ends the reservations that its
-/// replicas report as overdue, and delays the plain reads and writes of reserved keys. Each shard has one
+/// replicas and logs report as overdue, and delays the plain reads and writes of reserved keys. Each shard has one
 /// (<see cref="TransactionShards"/>), and the first of them ends the reservations.
 /// <para>It stores nothing. After a restart its clients time out, and replicas report the reservations that it has left.</para>
 /// </summary>
@@ -26,6 +27,11 @@ internal sealed class TransactionsActor : ReceiveActor
     private static readonly Counter<long> Outcomes = new Meter("KvStore.Transactions").CreateCounter<long>(
         "kv.transactions", "{transaction}", "Transactions across partitions, and reservations that were recovered, by outcome");
 
+    /// <summary>The pause after a conflict. It may be with a ring that this node or a leader has not received yet.</summary>
+    private static readonly TimeSpan RestartAfter = TimeSpan.FromMilliseconds(10);
+
+    private static readonly TransactionOutcome Unavailable = new TransactionOutcome.NotDone(CommandFailure.TooFewPrimaries);
+
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly RequestContext _context;
     private readonly Func<IActorRef> _coordinator;
@@ -33,6 +39,12 @@ internal sealed class TransactionsActor : ReceiveActor
     private readonly ulong _session;
     private readonly StepSender _steps;
     private readonly HashSet<(RequestId Transaction, Key Key)> _recovering = [];
+    private readonly HashSet<OverduePart> _overdue = [];
+    private readonly DecisionSender _decisions;
+    private readonly CommitRoutes _routes;
+
+    /// <summary>The number of calls in flight that have a part with each key.</summary>
+    private readonly Dictionary<BucketKey, int> _users = [];
     private ulong _lastTransaction;
     private int _open;
 
@@ -41,10 +53,14 @@ internal sealed class TransactionsActor : ReceiveActor
         (_context, _coordinator, _limit, _number) = (context, coordinator, limit, number);
         _session = SessionOf(context.Self, start, number, Now);
         _steps = new StepSender(context.Alarms, coordinator, Self, _session);
+        _decisions = new DecisionSender(context, _steps);
+        _routes = new CommitRoutes(context.Self, context.Reaches, context.IsSlow);
         Receive<Tagged>(_steps.OnMessage);
         Receive<Run>(run => OnRun(run, Sender));
         Receive<AwaitRelease>(OnAwaitRelease);
         Receive<Overdue>(overdue => Recover(overdue.Reservation));
+        Receive<OverduePart>(OnOverdue);
+        Receive<AvailabilityChanged>(_ => OnAvailabilityChanged());
     }
 
     private TimeSpan Now => _context.Alarms.Now;
@@ -59,7 +75,11 @@ internal sealed class TransactionsActor : ReceiveActor
 
     protected override void PreStart()
     {
-        if (_number == 0) Context.System.EventStream.Subscribe(Self, typeof(Overdue));
+        Context.System.EventStream.Subscribe(Self, typeof(AvailabilityChanged));
+        OnAvailabilityChanged();
+        if (_number != 0) return;
+        Context.System.EventStream.Subscribe(Self, typeof(Overdue));
+        Context.System.EventStream.Subscribe(Self, typeof(OverduePart));
     }
 
     protected override void PostStop()
@@ -78,25 +98,81 @@ internal sealed class TransactionsActor : ReceiveActor
 
     private static void Count(string outcome) => Outcomes.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
 
+    private static void Reply(IActorRef client, TransactionOutcome outcome, TransactionCoordinator? open = null)
+    {
+        var failure = outcome is TransactionOutcome.Unknown ? "unknown" : "aborted";
+        if (open is null) Count(outcome is TransactionOutcome.Done ? "committed" : failure);
+        client.Tell(new Ended(outcome) { Open = open });
+    }
+
+    private void OnAvailabilityChanged()
+    {
+        if (_context.Current.Value is { } ring) _routes.OnAvailabilityChanged(ring, Now);
+    }
+
     private void OnRun(Run run, IActorRef client)
     {
-        if (_open >= _limit)
+        if (run.Open is { } open) Serve(open, run, run.Call!, client, Now + run.Timeout);
+        else if (_open >= _limit) client.Tell(new Ended(Outcome: null));
+        else Begin(run, run.Call ?? new TransactionCall(run.Parts, [], CallEnding.Commit), client, Now + run.Timeout);
+    }
+
+    private void Begin(Run run, TransactionCall call, IActorRef client, TimeSpan deadline)
+    {
+        var (ring, id) = (_context.Ring, new RequestId(_session, ++_lastTransaction));
+        if (ring.Buckets.Find(run.Key.Bucket) is not { } bucket)
         {
-            client.Tell(new Ended(Outcome: null));
+            Reply(client, new TransactionOutcome.NotDone(CommandFailure.StaleRing));
             return;
         }
 
-        var transaction = new TransactionCoordinator(
-            new RequestId(_session, ++_lastTransaction), run.Parts, run.Timeout, run.Decider);
-        var hasReplied = false;
+        PartitionId[] partitions = [.. call.Parts.Concat(call.Reads).Select(part => ring.PartitionOf(part.Key))];
+        var route = _routes.Choose(ring, bucket, partitions, Now);
+        if (route.Decider is { } decider)
+        {
+            var name = new TransactionName(id, _decisions.StartTimeAt(decider), decider);
+            Serve(new TransactionCoordinator(name, bucket.CreatedAt, ring.PartitionOf, run.Timeout), run, call, client, deadline);
+        }
+        else if (route.IsSloppy && run.Call is null && call.Delay == TimeSpan.Zero)
+        {
+            RunSloppy(new SloppyCoordinator(id, run.Parts, run.Timeout, run.Decider), run, client);
+        }
+        else
+        {
+            client.Tell(new Ended(Unavailable) { IsSloppy = route.IsSloppy });
+        }
+    }
+
+    private void Serve(TransactionCoordinator transaction, Run run, TransactionCall call, IActorRef client, TimeSpan deadline)
+    {
+        var (isContended, hasReplied) = (false, false);
+        foreach (var part in call.Parts) isContended |= (_users[part.Key] = _users.GetValueOrDefault(part.Key) + 1) > 1;
+        transaction.Accept(isContended ? call with { IsContended = true } : call, deadline);
         Drive(transaction, _ =>
         {
             if (hasReplied || transaction.Outcome is not { } outcome) return;
             hasReplied = true;
-            Count(outcome is TransactionOutcome.Done ? "committed" : outcome is TransactionOutcome.Unknown
-                ? "unknown"
-                : "aborted");
-            client.Tell(new Ended(outcome));
+            foreach (var part in call.Parts)
+            {
+                if (--_users[part.Key] == 0) _users.Remove(part.Key);
+            }
+
+            if (run.Call is null && outcome is TransactionOutcome.NotDone { Reason: CommandFailure.Contention }
+                && Now + RestartAfter < deadline)
+                Begin(run, call with { Delay = RestartAfter }, client, deadline);
+            else Reply(client, outcome, transaction.IsOpen ? transaction : null);
+        }, run.ReplyLimitOf);
+    }
+
+    private void RunSloppy(SloppyCoordinator transaction, Run run, IActorRef client)
+    {
+        var hasReplied = false;
+        Count("sloppy");
+        Drive(transaction, _ =>
+        {
+            if (hasReplied || transaction.Outcome is not { } outcome) return;
+            hasReplied = true;
+            Reply(client, outcome);
         }, run.ReplyLimitOf);
     }
 
@@ -115,6 +191,19 @@ internal sealed class TransactionsActor : ReceiveActor
             if (wait.IsReleased) _coordinator().Tell(delayed);
             else if (request is ClientProtocol.Put) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
             else client.Tell(new ClientProtocol.GetDone(request.Request, GetResult.Timeout, SiblingSet.Empty, default));
+        });
+    }
+
+    private void OnOverdue(OverduePart part)
+    {
+        if (!_overdue.Add(part)) return;
+        var recovery = new PartRecovery(part.Transaction, part.Key, _context.Timeouts.Request);
+        Drive(recovery, hasEnded =>
+        {
+            if (!hasEnded) return;
+            _overdue.Remove(part);
+            Count(recovery.Decision is null ? "undecided" : "recovered");
+            if (recovery.Decision is { } decision) part.Holder?.Tell(new PartDecided(part, decision));
         });
     }
 
@@ -142,15 +231,19 @@ internal sealed class TransactionsActor : ReceiveActor
     private void Drive(IStepSequence sequence, Action<bool> progressed, Func<BucketKey, int>? replyLimitOf = null)
     {
         var (first, inFlight) = (new List<StepRequest>(), 0);
-        _open++;
         sequence.Start(Now, first);
+        if (first.Count == 0) progressed(true);
+        else _open++;
         Send(first);
 
         void Send(List<StepRequest> requests)
         {
             inFlight += requests.Count;
             foreach (var request in requests)
-                _steps.Send(request, result => OnResult(request, result), replyLimitOf?.Invoke(request.Key) ?? 0);
+            {
+                if (request.Step.Kind == StepKind.Propose) _decisions.Send(request, result => OnResult(request, result));
+                else _steps.Send(request, result => OnResult(request, result), replyLimitOf?.Invoke(request.Key) ?? 0);
+            }
         }
 
         void OnResult(StepRequest request, StepResult result)
@@ -165,24 +258,37 @@ internal sealed class TransactionsActor : ReceiveActor
     }
 
     /// <summary>Runs a transaction of at least two parts, given in partition order. The reply is <see cref="Ended"/>.</summary>
-    /// <param name="Parts">The parts, all in one available bucket.</param>
+    /// <param name="Parts">The parts, all in one bucket.</param>
     /// <param name="Timeout">The time allowed for each of the transaction's three phases.</param>
-    /// <param name="Decider">The index of the deciding part.</param>
+    /// <param name="Decider">The index of the part that decides if no log can.</param>
     public sealed record Run(ImmutableArray<TransactionPart> Parts, TimeSpan Timeout, int Decider) : ILocalMessage
     {
         /// <summary>Selects the shard.</summary>
-        public BucketKey Key => Parts[Decider].Key;
+        public BucketKey Key { get; init; } = Parts.IsEmpty ? default : Parts[Decider].Key;
+
+        /// <summary>Set if this is one of several calls of the transaction, and has any number of parts in any order.</summary>
+        public TransactionCall? Call { get; init; }
+
+        /// <summary>The transaction, as its previous call has returned it. Only one of the two sides has it at a time.</summary>
+        public TransactionCoordinator? Open { get; init; }
 
         /// <summary>Returns the largest reply of the part with a key. If null, there is no limit.</summary>
         public Func<BucketKey, int>? ReplyLimitOf { get; init; }
     }
 
     /// <param name="Outcome">Null if the node was too busy to begin.</param>
-    public sealed record Ended(TransactionOutcome? Outcome) : ILocalMessage, IDeadLetterSuppression;
+    public sealed record Ended(TransactionOutcome? Outcome) : ILocalMessage, IDeadLetterSuppression
+    {
+        /// <summary>The transaction, if another call may follow.</summary>
+        public TransactionCoordinator? Open { get; init; }
+
+        /// <summary>Whether a <see cref="Run.Call"/> was refused where a whole transaction would commit without a log.</summary>
+        public bool IsSloppy { get; init; }
+    }
 
     /// <summary>A plain read or write that met a reservation. It is returned to the coordinator once that has ended.</summary>
     public sealed record AwaitRelease(ClientProtocol.IClientRequest Request, Arrival Arrival, TimeSpan Deadline) : ILocalMessage;
 
-    /// <summary>Published by a replica that has held a reservation for longer than its coordinator should need.</summary>
+    /// <summary>Like <see cref="OverduePart"/>, for a reservation that no log decides.</summary>
     public sealed record Overdue(Reservation Reservation) : ILocalMessage;
 }

@@ -5,8 +5,8 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Transactions;
 
 /// <summary>
-/// Runs a transaction across partitions. It reserves all parts but the first. The first partition then runs its part and records
-/// the commit in one batch, and the reserved parts run in parallel.
+/// Runs a transaction across partitions that no log can decide (<see cref="CommitRoutes"/>). It reserves all parts but the first.
+/// The first partition then runs its part and records the commit in one batch, and the reserved parts run in parallel.
 /// <para>A few parts are reserved one by one, from the last. Many are tried in parallel, without waiting. If some are reserved by
 /// another transaction, the coordinator releases the parts before the last of those, and waits for that one.</para>
 /// <para>A later part can decide instead. It is then reserved too, so that the decision need not wait out of order.</para>
@@ -18,7 +18,7 @@ namespace KvStore.Core.Transactions;
 /// <param name="parts">At least two parts, in partition order.</param>
 /// <param name="timeout">The time allowed for reaching the decision, and again for each later phase.</param>
 /// <param name="decider">The index of the deciding part, without which no other is applied. 0 below cluster version 5.</param>
-internal sealed class TransactionCoordinator(
+internal sealed class SloppyCoordinator(
     RequestId id, ImmutableArray<TransactionPart> parts, TimeSpan timeout, int decider = 0) : IStepSequence
 {
     /// <summary>
@@ -154,6 +154,3 @@ internal sealed class TransactionCoordinator(
         }
     }
 }
-
-/// <summary>The encoded commands of a transaction in one partition, and a key by which they are routed.</summary>
-internal readonly record struct TransactionPart(BucketKey Key, ReadOnlyMemory<byte> Commands);

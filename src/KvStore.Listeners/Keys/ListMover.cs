@@ -1,0 +1,82 @@
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Commands.Transactions;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Transactions;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>Moves an element between lists that are not colocated. Only that element crosses partitions. Thread-safe.</summary>
+internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
+{
+    private static readonly PartReplies Conflict = new() { IsConflict = true };
+
+    /// <summary>Reads the element first, so that an empty source costs no write, and both parts are prepared at once.</summary>
+    public async Task<Outcome<Reply>> Move(BucketDefinition bucket, ListMove move)
+    {
+        var (source, destination) = (KeyOf(bucket, move.Source), KeyOf(bucket, move.Destination));
+        if (ring().PartitionOf(source) == ring().PartitionOf(destination))
+        {
+            var outcome = await RunAt(source, move.Whole, isRead: false);
+            return outcome.TryGet(out var reply, out _) && reply is Reply.List { Items: [var only] } ? only : outcome;
+        }
+
+        for (var began = gateway.Time.GetTimestamp(); gateway.Time.GetElapsedTime(began) < gateway.MaxBudget;)
+        {
+            var peeked = await RunAt(source, move.Peek, isRead: true);
+            if (!peeked.TryGet(out var found, out _) || found is not Reply.Bytes expected) return peeked;
+            var (result, element) = await PopAndPush(source, destination, move, expected);
+            if (result.IsSloppy) result = await MoveIfUnchanged(bucket, move, element);
+            if (!result.IsConflict) return result.Replies is null ? result.ToFailure() : element;
+        }
+
+        return Conflict.ToFailure();
+    }
+
+    private static BucketKey KeyOf(BucketDefinition bucket, ReadOnlyMemory<byte> name) => new(bucket.Name, Key.Create(name));
+
+    private static TransactionPart PartOf(BucketKey key, Invocation commands) => new(key, InvocationCodec.Encode(commands));
+
+    private async Task<Outcome<Reply>> RunAt(BucketKey key, Invocation invocation, bool isRead) =>
+        Problems.OfCommand(await gateway.Run(key, invocation, CancellationToken.None), isRead);
+
+    /// <summary>If another client has taken the expected element, the move keeps its turn, and prepares the push again.</summary>
+    private async Task<(PartReplies Result, Reply.Bytes Element)> PopAndPush(
+        BucketKey source, BucketKey destination, ListMove move, Reply.Bytes expected)
+    {
+        var transaction = new OpenTransaction(gateway) { MayBeSloppy = true };
+        try
+        {
+            var held = await transaction.Hold(
+                [PartOf(source, move.PopPart), PartOf(destination, move.PushPart(expected.Value))], isContended: false);
+            if (held.Replies is null) return (held, expected);
+            var popped = held.Replies[0].Items[0];
+            if (popped is not Reply.Bytes element) return (PartReplies.Failed(popped), expected);
+            if (!element.Value.Span.SequenceEqual(expected.Value.Span))
+                held = await transaction.Hold([PartOf(destination, move.PushPart(element.Value))]);
+            if (held.Replies is null) return (held, element);
+            if (held.Replies[^1].Items[0] is Reply.Error refusal) return (PartReplies.Failed(refusal), element);
+            return (await transaction.Commit([], []), element);
+        }
+        finally
+        {
+            transaction.Abort();
+        }
+    }
+
+    /// <summary>The move as a single call, which can commit without a log.</summary>
+    private async Task<PartReplies> MoveIfUnchanged(BucketDefinition bucket, ListMove move, Reply.Bytes element)
+    {
+        var current = ring();
+        var parts = move.TransactionFor(element.Value).Split(name => current.PartitionOf(KeyOf(bucket, name))).Parts
+            .Select(part => PartOf(KeyOf(bucket, part.Key), part.Transaction)).ToList();
+        // The bucket has just been created again, with another placement.
+        if (parts.Count == 1) return Conflict;
+        // A failure can leave the deciding part applied alone. That must be the push, because a pop would lose the element.
+        var decider = current.Level >= ClusterVersion.V5 && parts[1].Key == KeyOf(bucket, move.Destination) ? 1 : 0;
+        var result = await new OpenTransaction(gateway).Run(parts, decider, CancellationToken.None);
+        return result.Rejection is null or Reply.Error ? result : Conflict;
+    }
+}

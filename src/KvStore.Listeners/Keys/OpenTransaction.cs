@@ -1,0 +1,128 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using KvStore.Commands.Codecs;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Transactions;
+using KvStore.Listeners.Requests;
+using KvStore.Listeners.Runtime;
+using KvStore.Node.Calls;
+using KvStore.Node.Overload;
+using KvStore.Node.Transactions;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>
+/// A listener's handle on one transaction across partitions, which this node coordinates. It serves one call at a time. Any
+/// result without replies has ended the transaction. Recovery aborts one that holds a part for more than about three seconds.
+/// </summary>
+internal sealed class OpenTransaction(KeyValueGateway gateway)
+{
+    /// <summary>A call's three phases each have the request timeout, and the rest is a margin.</summary>
+    private const int Timeouts = 4;
+
+    private readonly IActorRef _coordinator =
+        gateway.Admission is { } gate ? new CountedCoordinator(gateway.Coordinator, gate) : gateway.Coordinator;
+
+    private TransactionCoordinator? _open;
+    private BucketKey? _shard;
+
+    /// <summary>Whether the caller handles <see cref="PartReplies.IsSloppy"/>.</summary>
+    public bool MayBeSloppy { get; init; }
+
+    /// <summary>Runs a whole transaction in one call.</summary>
+    /// <param name="parts">The parts, in partition order.</param>
+    /// <param name="decider">The index of the part that decides if no log can.</param>
+    /// <param name="cancelled">Ends the wait, but not the transaction.</param>
+    public Task<PartReplies> Run(IEnumerable<TransactionPart> parts, int decider, CancellationToken cancelled) =>
+        Call(new TransactionsActor.Run([.. parts], gateway.MaxBudget, decider), cancelled);
+
+    /// <summary>Prepares parts. The first call waits for their keys; a later one only if that cannot deadlock.</summary>
+    public Task<PartReplies> Hold(IEnumerable<TransactionPart> parts, bool isContended = true) =>
+        Call(Next(new([.. parts], [], CallEnding.StayOpen) { IsContended = isContended }), CancellationToken.None);
+
+    /// <summary>Runs parts on the committed values, and stores nothing.</summary>
+    public Task<PartReplies> Read(IEnumerable<TransactionPart> parts) =>
+        Call(Next(new([], [.. parts], CallEnding.StayOpen)), CancellationToken.None);
+
+    /// <summary>Prepares parts, reads the checks, and commits all that is held. The checks' replies follow the parts'.</summary>
+    public Task<PartReplies> Commit(IEnumerable<TransactionPart> parts, IEnumerable<TransactionPart> checks) =>
+        Call(Next(new([.. parts], [.. checks], CallEnding.Commit)), CancellationToken.None);
+
+    /// <summary>Releases all parts, unless the transaction has ended.</summary>
+    public void Abort() => _ = Release();
+
+    private TransactionsActor.Run Next(TransactionCall call)
+    {
+        if (_shard is not null && _open is null) throw new InvalidOperationException("The transaction has ended.");
+        _shard ??= call.Parts.Concat(call.Reads).First().Key;
+        return new TransactionsActor.Run(call.Parts, gateway.MaxBudget, Decider: 0)
+        {
+            Call = call with { SurvivesRejection = true },
+            Key = _shard.Value,
+        };
+    }
+
+    private async Task Release()
+    {
+        if (_open is not null) await Ask(Next(new([], [], CallEnding.Abort)), CancellationToken.None);
+    }
+
+    private async Task<PartReplies> Call(TransactionsActor.Run run, CancellationToken cancelled)
+    {
+        var result = await CallWithMemory(run, cancelled);
+        if (result.Replies is null) await Release();
+        return result;
+    }
+
+    /// <summary>A part that lacks memory rejects the call, which is repeated once that memory is reserved.</summary>
+    private async Task<PartReplies> CallWithMemory(TransactionsActor.Run run, CancellationToken cancelled)
+    {
+        var (memory, larger, reserved) = (ReplyMemory.Current, ImmutableDictionary<Key, int>.Empty, 0L);
+        var common = memory is null ? 0 : Math.Min(gateway.FirstReplyLimit(), gateway.Memory.SmallReplyBytes);
+        var count = run.Parts.Length + (run.Call?.Reads.Length ?? 0);
+        for (var refusals = 1; ; refusals++)
+        {
+            var ended = await Ask(run with { ReplyLimitOf = LimitOf }, cancelled);
+            var lacks = ended?.Outcome is TransactionOutcome.Rejected refused ? ReplyShortage.In(refused.Reply) : null;
+            memory?.Settle(reserved, isUsed: lacks is null);
+            if (lacks is not { } shortage) return ResultOf(run, ended);
+            // The other parts are often similar, and each would cost another attempt.
+            common = Math.Max(common, Math.Min(shortage.NextLimit, CommandLimits.MaxAtomicBytes / count));
+            var key = Key.Create(shortage.Part);
+            if (shortage.NextLimit > larger.GetValueOrDefault(key))
+                (larger, refusals) = (larger.SetItem(key, shortage.NextLimit), 1);
+            if (larger.Values.Sum(bytes => (long)bytes) > gateway.Memory.MaxRequestBytes)
+                return PartReplies.Failed(Problem.Wrong($"the reply {gateway.Memory.NeedsTooMuch("Nothing was changed")}"));
+            reserved = ((long)common * count) + larger.Values.Sum(bytes => Math.Max(0L, bytes - common));
+            if (!await memory!.Reserve(reserved, refusals, gateway.Time)) return PartReplies.Failed(ReplyMemory.Busy);
+        }
+
+        int LimitOf(BucketKey part) => Math.Max(common, larger.GetValueOrDefault(part.Key));
+    }
+
+    private PartReplies ResultOf(TransactionsActor.Run run, TransactionsActor.Ended? ended) => ended switch
+    {
+        null when run.Call?.Ending == CallEnding.StayOpen =>
+            PartReplies.Of(new TransactionOutcome.NotDone(CommandFailure.TooFewPrimaries)),
+        null => PartReplies.Failed(Problems.OfCommand(answer: null, onlyReads: false)),
+        { IsSloppy: true } when MayBeSloppy => new PartReplies { IsSloppy = true },
+        _ => PartReplies.Of(ended.Outcome),
+    };
+
+    /// <summary>Lends the transaction to the actor. Returns null after a timeout, which leaves it to recovery.</summary>
+    private async Task<TransactionsActor.Ended?> Ask(TransactionsActor.Run run, CancellationToken cancelled)
+    {
+        (run, _open) = (run with { Open = _open }, null);
+        try
+        {
+            var ended = await gateway.Time.Ask<TransactionsActor.Ended>(_coordinator, run, Timeouts * run.Timeout, cancelled);
+            _open = ended.Open;
+            return ended;
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+}
