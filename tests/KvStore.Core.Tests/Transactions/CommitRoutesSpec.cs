@@ -1,0 +1,82 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Tests.Placement;
+using KvStore.Core.Transactions;
+
+namespace KvStore.Core.Tests.Transactions;
+
+public sealed class CommitRoutesSpec
+{
+    private static readonly PartitionId Part = new(9);
+    private static readonly TimeSpan Later = CommitRoutes.FallbackAfter;
+
+    private readonly HashSet<NodeId> _down = [];
+    private BucketDefinition _bucket = BucketDefinition.Default(replicas: 3);
+    private Ring _ring = null!;
+    private CommitRoutes _routes = null!;
+
+    [Fact]
+    public void The_decisions_of_a_node_share_one_log_that_it_leads()
+    {
+        var self = Start(nodes: 3, primariesDown: 0);
+
+        var route = Assert.Single(_ring.Partitions.Select(part => _routes.Choose(_ring, _bucket, [part], default)).Distinct());
+
+        Assert.Equal(self, _ring.PreferenceList(route.Decider!.Value, 3).Primaries[0]);
+    }
+
+    [Fact]
+    public void Below_cluster_version_5_no_log_decides()
+    {
+        Start(nodes: 3, primariesDown: 0, ClusterVersion.V4);
+
+        Assert.True(Choose(TimeSpan.Zero).IsSloppy);
+    }
+
+    [Fact]
+    public void Fallbacks_replace_a_majority_only_in_a_sloppy_bucket_and_after_a_lasting_outage()
+    {
+        Start(nodes: 5, primariesDown: 2);
+        Assert.False(Choose(Later / 2).IsSloppy);
+        Assert.True(Choose(Later).IsSloppy);
+
+        _bucket = _bucket with { Quorum = _bucket.Quorum.Strict };
+        Assert.False(Choose(Later).IsSloppy);
+    }
+
+    [Fact]
+    public void A_majority_that_has_returned_meanwhile_is_awaited_again()
+    {
+        Start(nodes: 5, primariesDown: 2);
+        var returning = _down.First();
+        _down.Remove(returning);
+        _routes.OnAvailabilityChanged(_ring, Later / 2);
+        _down.Add(returning);
+
+        Assert.False(Choose(Later).IsSloppy);
+    }
+
+    [Fact]
+    public void Without_fallbacks_only_a_bucket_that_writes_to_a_minority_commits_without_a_log()
+    {
+        Start(nodes: 3, primariesDown: 2);
+        Assert.False(Choose(Later).IsSloppy);
+
+        _bucket = _bucket with { Quorum = Quorum.Create(3, 1, 1) };
+        Assert.True(Choose(Later).IsSloppy);
+    }
+
+    private NodeId Start(int nodes, int primariesDown, int level = ClusterVersion.V5)
+    {
+        _ring = Rings.Of(nodes, Ring.MinPartitions).Next(level: level);
+        var primaries = _ring.PreferenceList(Part, 3).Primaries;
+        _down.UnionWith(primaries.Take(primariesDown));
+        _routes = new CommitRoutes(primaries[2], node => !_down.Contains(node), _ => false);
+        _routes.OnAvailabilityChanged(_ring, TimeSpan.Zero);
+        return primaries[2];
+    }
+
+    private CommitRoute Choose(TimeSpan now) => _routes.Choose(_ring, _bucket, [Part], now);
+}
