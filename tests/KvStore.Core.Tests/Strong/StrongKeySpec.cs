@@ -109,6 +109,12 @@ public sealed class StrongKeySpec
             {
                 rows.Run(Enumerable.Range(0, random.Next(1, 4))
                     .Select(_ => ((IRowFunction)RandomEdit(random, model), default(CallIdentity?))));
+                if (batch % 4 == 0)
+                {
+                    // The part builds on a change of its own batch.
+                    var results = rows.Run([(RandomEdit(random, model), null), (Steps.Part(1, RandomEdit(random, model)), null)]);
+                    rows.Run([(Steps.Finish(1, results[1]), null), (RandomEdit(random, model), null)]);
+                }
                 rows.Run(new Edit(["x", "y"], values =>
                 {
                     Assert.Equal(model.Select(set => set.ToList()), values.Select(NamesOf));

@@ -4,14 +4,18 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.PartitionLogs;
 
 /// <summary>
-/// A leader's calls: those of the batch in flight, and those that wait. Owned by a <see cref="LogLeader"/>.
-/// <para>Invariant: each call gets exactly one reply or is relayed.</para>
+/// A leader's calls: those of the batch in flight, those that wait, and those that are parked at reserved keys. Owned by a
+/// <see cref="LogLeader"/>.
+/// <para>Invariants: (1) each call gets exactly one reply or is relayed; (2) a batch runs the calls that end reservations first,
+/// and then the parked ones, so that no later call takes their keys.</para>
 /// </summary>
 internal sealed class CallQueue(LogOutput output)
 {
     private readonly List<LogCall> _waiting = [];
     private readonly List<LogCall> _running = [];
+    private readonly ParkedCalls _parked = new(output);
     private TimeSpan _firstDeadline = TimeSpan.MaxValue;
+    private int _unparked;
 
     /// <summary>The calls that wait. Only this queue changes the list.</summary>
     public List<LogCall> Waiting => _waiting;
@@ -23,12 +27,14 @@ internal sealed class CallQueue(LogOutput output)
         _waiting.Exists(call => call.Origin == CallOrigin.Member) && !_waiting.Exists(call => call.Origin == CallOrigin.Client);
 
     /// <summary>A time at or before the earliest deadline; null without calls.</summary>
-    public TimeSpan? NextTick =>
+    public TimeSpan? NextTick => _parked.Count == 0 ? FirstDeadline : Times.Earliest(FirstDeadline, _parked.NextTick);
+
+    private TimeSpan? FirstDeadline =>
         _waiting.Count + _running.Count > 0 && _firstDeadline < TimeSpan.MaxValue ? _firstDeadline : null;
 
     public void Add(LogCall call)
     {
-        if (NextTick is null || call.Deadline < _firstDeadline) _firstDeadline = call.Deadline;
+        if (FirstDeadline is null || call.Deadline < _firstDeadline) _firstDeadline = call.Deadline;
         call.IsAnswered = false;
         _waiting.Add(call);
     }
@@ -37,10 +43,26 @@ internal sealed class CallQueue(LogOutput output)
     public List<LogCall> BeginBatch(int maxCalls)
     {
         Invariant.Check(_running.Count == 0, "one batch runs at a time");
+        if (_waiting.Exists(static call => call.Function.Role != ReservationRole.Waits))
+        {
+            Unpark();
+            var settling = _waiting.FindAll(Settles);
+            _waiting.RemoveAll(Settles);
+            _waiting.InsertRange(0, settling);
+        }
+        // Calls that may only be parked again must not keep out the others, on which their release may depend.
+        (maxCalls, _unparked) = (maxCalls + _unparked, 0);
         var count = Math.Min(maxCalls, _waiting.Count);
         for (var i = 0; i < count; i++) _running.Add(_waiting[i]);
         _waiting.RemoveRange(0, count);
         return _running;
+
+        static bool Settles(LogCall call) => call.Function.Role == ReservationRole.Settles;
+    }
+
+    public void AdvanceParked(TimeSpan now)
+    {
+        if (_parked.Count > 0 && _parked.Advance(now)) Unpark();
     }
 
     /// <summary>Puts the calls of the batch, except its first ones, back at the front of the queue.</summary>
@@ -74,8 +96,9 @@ internal sealed class CallQueue(LogOutput output)
         for (var i = 0; i < results.Count; i++)
         {
             var (call, result) = (_running[i], results[i]);
-            if (!call.IsAnswered)
-                output.Reply(call, result.Status == RequestResult.NotDone ? call.Failure(result.Failure) : result);
+            if (call.IsAnswered) continue;
+            if (result.Answer is LogAnswer.KeyReserved) _parked.Add(call);
+            else output.Reply(call, result.Status == RequestResult.NotDone ? call.Failure(result.Failure) : result);
         }
         _running.Clear();
     }
@@ -88,6 +111,7 @@ internal sealed class CallQueue(LogOutput output)
 
     public void FailWaiting(CommandFailure reason)
     {
+        Unpark();
         foreach (var call in _waiting) output.Reply(call, call.Failure(reason));
         _waiting.Clear();
     }
@@ -103,6 +127,7 @@ internal sealed class CallQueue(LogOutput output)
 
     public void RelayWaiting(NodeId to, bool includeRelayed)
     {
+        Unpark();
         foreach (var call in _waiting.Where(IsChosen)) output.Effects.Add(new LogEffect.Relay(call, to));
         _waiting.RemoveAll(IsChosen);
 
@@ -120,5 +145,16 @@ internal sealed class CallQueue(LogOutput output)
             else if (call.Deadline < _firstDeadline) _firstDeadline = call.Deadline;
         }
         _waiting.RemoveAll(call => call.IsAnswered);
+    }
+
+    private void Unpark()
+    {
+        var calls = _parked.TakeAll();
+        foreach (var call in calls)
+        {
+            if (call.Deadline < _firstDeadline) _firstDeadline = call.Deadline;
+        }
+        _waiting.InsertRange(0, calls);
+        _unparked += calls.Length;
     }
 }

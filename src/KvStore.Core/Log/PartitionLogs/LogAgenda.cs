@@ -20,8 +20,20 @@ internal readonly record struct LogAgenda(
     /// <summary>A time that has passed on every clock.</summary>
     public const long AtOnce = 1;
 
-    public static LogAgenda Read(ref FieldReader reader) =>
-        new(reader.Epoch(), reader.Number(), reader.Epoch(), reader.Time(), reader.Time(), reader.Flag());
+    private const int OutboxBit = 1, ReservationsBit = 2;
+
+    /// <summary>Whether transactions may have reserved strong keys. If not, no call looks. From cluster version 5.</summary>
+    public bool HasReservations { get; init; }
+
+    public static LogAgenda Read(ref FieldReader reader)
+    {
+        var (epoch, seal, sweptAt) = (reader.Epoch(), reader.Number(), reader.Epoch());
+        var (dueAt, verifyAt, bits) = (reader.Time(), reader.Time(), reader.Count(OutboxBit | ReservationsBit));
+        return new LogAgenda(epoch, seal, sweptAt, dueAt, verifyAt, (bits & OutboxBit) != 0)
+        {
+            HasReservations = (bits & ReservationsBit) != 0,
+        };
+    }
 
     public void Write(FieldBuffer fields)
     {
@@ -30,6 +42,6 @@ internal readonly record struct LogAgenda(
         fields.Epoch(SweptAt);
         fields.Count(DueAt);
         fields.Count(VerifyAt);
-        fields.Flag(HasOutbox);
+        fields.Count((HasOutbox ? OutboxBit : 0) | (HasReservations ? ReservationsBit : 0));
     }
 }

@@ -11,4 +11,10 @@ internal abstract record LogAnswer
 
     /// <summary>The call is a <see cref="DetachedRead"/>, which starts once the batch has ended.</summary>
     public sealed record ReadAdmitted : LogAnswer;
+
+    /// <summary>The call has done nothing, and joins the <see cref="ParkedCalls"/>.</summary>
+    public sealed record KeyReserved : LogAnswer
+    {
+        public static readonly KeyReserved Instance = new();
+    }
 }

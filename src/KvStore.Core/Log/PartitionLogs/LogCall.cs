@@ -94,6 +94,8 @@ internal interface IRowFunction
     /// <summary>Whether it may run a script, behind which no read of a single key may wait.</summary>
     bool MayRunLong => false;
 
+    ReservationRole Role => ReservationRole.Waits;
+
     Evaluation Evaluation => Evaluation.InBatch;
 
     LogResult Run(BatchContext batch, in CallIdentity call);

@@ -350,6 +350,7 @@ internal sealed class PartitionLog
                 _outbox.OnReply(reply.Call, reply.Result, view.Now);
                 _verification.OnReply(reply.Call, reply.Result);
             }
+            _leader.Calls.AdvanceParked(view.Now);
             Heal(view);
             _catchUp.Advance(view);
             if (!TakesPart)

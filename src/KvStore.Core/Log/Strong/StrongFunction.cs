@@ -11,17 +11,27 @@ namespace KvStore.Core.Strong;
 /// A client's operation on strong keys of one bucket in one partition. This class does what all such operations share.
 /// <para>Invariants: (1) all changes of a request are in one batch, with its reply, which is recorded at its first key; (2) an
 /// expired value is deleted in the batch that first finds it so, and no client sees it afterwards; (3) a repeated request that
-/// changes nothing is recorded too, so that a delayed earlier attempt cannot contradict its reply.</para>
+/// changes nothing is recorded too, so that a delayed earlier attempt cannot contradict its reply; (4) it neither reads
+/// nor changes a key that another transaction has reserved.</para>
 /// </summary>
 /// <param name="bucket">The bucket.</param>
 /// <param name="names">The distinct keys.</param>
 internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> names) : IRowFunction
 {
+    public BucketName Bucket => bucket;
+
+    public IReadOnlyList<Key> Names => names;
+
     public abstract bool IsRead { get; }
 
     public virtual bool MayStoreValue => !IsRead;
 
     public virtual bool MayRunLong => false;
+
+    public virtual ReservationRole Role => ReservationRole.Waits;
+
+    /// <summary>Whether an earlier attempt may be recorded at its first key.</summary>
+    protected virtual bool IsRecorded => !IsRead;
 
     /// <summary>The lowest version that an attempt at another leader can have produced.</summary>
     protected virtual ulong EarliestVersion => 1;
@@ -31,8 +41,9 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
     /// <summary>Null unless it may be costly.</summary>
     public IMetered? Meter { get; init; }
 
-    public LogResult Run(BatchContext batch, in CallIdentity call)
+    public virtual LogResult Run(BatchContext batch, in CallIdentity call)
     {
+        if (batch.Agenda.HasReservations && Obstruction(batch.Keys.Reservations, names) is { } blocked) return blocked;
         var meter = call.MayHaveRun && Meter is { IsRepeat: false } ? null : Meter;
         if (meter?.TryBegin() == false) return LogResult.NotDone(CommandFailure.Contention);
         try
@@ -62,12 +73,13 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
             }
 
             if (Postponement(batch, stored, keys) is { } postponed) return LogResult.Done(postponed);
-            if (!IsRead && keys[0].Replies.EarlierResult(call, EarliestVersion, batch.Rows) is { } earlier)
+            if (IsRecorded && keys[0].Replies.EarlierResult(call, EarliestVersion, batch.Rows) is { } earlier)
                 return earlier.Answer is LogAnswer.Recorded(var entry) ? earlier with { Answer = AnswerOf(entry) } : earlier;
 
             foreach (var key in keys)
             {
-                if (key.Value.IsExpiredAt(batch.Time.ExpiryTime)) key.Expire(batch);
+                // The result that this transaction has reserved may build on the value.
+                if (key.Value.IsExpiredAt(batch.Time.ExpiryTime) && !stored.IsReserved(key.Name)) key.Expire(batch);
             }
 
             var changes = new StrongValue?[keys.Length];
@@ -75,12 +87,27 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
                 return LogResult.NotDone(CommandFailure.OverBudget);
             if (decision.MissingKeys.IsEmpty) return Commit(batch, call, keys, changes, decision);
             wanted = [.. wanted, .. decision.MissingKeys.Select(static key => key.Key)];
+            if (batch.Agenda.HasReservations && Obstruction(batch.Keys.Reservations, wanted) is { } blocked) return blocked;
         }
     }
 
+    /// <summary>Returns the result of a call that may not use these keys now, or null if it may.</summary>
+    protected virtual LogResult? Obstruction(ReservationIndex reserved, IReadOnlyList<Key> keys)
+    {
+        for (var i = 0; i < keys.Count; i++)
+        {
+            if (reserved.IsReserved(bucket, keys[i])) return reserved.Await(bucket, keys);
+        }
+        return null;
+    }
+
+    protected static StrongDecision DecisionOf(
+        StrongFunction other, BatchContext batch, IReadOnlyList<StrongKey> keys, StrongValue?[] changes, int evaluation) =>
+        other.Decide(batch, keys, changes, evaluation);
+
     /// <summary>Computes the reply and the changes.</summary>
     /// <param name="batch">The batch.</param>
-    /// <param name="keys">The keys, none of them expired. It must not change them.</param>
+    /// <param name="keys">The keys, none of them expired unless it is reserved. It must not change them.</param>
     /// <param name="changes">Receives the new values, with their versions; left null for keys that do not change.</param>
     /// <param name="evaluation">1 at first; increases each time that the decision has named missing keys.</param>
     protected abstract StrongDecision Decide(
@@ -137,7 +164,7 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
         }
     }
 
-    private LogResult Commit(
+    protected virtual LogResult Commit(
         BatchContext batch, in CallIdentity call, StrongKey[] keys, StrongValue?[] changes, StrongDecision decision)
     {
         var isChanged = false;
@@ -162,6 +189,9 @@ internal readonly record struct StrongDecision(LogAnswer Answer, ReadOnlyMemory<
 {
     /// <summary>Whether the answer can be rebuilt from the record even if the request changed nothing.</summary>
     public bool IsRecordable { get; init; } = true;
+
+    /// <summary>Whether the commands, as a transaction's part, have not run. The reply says why.</summary>
+    public bool RejectsPart { get; init; }
 
     /// <inheritdoc cref="IKeyFunction.MissingKeys"/>
     public ImmutableArray<BucketKey> MissingKeys { get; init; } = [];

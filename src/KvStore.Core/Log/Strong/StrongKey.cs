@@ -60,6 +60,18 @@ internal sealed class StrongKey
     public long BytesToWrite(in StrongValue value) =>
         Name.Length + (value.Members is { } members ? members.BytesToWriteOn(LargeCells ?? CellMap.None) : value.Bytes.Length);
 
+    /// <summary>Estimates the size of all rows that a new value rewrites, with its whole pages. It may read pages.</summary>
+    public long BytesToLog(in StrongValue value, LogOptions options)
+    {
+        var bytes = (3L * _row.Length) + _record.Length - _stored.Bytes.Length + value.Bytes.Length;
+        if (value.Members is null && LargeCells is null) return bytes;
+        var pages = new PageBatch();
+        var cells = pages.ToStoredForm(
+            LargeCells ?? CellMap.None, value.Members?.Cells ?? CellMap.None, options.SmallObjectBytes, NodeId.None);
+        foreach (var (_, page) in pages.Pages) bytes += _row.Length + (page?.Length ?? 0);
+        return bytes + (cells.IsLarge ? 0 : cells.Bytes);
+    }
+
     /// <summary>
     /// Returns the value in a form that this key can store. The members of another key's large object are read now, because its
     /// pages may be gone when the batch is written.

@@ -10,6 +10,9 @@ internal sealed class StrongKeySet(BatchContext batch)
 {
     private readonly List<StrongBucketKeys> _buckets = [];
     private ulong? _floor;
+    private ReservationIndex? _reservations;
+
+    public ReservationIndex Reservations => _reservations ??= new ReservationIndex(batch);
 
     /// <summary>The highest version that was removed from the partition. A key at version 0 continues above it.</summary>
     public ulong Floor => _floor ??=
@@ -37,6 +40,7 @@ internal sealed class StrongKeySet(BatchContext batch)
     public void Flush()
     {
         foreach (var bucket in _buckets) bucket.Flush();
+        _reservations?.Flush();
     }
 }
 
@@ -67,6 +71,9 @@ internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
             return _others.TryGetValue(name, out var known) ? known : _others[name] = new StrongKey(name, rows, batch, Pages);
         }
     }
+
+    public bool IsReserved(Key name) =>
+        batch.Agenda.HasReservations && batch.Keys.Reservations.IsReserved(rows.Bucket.Name, name);
 
     public void Flush()
     {

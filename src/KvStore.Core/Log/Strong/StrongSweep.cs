@@ -1,3 +1,4 @@
+using KvStore.Core.Decisions;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
@@ -33,11 +34,12 @@ internal sealed class StrongSweep : IRowFunction
                 keysLeft -= SweepKeys(batch, bucket, keysLeft);
             else batch.Rows.Delete(rows);
         }
+        if (batch.Agenda.HasReservations) batch.Keys.Reservations.RemoveVoid();
         SweepReplies(batch);
         JournalReindex.Continue(batch);
         batch.Options.Extension?.Sweep(batch);
         if (keysLeft == 0 || batch.HasReadEnough) batch.Agenda = batch.Agenda with { DueAt = batch.Time.WallMilliseconds };
-        return LogResult.Done();
+        return LogResult.Done(new DecisionLedger(batch).Sweep());
     }
 
     /// <summary>Returns the number of keys that it has swept.</summary>
@@ -45,9 +47,11 @@ internal sealed class StrongSweep : IRowFunction
     {
         // Until the import is done, a tombstone is what keeps a key's register from being imported again.
         var (time, swept) = (bucket.Imported.IsDone ? batch.Time.ExpiryTime : 0, 0);
-        foreach (var entry in batch.Rows.Scan(bucket.Rows.DueEntries).Take(maxKeys + 1).ToList())
+        var due = batch.Rows.Scan(bucket.Rows.DueEntries).Select(entry => bucket.Rows.ReadOrdered(entry.Key));
+        // Reserved keys are left for a later sweep.
+        if (batch.Agenda.HasReservations) batch.SweepBy(time);
+        foreach (var (dueAt, name) in due.Where(entry => !bucket.IsReserved(entry.Key)).Take(maxKeys + 1).ToList())
         {
-            var (dueAt, name) = bucket.Rows.ReadOrdered(entry.Key);
             if ((long)dueAt > time || swept == maxKeys || batch.HasReadEnough)
             {
                 batch.SweepBy((long)dueAt);

@@ -7,6 +7,7 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.SortedRows;
 using KvStore.Core.Strong;
 using KvStore.Core.StrongCalls;
+using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
@@ -27,6 +28,8 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
 
     /// <summary>Collects the results of calls. The shard flushes it.</summary>
     public MessageBatcher Messages { get; init; } = new();
+
+    public PartEffects Parts => field ??= new PartEffects(context);
 
     /// <summary>Returns the call for a request, or null after it has refused the request.</summary>
     public LogCall? Begin(LogRequest run, IActorRef client)
@@ -59,8 +62,10 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         context.Announcements.OnLogged(request, result);
         if (result is { Status: RequestResult.Done, Answer: ReplyWithEffects ran })
             context.OnAcknowledged(request.Key.Bucket, ran.Effects);
+        else if (result.Answer is StrongPart.Prepared prepared) Parts.OnPrepared(prepared);
+        else if (result.Answer is StrongFinish.Finished finished) Parts.OnFinished(request, finished);
 
-        if (call.Function is not RowRequest)
+        if (call.Function is not (RowRequest or StrongPart or StrongFinish))
             context.Requests.OnRegister(result.Status, (result.Answer as StrongCommand.Decided)?.Outcome, clock() - since);
         var reply = ReplyTo(request, result);
         if (call.Function.IsRead) reply = ReplyShortage.Limit(request, reply, context.Memory);
@@ -145,6 +150,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
             refusal = ReceivedRestoreBatch.Refusal(batch, run, context);
             return refusal is null ? new StrongRestore(run.Key.Bucket, batch) : null;
         }
+        if (run.Kind == InvocationKind.TransactionStep) return StepOf(run, now, out refusal);
         if (!ReceivedCommand.TryRead(run, now, out var command, out refusal)) return null;
         command.ChargeTo(context.Memory, run);
         if (command.Keys.Length == 1 || LiveTogether(run.Key, command.Keys))
@@ -156,9 +162,21 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         return null;
     }
 
+    private IRowFunction? StepOf(ClientProtocol.RunCommand run, TimeSpan now, out string? refusal)
+    {
+        refusal = "The transaction is damaged, or its bucket has just changed. Nothing was done.";
+        if (TransactionStep.Decode(run.Invocation) is not { IsDecidedByLog: true } step) return null;
+        if (step.Kind == StepKind.Finish) return new StrongFinish(step);
+        if (!ReceivedCommand.TryRead(run.Key, step.Commands, now + run.Budget, out var command, out refusal)) return null;
+        command.ChargeTo(context.Memory, run);
+        var random = CommandSeed.Of(run.Request, ++_seedCounter);
+        return new StrongPart(step, new StrongCommandFunction(command, context, clock, random));
+    }
+
     private bool LiveTogether(BucketKey first, BucketKey[] keys) =>
         context.Ring.Buckets.Find(first.Bucket) is not { } bucket
-        || Array.TrueForAll(keys, key => bucket.KeepsTogether(first.Key, key.Key));
+        || Array.TrueForAll(keys, key =>
+            bucket.KeepsTogether(first.Key, key.Key) || context.Ring.PartitionOf(key) == context.Ring.PartitionOf(first));
 
     /// <summary>The coordinator has checked only the key by which the request was routed.</summary>
     private string? RefusalOf(RowRequest? request, BucketKey routedBy) =>
@@ -172,7 +190,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     {
         _open--;
         context.LogSlots.Release(1);
-        (call.Function as StrongCommandFunction)?.Command.ReleaseMemory();
+        ((call.Function is StrongPart part ? part.Commands : call.Function) as StrongCommandFunction)?.Command.ReleaseMemory();
         return (Requester)call.Tag!;
     }
 

@@ -10,6 +10,7 @@ using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Node.Actors;
 using KvStore.Node.Clocks;
+using KvStore.Node.Decisions;
 using KvStore.Node.Disk;
 using KvStore.Node.Health;
 using KvStore.Node.Membership;
@@ -39,6 +40,7 @@ internal sealed class LogDriver
     private readonly PartitionAddress _self;
     private readonly PartitionTimers _timers;
     private readonly LogCounter _counter;
+    private readonly ReservationWatch _reservations;
     private readonly LogContext _context;
     private readonly PartitionId _partition;
     private readonly PartitionClock _clock;
@@ -68,6 +70,7 @@ internal sealed class LogDriver
         var (requests, scheduler) = (context.Requests, shard.Scheduler);
         _timers = new PartitionTimers(scheduler, self);
         _counter = new LogCounter(context, partition, self, _timers);
+        _reservations = new ReservationWatch(_timers, shard.Events.Publish);
         _clock = new PartitionClock(requests.Clock, requests.Current, requests.Peers, partition);
         _clients = new ClientCalls(requests, context.Options.Extension, () => scheduler.MonotonicClock)
         {
@@ -94,6 +97,8 @@ internal sealed class LogDriver
 
     private NodeId Me => _context.Requests.Self;
 
+    private bool HasReservations => _log is { State.Agenda.HasReservations: true };
+
     private bool IsMember => _view.Ring.LogsSince is not null && _view.List.IsPrimary(Me);
 
     public void BeginPass(in ClockReading time)
@@ -118,6 +123,7 @@ internal sealed class LogDriver
         // After a rewind, a log has work to do even if it has never had a request.
         if (_log is null && !_isOpening && _view.Ring.Rewinds.Count > 0) CreateIfMissing()?.OnTick(_view);
         Perform();
+        if (HasReservations) _reservations.Schedule();
         if (!_isOpening) _repairs.Report(_log?.Health ?? (_isUnreadable && IsMember ? LogHealth.Abstaining : LogHealth.Intact));
     }
 
@@ -160,6 +166,10 @@ internal sealed class LogDriver
                 break;
             case LogCounter.Due:
                 _counter.OnDue();
+                break;
+            case ReservationWatch.Due:
+                _reservations.OnDue(_disk, HasReservations);
+                if (!HasReservations) _clients.Parts.Clear();
                 break;
             case PostponedCalls.Retry:
                 _postponed.OnRetry(_view.Now);
@@ -255,6 +265,12 @@ internal sealed class LogDriver
             if (message is not (LogProtocol.IForLog or ILogCommand) || _held.Count < MaxHeld) _held.Enqueue((message, sender));
             return;
         }
+        // Most partitions of most clusters have no log. One that a move created would only have to be erased.
+        if (message is ReplicaProtocol.MoveStrongData move && _log is null && !_isUnreadable && _view.Ring.Rewinds.Count == 0)
+        {
+            if (IsMember) _context.Announce(new ReplicaProtocol.StrongDataMoved(Me, _partition, move.Epoch));
+            return;
+        }
         CreateIfMissing();
         switch (message)
         {
@@ -348,6 +364,7 @@ internal sealed class LogDriver
             _disk.Run(new LogJob.Evaluate(_disk, missed.Evaluation));
         else if (failure is not null) OnUnreadable((job as LogJob.Evaluate)?.Evaluation, failure);
         else if (job is LogJob.Evaluate evaluate) _log?.OnEvaluated(evaluate.Evaluation, _view);
+        else if (job is ReservationWatch.Check check) _reservations.OnChecked(check, _view.Ring);
         else if (job is LogJob.Serve serve) Send(serve.To, serve.Reply!);
         else if (job is LogJob.Checksum checksum) _log?.OnChecksum(checksum.Slot, checksum.Result.Hash, _view);
     }
@@ -401,6 +418,9 @@ internal sealed class LogDriver
             case LogEffect.ComputeChecksum checksum: _disk.Run(new LogJob.Checksum(_disk, checksum.Slot)); break;
             case LogEffect.Warn warn:
                 foreach (var message in warn.Messages) _shard.Logger.Warning("After the loss of nodes: {Finding}", message);
+                break;
+            case LogEffect.ReviewDecisions review:
+                _context.Decisions.Tell(new DecisionsActor.Review(_partition, review.ClosedBefore));
                 break;
             case LogEffect.RefreshRing refresh:
                 _context.Requests.RingOwner.Tell(new RingCommands.AwaitEpoch(refresh.From, refresh.AtLeast));

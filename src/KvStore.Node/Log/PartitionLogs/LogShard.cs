@@ -15,4 +15,6 @@ internal sealed record LogShard(
 {
     /// <summary>Collects the messages of a pass for links, coordinators and clients.</summary>
     public MessageBatcher Messages { get; } = new();
+
+    public required EventStream Events { get; init; }
 }

@@ -38,7 +38,10 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
     {
         var ring = context.Requests.Ring;
         _storage = new StorageOutbox(context.Storage, context.Disk);
-        _shard = new LogShard(context with { Storage = _storage }, Context.System.Scheduler, Context.GetLogger(), EvaluatorOf);
+        _shard = new LogShard(context with { Storage = _storage }, Context.System.Scheduler, Context.GetLogger(), EvaluatorOf)
+        {
+            Events = Context.System.EventStream,
+        };
         _partitions = [.. ring.Partitions.Where(partition => partition.Value % context.Shards == number)];
         (_logs, _evaluators) = (new LogDriver?[ring.PartitionCount], new IActorRef?[ring.PartitionCount]);
     }

@@ -67,6 +67,10 @@ internal sealed class StrongCommandFunction(
         var answer = result.Effects is { } effects
             ? new ReplyWithEffects(result.Answer, effects)
             : new LogAnswer.Encoded(result.Answer);
-        return new StrongDecision(answer, result.Answer) { MissingKeys = result.MissingKeys };
+        return new StrongDecision(answer, result.Answer)
+        {
+            MissingKeys = result.MissingKeys,
+            RejectsPart = result.Reply is not Reply.List,
+        };
     }
 }

@@ -1,0 +1,86 @@
+using KvStore.Core.Binary;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Rows;
+
+namespace KvStore.Core.Strong;
+
+/// <summary>What a strong key becomes if the transaction that has reserved it commits. Immutable.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The new value, without its members.</param>
+/// <param name="Type">Its type.</param>
+/// <param name="IsDelta">Whether the key's other members stay, so that a large object is not copied.</param>
+/// <param name="Written">The members to write, in name order.</param>
+/// <param name="Removed">The names of the members to remove.</param>
+internal sealed record ReservedValue(
+    Key Key, StrongValue Value, ObjectType Type, bool IsDelta, List<Member> Written, List<ReadOnlyMemory<byte>> Removed)
+{
+    /// <summary>A large object must derive from the key's own: see <see cref="StrongKey.Detached"/>.</summary>
+    public static ReservedValue Of(Key key, StrongValue value)
+    {
+        if (!value.Exists) value = new StrongValue(value.Version, Exists: false);
+        var isDelta = value.Members is { Cells.IsLarge: true };
+        var result = new ReservedValue(key, value with { Members = null }, value.Type, isDelta, [], []);
+        if (value.Members is not { } members) return result;
+        if (!isDelta) return result with { Written = [.. members.From(0)] };
+        foreach (var name in new SortedSet<byte[]>(members.Touched.Select(touched => touched.ToArray()), KeyOrder.Instance))
+        {
+            if (members.Find(name) is { } member) result.Written.Add(member);
+            else result.Removed.Add(name);
+        }
+        return result;
+    }
+
+    public static ReservedValue Read(ref FieldReader fields)
+    {
+        var key = fields.Key();
+        var value = new StrongValue(fields.Number(), fields.Flag(), fields.Bytes(), fields.Time())
+        {
+            RestoreMark = new RequestId(fields.Number(), fields.Number()),
+        };
+        var result = new ReservedValue(key, value, (ObjectType)fields.Count((int)ObjectTypes.Last), fields.Flag(), [], []);
+        for (var left = fields.Items(); left > 0; left--)
+        {
+            var member = new Member(fields.Bytes(), fields.Bytes()) { ExpiresAt = fields.Time() };
+            fields.Require(member.Fits(result.Type)
+                && (result.Written.Count == 0 || result.Written[^1].Name.Span.SequenceCompareTo(member.Name.Span) < 0));
+            result.Written.Add(member);
+        }
+        for (var left = fields.Items(); left > 0; left--) result.Removed.Add(fields.Bytes());
+        return result;
+    }
+
+    /// <summary>Returns the new value, given the one that the reservation has kept unchanged. It may read pages.</summary>
+    public StrongValue ApplyTo(in StrongValue stored)
+    {
+        if (Type == ObjectType.Bytes) return Value;
+        if (!IsDelta) return Value with { Members = Members.OfSorted(Type, Written) };
+        // Only a rewind can have lost the object.
+        var members = stored.Type == Type ? stored.Members! : Members.Empty(Type);
+        foreach (var member in Written) members = members.With(member);
+        foreach (var name in Removed) members = members.Without(name);
+        return members.Count > 0 ? Value with { Members = members } : new StrongValue(Value.Version, Exists: false);
+    }
+
+    public void Write(FieldBuffer fields)
+    {
+        fields.Bytes(Key.Span);
+        fields.Number(Value.Version);
+        fields.Flag(Value.Exists);
+        fields.Bytes(Value.Bytes.Span);
+        fields.Count(Value.ExpiresAt);
+        fields.Number(Value.RestoreMark.Session);
+        fields.Number(Value.RestoreMark.Sequence);
+        fields.Count((int)Type);
+        fields.Flag(IsDelta);
+        fields.Count(Written.Count);
+        foreach (var member in Written)
+        {
+            fields.Bytes(member.Name.Span);
+            fields.Bytes(member.Value.Span);
+            fields.Count(member.ExpiresAt);
+        }
+        fields.Count(Removed.Count);
+        foreach (var name in Removed) fields.Bytes(name.Span);
+    }
+}
