@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using KvStore.Client.Requests;
 using KvStore.Commands;
 using KvStore.Commands.Calls;
 using KvStore.Commands.Codecs;
@@ -89,13 +90,7 @@ public sealed partial class KvClient
     internal Task<ObjectResult<T>> Invoke<T>(
         BucketKey key, Invocation invocation, Func<Reply, T> read, CancellationToken cancelled)
     {
-        if (invocation.Arguments.Count > CommandLimits.MaxArguments
-            || invocation.Arguments.Sum(part => part.Length + 4L) > CommandLimits.MaxAtomicBytes)
-        {
-            throw new ArgumentException(
-                $"A call is limited to {CommandLimits.MaxAtomicBytes} bytes and {CommandLimits.MaxArguments} arguments. "
-                + "Nothing was sent. Send fewer at a time.");
-        }
+        CheckSize(invocation);
         return CallerContext.Without(async () =>
         {
             var outcome = await Run(key, invocation, Now + _options.RequestTimeout, cancelled);
@@ -113,6 +108,25 @@ public sealed partial class KvClient
                 Problem = outcome.Problem,
             };
         });
+    }
+
+    /// <summary>Runs a transaction whose keys are not colocated. It needs cluster version 5.</summary>
+    internal Task<CommandOutcome> InvokeSpanning(BucketKey first, Invocation transaction, CancellationToken cancelled)
+    {
+        CheckSize(transaction);
+        byte[] bytes = [InvocationFormat.Spanning, .. InvocationCodec.Encode(transaction).Span];
+        return Ask<CommandOutcome>(new CommandCall(first, bytes, _options.RequestTimeout) { Name = transaction.Name }, cancelled);
+    }
+
+    private static void CheckSize(Invocation invocation)
+    {
+        if (invocation.Arguments.Count > CommandLimits.MaxArguments
+            || invocation.Arguments.Sum(part => part.Length + 4L) > CommandLimits.MaxAtomicBytes)
+        {
+            throw new ArgumentException(
+                $"A call is limited to {CommandLimits.MaxAtomicBytes} bytes and {CommandLimits.MaxArguments} arguments. "
+                + "Nothing was sent. Send fewer at a time.");
+        }
     }
 
     /// <summary>

@@ -43,6 +43,22 @@ public sealed class RequestRunSpec
     }
 
     [Fact]
+    public void An_unrepeatable_request_is_sent_again_only_after_a_refusal()
+    {
+        var limits = new RunLimits(At(1000), At(100), MaxAttempts: 4, null) { HasDeadlines = true, IsUnrepeatable = true };
+        var run = new RequestRun([One, Two, Three], limits, new RetryBudget(0.2), static _ => false, jitter: 0.5);
+        run.Start(TimeSpan.Zero, _effects);
+        run.OnDue(At(100), _effects);
+        Assert.Equal([One], Asked());
+
+        run.OnReply(BusyAnswer, One, At(200), _effects);
+        while (!run.IsFinished) run.OnDue(run.DueAt, _effects);
+
+        Assert.Equal([Two], Asked());
+        Assert.True(run.MayBeApplied);
+    }
+
+    [Fact]
     public void A_node_gets_most_of_the_request_timeout_and_not_only_the_attempt_timeout()
     {
         var run = Started();

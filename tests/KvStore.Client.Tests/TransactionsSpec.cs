@@ -152,16 +152,43 @@ public sealed class TransactionsSpec(SmallCluster cluster) : SharedNodesSpec(clu
         Assert.False((await numbers.TryGetAsync("{throws}c")).Found);
     }
 
-    [Fact]
-    public async Task Keys_without_a_common_hash_tag_are_refused()
+    [Theory]
+    [MemberData(nameof(Policies))]
+    public async Task Keys_without_a_common_hash_tag_change_together(BucketPolicy policy)
     {
-        var numbers = Client.Bucket<int>();
+        var numbers = await BucketOf<int>(policy);
+        string[] names = [.. Enumerable.Range(0, 6).Select(i => $"apart-{i}")];
 
-        var problem = await Assert.ThrowsAsync<KvException>(
-            () => numbers.TransactAsync(async keys => keys.Put("apart-1", await keys.GetAsync("apart-2"))));
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => numbers.TransactAsync(async keys =>
+        {
+            var values = new List<int>();
+            foreach (var name in names) values.Add(await keys.GetAsync(name));
+            foreach (var name in names) keys.Put(name, values.Distinct().Single() + 1);
+        })));
 
-        Assert.Contains("hash tag", problem.Message, StringComparison.Ordinal);
-        Assert.False((await numbers.TryGetAsync("apart-1")).Found);
+        foreach (var name in names) Assert.Equal(4, await numbers.GetAsync(name));
+    }
+
+    [Theory]
+    [MemberData(nameof(Policies))]
+    public async Task A_change_of_a_key_without_the_tag_is_a_conflict_in_the_same_partition_or_another(BucketPolicy policy)
+    {
+        var numbers = await BucketOf(policy, OneRun);
+        var ring = await Client.RequireRing(isFresh: true, default);
+        PartitionId PartitionOf(string key) => ring.PartitionOf(new BucketKey(BucketName.Create(numbers.Name), Key.Of(key)));
+        var others = Enumerable.Range(0, 9999).Select(i => $"read-{i}");
+
+        foreach (var read in others.DistinctBy(key => PartitionOf(key) == PartitionOf("unwritten")).Take(2))
+        {
+            var problem = await Assert.ThrowsAsync<KvException>(() => numbers.TransactAsync(async keys =>
+            {
+                keys.Put("unwritten", await keys.GetAsync(read));
+                await numbers.SetAsync(read, 1);
+            }));
+            Assert.Equal(WriteStatus.Mismatch, problem.Status);
+        }
+
+        Assert.False((await numbers.TryGetAsync("unwritten")).Found);
     }
 
     [Fact]

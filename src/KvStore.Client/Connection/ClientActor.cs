@@ -233,6 +233,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             IsRead = call is ReadCall or ListCall or WatchCall or CommandCall { IsRead: true }
                 or StrongCall { Command: RegisterCommand.Get },
             HasDeadlines = _routes!.HasDeadlines,
+            IsUnrepeatable = call is CommandCall { Invocation.Span: [InvocationFormat.Spanning, ..] },
             RepeatsAreLookups =
                 call is CommandCall command && _routes.Ring.Buckets.Find(command.Key.Bucket) is { IsStrong: false },
         };
@@ -319,8 +320,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             request = command with { Settled = _settled };
         }
         var revocable = new RevocableRequest(request, _routes!.HasDeadlines ? send.StartBy : null);
-        if (_routes.HasDeadlines || request is ClientProtocol.RunCommand)
-            pending.Run.SetWithdraw(revocable.TryWithdraw);
+        if (_routes.HasDeadlines || request is ClientProtocol.RunCommand) pending.Run.SetWithdraw(revocable.TryWithdraw);
         _routes.Coordinator(send.Node)?.Tell(revocable);
         // A watch's wait for a change does not mean that the node is slow.
         if (pending.Call is WatchCall)

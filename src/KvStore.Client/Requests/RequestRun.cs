@@ -154,7 +154,8 @@ internal sealed class RequestRun(
         if (_open.Count > 0 || _nextAt is not null) return;
         // The remaining attempts are kept for the case that the late node refuses the write.
         if (_isLookedUp && !_isInDoubt && _overdue.Count > 0) return;
-        if (!_schedule.Allows(Attempts, limits.Deadline - now - pause) || !budget.TrySpend(now))
+        if ((limits.IsUnrepeatable && MayBeApplied)
+            || !_schedule.Allows(Attempts, limits.Deadline - now - pause) || !budget.TrySpend(now))
         {
             if (_overdue.Count == 0) Finish(effects);
         }

@@ -18,4 +18,7 @@ internal readonly record struct RunLimits(TimeSpan Deadline, TimeSpan AttemptTim
     /// the commands of buckets that are not strong.
     /// </summary>
     public bool RepeatsAreLookups { get; init; }
+
+    /// <summary>Whether no node would recognize a repeat, so that only an attempt that was refused is replaced.</summary>
+    public bool IsUnrepeatable { get; init; }
 }

@@ -57,13 +57,11 @@ internal sealed class BucketTransaction<T>(TypedKeys<T> keys, bool repairs, Canc
         Key[] all = [.. _writes.Keys.Union(_reads.Keys)];
         if (all.Length == 0) return true;
         var bucket = await keys.Definition(cancelled);
-        if (Array.FindIndex(all, key => !bucket.KeepsTogether(all[0], key)) is >= 0 and var apart)
-            throw new KvException(
-                $"The keys {all[0]} and {all[apart]} are not stored together. Nothing was changed. "
-                + "Give the keys of a transaction the same hash tag, as in {bank}anna and {bank}ben.");
         var watched = Array.ConvertAll(await Task.WhenAll(_reads.Values), read => read.State);
         var command = Transaction.Of(watched, _writes.Select(write => keys.Write(write.Key, write.Value)));
-        var reply = await keys.Run(all[0], command, cancelled);
+        var reply = Array.TrueForAll(all, key => bucket.KeepsTogether(all[0], key))
+            ? await keys.Run(all[0], command, cancelled)
+            : await keys.RunSpanning(all[0], command, cancelled);
         if (ObjectCalls.Leaves(reply).OfType<Reply.Error>().FirstOrDefault() is { } error)
             throw ResultExtensions.Failure(
                 WriteStatus.Unknown, $"A write of the transaction failed, and the others were applied: {error.Text}.");

@@ -8,6 +8,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
@@ -94,13 +95,27 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
             result.Problem);
     }
 
+    /// <summary>Runs a transaction whose keys are not colocated.</summary>
+    public async Task<Reply> RunSpanning(Key first, Invocation transaction, CancellationToken cancelled)
+    {
+        if ((await client.RequireRing(isFresh: false, cancelled)).Level < ClusterVersion.V5
+            && (await client.RequireRing(isFresh: true, cancelled)).Level < ClusterVersion.V5)
+            throw new KvException(
+                "A transaction on keys that are not stored together needs cluster version 5. Nothing was changed. "
+                + "Upgrade all nodes, or give the keys the same hash tag, as in {bank}anna and {bank}ben.");
+        var outcome = await client.InvokeSpanning(new BucketKey(bucket, first), transaction, cancelled);
+        return outcome.Status == WriteStatus.Done
+            ? outcome.Answer
+            : throw ResultExtensions.Failure(outcome.Status, outcome.Problem);
+    }
+
     public async IAsyncEnumerable<Key> List([EnumeratorCancellation] CancellationToken cancelled)
     {
         await Definition(cancelled);
         await foreach (var key in KeyPages.Read(await client.GetRingAsync(), default, Page)) yield return key;
 
         // Each attempt goes to another node.
-        async Task<ListResult> Page(Core.Placement.ScanPosition from)
+        async Task<ListResult> Page(ScanPosition from)
         {
             for (var attempt = 1; ; attempt++)
             {

@@ -4,6 +4,7 @@ using System.Text;
 using KvStore.Client;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
+using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
@@ -190,8 +191,11 @@ public sealed partial class EveryRightSpec
             var (read, write) = (new Need(Role.Read, bucket, name), new Need(Role.Write, bucket, name));
             var ifAbsent = new RegisterCommand.CompareAndSet(new RegisterExpectation.IsAbsent(), Value);
             var restored = new RestoreBatch([new RestoredKey(key.Key, [new RestoredValue(Value, 0)], Version: 0)], true);
+            var set = InvocationCodec.Encode(Transaction.Of([], [new Invocation("SET", [key.Key.Memory, Value])]));
+            byte[] spanning = [InvocationFormat.Spanning, .. set.Span];
             return
             [
+                (Run(key with { Key = Key.Of("own") }, spanning), write),
                 (new Get(Next, key, Budget), read), (new Put(Next, key, Value, Budget), write),
                 (new Put(Next, key, Value: null, Budget), write), (Command(key, "GET", name), read),
                 (Command(key, "INCR", name), write), (Command(key, "INCR", "own"), write),

@@ -8,12 +8,24 @@ internal enum InvocationKind
     Restore,
     Rows,
     TransactionStep,
+
+    /// <summary>A client's transaction on any keys, which the receiving node divides. A command follows the format.</summary>
+    Spanning,
 }
 
 /// <summary>The first byte of each encoding of a request to a leader. A number is never reused.</summary>
 internal static class InvocationFormat
 {
     public const byte Command = 1, Restore = 0x52, RestoreWithObjects = 0x53, Rows = 0x54, TransactionStep = 0x55;
+
+    public const byte Spanning = 0x56;
+
+    /// <summary>The kind of the row request that decides transactions.</summary>
+    private const byte Decide = 17;
+
+    /// <summary>Whether the requests that fill a queue may be waiting for this one, so that it must not be refused.</summary>
+    public static bool AdvancesTransaction(ReadOnlyMemory<byte> invocation) =>
+        invocation.Span is [TransactionStep, ..] or [Rows, Decide, ..];
 
     /// <summary>Identifies the encoding without checking the rest of the request.</summary>
     public static InvocationKind KindOf(ReadOnlyMemory<byte> invocation) => invocation.Span switch
@@ -22,6 +34,7 @@ internal static class InvocationFormat
         [Restore or RestoreWithObjects, ..] => InvocationKind.Restore,
         [Rows, ..] => InvocationKind.Rows,
         [TransactionStep, ..] => InvocationKind.TransactionStep,
+        [Spanning, ..] => InvocationKind.Spanning,
         _ => InvocationKind.Unknown,
     };
 }

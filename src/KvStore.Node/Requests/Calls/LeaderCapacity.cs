@@ -35,6 +35,14 @@ internal sealed class LeaderCapacity(int limit)
             return false;
         }
 
+        /// <summary>Takes a slot even at the limit, for a request that the holders of the others may be waiting for.</summary>
+        public bool TryExceed()
+        {
+            if (Interlocked.Increment(ref _held) <= 0) return false;
+            Interlocked.Increment(ref capacity._taken);
+            return true;
+        }
+
         public void Release(int slots)
         {
             Interlocked.Add(ref _held, -slots);

@@ -82,9 +82,10 @@ internal static class ClientRules
     {
         if (run.Kind == InvocationKind.Restore) return Need(login, Access.Of(Role.Admin));
         if (run.Kind == InvocationKind.Rows) return RefusalOfRows(login, run);
-        if (CommandRights.Authorize(login.Rights, login.Account, run.Key, run.Invocation, out var toSend) is { } refusal)
+        var command = run.Kind == InvocationKind.Spanning ? run.Invocation[1..] : run.Invocation;
+        if (CommandRights.Authorize(login.Rights, login.Account, run.Key, command, out var toSend) is { } refusal)
             return refusal.Denial == Denial.None ? refusal.Message : DenialText.OfRequest(refusal.Message);
-        if (!toSend.Equals(run.Invocation)) request = run with { Invocation = toSend };
+        if (!toSend.Equals(command)) request = run with { Invocation = toSend };
         return null;
     }
 

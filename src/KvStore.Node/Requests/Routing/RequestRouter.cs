@@ -44,7 +44,7 @@ internal sealed class RequestRouter(
         var view = ViewOf(partition);
         // A transaction's step may be what the other calls are waiting for.
         if (_routes[partition.Value]?.IsFullSince(view.Now - context.Timeouts.Replica, view.Now) == true
-            && request is not ClientProtocol.RunCommand { Kind: InvocationKind.TransactionStep })
+            && !(request is ClientProtocol.RunCommand run && InvocationFormat.AdvancesTransaction(run.Invocation)))
         {
             AdmissionGate.CountRefusal();
             client.Tell(new ClientProtocol.Busy(request.Request));

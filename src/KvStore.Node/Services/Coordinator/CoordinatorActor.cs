@@ -371,7 +371,10 @@ internal sealed class CoordinatorActor : UntypedActor
             Refuse(request, sender, InternalBuckets.Refusal(request.Key.Bucket));
         else if (IsOnlyForNodes(request) && sender is not Links.ReplyRef)
             Refuse(request, sender, "The command is damaged. Nothing was done.");
-        else OnCommand(request, ArrivalOf(request, sender));
+        else if (request.Kind != InvocationKind.Spanning) OnCommand(request, ArrivalOf(request, sender));
+        else if (_admission.BucketOf(request) is not { } bucket)
+            Refuse(request, sender, BadRequestCodec.NoBucket(request.Key.Bucket));
+        else ClientTransaction.Start(request, bucket, sender, _context);
     }
 
     private static bool IsOnlyForNodes(ClientProtocol.RunCommand request) =>
@@ -424,10 +427,14 @@ internal sealed class CoordinatorActor : UntypedActor
         // A relayed request may arrive before the ring that opens the gate.
         if (request.StartBy < Now || request is ClientProtocol.Put || !VersionGate.IsOpen(ring))
             client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
-        else if (!_context.LogSlots.TryTake()) RefuseAsBusy(request, client);
+        else if (!TryTakeLogSlot(request)) RefuseAsBusy(request, client);
         else if (ring.PartitionOf(request.Key) is var partition)
             _outbox.Tell(_context.Logs.For(partition), new LogRequest(partition, request, relayed), client);
     }
+
+    private bool TryTakeLogSlot(ClientProtocol.ILeaderRequest request) => _context.LogSlots.TryTake()
+        || (request is ClientProtocol.RunCommand run && InvocationFormat.AdvancesTransaction(run.Invocation)
+            && _context.LogSlots.TryExceed());
 
     /// <summary>
     /// Like <see cref="CoordinatorOf"/>, but considers only primaries, because only they can hold all acknowledged writes.

@@ -1,0 +1,87 @@
+using System.Buffers;
+using Akka.Actor;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Commands.Transactions;
+using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Transactions;
+using KvStore.Node.Calls;
+using KvStore.Node.Routing;
+using KvStore.Node.Transactions;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordinator;
+
+/// <summary>
+/// A .NET client's transaction on keys that are not colocated, and the address of its outcome. It receives one message.
+/// <para>Invariant: a repeated request does not run, because no node remembers the first.</para>
+/// </summary>
+internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IActorRef client) : MinimalActorRef
+{
+    private const string NotYet = "Transactions on any keys need cluster version 5. Nothing was done. See kv status.";
+
+    public override ActorPath Path => client.Path;
+
+    public override IActorRefProvider Provider => ((IInternalActorRef)client).Provider;
+
+    /// <summary>Starts or refuses a transaction.</summary>
+    public static void Start(
+        ClientProtocol.RunCommand request, BucketDefinition bucket, IActorRef client, RequestContext context)
+    {
+        var (ring, plain) = (context.Ring, request with { Invocation = request.Invocation[1..] });
+        if (request.IsRepeat)
+            client.Tell(Failed(request.Request, RequestResult.Unknown, CommandFailure.Forgotten));
+        else if (ring.Level < ClusterVersion.V5) client.Tell(ClientProtocol.BadRequest.Temporary(request.Request, NotYet));
+        else if (request.StartBy < context.Alarms.Now) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
+        else if (!ReceivedCommand.TryRead(plain, context.Alarms.Now, out var received, out var error))
+            Admission.Refuse(request, client, error);
+        else if (received.Command is not Transaction { Keys.Count: > 0 } transaction
+            || transaction.Commands.Any(step => step.Invocation.Name is not ("SET" or "DEL")))
+            Admission.Refuse(request, client, "The transaction is empty, or has more than SET and DEL. Nothing was done.");
+        else
+        {
+            var divided = transaction.Split(key => ring.PartitionOf(bucket.TokenOf(Key.Create(key))));
+            var parts = divided.Parts.Select(part => new TransactionPart(
+                new BucketKey(bucket.Name, Key.Create(part.Key)), InvocationCodec.Encode(part.Transaction)));
+            var timeout = request.Budget < context.Timeouts.Request ? request.Budget : context.Timeouts.Request;
+            var run = new TransactionsActor.Run([.. parts], timeout, Decider: 0);
+            context.Transactions().Tell(run, new ClientTransaction(request.Request, divided, client));
+        }
+    }
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        if (message is not TransactionsActor.Ended ended) return;
+        IWireMessage reply = ended.Outcome switch
+        {
+            null => new ClientProtocol.Busy(id),
+            TransactionOutcome.Done done => Ran(Gather(done)),
+            TransactionOutcome.Rejected rejected => Ran(rejected.Reply),
+            TransactionOutcome.NotDone failed => Failed(id, RequestResult.NotDone, failed.Reason),
+            _ => Failed(id, RequestResult.Unknown, CommandFailure.TooFewPrimaries),
+        };
+        client.Tell(reply, sender);
+    }
+
+    private static ClientProtocol.CommandDone Failed(RequestId request, RequestResult result, CommandFailure reason) =>
+        new(request, result, reason, default);
+
+    private ClientProtocol.CommandDone Ran(ReadOnlyMemory<byte> answer) =>
+        new(id, RequestResult.Done, CommandFailure.None, answer);
+
+    /// <summary>An empty answer tells the client that the replies were lost.</summary>
+    private ReadOnlyMemory<byte> Gather(TransactionOutcome.Done done)
+    {
+        var (replies, answer) = (new List<Reply.List>(), new ArrayBufferWriter<byte>());
+        foreach (var bytes in done.Replies)
+        {
+            if (!ReplyCodec.TryRead(bytes, out var reply) || reply is not Reply.List list) return default;
+            replies.Add(list);
+        }
+        ReplyCodec.Write(answer, split.Gather(replies));
+        return answer.WrittenMemory;
+    }
+}
