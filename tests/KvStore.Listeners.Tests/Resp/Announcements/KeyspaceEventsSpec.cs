@@ -70,6 +70,28 @@ public sealed class KeyspaceEventsSpec(RespNode node) : IClassFixture<RespNode>
             redis.Ask("CONFIG", "SET", "notify-keyspace-events", classes) + redis.Ask("CONFIG", "GET", "notify-keyspace-events");
     }
 
+    [Theory]
+    [InlineData("default")]
+    [InlineData(RespNode.Strong)]
+    public void A_transaction_across_partitions_has_events_only_if_it_commits(string bucket)
+    {
+        using RawRedis client = new(node.Port.Port), subscriber = Subscribe(node.Port.Port, "E$");
+        string[] keys = ["part-1", "part-2", "part-3", "part-4"];
+        client.Ask("KV.USE", bucket);
+        client.Ask("WATCH", "watched");
+        Events(client, subscriber, ["SET", "watched", "1"]);
+
+        Assert.Empty(Execute());
+        Assert.Equal(keys, Execute().Split(' ').Select(one => one.Split('=')[1]).Order(StringComparer.Ordinal));
+
+        string Execute()
+        {
+            client.Ask("MULTI");
+            foreach (var key in keys) client.Ask("SET", key, "1");
+            return Events(client, subscriber, ["EXEC"]);
+        }
+    }
+
     private static RawRedis Subscribe(int port, string classes)
     {
         var subscriber = new RawRedis(port);
