@@ -13,24 +13,19 @@ public sealed class TransferCheckerSpec
         [First, Call(1, [5, 0, -5], 0, null) with { Result = RequestResult.Unknown }, Call(2, null, 2, [6, 2, -8])]));
 
     [Fact]
-    public void One_repeated_part_of_an_unknown_transfer_is_tolerated_only_on_request()
-    {
-        TransferCall[] history = [First, Unknown, Call(2, null, 2, [6, 3, -9]), Call(3, null, 2, [11, 3, -9])];
-        Assert.Empty(TransferChecker.Check(history, mayRepeatPart: true));
-        Assert.NotEmpty(TransferChecker.Check(history));
-        Assert.NotEmpty(TransferChecker.Check([.. history, Call(4, null, 2, [11, 4, -9])], mayRepeatPart: true));
-    }
+    public void No_part_of_an_unknown_transfer_may_be_repeated() =>
+        Assert.NotEmpty(TransferChecker.Check([First, Unknown, Call(2, null, 2, [6, 3, -9]), Call(3, null, 2, [11, 3, -9])]));
 
     [Fact]
     public void No_part_of_an_unknown_transfer_may_be_missing()
     {
-        Assert.NotEmpty(TransferChecker.Check([First, Unknown, Call(2, null, 2, [1, 3, -9])], mayRepeatPart: true));
-        Assert.NotEmpty(TransferChecker.Check([First, Unknown, Call(2, null, 1, [6, 3, -9])], mayRepeatPart: true));
+        Assert.NotEmpty(TransferChecker.Check([First, Unknown, Call(2, null, 2, [1, 3, -9])]));
+        Assert.NotEmpty(TransferChecker.Check([First, Unknown, Call(2, null, 1, [6, 3, -9])]));
     }
 
     [Fact]
     public void No_part_of_an_acknowledged_transfer_may_be_repeated() =>
-        Assert.NotEmpty(TransferChecker.Check([First, Call(1, null, 1, [2, 2, -3])], mayRepeatPart: true));
+        Assert.NotEmpty(TransferChecker.Check([First, Call(1, null, 1, [2, 2, -3])]));
 
     [Fact]
     public void Each_kind_of_violation_is_found()

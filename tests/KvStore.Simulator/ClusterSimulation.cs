@@ -2,6 +2,7 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Applications;
+using KvStore.Simulator.Atomicity;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Redis;
@@ -45,6 +46,7 @@ internal static class ClusterSimulation
         if (scenario.HasApplications) return ApplicationSimulation.Run(scenario, options);
         using var world = new World(options);
         if (scenario.HasRedisClients) return new RedisSimulation(world, scenario).Run(longest ?? Longest);
+        if (scenario.HasAimedFaults) return new AtomicSimulation(world, scenario).Run(longest ?? Longest, !hasPlantedBug);
         var cluster = NewCluster(world, scenario);
         if (scenario.IsIdle) return RunIdle(world, cluster, scenario, isSound: !hasPlantedBug);
         var objects = scenario.HasObjects ? new ObjectClients(world, cluster, scenario) : null;
@@ -96,7 +98,7 @@ internal static class ClusterSimulation
             }));
         violations.AddRange(HistoryChecker.Check(clients.History, scenario.IsSloppy ? healed : TimeSpan.Zero));
         violations.AddRange(RegisterChecker.Check(strong?.History ?? []));
-        violations.AddRange(TransferChecker.Check(transfers?.History ?? [], scenario.MayRepeatPart));
+        violations.AddRange(TransferChecker.Check(transfers?.History ?? []));
         if (transfers?.History.TrueForAll(call => call.Balances is null) == true) violations.Add("no transfer was answered");
         if (strong?.History.TrueForAll(call => call.Value is null) == true)
             violations.Add("no operation on a strong key was answered");

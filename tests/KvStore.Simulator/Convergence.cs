@@ -23,11 +23,34 @@ internal static class Convergence
     public static async Task<IReadOnlyList<string>> Check(World world, SimulatedCluster cluster, IEnumerable<BucketKey> keys)
     {
         var violations = new List<string>();
-        for (var node = 0; node < cluster.Count; node++) cluster.Node(node)!.AntiEntropy.Tell(AntiEntropyActor.Repair.Instance);
-        for (var node = 0; node < cluster.Count; node++)
+        foreach (var node in Members(cluster)) cluster.Node(node)!.AntiEntropy.Tell(AntiEntropyActor.Repair.Instance);
+        foreach (var node in Members(cluster))
             if (await Settled(world, cluster, node) is { } unsettled) violations.Add(unsettled);
         foreach (var key in keys) violations.AddRange(await Alike(world, cluster, key));
         return violations;
+    }
+
+    public static IEnumerable<int> PrimariesOf(SimulatedCluster cluster, BucketKey key) =>
+        Members(cluster).Where(node => cluster.Node(0)!.Ring.PreferenceList(key, 3).IsPrimary(cluster.Node(node)!.Settings.Id));
+
+    /// <summary>Reads one replica. Returns null if it refuses.</summary>
+    public static async Task<ReadReply?> CopyOn(SimulatedCluster cluster, int node, BucketKey key)
+    {
+        var ring = cluster.Node(node)!.Ring;
+        var answer = await cluster.Replicas(node).Ask<IWireMessage>(
+            new ReplicaProtocol.ReadReplica(ring.Epoch, ring.PartitionOf(key), key, Budget), Timeout.InfiniteTimeSpan);
+        return answer is ReplicaProtocol.ReplicaRead read ? read.Answer : null;
+    }
+
+    /// <summary>Returns the nodes that have not left the ring. All of them must be running.</summary>
+    private static int[] Members(SimulatedCluster cluster)
+    {
+        var ring = cluster.Node(0)!.Ring;
+        int[] nodes =
+            [.. Enumerable.Range(0, cluster.Count).Where(i => cluster.Node(i) is { } up && ring.Contains(up.Settings.Id))];
+        return nodes.Length == ring.Members.Length
+            ? nodes
+            : throw new InvalidOperationException($"A member is down: {cluster.Waits}");
     }
 
     /// <summary>
@@ -67,19 +90,11 @@ internal static class Convergence
     private static async Task<IReadOnlyList<string>> Copies(SimulatedCluster cluster, BucketKey key)
     {
         var violations = new List<string>();
-        var ring = cluster.Node(0)!.Ring;
-        var list = ring.PreferenceList(key, 3);
         var copies = new List<ReadReply>();
-        for (var node = 0; node < cluster.Count; node++)
+        foreach (var node in PrimariesOf(cluster, key))
         {
-            if (!list.IsPrimary(cluster.Node(node)!.Settings.Id)) continue;
-            var answer = await cluster.Replicas(node).Ask<IWireMessage>(
-                new ReplicaProtocol.ReadReplica(ring.Epoch, list.Partition, key, Budget), Timeout.InfiniteTimeSpan);
-            if (answer is ReplicaProtocol.ReplicaRead
-                {
-                    Answer: { Kind: ReadReplyKind.Found or ReadReplyKind.NotFound, Provisional: false } copy,
-                })
-                copies.Add(copy);
+            var answer = await CopyOn(cluster, node, key);
+            if (answer is { Kind: ReadReplyKind.Found or ReadReplyKind.NotFound, Provisional: false } copy) copies.Add(copy);
             else violations.Add($"not whole: node {node} says {answer} of {key}");
         }
         if (copies.Exists(copy => !copy.Set.StateEquals(copies[0].Set)))

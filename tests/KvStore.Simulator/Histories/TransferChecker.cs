@@ -23,29 +23,8 @@ internal sealed record TransferCall(
 /// </summary>
 internal static class TransferChecker
 {
-    /// <param name="history">The calls of all clients.</param>
-    /// <param name="mayRepeatPart">Whether to tolerate the defect that <see cref="WithoutRepeatedPart"/> describes.</param>
-    public static IEnumerable<string> Check(IEnumerable<TransferCall> history, bool mayRepeatPart = false) =>
-        history.GroupBy(call => call.Bank).SelectMany(calls =>
-            CheckBank(mayRepeatPart ? WithoutRepeatedPart([.. calls]) : [.. calls])
-                .Select(text => $"bank {calls.Key}: {text}"));
-
-    /// <summary>
-    /// A part is applied twice if its commit reaches only one primary, and that primary is unavailable during recovery
-    /// (docs/internals/transactions.md). That is rare, so the balances are corrected for only one part of one transfer whose
-    /// outcome is unknown. A missing part is always a violation.
-    /// </summary>
-    private static TransferCall[] WithoutRepeatedPart(TransferCall[] calls)
-    {
-        if (calls.Where(call => call.Balances?.Sum() is not (null or 0)).MinBy(call => call.Done) is not { } first) return calls;
-        var excess = first.Balances!.Sum();
-        var account = calls.Where(call => call is { Result: RequestResult.Unknown, Amounts: not null } && call.Sent <= first.Done)
-            .Select(call => Array.IndexOf(call.Amounts!, excess))
-            .FirstOrDefault(index => index >= 0, -1);
-        return Array.ConvertAll(calls, call => call.Balances?.Sum() == excess
-            ? call with { Balances = [.. call.Balances!.Select((balance, i) => i == account ? balance - excess : balance)] }
-            : call);
-    }
+    public static IEnumerable<string> Check(IEnumerable<TransferCall> history) =>
+        history.GroupBy(call => call.Bank).SelectMany(calls => CheckBank([.. calls]).Select(text => $"bank {calls.Key}: {text}"));
 
     private static IEnumerable<string> CheckBank(TransferCall[] calls)
     {

@@ -10,18 +10,23 @@ using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Redis;
 
-/// <summary>A cluster with default settings and one additional strong bucket, as Redis clients see it.</summary>
-internal sealed class RedisCluster(World world, int nodes)
+/// <summary>A cluster as Redis clients see it. Unless one is given, it has default settings and a strong bucket.</summary>
+internal sealed class RedisCluster(World world, SimulatedCluster cluster)
 {
     public const string Default = "default", Strong = "strong";
 
+    public RedisCluster(World world, int nodes)
+        : this(world, new SimulatedCluster(
+            world, nodes, $"kv-store.cluster.partitions = {ConfigurationFiles.Reference.GetInt("kv-store.cluster.partitions")}")
+        {
+            OnProcessStarted = process => SimulatedSockets.Install(world, process),
+        })
+    {
+    }
+
     public World World => world;
 
-    public SimulatedCluster Nodes { get; } = new(
-        world, nodes, $"kv-store.cluster.partitions = {ConfigurationFiles.Reference.GetInt("kv-store.cluster.partitions")}")
-    {
-        OnProcessStarted = process => SimulatedSockets.Install(world, process),
-    };
+    public SimulatedCluster Nodes => cluster;
 
     /// <summary>The time since which the cluster has recovered from all faults, so that no command may fail.</summary>
     public TimeSpan HealthySince { get; set; } = TimeSpan.MaxValue;

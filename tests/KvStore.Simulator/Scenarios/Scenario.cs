@@ -4,6 +4,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Simulator.Applications;
+using KvStore.Simulator.Atomicity;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Redis;
@@ -60,11 +61,8 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     /// <summary>Whether the only clients are .NET applications on machines of their own.</summary>
     public bool HasApplications { get; init; }
 
-    /// <summary>
-    /// Whether the checker tolerates one part of a transaction that was applied twice. That is a known defect, which needs
-    /// a commit that reaches one primary, and a fault of that primary during recovery (docs/internals/transactions.md).
-    /// </summary>
-    public bool MayRepeatPart { get; init; }
+    /// <summary>Whether the only clients are those of <see cref="AtomicSimulation"/>, which adds faults of its own.</summary>
+    public bool HasAimedFaults { get; init; }
 
     /// <summary>Whether clients also increment counters.</summary>
     public bool HasCommands { get; init; }
@@ -187,7 +185,6 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         },
         new("transactions", "transactions span partitions during crashes and network partitions", 3, CrashesAndPartitions)
         {
-            MayRepeatPart = true,
             SpansPartitions = true,
         },
         new("transactions-sick", "transactions span partitions while nodes stall and leaders fail over", 3, Sickness.Many)
@@ -215,7 +212,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     public static IEnumerable<Scenario> Known =>
     [
         .. All, .. ObjectScenarios.All, .. TableScenarios.All, .. ApplicationScenarios.All, .. RedisScenarios.All,
-        .. DiskScenarios.All, .. MembershipScenarios.All,
+        .. DiskScenarios.All, .. MembershipScenarios.All, .. AtomicScenarios.All,
     ];
 
     public static Scenario? Named(string name) => Known.FirstOrDefault(scenario => scenario.Name == name);

@@ -1,0 +1,106 @@
+using Akka.Actor;
+using KvStore.Node.AntiEntropy;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Scenarios;
+using KvStore.Simulator.Worlds;
+
+namespace KvStore.Simulator.Atomicity;
+
+/// <summary>
+/// A power cut of all nodes, a sick node and a network partition, in random order. Each begins during a burst of transactions.
+/// The clients rest between bursts, so a run spends its steps where the faults are.
+/// </summary>
+/// <param name="world">The world.</param>
+/// <param name="cluster">The nodes.</param>
+/// <param name="timeline">Receives the faults, and the records that the nodes store at those times.</param>
+/// <param name="burst">Runs the given number of operations on each client.</param>
+internal sealed class AimedFaults(World world, SimulatedCluster cluster, Timeline timeline, Func<int, Task> burst)
+{
+    /// <summary>Roughly the time of one replicated write.</summary>
+    private readonly TimeSpan _write = 2 * world.Options.MeanDelay + world.Options.TimerJitter + TimeSpan.FromMilliseconds(2);
+
+    public async Task Run()
+    {
+        Func<int[], Task>[] faults = [CutPower, Sicken, Split];
+        foreach (var fault in Shuffled(faults))
+        {
+            var load = burst(3);
+            await Within(8 * _write);
+            while (!load.IsCompleted && !ReservationsLeft.In(cluster).Any()) await Within(4 * _write);
+            await fault(Shuffled(Enumerable.Range(0, cluster.Count).Where(node => cluster.Machine(node).IsUp)));
+            // The next fault may meet the recovery from this one.
+            await Task.WhenAll(load, cluster.Connected());
+        }
+    }
+
+    /// <summary>The last steps reach only some primaries, and one node misses the recovery.</summary>
+    private async Task CutPower(int[] nodes)
+    {
+        if (world.Random.Chance(0.6))
+        {
+            Note($"n{nodes[0] + 1} cannot send to n{nodes[1] + 1}");
+            world.Network.CutOneWay(cluster.Machine(nodes[0]), [cluster.Machine(nodes[1])]);
+            await Within(4 * _write);
+        }
+        var spread = world.Random.Next(3) * _write / 2;
+        Note("the power begins to fail");
+        foreach (var node in Shuffled(nodes))
+        {
+            timeline.Note($"n{node + 1} loses power");
+            cluster.Crash(node, CrashKind.Silent);
+            await Within(spread);
+        }
+        cluster.HealAll();
+        var order = Shuffled(nodes);
+        await Task.WhenAll(order.Skip(1).Select(Start));
+        Note($"all but n{order[0] + 1} have started");
+        var load = burst(1);
+        await Within(TimeSpan.FromSeconds(7));
+        await Start(order[0]);
+        Note($"n{order[0] + 1} has started");
+        // Anti-entropy races with the recovery of the late node's reservations.
+        if (world.Random.Chance(0.5)) cluster.Node(order[0])?.AntiEntropy.Tell(AntiEntropyActor.Repair.Instance);
+        await load;
+    }
+
+    private async Task Sicken(int[] nodes)
+    {
+        var sickness = Sickness.All[world.Random.Next(Sickness.All.Count)];
+        Note($"n{nodes[0] + 1} is sick: {sickness.Name}");
+        await sickness.Inflict(world, cluster, nodes[0], DrawDuration());
+        Note($"n{nodes[0] + 1} is well");
+    }
+
+    private async Task Split(int[] nodes)
+    {
+        var minority = nodes[..((nodes.Length - 1) / 2)];
+        Note($"{string.Join(" and ", minority.Select(node => $"n{node + 1}"))} cut off");
+        cluster.Split(minority);
+        await world.Delay(DrawDuration());
+        // Otherwise the delayed messages arrive.
+        if (world.Random.Chance(0.5)) cluster.BreakConnections();
+        cluster.HealAll();
+        Note("the network heals");
+    }
+
+    /// <summary>A node that has left the ring meanwhile never serves again.</summary>
+    private async Task Start(int node)
+    {
+        await Within(TimeSpan.FromMilliseconds(500));
+        await await Task.WhenAny(cluster.TryStart(node, init: false), world.Delay(TimeSpan.FromSeconds(10)));
+    }
+
+    /// <summary>Half of the faults end around a failover, and the others around the recovery of reservations.</summary>
+    private TimeSpan DrawDuration() => TimeSpan.FromSeconds(
+        world.Random.Chance(0.5) ? 0.2 + world.Random.NextDouble() : 2 + 3 * world.Random.NextDouble());
+
+    private Task Within(TimeSpan most) => world.Delay(world.Random.Between(TimeSpan.Zero, most));
+
+    private T[] Shuffled<T>(IEnumerable<T> items) => [.. items.OrderBy(_ => world.Random.NextUInt64())];
+
+    private void Note(string fault)
+    {
+        timeline.Note(fault);
+        foreach (var record in ReservationsLeft.WithCommits(cluster)) timeline.Note($"  {record}");
+    }
+}
