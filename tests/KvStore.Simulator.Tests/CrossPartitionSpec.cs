@@ -3,6 +3,7 @@ using KvStore.Commands;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;
@@ -26,7 +27,7 @@ public sealed class CrossPartitionSpec : IDisposable
     private SimulatedCluster _cluster = null!;
     private SingleAttempts _client = null!;
     private CrossPartitionSession _session = null!;
-    private int _prefixes;
+    private int _prefixes, _level = ClusterVersion.Highest;
 
     [Theory]
     [InlineData(true)]
@@ -43,7 +44,7 @@ public sealed class CrossPartitionSpec : IDisposable
             else _cluster.Machine(A).Pause();
             var lengths = await LengthsOf(keys);
 
-            // The paused coordinator continues after the others have decided without it.
+            // The paused coordinator continues after the others have decided without it, and repeats an aborted attempt.
             if (crashes) await _cluster.Start(A);
             else _cluster.Machine(A).Resume();
             var (result, _) = await transaction;
@@ -52,7 +53,7 @@ public sealed class CrossPartitionSpec : IDisposable
             var final = Assert.Single(await LengthsOf(keys));
             Assert.True(final == Assert.Single(lengths) || (final == 1 && !crashes), $"{lengths.First()}, then {final}");
             Assert.NotEqual(final == 1 ? RequestResult.NotDone : RequestResult.Done, result);
-            applied.Add(final);
+            applied.UnionWith(lengths);
         }
 
         Assert.Equal([0, 1], applied.Order());
@@ -62,7 +63,7 @@ public sealed class CrossPartitionSpec : IDisposable
     [InlineData(B, C)]
     [InlineData(C, B)]
     public void A_decision_that_reaches_one_primary_before_its_leader_crashes_is_repaired_with_its_part(
-        int reached, int missed) => Run(async () =>
+        int reached, int missed) => RunWithoutLog(async () =>
         {
             var keys = await CrashLeaderAfterOneCopy(part: 0, reached, missed);
 
@@ -79,7 +80,7 @@ public sealed class CrossPartitionSpec : IDisposable
     [InlineData(B, C, 5)]
     [InlineData(C, B, 5)]
     public void A_commit_that_reaches_one_primary_before_its_leader_crashes_is_applied_once(
-        int reached, int missed, double downtime) => Run(async () =>
+        int reached, int missed, double downtime) => RunWithoutLog(async () =>
         {
             var keys = await CrashLeaderAfterOneCopy(part: 1, reached, missed);
             await Wait(downtime);
@@ -96,13 +97,9 @@ public sealed class CrossPartitionSpec : IDisposable
             foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(A, KeyOf(key))).Done());
         });
 
-    /// <summary>
-    /// Shows a known defect (docs/internals/transactions.md, "Limits of the guarantee"): every key should end at 2. Recovery runs
-    /// the part again under a new dot, so the two increments merge as concurrent ones. The leader need not crash for this: it
-    /// also discards its commit if the one primary that has stored it crashes before acknowledging it.
-    /// </summary>
+    /// <summary>If recovery ran the part again under a new dot, the two increments would merge as concurrent ones.</summary>
     [Fact]
-    public void A_part_is_applied_twice_if_the_only_primary_with_its_commit_is_unreachable_during_recovery() => Run(async () =>
+    public void A_part_is_applied_once_if_the_only_primary_with_its_commit_is_unreachable_during_recovery() => Run(async () =>
     {
         var keys = await CrashLeaderAfterOneCopy(part: 1, reached: B, missed: C);
         _cluster.HealAll();
@@ -113,7 +110,7 @@ public sealed class CrossPartitionSpec : IDisposable
 
         _cluster.HealAll();
         Assert.Empty(await Convergence.Check(_world, _cluster, keys.Select(KeyOf)));
-        Assert.Equal(["2", "2", "3", "3"], await Values());
+        Assert.Equal(["2", "2", "2", "2"], await Values());
 
         async Task<IEnumerable<string>> Values() =>
             (await Task.WhenAll(keys.Select(key => _client.Run(A, KeyOf(key), "GET")))).SelectMany(read => read.Done());
@@ -129,16 +126,23 @@ public sealed class CrossPartitionSpec : IDisposable
             (await _client.Set(B, KeyOf(keys[2]), "old")).Done();
             var read = (ClientProtocol.GetDone)(await _client.Get(B, KeyOf(keys[2]))).Reply!;
             var watched = new WatchedKey(KeyOf(keys[2]).Key.Memory, ObjectView.StampOf(read.State), Exists: true);
-            var transaction = _session.Send(A, [.. keys.Select(key => (string[])["SET", key, "transaction"])], watched);
-            await _world.Delay(instant);
-            (await _client.Set(B, KeyOf(keys[2]), "plain")).Done();
-            results.Add((await transaction).Result);
+            var write = SetAfter(instant, keys[2]);
+            // The first writes get a head start, because all parts are reserved at once.
+            await Wait(0.002);
+            results.Add((await _session.Send(A, [.. keys.Select(key => (string[])["SET", key, "transaction"])], watched)).Result);
+            await write;
 
             // Either the write came first and the transaction did not run, or the write came last.
             Assert.Equal(["plain"], (await _client.Get(C, KeyOf(keys[2]))).Done());
         }
 
         Assert.Equal([RequestResult.Done, RequestResult.NotDone], results.Order());
+
+        async Task SetAfter(TimeSpan delay, string key)
+        {
+            await _world.Delay(delay);
+            (await _client.Set(B, KeyOf(key), "plain")).Done();
+        }
     });
 
     [Fact]
@@ -238,7 +242,7 @@ public sealed class CrossPartitionSpec : IDisposable
     [Fact]
     public void A_committed_transaction_is_completed_after_an_outage_of_a_month() => Run(async () =>
     {
-        var keys = await CrashLeaderAfterOneCopy(part: 0, reached: B, missed: C);
+        var keys = await CrashLeaderAfterOneCopy(part: 0, reached: A, missed: C);
         _cluster.Crash(B, CrashKind.Reset);
         _cluster.Crash(C, CrashKind.Reset);
         _cluster.HealAll();
@@ -251,7 +255,7 @@ public sealed class CrossPartitionSpec : IDisposable
     });
 
     [Fact]
-    public void A_reserved_key_becomes_available_although_the_deciding_partition_stays_unreachable() => Run(
+    public void Without_a_log_a_reserved_key_becomes_available_although_its_decider_stays_unreachable() => RunWithoutLog(
         async () =>
         {
             var ring = _cluster.Ring(A)!;
@@ -300,6 +304,19 @@ public sealed class CrossPartitionSpec : IDisposable
     });
 
     [Theory]
+    [Trait("Run", "Release")]
+    [InlineData("write")]
+    [InlineData("read")]
+    [InlineData("pause")]
+    public void Transactions_without_a_log_are_isolated_and_atomic_too(string rival)
+    {
+        _level = ClusterVersion.V4;
+        if (rival == "write") A_plain_write_does_not_pass_between_the_check_of_a_watched_key_and_the_commit();
+        else if (rival == "read") A_client_that_sees_one_part_sees_the_others();
+        else A_transaction_is_atomic_whenever_its_coordinator_fails(crashes: false);
+    }
+
+    [Theory]
     [Trait("Run", "Planted")]
     [InlineData("WriteIgnoresReservation")]
     [InlineData("ReadIgnoresReservation")]
@@ -309,6 +326,7 @@ public sealed class CrossPartitionSpec : IDisposable
     public void A_planted_bug_is_found(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
+        _level = ClusterVersion.V4;
         Assert.Throws<SimulationException>(bug switch
         {
             "WriteIgnoresReservation" => A_plain_write_does_not_pass_between_the_check_of_a_watched_key_and_the_commit,
@@ -325,9 +343,17 @@ public sealed class CrossPartitionSpec : IDisposable
 
     private long Batches => Enumerable.Range(0, _cluster.Count).Sum(node => _cluster.Node(node)!.Requests.Started);
 
+    /// <summary>Runs at the last cluster version whose decisions are ordinary keys.</summary>
+    private void RunWithoutLog(Func<Task> test, int nodes = 3, string settings = "")
+    {
+        _level = ClusterVersion.V4;
+        Run(test, nodes, settings);
+    }
+
     private void Run(Func<Task> test, int nodes = 3, string settings = "")
     {
         _cluster = new SimulatedCluster(_world, nodes, settings);
+        for (var node = 0; node < nodes; node++) _cluster.Install(node, _level);
         (_client, _session) = (new SingleAttempts(_world, _cluster), new CrossPartitionSession(_world, _cluster));
         _world.Run(async () =>
         {
@@ -357,7 +383,7 @@ public sealed class CrossPartitionSpec : IDisposable
 
     /// <summary>
     /// Increments two keys in each of two partitions from 1 to 2. Their leader is also the coordinator, and crashes as soon as
-    /// one other primary has the change of the given part. Returns the keys.
+    /// one primary has the change of the given part. Returns the keys.
     /// </summary>
     private async Task<string[]> CrashLeaderAfterOneCopy(int part, int reached, int missed)
     {
@@ -371,8 +397,9 @@ public sealed class CrossPartitionSpec : IDisposable
         await Wait(1);
         var before = (await CopyOn(reached, keys[2 * part])).Set;
         _world.Network.CutOneWay(_cluster.Machine(A), [_cluster.Machine(missed)]);
-        // The acknowledgment must be slower than the polling, or the leader may store the change too.
-        _world.Network.ExtraDelay = TimeSpan.FromMilliseconds(1);
+        // The acknowledgment must be slower than the polling, or the leader may store the change too. If only the leader
+        // shall have it, the network must be slower than its disk.
+        _world.Network.ExtraDelay = TimeSpan.FromMilliseconds(reached == A ? 15 : 1);
         _ = _session.Send(A, [.. keys.Select(key => (string[])["INCR", key])]);
         while ((await CopyOn(reached, keys[2 * part])).Set.StateEquals(before)) await Wait(0.00001);
         _cluster.Crash(A, CrashKind.Silent);

@@ -23,6 +23,20 @@ public sealed class AtomicSimulationSpec
     [Trait("Run", "Long")]
     public void No_fresh_seed_shows_a_violation() => SimulatorProcess.CheckFreshSeeds(AtomicScenarios.All, count: 500);
 
+    /// <summary>The checkers of the clients' histories must find it, and not only a timeout or an invariant.</summary>
+    [Theory]
+    [Trait("Run", "Planted")]
+    [InlineData("ReservedDotClaimed")]
+    [InlineData("EndWithoutResult")]
+    public void A_planted_bug_is_found(string bug)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(
+            Enumerable.Range(1, 30).SelectMany(
+                seed => ClusterSimulation.Run(Scenario.Named("atomic")!, (ulong)seed, hasPlantedBug: true).Violations),
+            violation => violation.Split(':')[0] is "lww" or "siblings");
+    }
+
     /// <summary>Returns the hash of the run's steps.</summary>
     private static ulong Check(string scenario)
     {

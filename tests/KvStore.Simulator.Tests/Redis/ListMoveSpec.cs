@@ -12,7 +12,7 @@ using static KvStore.Simulator.Tests.Redis.RedisScript;
 
 namespace KvStore.Simulator.Tests.Redis;
 
-/// <summary>A move across partitions may duplicate its element when nodes fail, but never loses it.</summary>
+/// <summary>A move across partitions neither loses nor duplicates its element when nodes fail.</summary>
 public sealed class ListMoveSpec
 {
     private const int A = 0, B = 1, C = 2;
@@ -20,10 +20,10 @@ public sealed class ListMoveSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_job_survives_if_the_only_node_with_the_decision_restarts_after_recovery(bool ascends) =>
-        Run(async (_, cluster) => Assert.Equal(["job", "job", "next"], await RecoverWithoutDecision(cluster, ascends)));
+    public void A_job_moves_once_if_the_only_node_with_a_result_restarts_after_recovery(bool ascends) =>
+        Run(async (_, cluster) => Assert.Equal(["job", "next"], await RecoverWithoutDecision(cluster, ascends)));
 
-    /// <summary>Release 0.3.0 lacks the step with which a later part decides.</summary>
+    /// <summary>Release 0.3.0 has no decisions in logs, so the guarantee waits for the end of an upgrade.</summary>
     [Fact]
     public void At_cluster_version_4_the_first_part_decides_even_if_it_is_the_pop()
     {
@@ -40,7 +40,7 @@ public sealed class ListMoveSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Recovery_replicates_the_push_before_it_pops(bool ascends) => Run(async (world, cluster) =>
+    public void A_move_completes_if_the_power_fails_again_during_recovery(bool ascends) => Run(async (world, cluster) =>
     {
         var (from, to) = await CrashLeaderAfterOneCopy(cluster, ascends);
         while (await LengthOn(cluster, B, from) + await LengthOn(cluster, C, from) == 4) await world.Delay(Second / 1000);
@@ -86,11 +86,11 @@ public sealed class ListMoveSpec
 
     [Fact]
     [Trait("Run", "Release")]
-    public void No_job_is_lost_in_a_power_cut() => Assert.All(Enumerable.Range(1, 3), CutPowerDuringMoves);
+    public void No_job_is_lost_or_doubled_in_a_power_cut() => Assert.All(Enumerable.Range(1, 3), CutPowerDuringMoves);
 
     [Fact]
     [Trait("Run", "Long")]
-    public void No_fresh_seed_loses_a_job() => Assert.All(LongForm.Seeds(50), CutPowerDuringMoves);
+    public void No_fresh_seed_loses_or_doubles_a_job() => Assert.All(LongForm.Seeds(50), CutPowerDuringMoves);
 
     /// <summary>The nodes lose power one after another while workers move jobs in both directions. One restarts late.</summary>
     private static void CutPowerDuringMoves(int seed) => Run(
@@ -111,7 +111,7 @@ public sealed class ListMoveSpec
 
             await Restart(cluster, nodes[..2]);
             await Restart(cluster, nodes[2]);
-            Assert.Empty(jobs.Except(await Merged(cluster, lists)));
+            Assert.Equal(jobs.Order(StringComparer.Ordinal), (await Merged(cluster, lists)).Order(StringComparer.Ordinal));
         },
         (ulong)seed);
 
@@ -120,7 +120,7 @@ public sealed class ListMoveSpec
         while (!connection.IsClosed) await connection.Ask($"BLMOVE {from} {to} RIGHT LEFT 1");
     }
 
-    /// <summary>Returns the sorted elements of both lists, after the only node with the decision has missed recovery.</summary>
+    /// <summary>Returns the sorted elements of both lists, after the only node with a change has missed recovery.</summary>
     private static async Task<List<string>> RecoverWithoutDecision(RedisCluster cluster, bool ascends)
     {
         var (from, to) = await CrashLeaderAfterOneCopy(cluster, ascends);

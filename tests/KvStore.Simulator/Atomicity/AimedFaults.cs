@@ -12,12 +12,19 @@ namespace KvStore.Simulator.Atomicity;
 /// </summary>
 /// <param name="world">The world.</param>
 /// <param name="cluster">The nodes.</param>
-/// <param name="timeline">Receives the faults, and the records that the nodes store at those times.</param>
+/// <param name="timeline">Receives the faults, and the reservations that have survived a power cut.</param>
 /// <param name="burst">Runs the given number of operations on each client.</param>
 internal sealed class AimedFaults(World world, SimulatedCluster cluster, Timeline timeline, Func<int, Task> burst)
 {
     /// <summary>Roughly the time of one replicated write.</summary>
     private readonly TimeSpan _write = 2 * world.Options.MeanDelay + world.Options.TimerJitter + TimeSpan.FromMilliseconds(2);
+
+    /// <summary>Advances all clocks so far that only reservations keep the logs from forgetting their decisions.</summary>
+    public void SkipAnHour()
+    {
+        timeline.Note("an hour passes");
+        foreach (var machine in world.Machines) machine.ClockOffset += TimeSpan.FromHours(1);
+    }
 
     public async Task Run()
     {
@@ -38,12 +45,11 @@ internal sealed class AimedFaults(World world, SimulatedCluster cluster, Timelin
     {
         if (world.Random.Chance(0.6))
         {
-            Note($"n{nodes[0] + 1} cannot send to n{nodes[1] + 1}");
+            timeline.Note($"n{nodes[0] + 1} cannot send to n{nodes[1] + 1}");
             world.Network.CutOneWay(cluster.Machine(nodes[0]), [cluster.Machine(nodes[1])]);
             await Within(4 * _write);
         }
         var spread = world.Random.Next(3) * _write / 2;
-        Note("the power begins to fail");
         foreach (var node in Shuffled(nodes))
         {
             timeline.Note($"n{node + 1} loses power");
@@ -51,13 +57,14 @@ internal sealed class AimedFaults(World world, SimulatedCluster cluster, Timelin
             await Within(spread);
         }
         cluster.HealAll();
+        if (world.Random.Chance(0.3)) SkipAnHour();
         var order = Shuffled(nodes);
         await Task.WhenAll(order.Skip(1).Select(Start));
-        Note($"all but n{order[0] + 1} have started");
+        NoteWithRecords($"all but n{order[0] + 1} have started");
         var load = burst(1);
         await Within(TimeSpan.FromSeconds(7));
         await Start(order[0]);
-        Note($"n{order[0] + 1} has started");
+        NoteWithRecords($"n{order[0] + 1} has started");
         // Anti-entropy races with the recovery of the late node's reservations.
         if (world.Random.Chance(0.5)) cluster.Node(order[0])?.AntiEntropy.Tell(AntiEntropyActor.Repair.Instance);
         await load;
@@ -66,21 +73,21 @@ internal sealed class AimedFaults(World world, SimulatedCluster cluster, Timelin
     private async Task Sicken(int[] nodes)
     {
         var sickness = Sickness.All[world.Random.Next(Sickness.All.Count)];
-        Note($"n{nodes[0] + 1} is sick: {sickness.Name}");
+        timeline.Note($"n{nodes[0] + 1} is sick: {sickness.Name}");
         await sickness.Inflict(world, cluster, nodes[0], DrawDuration());
-        Note($"n{nodes[0] + 1} is well");
+        timeline.Note($"n{nodes[0] + 1} is well");
     }
 
     private async Task Split(int[] nodes)
     {
         var minority = nodes[..((nodes.Length - 1) / 2)];
-        Note($"{string.Join(" and ", minority.Select(node => $"n{node + 1}"))} cut off");
+        timeline.Note($"{string.Join(" and ", minority.Select(node => $"n{node + 1}"))} cut off");
         cluster.Split(minority);
         await world.Delay(DrawDuration());
         // Otherwise the delayed messages arrive.
         if (world.Random.Chance(0.5)) cluster.BreakConnections();
         cluster.HealAll();
-        Note("the network heals");
+        timeline.Note("the network heals");
     }
 
     /// <summary>A node that has left the ring meanwhile never serves again.</summary>
@@ -98,9 +105,9 @@ internal sealed class AimedFaults(World world, SimulatedCluster cluster, Timelin
 
     private T[] Shuffled<T>(IEnumerable<T> items) => [.. items.OrderBy(_ => world.Random.NextUInt64())];
 
-    private void Note(string fault)
+    private void NoteWithRecords(string fault)
     {
         timeline.Note(fault);
-        foreach (var record in ReservationsLeft.WithCommits(cluster)) timeline.Note($"  {record}");
+        foreach (var record in ReservationsLeft.In(cluster)) timeline.Note($"  {record}");
     }
 }

@@ -3,7 +3,6 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Redis;
@@ -14,25 +13,34 @@ namespace KvStore.Simulator.Atomicity;
 
 /// <summary>
 /// Runs transfers and moves across partitions, in a bucket of each policy, through <see cref="AimedFaults"/>. Afterwards all
-/// reservations and commits must disappear without a request, and the replicas must converge. Only then are the keys checked, so
-/// that a change that lay on one primary shows.
+/// reservations and decisions must disappear without a request, and the replicas must converge. Only then are the keys checked,
+/// so that a change that lay on one primary shows.
 /// </summary>
-internal sealed class AtomicSimulation(World world, Scenario scenario)
+internal sealed class AtomicSimulation
 {
     /// <summary>A run that commits less during its faults proves nothing.</summary>
     private const int MinCommits = 15;
 
-    private const int ClientsPerWorkload = 2;
+    private const int ClientsPerWorkload = 2, MaxCleanupSeconds = 90;
 
     private static readonly (string Name, BucketPolicy Policy)[] Buckets =
         [("lww", BucketPolicy.LastWriterWins), ("siblings", BucketPolicy.Siblings), (RedisCluster.Strong, BucketPolicy.Strong)];
 
-    private readonly RedisCluster _cluster = new(world, NewCluster(world, scenario));
-    private readonly Timeline _timeline = new(world);
+    private readonly World _world;
+    private readonly Scenario _scenario;
+    private readonly RedisCluster _cluster;
+    private readonly Timeline _timeline;
     private readonly List<IAtomicWorkload> _workloads = [];
+    private readonly Dictionary<BucketKey, BucketClient> _clients = [];
     private readonly List<string> _violations = [];
     private BucketClient? _failed;
     private int _commits;
+
+    public AtomicSimulation(World world, Scenario scenario)
+    {
+        (_world, _scenario, _timeline) = (world, scenario, new Timeline(world));
+        _cluster = new RedisCluster(world, NewCluster());
+    }
 
     private SimulatedCluster Nodes => _cluster.Nodes;
 
@@ -40,33 +48,38 @@ internal sealed class AtomicSimulation(World world, Scenario scenario)
     {
         try
         {
-            world.Run(() => ClusterSimulation.Bounded(world, Nodes, longest, isSound, RunAndCheck));
+            _world.Run(() => ClusterSimulation.Bounded(_world, Nodes, longest, isSound, RunAndCheck));
         }
         catch (SimulationException failure)
         {
             _violations.Add($"{failure.Message}\n{failure.InnerException?.StackTrace}");
         }
         if (_violations.Count > 0) _violations[0] += $"\n{_timeline.Describe(_failed)}";
-        world.Options.Trace?.WriteLine(_timeline.Describe());
-        return new(world.Options, new History(), _violations, world.Now, world.Steps, world.TraceHash) { Operations = _commits };
+        _world.Options.Trace?.WriteLine(_timeline.Describe());
+        return new(_world.Options, new History(), _violations, _world.Now, _world.Steps, _world.TraceHash)
+        {
+            Operations = _commits,
+        };
     }
 
-    private static SimulatedCluster NewCluster(World world, Scenario scenario)
+    private SimulatedCluster NewCluster()
     {
-        var buckets = BucketCatalogue.New(Quorum.OfMajorities(3, sloppy: !scenario.HasStrictQuorums));
+        var buckets = BucketCatalogue.New(Quorum.OfMajorities(3, sloppy: !_scenario.HasStrictQuorums));
         foreach (var (name, policy) in Buckets)
         {
-            var quorum = Quorum.OfMajorities(3, sloppy: policy != BucketPolicy.Strong && !scenario.HasStrictQuorums);
+            var quorum = Quorum.OfMajorities(3, sloppy: policy != BucketPolicy.Strong && !_scenario.HasStrictQuorums);
             var create = new BucketChange.Create(BucketName.Create(name), policy, quorum) { Placement = KeyPlacement.Tag };
             Invariant.Check(buckets.Apply(create, RingEpoch.First, replicas: 3, out var more) is null);
             buckets = more!;
         }
         // With the low limits, a list of three elements has pages, and a member of a log that was away needs a copy.
-        var random = world.Fork("limits");
-        return new SimulatedCluster(world, scenario.Nodes, scenario.Settings, buckets)
+        var (random, logs) = (_world.Fork("limits"), new LogOptions { SweepInterval = TimeSpan.FromSeconds(3) });
+        return new SimulatedCluster(_world, _scenario.Nodes, _scenario.Settings, buckets)
         {
             ReplicaOptions = random.Chance(0.5) ? new() : new ReplicaOptions { SmallObjectBytes = 64, IngestedFromKeys = 1 },
-            LogOptions = random.Chance(0.7) ? new() : new LogOptions { MaxRetainedBytes = 500, PageBytes = 300 },
+            LogOptions = random.Chance(0.7) ? logs : logs with { MaxRetainedBytes = 500, PageBytes = 300 },
+            OnProcessStarted = process =>
+                process.Observer = new StepRecorder(process.Machine.Name, _timeline, ClientOf).OnMessage,
         };
     }
 
@@ -86,22 +99,39 @@ internal sealed class AtomicSimulation(World world, Scenario scenario)
         await Nodes.Connected();
         foreach (var (name, _) in Buckets)
         {
-            _workloads.Add(new BankWorkload(new(_cluster, name, _timeline), () => Nodes.Count > 3 && !scenario.HasStrictQuorums));
+            _workloads.Add(new BankWorkload(new(_cluster, name, _timeline), HasFallbacks));
             _workloads.Add(new MoveWorkload(new(_cluster, name, _timeline)));
         }
+        foreach (var workload in _workloads)
+            foreach (var key in workload.Keys) _clients[workload.Client.KeyOf(key)] = workload.Client;
         await Task.WhenAll(_workloads.Select(workload => workload.Fill()));
-        await scenario.Faults(world, Nodes);
-        await new AimedFaults(world, Nodes, _timeline, Burst).Run();
+        await _scenario.Faults(_world, Nodes);
+        var faults = new AimedFaults(_world, Nodes, _timeline, Burst);
+        await faults.Run();
         _commits = _workloads.Sum(workload => workload.Commits);
         await Nodes.Settled();
         _timeline.Note("the ring has settled");
-        _violations.AddRange(await ReservationsLeft.Check(world, Nodes));
-        _timeline.Note("anti-entropy begins");
-        _violations.AddRange(await Convergence.Check(world, Nodes, _workloads.SelectMany(ReplicatedKeys)));
-        _cluster.HealthySince = world.Now;
+        await AwaitNone(ReservationsLeft.In);
+        faults.SkipAnHour();
+        _violations.AddRange(await Convergence.Check(_world, Nodes, _workloads.SelectMany(ReplicatedKeys)));
+        await AwaitNone(nodes => ReservationsLeft.DecisionsIn(nodes).Concat(ReservationsLeft.In(nodes)));
+        _cluster.HealthySince = _world.Now;
         await Task.WhenAll(_workloads.Select(Check));
         if (_commits < MinCommits) _violations.Add($"too few commits: {_commits}");
     }
+
+    private async Task AwaitNone(Func<SimulatedCluster, IEnumerable<string>> records)
+    {
+        for (var seconds = 0; records(Nodes).Any(); seconds++)
+        {
+            if (seconds == MaxCleanupSeconds) throw _world.Failed($"left behind: {string.Join("; ", records(Nodes))}");
+            await _world.Delay(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    private bool HasFallbacks() => Nodes.Count > 3 && !_scenario.HasStrictQuorums;
+
+    private BucketClient? ClientOf(BucketKey key) => _clients.GetValueOrDefault(key);
 
     private static IEnumerable<BucketKey> ReplicatedKeys(IAtomicWorkload workload) =>
         workload.Client.IsStrong ? [] : workload.Keys.Select(workload.Client.KeyOf);

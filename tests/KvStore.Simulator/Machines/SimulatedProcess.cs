@@ -46,6 +46,9 @@ internal sealed class SimulatedProcess
     /// <summary>The process's actor system; null before <see cref="Start"/>.</summary>
     public ActorSystem? System { get; private set; }
 
+    /// <summary>Sees each message before its actor handles it.</summary>
+    public Action<object>? Observer { get; set; }
+
     /// <summary>Whether the process accepts connections, which it does only while its actor system runs.</summary>
     internal bool Listens => !IsDead && System is { WhenTerminated.IsCompleted: false };
 
@@ -86,7 +89,9 @@ internal sealed class SimulatedProcess
 
     internal void OnHandling(string actor, object message)
     {
-        if (!IsDead) _world.TraceMessage(Machine.Index, actor, message.GetType());
+        if (IsDead) return;
+        _world.TraceMessage(Machine.Index, actor, message.GetType());
+        Observer?.Invoke(message);
     }
 
     internal void Park(Step waiting) => _waiting.Enqueue(waiting);

@@ -1,0 +1,136 @@
+using KvStore.Commands.Codecs;
+using KvStore.Commands.Transactions;
+using KvStore.Core.Calls;
+using KvStore.Core.Transactions;
+using KvStore.Data;
+using KvStore.Listeners.Keys;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Redis;
+using KvStore.Simulator.Tests.Redis;
+using KvStore.Simulator.Worlds;
+using static KvStore.Simulator.CrossPartitionSession;
+
+namespace KvStore.Simulator.Tests.Atomicity;
+
+/// <summary>Event sequences in which some primaries miss a step of a transaction across partitions.</summary>
+public sealed class MissedStepSpec : IDisposable
+{
+    private const string Counter = "counter";
+
+    private readonly World _world = new(new SimulationOptions { MaxSteps = 1_000_000 });
+    private RedisCluster _cluster = null!;
+
+    private SimulatedCluster Nodes => _cluster.Nodes;
+
+    [Fact]
+    public void A_reservation_that_another_leader_has_repeated_does_not_commit() => Run(async (leader, next, last) =>
+    {
+        var transaction = BeginAt(last);
+        Assert.NotNull((await transaction.Hold([Increment()])).Replies);
+        await Wait(0.1);
+        var stray = Assert.Single(PartsOn(leader)).Stamp;
+        Nodes.Crash(leader, CrashKind.Reset);
+        Assert.NotNull((await transaction.Hold([Increment()])).Replies);
+        Assert.NotEqual(stray, Assert.Single(PartsOn(next)).Stamp);
+        Assert.NotNull((await transaction.Commit([], [])).Replies);
+
+        await Nodes.Start(leader);
+        Assert.Equal("2", await FinalValue());
+    });
+
+    [Fact]
+    public void A_new_leader_that_missed_a_reservation_acknowledges_no_write_of_its_key() => Run(async (leader, next, last) =>
+    {
+        var (transaction, client) = (BeginAt(last), await _cluster.Connect(next));
+        _world.Network.CutOneWay(Nodes.Machine(leader), [Nodes.Machine(next)]);
+        Assert.NotNull((await transaction.Hold([Increment()])).Replies);
+        Nodes.Crash(leader, CrashKind.Reset);
+        _world.Network.BreakConnections(Nodes.Machine(leader), Nodes.Machine(next));
+        var write = client.Ask($"SET {Counter} 10");
+        await Wait(1.5);
+
+        Assert.Empty(PartsOn(next));
+        if (write.IsCompleted) Assert.Fail($"Between the transaction's read and its commit, the write has got {await write}.");
+        Assert.NotNull((await transaction.Commit([], [])).Replies);
+        Assert.Equal("+OK", $"{await write}");
+        Nodes.HealAll();
+        await Nodes.Start(leader);
+        Assert.Equal("10", await FinalValue());
+    });
+
+    /// <summary>A majority that is missing only briefly, as after a power failure, may hold a committed reservation.</summary>
+    [Fact]
+    public void Fallbacks_serve_a_transaction_only_after_its_majority_has_been_missing_for_a_while() => Run(
+        async (leader, next, last) =>
+        {
+            var (client, list) = (await _cluster.Connect(leader), $"{{{Counter}}}list");
+            await client.Expect($"RPUSH {list} job", ":1");
+            await Wait(1);
+            Nodes.Crash(next, CrashKind.Reset);
+            Nodes.Crash(last, CrashKind.Reset);
+            await Wait(1);
+            Assert.Equal(RequestResult.NotDone, (await IncrementTwo(client)).Result);
+
+            await _world.Delay(CommitRoutes.FallbackAfter);
+            Assert.Equal("*[:2 :1]", $"{await IncrementTwo(client)}");
+            await client.Expect($"LMOVE {list} taken LEFT RIGHT", "$job");
+        },
+        nodes: 5);
+
+    [Theory]
+    [Trait("Run", "Planted")]
+    [InlineData("AnyReservationCommits")]
+    [InlineData("FollowerIgnoresReservation")]
+    public void A_planted_bug_is_found(string bug)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.True(PlantedBug.IsDetectedBy(Record.Exception(bug == "AnyReservationCommits"
+            ? new Action(A_reservation_that_another_leader_has_repeated_does_not_commit)
+            : A_new_leader_that_missed_a_reservation_acknowledges_no_write_of_its_key)));
+    }
+
+    public void Dispose() => _world.Dispose();
+
+    private static TransactionPart Increment() =>
+        new(KeyOf(Counter), InvocationCodec.Encode(Transaction.Of([], [CommandSession.InvocationOf(["INCR", Counter])])));
+
+    private static async Task<RedisReply> IncrementTwo(RedisConnection client)
+    {
+        client.Send("MULTI", $"INCR {Counter}", "INCR other", "EXEC");
+        return (await client.Receive(4))[^1];
+    }
+
+    /// <summary>Sets the counter to 1, and runs a test with its primaries, in the order in which they lead.</summary>
+    private void Run(Func<int, int, int, Task> test, int nodes = 3)
+    {
+        _cluster = new RedisCluster(_world, new SimulatedCluster(_world, nodes));
+        _world.Run(async () =>
+        {
+            await Nodes.StartAll();
+            await Nodes.Connected();
+            await Wait(2);
+            var ids = Enumerable.Range(0, nodes).Select(node => Nodes.Node(node)!.Settings.Id).ToList();
+            int[] primaries = [.. Nodes.Ring(0)!.PreferenceList(KeyOf(Counter), 3).Primaries.Select(id => ids.IndexOf(id))];
+            await _cluster.Ask(RedisCluster.Default, $"INCR {Counter}");
+            // Each node learns the leader's term while it still can.
+            foreach (var node in primaries) await (await _cluster.Connect(node)).Expect($"INCRBY {Counter} 0", ":1");
+            await Wait(1);
+            await test(primaries[0], primaries[1], primaries[2]);
+        });
+    }
+
+    private OpenTransaction BeginAt(int node) => new(Nodes.Listener(node)!.Spaces.Gateway);
+
+    private List<PreparedPart> PartsOn(int node) =>
+        StoredReservations.PartsIn(Nodes.Node(node)!.Disk.Store, Nodes.Ring(node)!.PartitionOf(KeyOf(Counter)));
+
+    private async Task<string> FinalValue()
+    {
+        await Wait(6);
+        Assert.Empty(ReservationsLeft.In(Nodes));
+        Assert.Empty(await Convergence.Check(_world, Nodes, [KeyOf(Counter)]));
+        return (await _cluster.Ask(RedisCluster.Default, $"GET {Counter}")).Text;
+    }
+
+    private Task Wait(double seconds) => _world.Delay(TimeSpan.FromSeconds(seconds));
+}

@@ -1,0 +1,33 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Transactions;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
+using KvStore.Wire;
+
+namespace KvStore.Simulator.Atomicity;
+
+/// <summary>Notes the transaction steps that one process sends, and the results of their attempts, in the timeline.</summary>
+internal sealed class StepRecorder(string node, Timeline timeline, Func<BucketKey, BucketClient?> clientOf)
+{
+    private readonly Dictionary<RequestId, (string Text, BucketClient? Client)> _steps = [];
+
+    public void OnMessage(object message)
+    {
+        switch (message)
+        {
+            case MessageBatch batch:
+                foreach (var entry in batch.Entries) OnMessage(entry.Message);
+                break;
+            case InternalCommand { Command: { Kind: InvocationKind.TransactionStep } sent }
+                when !_steps.ContainsKey(sent.Request):
+                var (text, client) = ($"  {node} {sent.Key} {TransactionStep.Decode(sent.Invocation)}", clientOf(sent.Key));
+                _steps[sent.Request] = (text, client);
+                timeline.Note(text, client);
+                break;
+            case Tagged { Answer: ClientProtocol.CommandDone done } when _steps.TryGetValue(done.Request, out var step):
+                var result = StepResult.Of(done.Result, done.Failure, done.Answer);
+                timeline.Note($"{step.Text} => {result.Outcome} {result.Failure} {result.Stamp:#}", step.Client);
+                break;
+        }
+    }
+}
