@@ -6,6 +6,7 @@ using KvStore.Core.Objects;
 using KvStore.Core.Registers;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
+using KvStore.Core.Transactions;
 using KvStore.Data;
 using KvStore.Storage;
 using KvStore.Tables.Partitions;
@@ -42,6 +43,8 @@ internal sealed class StrongDump(string directory, TextWriter output)
                     WriteJournal(rows, bucket);
                     WriteItems(rows, bucket);
                 }
+                foreach (var held in StrongReservation.In(rows))
+                    Line(default, TransactionKeys.Bucket, $"{held.Transaction.Id}", $"{held.Round}", $"reserved:{held.Key}");
             }
             foreach (var (key, (version, value)) in registers) Line(new(Keys: 1), key.Bucket, $"{key.Key}", $"{version}", value);
         }

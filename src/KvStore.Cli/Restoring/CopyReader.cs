@@ -51,10 +51,12 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
         var lastMinted = new Lazy<ulong>(() =>
             Records(DataKeys.States(partition), _ => true, StateOf).Select(record => record.Held.Context[meta.Tenure!.Value])
                 .DefaultIfEmpty().Max());
+        var pages = new StoredPages(_store.Value, copy.Node, partition);
         return new PartitionCopy(copy.Node, meta with { IsWhole = meta.IsWhole && !copy.IsForHints }, floor, lastMinted)
         {
-            ReadCells = (key, cells, type) =>
-                Guarded(cells.On(new StoredPages(_store.Value, copy.Node, partition), key).All(type)),
+            ReadCells = (key, cells, type) => Guarded(cells.On(pages, key).All(type)),
+            Pages = pages,
+            Parts = StoredReservations.PartsIn(_store.Value, partition),
         };
     });
 

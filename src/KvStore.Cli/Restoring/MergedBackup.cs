@@ -1,10 +1,13 @@
 using KvStore.Commands;
 using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Decisions;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
 using KvStore.Core.Rows;
+using KvStore.Core.Transactions;
 using KvStore.Data.Backups;
 using KvStore.Tables.Restoring;
 
@@ -38,8 +41,18 @@ internal sealed class MergedBackup(
         var described = Array.ConvertAll(copies, copy => copy.Describe(part.Partition));
         var merge = new CopyMerge(part.Bucket, PreferenceListOf(part, part.Bucket.Quorum.N), described, wallMilliseconds);
         if (part.Bucket.IsStrong) return ReadStrong(part, copies, described, merge);
-        var keys = InStep(copies.Select(copy => copy.States(part, selection.Takes)), (key, held) => merge.Merge(key, held));
+        var committed = ReadableCopiesOf(part).SelectMany(copy => copy.Describe(part.Partition).Parts)
+            .Where(held => held.Bucket == part.Bucket.Name && held.IsValidIn(part.Bucket)).DistinctBy(held => held.Stamp)
+            .Where(held => Commits(part, held.Name, held.Stamp)).ToList();
+        var keys = InStep(copies.Zip(described, StatesOf), (key, held) => merge.Merge(key, held));
         return (merge, keys.Where(MayRestore));
+
+        IEnumerable<(Key Key, SiblingSet Held)> StatesOf(CopyReader copy, PartitionCopy description)
+        {
+            var stored = copy.States(part, selection.Takes);
+            if (committed.Count == 0) return stored;
+            return copy.Guarded(CommittedResults.MergeInto(description, stored, committed, selection.Takes));
+        }
 
         bool MayRestore(RestoredKey key)
         {
@@ -83,8 +96,19 @@ internal sealed class MergedBackup(
         return (copies[best], copies[best].RowsOf(part, batch));
     }
 
-    private CopyReader[] CopiesOf(BackupPart part) => Array.FindAll(
-        _copies, copy => !_passedOver.Contains((copy, part)) && _sufficient.GetValueOrDefault(part, copy.Node) == copy.Node);
+    private CopyReader[] CopiesOf(BackupPart part) =>
+        Array.FindAll(ReadableCopiesOf(part), copy => _sufficient.GetValueOrDefault(part, copy.Node) == copy.Node);
+
+    private CopyReader[] ReadableCopiesOf(BackupPart part) => Array.FindAll(_copies, copy => !_passedOver.Contains((copy, part)));
+
+    /// <summary>Whether the backup has a decision that commits one of a part's reservations.</summary>
+    private bool Commits(BackupPart part, TransactionName transaction, ulong stamp)
+    {
+        var copies = ReadableCopiesOf(part);
+        var states = Array.ConvertAll(copies, copy => copy.LogStateOf(transaction.Decider));
+        return LogOf(part with { Partition = transaction.Decider }, copies, states) is var (source, log)
+            && source.Guarded(() => DecisionLedger.Find(log.Rows, transaction))?.Commits(stamp) == true;
+    }
 
     private PreferenceList PreferenceListOf(BackupPart part, int copies) => manifest.Ring.PreferenceList(part.Partition, copies);
 
@@ -112,6 +136,8 @@ internal sealed class MergedBackup(
                 ? registers
                 : merge;
         if (LogOf(part, copies, states) is not var (source, log)) return (whileImporting, Registers(_ => true));
+        foreach (var reserved in source.Guarded(log.Reservations).Where(one => Commits(part, one.Transaction, one.Stamp)))
+            log.Commit(source.Guarded(() => reserved.ResultIn(log.Rows)));
         var rows = source.Guarded(log.Keys(selection.Takes, wallMilliseconds));
         return log.HasImportedAll
             ? (merge, rows)

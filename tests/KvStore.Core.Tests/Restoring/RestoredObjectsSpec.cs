@@ -1,8 +1,10 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
+using KvStore.Core.Causality;
 using KvStore.Core.Registers;
 using KvStore.Core.Restoring;
 using KvStore.Core.Tests.Objects;
+using KvStore.Core.Transactions;
 using static KvStore.Core.Tests.Objects.ObjectOperations;
 
 namespace KvStore.Core.Tests.Restoring;
@@ -126,6 +128,34 @@ public sealed class RestoredObjectsSpec
         Assert.NotNull(new RestoreBatch([part], false).ProblemIn(bucket, 499));
         Assert.Null(new RestoreBatch([part with { Version = 1 }], false)
             .ProblemIn(bucket with { Policy = BucketPolicy.Strong }, int.MaxValue));
+    }
+
+    [Theory]
+    [InlineData(TestReplicaSet.Usual)]
+    [InlineData(TestReplicaSet.Paged)]
+    public void The_results_of_committed_parts_are_merged_into_a_copy_in_causal_order(int smallBytes)
+    {
+        var saved = new TestReplicaSet(smallBytes);
+        var (author, behind) = (saved.All[0], saved.All[1]);
+        author.Run(HSet(["a", "b"], "1"));
+        saved.Heal();
+        var (first, second) = (Prepared(author.Run(HDel(["a"]))), Prepared(author.Run(HSet("c", "2"))));
+        var copy = new PartitionCopy(behind.Holder, behind.Replica.Meta, RegisterFloor.None, new(0UL))
+        {
+            Pages = behind,
+            ReadCells = (key, cells, type) => cells.On(behind, key).All(type),
+        };
+        var (name, state) =
+            Assert.Single(CommittedResults.MergeInto(copy, [(Nodes.SomeKey.Key, behind.State)], [second, first], _ => true));
+        var merge = new CopyMerge(BucketDefinition.Default(3), Nodes.Settled(), [copy], saved.Wall);
+        Write(Leader, Assert.Single(merge.Merge(name, [state])));
+        Assert.Equal(author.Shown, Leader.Shown);
+
+        static PreparedPart Prepared(SiblingSet result)
+        {
+            var (dot, step) = (result.Context.Entries[0], new TransactionStep(StepKind.Prepare, default(TransactionName)));
+            return PreparedPart.Of(Sibling.OfValue(dot, PreparedPart.Encode(step, dot.Counter, [new(Nodes.SomeKey, result)])))!;
+        }
     }
 
     private RestoredKey[] LongList()

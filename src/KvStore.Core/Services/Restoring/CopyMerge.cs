@@ -122,7 +122,7 @@ internal sealed class CopyMerge(
         var (cells, clock) = (Enumerable.Empty<Cell>(), VersionVector.Empty);
         foreach (var (copy, state) in sides)
         {
-            var known = IsCompletePrimary(copy) ? state.Context.Join(SeenBy(copy)) : state.Context;
+            var known = IsCompletePrimary(copy) ? state.Context.Join(copy.Seen()) : state.Context;
             var (ourKnownWrites, theirKnownWrites) =
                 (new KnownWrites(clock, SeenEvents.None), new KnownWrites(known, SeenEvents.None));
             cells = Cell.Pair(cells, copy.ReadCells(name, state.Cells, type))
@@ -131,10 +131,6 @@ internal sealed class CopyMerge(
         }
         return cells;
     }
-
-    private static VersionVector SeenBy(PartitionCopy primary) => primary.Meta.Watermarks.Join(
-        primary.Meta.Tenure is { } incarnation && primary.LastMinted.Value > 0
-            ? VersionVector.Of(new Dot(incarnation, primary.LastMinted.Value)) : VersionVector.Empty);
 
     /// <summary>
     /// Whether a majority has reaped the key. One floor proves nothing: its acceptor may have missed this key and reaped others.
@@ -154,13 +150,9 @@ internal sealed class CopyMerge(
     /// </summary>
     private static SiblingSet WithoutForgotten(SiblingSet all, SiblingSet held, PartitionCopy primary)
     {
-        var kept = Array.FindAll(all.Siblings.ToArray(), sibling => held.Contains(sibling.Dot) || !HasSeen(primary, sibling.Dot));
+        var kept = Array.FindAll(all.Siblings.ToArray(), sibling => held.Contains(sibling.Dot) || !primary.HasSeen(sibling.Dot));
         return kept.Length == 0 ? SiblingSet.Empty : SiblingSet.Of(all.Context, kept);
     }
-
-    private static bool HasSeen(PartitionCopy primary, Dot dot) =>
-        primary.Meta.Watermarks.Covers(dot)
-            || (dot.Incarnation == primary.Meta.Tenure && dot.Counter <= primary.LastMinted.Value);
 
     private static RestoredValue ValueOf(Sibling sibling) => new(sibling.Value, sibling.ExpiresAt);
 

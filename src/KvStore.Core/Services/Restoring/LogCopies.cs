@@ -16,6 +16,7 @@ internal sealed class LogCopies
     private readonly BucketRows _bucket;
     private readonly RowDraft _rows;
     private readonly ImportCursor _imported;
+    private readonly Dictionary<Key, ReservedValue> _committed = [];
 
     /// <param name="bucket">The bucket.</param>
     /// <param name="rows">The rows of the copy that <see cref="Choose"/> returned.</param>
@@ -53,17 +54,22 @@ internal sealed class LogCopies
     /// </summary>
     public bool HasImported(Key key) => _imported.Covers(key) || _rows.TryGet(_bucket.Record(key), out _);
 
+    public List<StrongReservation> Reservations() => StrongReservation.In(_rows)
+        .FindAll(held => held.Key.Bucket == _bucket.Bucket.Name && held.BucketEpoch == _bucket.Bucket.CreatedAt);
+
+    /// <summary>Makes <see cref="Keys"/> return the results of a reservation.</summary>
+    public void Commit(List<ReservedValue> results)
+    {
+        foreach (var result in results) _committed[result.Key] = result;
+    }
+
     /// <summary>Enumerates the selected keys, including deleted ones for their versions. Large objects come in parts.</summary>
     public IEnumerable<RestoredKey> Keys(Func<Key, bool> takes, long wallMilliseconds)
     {
-        var pages = new RowPages(_rows, _bucket);
-        foreach (var row in _rows.Scan(_bucket.Records()))
+        foreach (var (name, (value, replies)) in Records(takes))
         {
-            var name = new BucketKey(_bucket.Bucket.Name, _bucket.ReadOrdered(row.Key).Key);
-            if (!takes(name.Key)) continue;
-            var (value, replies) = StrongRecord.Decode(row.Value, cells => cells.On(pages, name));
             if (value.Version == 0) continue;
-            var key = new RestoredKey(name.Key, [new RestoredValue(value.Bytes, value.ExpiresAt)], value.Version);
+            var key = new RestoredKey(name, [new RestoredValue(value.Bytes, value.ExpiresAt)], value.Version);
             if (!value.Exists) yield return key with { Values = [] };
             else if (value.IsExpiredAt(wallMilliseconds)) yield return key with { Values = [], Version = value.Version + 1 };
             else if (value.Members is not { } members) yield return key;
@@ -83,6 +89,26 @@ internal sealed class LogCopies
             var (partitionKey, sortKey) = _bucket.ReadSorted(row.Key);
             yield return (partitionKey, row with { Key = sortKey });
         }
+    }
+
+    private IEnumerable<(Key Name, StrongRecord Record)> Records(Func<Key, bool> takes)
+    {
+        var pages = new RowPages(_rows, _bucket);
+        foreach (var row in _rows.Scan(_bucket.Records()))
+        {
+            var name = _bucket.ReadOrdered(row.Key).Key;
+            if (takes(name) && !_committed.ContainsKey(name)) yield return (name, Decode(name, row.Value));
+        }
+        foreach (var (name, result) in _committed.Where(entry => takes(entry.Key)))
+        {
+            var record = _rows.TryGet(_bucket.Record(name), out var stored)
+                ? Decode(name, stored)
+                : new StrongRecord(default, new RecentReplies());
+            yield return (name, record with { Value = result.ApplyTo(record.Value) });
+        }
+
+        StrongRecord Decode(Key key, ReadOnlyMemory<byte> bytes) =>
+            StrongRecord.Decode(bytes, cells => cells.On(pages, new BucketKey(_bucket.Bucket.Name, key)));
     }
 
     /// <summary>Differs between the states of an object, so that parts from two backups are not taken for one object.</summary>

@@ -1,8 +1,10 @@
+using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Registers;
 using KvStore.Core.Replication;
+using KvStore.Core.Transactions;
 
 namespace KvStore.Core.Restoring;
 
@@ -20,4 +22,17 @@ internal sealed record PartitionCopy(NodeId Node, ReplicaMeta Meta, RegisterFloo
         get;
         init;
     } = static (_, cells, type) => cells.All(type);
+
+    public IPageStore? Pages { get; init; }
+
+    /// <summary>Its reservations, of all buckets. It has not seen their dots, or their results would count as reaped.</summary>
+    public IReadOnlyList<PreparedPart> Parts { get; init; } = [];
+
+    public VersionVector Seen() => Parts.Aggregate(
+        Meta.Tenure is { } own ? Meta.Watermarks.With(new Dot(own, LastMinted.Value)) : Meta.Watermarks,
+        static (seen, part) => part.Limit(seen));
+
+    public bool HasSeen(Dot dot) =>
+        (Meta.Watermarks.Covers(dot) || (dot.Incarnation == Meta.Tenure && dot.Counter <= LastMinted.Value))
+        && !Parts.Any(part => part.FirstDot.Incarnation == dot.Incarnation && part.FirstDot.Counter <= dot.Counter);
 }
