@@ -17,7 +17,8 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
     public async Task<Outcome<Reply>> Move(BucketDefinition bucket, ListMove move)
     {
         var (source, destination) = (KeyOf(bucket, move.Source), KeyOf(bucket, move.Destination));
-        if (ring().PartitionOf(source) == ring().PartitionOf(destination))
+        var isOnePart = ring().PartitionOf(source) == ring().PartitionOf(destination);
+        if (isOnePart && CrossPartitionRunner.RunsOnePartAsCommand(ring(), bucket))
         {
             var outcome = await RunAt(source, move.Whole, isRead: false);
             return outcome.TryGet(out var reply, out _) && reply is Reply.List { Items: [var only] } ? only : outcome;
@@ -27,6 +28,7 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
         {
             var peeked = await RunAt(source, move.Peek, isRead: true);
             if (!peeked.TryGet(out var found, out _) || found is not Reply.Bytes expected) return peeked;
+            if (isOnePart) return await MoveAsOnePart(source, move);
             var (result, element) = await PopAndPush(source, destination, move, expected);
             if (result.IsSloppy) result = await MoveIfUnchanged(bucket, move, element);
             if (!result.IsConflict) return result.Replies is null ? result.ToFailure() : element;
@@ -41,6 +43,12 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
 
     private async Task<Outcome<Reply>> RunAt(BucketKey key, Invocation invocation, bool isRead) =>
         Problems.OfCommand(await gateway.Run(key, invocation, CancellationToken.None), isRead);
+
+    private async Task<Outcome<Reply>> MoveAsOnePart(BucketKey source, ListMove move)
+    {
+        var result = await new OpenTransaction(gateway).Run([PartOf(source, move.Whole)], decider: 0, CancellationToken.None);
+        return result.Replies is [{ Items: [var only] }] ? only : result.ToFailure();
+    }
 
     /// <summary>If another client has taken the expected element, the move keeps its turn, and prepares the push again.</summary>
     private async Task<(PartReplies Result, Reply.Bytes Element)> PopAndPush(

@@ -64,6 +64,17 @@ public sealed class SloppyCoordinatorSpec
     }
 
     [Fact]
+    public void A_single_part_commits_with_its_decision()
+    {
+        var (coordinator, sent) = (new SloppyCoordinator(Id, [ModelLeaders.PartIn(1)], Timeout), new List<StepRequest>());
+        coordinator.Start(TimeSpan.Zero, sent);
+        coordinator.OnResult(sent[0], new StepResult(StepOutcome.Committed, "reply"u8.ToArray()), TimeSpan.Zero, sent);
+
+        Assert.IsType<TransactionOutcome.Done>(coordinator.Outcome);
+        Assert.Equal([StepKind.Decide, StepKind.Forget], sent.Select(request => request.Step.Kind));
+    }
+
+    [Fact]
     public void Concurrent_reservations_in_one_record_are_both_found()
     {
         var siblings = Enumerable.Range(1, 2).Select(node =>

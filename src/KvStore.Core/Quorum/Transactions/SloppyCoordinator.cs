@@ -15,7 +15,7 @@ namespace KvStore.Core.Transactions;
 /// only if the transaction cannot commit; (4) the decision is removed only after every reservation has ended.</para>
 /// </summary>
 /// <param name="id">The transaction's id, which is never used again.</param>
-/// <param name="parts">At least two parts, in partition order.</param>
+/// <param name="parts">The parts, in partition order.</param>
 /// <param name="timeout">The time allowed for reaching the decision, and again for each later phase.</param>
 /// <param name="decider">The index of the deciding part, without which no other is applied. 0 below cluster version 5.</param>
 internal sealed class SloppyCoordinator(
@@ -69,7 +69,8 @@ internal sealed class SloppyCoordinator(
                 break;
             case (_, StepOutcome.Committed):
                 _replies[decider] = result.Reply;
-                Send(StepKind.Commit, _reserved, now + timeout, requests);
+                if (_reserved.Count == 0) OnCommitted([], now, requests);
+                else Send(StepKind.Commit, _reserved, now + timeout, requests);
                 break;
             case (StepKind.Decide or StepKind.DecideReserved, StepOutcome.Unknown or StepOutcome.ReplyLost):
                 Send(StepKind.Resolve, [decider], now + timeout, requests);

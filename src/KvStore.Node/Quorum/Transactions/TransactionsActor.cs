@@ -257,7 +257,7 @@ internal sealed class TransactionsActor : ReceiveActor
         }
     }
 
-    /// <summary>Runs a transaction of at least two parts, given in partition order. The reply is <see cref="Ended"/>.</summary>
+    /// <summary>Runs a transaction whose parts are given in partition order. The reply is <see cref="Ended"/>.</summary>
     /// <param name="Parts">The parts, all in one bucket.</param>
     /// <param name="Timeout">The time allowed for each of the transaction's three phases.</param>
     /// <param name="Decider">The index of the part that decides if no log can.</param>
