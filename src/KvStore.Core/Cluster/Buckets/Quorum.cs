@@ -53,6 +53,9 @@ public sealed record Quorum
     /// <summary>The same numbers, with R raised to a majority.</summary>
     internal Quorum ReadingMajority => R > N / 2 ? this : this with { R = N / 2 + 1 };
 
+    /// <summary>The same numbers without fallbacks, with R and W raised to a majority.</summary>
+    internal Quorum OfPrimaryMajorities => this with { R = Math.Max(R, N / 2 + 1), W = Math.Max(W, N / 2 + 1), Sloppy = false };
+
     /// <summary>
     /// Caps each number at the number of primaries, so that a ring with fewer than N members does not wait for copies that cannot
     /// exist. A dead or unreachable primary still counts as a primary.

@@ -16,7 +16,7 @@ internal sealed class ProposalRound
 
     public IReadOnlyList<NodeId> Awaited => _awaited;
 
-    /// <summary>Whether a primary has a newer term or ring.</summary>
+    /// <summary>Whether a primary has a newer term or ring, or a reservation that the leader has missed.</summary>
     public bool IsOutdated { get; private set; }
 
     /// <summary>The last refusal.</summary>
@@ -34,7 +34,7 @@ internal sealed class ProposalRound
     {
         _awaited.Remove(primary);
         Refusal = refusal;
-        IsOutdated |= refusal is Refusal.StaleTerm or Refusal.StaleEpoch;
+        IsOutdated |= refusal is Refusal.StaleTerm or Refusal.StaleEpoch or Refusal.Reserved;
         _mayHaveSpread |= refusal is Refusal.Unreachable or Refusal.OutcomeUnknown;
     }
 

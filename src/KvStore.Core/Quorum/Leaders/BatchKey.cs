@@ -13,6 +13,9 @@ namespace KvStore.Core.Leaders;
 /// <summary>One key of a <see cref="CommandBatch"/>, with the states read from other replicas and the commands' result.</summary>
 internal sealed class BatchKey(BucketKey name)
 {
+    /// <summary>Boxed, because it is large and rare.</summary>
+    private object? _awaitedPart;
+
     public BucketKey Name { get; } = name;
 
     /// <summary>Whether the key must be read from R primaries before the commands run.</summary>
@@ -40,6 +43,13 @@ internal sealed class BatchKey(BucketKey name)
 
     /// <summary>The reservations that this record holds after the calls that have run so far.</summary>
     internal IReadOnlyList<Reservation> Reservations { get; set; } = [];
+
+    /// <summary>The record of a prepared part that has kept a call from using the key, or null.</summary>
+    internal BucketKey? AwaitedPart
+    {
+        get => (BucketKey?)_awaitedPart;
+        set => _awaitedPart = value;
+    }
 
     /// <summary>The clock of the state on which the commands ran.</summary>
     internal VersionVector ReadClock { get; set; } = VersionVector.Empty;

@@ -38,6 +38,12 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// <summary>The term in which the batch runs; null if it runs without one.</summary>
     public Mandate? Mandate => Calls[0].Mandate;
 
+    /// <summary>Its only call, if that is a step of a transaction that a log decides; otherwise null.</summary>
+    public PartStep? Part { get; } = calls is [{ Function: PartStep step }] ? step : null;
+
+    /// <summary>Whether its states are only records and repairs, which change no key.</summary>
+    public bool IsInvisible => Part is { Prepares: true } || !Any(static call => !call.Function.OnlyReads);
+
     /// <summary>The time at which the last of its senders stops waiting.</summary>
     public TimeSpan Deadline { get; } = calls is [var only] ? only.Deadline : calls.Max(static call => call.Deadline);
 
@@ -130,7 +136,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             var call = Calls[i];
             call.Postponement = null;
             replyCache.Settle(call.Request.Session, call.Settled);
-            if (call.Function.OnlyReads) TryRun(call, time);
+            if (call.Function.OnlyReads || Part is not null) TryRun(call, time);
             else if (call.IsRepeat && !MayRunAgain(call, replyCache, time.Now))
                 ReplyFromCache(call, replyCache, _replies.AsSpan(0, ran), time.Now);
             else if (TryRun(call, time)) _replies[ran++] = new CachedReply(call.Request, ReplyCache.Cacheable(ToCache(call)));
@@ -173,7 +179,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     {
         if (_reservations?.Delays(call) is { } guards)
         {
-            if (guards.Count > 0 || call.Function.Role != ReservationRole.Tries) Postpone(call, [], guards);
+            if (guards.Count > 0 || call.Function.Role is not (ReservationRole.Tries or ReservationRole.Settles))
+                Postpone(call, [], guards);
             else (call.Result, call.Failure) = (RequestResult.NotDone, CommandFailure.Contention);
             return false;
         }

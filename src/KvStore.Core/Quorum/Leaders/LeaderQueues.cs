@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Transactions;
 
 namespace KvStore.Core.Leaders;
 
@@ -40,6 +41,7 @@ internal sealed class LeaderQueues
     /// <summary>Queues a call; returns false if other calls are ahead of it.</summary>
     public bool Add(ReadOnlySpan<BucketKey> keys, BucketDefinition bucket, BatchCall call)
     {
+        if (call.Function is PartStep { Prepares: true } step) step.IsHeldHere |= _holds.ContainsKey(step.Record);
         var waiting = new WaitingCall(call, bucket, new LeaderKey[keys.Length]);
         return Enqueue(keys, waiting, atFront: waiting.Overtakes);
     }
@@ -90,6 +92,8 @@ internal sealed class LeaderQueues
     public void End(CommandBatch batch, TimeSpan? freshUntil, TimeSpan now = default)
     {
         var isDone = freshUntil != TimeSpan.Zero;
+        // The end of a part may not have read its keys.
+        if (isDone && batch.Part is { Finishes: true }) freshUntil = null;
         foreach (var key in batch.Keys)
         {
             var known = _keys[key.Name];
@@ -98,11 +102,14 @@ internal sealed class LeaderQueues
             // The next change can skip its read too, so remembering an idle key would only cost memory.
             if (batch.IsConditional && known.Waiting.Count == 0) known.FreshUntil = TimeSpan.Zero;
             known.IsInBatch = false;
-            if (key.IsRecord && !batch.IsVoid)
+            if (key.IsRecord && !batch.IsVoid && !PartKeys.IsRecord(key.Name))
                 SetHold(key.Name, isDone ? key.Reservations.SelectMany(static held => held.BucketKeys) : [], now + HoldFor);
+            if (isDone && key.AwaitedPart is { } record) AddToHold(record, known, now + HoldFor);
             Release(known);
         }
 
+        if (isDone && batch.Part is { Stamp: not null } prepared)
+            SetHold(prepared.Record, prepared.Commands!.Keys, now + HoldFor);
         if (isDone && batch.Calls[^1] is { Function.Role: ReservationRole.AdmitsWrite, Postponement: null } admitting
             && batch.Keys[admitting.KeyIndexes[0]].Name is var written)
             SetHold(written, [written], now + HoldForWrite);
@@ -192,6 +199,15 @@ internal sealed class LeaderQueues
         _holds[record] = (keys, until);
     }
 
+    private void AddToHold(BucketKey record, LeaderKey key, TimeSpan until)
+    {
+        if (key.HeldBy == record) return;
+        key.HeldBy = record;
+        key.Waiting.First?.Value.ResetScan();
+        if (!_holds.TryGetValue(record, out var hold)) hold = ([], until);
+        _holds[record] = ([.. hold.Keys, key], hold.Until);
+    }
+
     private void EndHold(BucketKey record)
     {
         if (!_holds.Remove(record, out var hold)) return;
@@ -211,8 +227,9 @@ internal sealed class LeaderQueues
     {
         while (key.Waiting.First?.Value is { } first && first.IsFirst())
         {
-            if (first.Call.StartBy > now) return first;
-            effects.Add(new LeaderEffect.Refuse(first.Call, CommandFailure.TooFewPrimaries));
+            var isLate = first.Call.StartBy <= now;
+            if (!isLate && !MustGiveWay(first)) return first;
+            effects.Add(new LeaderEffect.Refuse(first.Call, isLate ? CommandFailure.TooFewPrimaries : CommandFailure.Contention));
             foreach (var left in first.Keys)
             {
                 left.Waiting.RemoveFirst();
@@ -222,11 +239,24 @@ internal sealed class LeaderQueues
         return null;
     }
 
+    /// <summary>Whether a step that may not wait meets another transaction, or would take a key from a waiting call.</summary>
+    private static bool MustGiveWay(WaitingCall waiting)
+    {
+        if (waiting.Call.Function is not PartStep { Role: ReservationRole.Tries } step) return false;
+        var isNewcomer = step is { Prepares: true, IsHeldHere: false } && !waiting.IsRequeued;
+        foreach (var key in waiting.Keys)
+        {
+            if (key.HeldBy is { } holder && holder != step.Record && (isNewcomer || holder != key.Key)) return true;
+            if (isNewcomer && !key.Waiting.Last!.Value.Overtakes) return true;
+        }
+        return false;
+    }
+
     /// <summary>Forms a batch from a call and the calls that become first in their queues as it is filled.</summary>
     private List<BatchCall> FormBatch(WaitingCall first, TimeSpan now, List<LeaderEffect> effects)
     {
         List<BatchCall> calls = [Take(first)];
-        for (var i = 0; i < _batchKeys.Count; i++)
+        for (var i = 0; i < _batchKeys.Count && first.Call.Function is not PartStep; i++)
         {
             while (calls.Count < TermlessBatchScheduler.MaxBatchCommands && NextRunnable(_batchKeys[i], now, effects) is { } next
                 && Fits(next, first) && MayFollow(next.Call, calls[^1]))
@@ -237,6 +267,7 @@ internal sealed class LeaderQueues
 
     private static bool MayFollow(BatchCall next, BatchCall last) => last.Function.Role switch
     {
+        _ when next.Function is PartStep => false,
         ReservationRole.Reserves or ReservationRole.Tries => false,
         ReservationRole.AdmitsWrite => next.Function.Role == ReservationRole.AdmitsWrite,
         _ => true,
@@ -282,6 +313,7 @@ internal sealed class LeaderQueues
             if (!isFresh) key.FreshUntil = TimeSpan.Zero;
             key.Waiting.First?.Value.ResetScan();
             keys[i] = new BatchKey(key.Key) { NeedsQuorumRead = !isFresh || mustRead };
+            if (calls[0].Function is PartStep step) keys[i].NeedsQuorumRead = step.NeedsRead(i, keys[i].NeedsQuorumRead);
         }
         _batchKeys.Clear();
         return new CommandBatch(ImmutableCollectionsMarshal.AsImmutableArray(keys), bucket, calls);

@@ -4,6 +4,7 @@ using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Core.Transactions;
 
 namespace KvStore.Core.Replication;
 
@@ -15,6 +16,8 @@ namespace KvStore.Core.Replication;
 /// </summary>
 internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, ClientWrites writes, RetiredEvents retired)
 {
+    private PartEvaluator Parts => field ??= new PartEvaluator(state, writes);
+
     /// <summary>
     /// The writes seen here, used to recognize late copies of purged keys. Empty on a fallback, which also deletes live keys
     /// after it has handed them off.
@@ -58,6 +61,10 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
                 return Refuse(call, Refusal.ConditionFailed, effects);
         }
 
+        if (call.States is [var first, ..] && PartKeys.IsRecord(first.Key)
+            && PartRecords.LacksResults(state.Reserved.Parts, next[0], call.States))
+            return Refuse(call, Refusal.Busy, effects);
+
         if (call.Kind == CallKind.Discard && next[0].Cells.IsLarge)
         {
             state.OnDamageFound(call.Keys![0].Key, effects);
@@ -66,7 +73,8 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
 
         try
         {
-            for (var i = 0; i < call.States.Length; i++)
+            // A part's record comes first. It must not count as ended if the merge of a result throws.
+            for (var i = call.States.Length - 1; i >= 0; i--)
                 next[i] = Merge(call.Keys![i].Key, next[i], call.States[i].Set, SeenEvents.None, time);
             return call.Batch is null || RunBatch(call, next, time, effects);
         }
@@ -102,6 +110,8 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
             case CallKind.Merge:
                 if (call.IsConditionalMerge && !MeetsCondition(call, 0, pending.Key, next))
                     return Refuse(call, Refusal.ConditionFailed, effects);
+                if (!state.Reserved.Parts.IsEmpty && Bypasses(call, pending.Key, next))
+                    return Refuse(call, Refusal.Reserved, effects);
                 next = Merge(pending.Key, next, call.Set!, call.SeenBySender, time);
                 return true;
             case CallKind.Coordinate:
@@ -117,6 +127,8 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
                 state.OnDropped(effects);
                 return true;
             case CallKind.Reap or CallKind.Forget:
+                if (IsReserved(pending.Key))
+                    return true;
                 if (next.Hash == call.Hash && (call.Kind == CallKind.Forget || state.CanReap(next, time)))
                     next = next.IsPlain || call.Kind == CallKind.Forget ? SiblingSet.Empty : EndObject(next, effects);
                 return true;
@@ -124,6 +136,18 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
                 throw new InvariantViolationException($"No such call: {call.Kind}.");
         }
     }
+
+    /// <summary>Whether it is a reserved key, or the record of a prepared part, which only a decision removes.</summary>
+    private bool IsReserved(BucketKey key) => PartKeys.IsRecord(key) || !state.ReservationsOf(key).IsEmpty;
+
+    /// <summary>
+    /// Whether a merge comes from a leader that has missed a prepared part. Its commands, which have replies, find the part when
+    /// they read. Its plain writes read nothing.
+    /// </summary>
+    private bool Bypasses(ReplicaCall merge, BucketKey key, SiblingSet held) => PartKeys.IsRecord(key)
+        ? PartRecords.LacksResults(state.Reserved.Parts, held, [new(key, merge.Set!)])
+        : !merge.Term.IsNone && merge.Replies.IsEmpty && !held.Context.Covers(merge.Set!.Context)
+            && state.Reserved.Parts.IsBypassedBy(key, merge.Set.Context);
 
     /// <summary>Whether a quorum read of this replica would have told the leader nothing new about a key.</summary>
     private bool MeetsCondition(ReplicaCall merge, int keyIndex, BucketKey key, SiblingSet held) =>
@@ -137,6 +161,8 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
 
     private SiblingSet Merge(BucketKey key, SiblingSet held, SiblingSet incoming, SeenEvents seenBySender, ReplicaTime time)
     {
+        if (PartKeys.IsRecord(key))
+            return PartRecords.Merge(state.Reserved.Parts, key, held, incoming, seen: SeenAsPrimary);
         writes.Observe(held, incoming, time);
         var merged = MergeOf(held, incoming, seenBySender).Result();
         if (IsConflict(held, incoming, merged))
@@ -186,7 +212,14 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
                 return Refuse(call, Refusal.ConditionFailed, effects);
             foreach (var peerState in batch.Keys[i].PeerStates)
                 next[i] = Merge(batch.Keys[i].Name, next[i], peerState, SeenEvents.None, time);
-            if (time.IsExpiryUncertain(next[i])) return Refuse(call, Refusal.NotReady, effects);
+            if (time.IsExpiryUncertain(next[i]) && batch.Part is not { Finishes: true })
+                return Refuse(call, Refusal.NotReady, effects);
+        }
+
+        if (batch.Part is { } step)
+        {
+            var refusal = Parts.Run(batch, step, next, time);
+            return refusal == Refusal.None || Refuse(call, refusal, effects);
         }
 
         batch.Run(next, state.Replies, time, state.Reserved);

@@ -174,8 +174,9 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         TrackReservations(pending);
         foreach (var other in pending.StoredWith)
             TrackReservations(other);
-        var isProposal = pending.InFlight is [{ IsProposal: true }, ..];
-        if (state.Incarnation.LastMinted <= mintedBefore || (!isProposal && Proposals.IsEmpty))
+        var hasMinted = state.Incarnation.LastMinted > mintedBefore;
+        var isProposal = hasMinted && pending.InFlight is [{ IsProposal: true }, ..];
+        if (!(hasMinted || MayOvertakePart(pending)) || (!isProposal && Proposals.IsEmpty))
         {
             Write(ticket, pending, effects);
             return;
@@ -190,6 +191,12 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         if (isProposal)
             Announce(pending, proposal, effects);
     }
+
+    /// <summary>Whether a merge may bring the result of a part whose own store, or one of lower dots, is held back.</summary>
+    private bool MayOvertakePart(PendingKey last) =>
+        !Proposals.IsEmpty && !state.Reserved.Parts.IsEmpty && (IsPreparing(last) || Array.Exists(last.StoredWith, IsPreparing));
+
+    private bool IsPreparing(PendingKey key) => state.Reserved.Parts.IsPreparing(key.Key);
 
     private void TrackReservations(PendingKey key)
     {

@@ -119,7 +119,7 @@ internal sealed class Replica
     public VersionVector Origins => _state.Origins;
 
     /// <summary>The origins and watermarks to send to the peer at the start of an anti-entropy exchange.</summary>
-    public SeenClaim SeenClaim => new(Origins, Meta.Watermarks);
+    public SeenClaim SeenClaim => new(Origins, Seen.Watermarks);
 
     /// <summary>The replies of the commands whose changes are stored here.</summary>
     public ReplyCache CachedReplies => _state.Replies;
@@ -262,6 +262,9 @@ internal sealed class Replica
 
     /// <inheritdoc cref="ReplicaState.CanReap"/>
     public bool CanReap(SiblingSet set, ReplicaTime time) => _state.CanReap(set, time);
+
+    /// <summary>Whether this replica agrees to reap a key. A reserved one stays, because a result may build on it.</summary>
+    public bool CanReap(BucketKey key, SiblingSet set, ReplicaTime time) => Reserved.RecordsOf(key).IsEmpty && CanReap(set, time);
 
     /// <summary>Removes a deleted or expired key that all primaries agreed to reap, if its state is unchanged.</summary>
     /// <remarks>The incarnation continues: the key's clock is below the watermarks. Replies with Stored or Refused.</remarks>

@@ -39,9 +39,12 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
 
     public ReplicaRole Role => Meta.Role;
 
-    public SeenEvents Seen => new(Meta.Watermarks, Incarnation.LastDot);
+    /// <summary>Like <see cref="Origins"/>, it stops below the reserved dots, which no key has yet.</summary>
+    public SeenEvents Seen => Reserved.Parts.IsEmpty
+        ? new(Meta.Watermarks, Incarnation.LastDot)
+        : new(Reserved.Parts.Limit(Meta.Watermarks), Reserved.Parts.Limit(Incarnation.LastDot));
 
-    public VersionVector Origins => Incarnation.Origins(Meta.Origins);
+    public VersionVector Origins => Reserved.Parts.Limit(Incarnation.Origins(Meta.Origins));
 
     /// <summary>
     /// Returns the records that reserve a key. A fallback does not learn when a reservation ends, so it has none.
@@ -176,7 +179,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
         _lostSinceBatch.UnionWith(proposal.Key.StoredWith.Select(static key => key.Key));
         if (Incarnation.Current is null || Incarnation.Current != proposal.Incarnation)
             return;
-        AdoptOrigins(Origins, effects);
+        AdoptOrigins(Incarnation.Origins(Meta.Origins), effects);
         EndIncarnation(effects);
     }
 
@@ -257,6 +260,9 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
             _exchangedWith.Clear();
         if (role == Role)
             return;
+        // A log forgets a commit without asking former primaries, so the results of the reserved dots may never arrive.
+        if (!Reserved.Parts.IsEmpty)
+            EndIncarnation(effects);
         _hasDiscardedData = true;
         Meta = Meta with
         {

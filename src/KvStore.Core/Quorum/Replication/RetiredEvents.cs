@@ -33,7 +33,7 @@ internal sealed class RetiredEvents(ReplicaState state)
         if (epoch != state.Fence.Epoch || !state.Meta.IsCompletePrimary)
             return null;
         if (state.Incarnation.Current is { } current)
-            return (current, state.Meta.Watermarks.Join(state.Origins));
+            return (current, state.Seen.Watermarks.Join(state.Origins));
         state.Incarnation.RequestNew(effects);
         return null;
     }

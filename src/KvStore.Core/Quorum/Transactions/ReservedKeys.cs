@@ -12,26 +12,34 @@ namespace KvStore.Core.Transactions;
 internal sealed class ReservedKeys
 {
     /// <summary>The number of checks that find the same reservation before it is overdue.</summary>
-    private const int OverdueAfterChecks = 3;
+    public const int OverdueAfterChecks = 3;
 
     private readonly Dictionary<BucketKey, ImmutableArray<BucketKey>> _recordsOfKey = [];
     private readonly Dictionary<BucketKey, Entry[]> _entries = [];
 
-    public bool IsEmpty => _entries.Count == 0;
+    /// <summary>The reservations of the transactions that a log decides.</summary>
+    public HeldParts Parts { get; } = new();
 
-    public ImmutableArray<BucketKey> RecordsOf(BucketKey key) => IsEmpty ? [] : _recordsOfKey.GetValueOrDefault(key, []);
+    public bool IsEmpty => _entries.Count == 0 && Parts.IsEmpty;
+
+    /// <summary>Returns the records of a key's <see cref="Reservation"/>s, and the marks of its prepared parts.</summary>
+    public ImmutableArray<BucketKey> RecordsOf(BucketKey key) =>
+        IsEmpty ? [] : _recordsOfKey.GetValueOrDefault(key, []).AddRange(Parts.MarksOf(key));
 
     /// <summary>Replaces the index with the records that are on disk.</summary>
-    public void Load(IEnumerable<(BucketKey Record, SiblingSet State)> stored)
+    public void Load(IReadOnlyList<(BucketKey Record, SiblingSet State)> stored)
     {
         _entries.Clear();
         _recordsOfKey.Clear();
         foreach (var (record, state) in stored) Update(record, state, storing: null);
+        Parts.Load(stored);
     }
 
     /// <summary>Records a key's stored state and the one that is being stored. Ignores keys that are not records.</summary>
     public void Update(BucketKey record, SiblingSet? stored, SiblingSet? storing)
     {
+        if (PartKeys.IsRecord(record))
+            Parts.Update(PartKeys.TransactionOf(record), stored ?? SiblingSet.Empty, storing ?? SiblingSet.Empty);
         if (!TransactionKeys.IsReservation(record)) return;
         var before = Remove(record);
         Entry[] entries =

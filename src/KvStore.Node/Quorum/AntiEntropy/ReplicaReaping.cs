@@ -61,7 +61,7 @@ internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings sett
         var agreed = new List<BucketKey>();
         Read(ask.Keys, static proposed => proposed.Key, (proposed, state) =>
         {
-            if (state.Hash == proposed.Hash && host.Replica.CanReap(state, host.Now)) agreed.Add(proposed.Key);
+            if (state.Hash == proposed.Hash && host.Replica.CanReap(proposed.Key, state, host.Now)) agreed.Add(proposed.Key);
         }, () => requester.Tell(new ReplicaProtocol.ReapAgreed(host.Self, host.Partition, [.. agreed])));
     });
 
@@ -97,7 +97,7 @@ internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings sett
     private void Check(ReapPass pass, DueKey entry, SiblingSet state)
     {
         var actual = DueKey.Of(entry.Key, state);
-        if (actual == entry) pass.Add(entry.Key, state, host.Replica.CanReap(state, host.Now));
+        if (actual == entry) pass.Add(entry.Key, state, host.Replica.CanReap(entry.Key, state, host.Now));
         // A store in flight may just have written this entry.
         else if (pass == _pass && !host.Replica.IsStoring(entry.Key))
         {

@@ -7,6 +7,7 @@ using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
+using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
@@ -123,7 +124,7 @@ internal sealed class QuorumBatch : WriteDriver
 
     protected override void KeepHint(NodeId primary, SiblingSet written)
     {
-        foreach (var (key, set) in _batch.States)
+        foreach (var (key, set) in _batch.States.Where(static state => !PartKeys.IsRecord(state.Key)))
             Node.Hints.Tell(new HintActor.KeepHint(primary, PreferenceList.Partition, key, set.ValueBytes()));
     }
 
@@ -131,7 +132,7 @@ internal sealed class QuorumBatch : WriteDriver
     {
         _runsAgain = _batch.IsConditional && outcome.Result == RequestResult.NotDone;
         if (_runsAgain) return;
-        Node.Announcements.OnBatch(_batch, outcome, PreferenceList);
+        if (!_batch.IsInvisible) Node.Announcements.OnBatch(_batch, outcome, PreferenceList);
         if (outcome.Result != RequestResult.Done) Fail(outcome.Result, FailureOf(outcome));
         else Succeed(outcome.Tally.Primaries >= Quorum.Among(PreferenceList.Primaries.Length).R ? _sentAt : null);
     }
@@ -144,12 +145,12 @@ internal sealed class QuorumBatch : WriteDriver
 
     /// <summary>
     /// Returns the batch's quorum. In a term, R is raised to a majority: only a majority is sure to include a primary that has
-    /// promised any newer term.
+    /// promised any newer term. A prepared part needs a majority of the primaries even without a term.
     /// </summary>
     private static Quorum QuorumOf(CommandBatch batch, TimeSpan sinceStart) =>
-        TermlessBatchScheduler.QuorumOf(batch.Bucket, sinceStart) is var quorum && batch.Mandate is null
-            ? quorum
-            : quorum.ReadingMajority;
+        batch.Part is not null ? batch.Bucket.Quorum.OfPrimaryMajorities
+        : TermlessBatchScheduler.QuorumOf(batch.Bucket, sinceStart) is var quorum && batch.Mandate is null ? quorum
+        : quorum.ReadingMajority;
 
     /// <summary>Replies to a batch that has changed nothing, once its term, if it has one, is known to be current.</summary>
     private void OnUnchanged()

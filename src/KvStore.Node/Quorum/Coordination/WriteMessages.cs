@@ -1,6 +1,8 @@
 using System.Runtime.InteropServices;
 using Akka.Actor;
+using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Replication;
@@ -41,9 +43,10 @@ internal sealed class WriteMessages(RequestContext context, IActorRef self, Mess
     /// <summary>Sends a state to the other primaries.</summary>
     public void Replicate(WriteDriver entry, ReplicaProtocol.StoreReplica store)
     {
-        var bytes = store.Key.Key.Length + store.Set.ValueBytes() + (Overhead * store.Set.Context.Count);
+        var bytes = SizeOf(store.Key, store.Set);
+        foreach (var other in store.Others) bytes += Overhead + SizeOf(other.Key, other.Set);
         foreach (var reply in store.Answers) bytes += Overhead + reply.Answer.Length;
-        var isAlone = bytes > MaxBytes || !store.Others.IsEmpty || store.Set.Cells.IsLarge;
+        var isAlone = bytes > MaxBytes || (!store.Others.IsEmpty && !IsSmallPart(store)) || store.Set.Cells.IsLarge;
         if (!isAlone)
         {
             if (_bytes + bytes > MaxBytes) Flush();
@@ -68,6 +71,12 @@ internal sealed class WriteMessages(RequestContext context, IActorRef self, Mess
         _peers.Clear();
         (_mints, _runs, _bytes) = (0, 0, 0);
     }
+
+    private static long SizeOf(BucketKey key, SiblingSet state) =>
+        key.Key.Length + state.ValueBytes() + (Overhead * state.Context.Count);
+
+    private static bool IsSmallPart(ReplicaProtocol.StoreReplica store) =>
+        PartKeys.IsRecord(store.Key) && !store.Others.Any(static other => other.Set.Cells.IsLarge);
 
     private void AddPeer(NodeId node)
     {

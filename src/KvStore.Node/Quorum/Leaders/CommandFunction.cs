@@ -50,7 +50,7 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
 
     /// <summary>Returns the command of a call or of its transaction's part, if it has one.</summary>
     public static ReceivedCommand? CommandOf(IKeyFunction function) =>
-        ((function is StepFunction step ? step.Part : function) as CommandFunction)?.Received;
+        (((function as StepFunction)?.Part ?? (function as PartStep)?.Commands ?? function) as CommandFunction)?.Received;
 
     /// <summary>Adopts the keys and the time of a reservation's trial run, so that the next run uses the same keys.</summary>
     public void Continue(Reservation reserved) => (Keys, _now) = ([.. Keys.Union(reserved.BucketKeys)], reserved.Time);

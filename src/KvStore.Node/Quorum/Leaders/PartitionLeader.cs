@@ -29,6 +29,7 @@ internal sealed class PartitionLeader
     private readonly LeaderCapacity.Share _slots;
     private readonly TermlessBatchScheduler _termless;
     private readonly TermBatchScheduler _inTerm = new();
+    private readonly LeaderParts _parts = new();
     private readonly List<LeaderEffect> _effects = [];
     private readonly Dictionary<(NodeId By, NodeId For), IActorRef> _requesters = [];
     private readonly Func<NodeId, bool> _isReachable;
@@ -138,11 +139,32 @@ internal sealed class PartitionLeader
     private void OnStep(LeaderRun run)
     {
         var request = run.Request;
-        if (TransactionStep.Decode(request.Invocation) is { } step
-            && new StepFunction(step, request.Key, run.Bucket, (commands, committed) => PartOf(run, step, commands, committed)) is
-                { Keys: { IsEmpty: false } keys } function)
-            Call(run, [.. keys], function);
-        else Refuse(run, "The transaction is damaged, or its bucket has just changed. Nothing was done.");
+        if (TransactionStep.Decode(request.Invocation) is not { } step
+            || !(step.IsDecidedByLog ? TryCallPart(run, step) : TryCallStep(run, step)))
+            Refuse(run, "The transaction is damaged, or its bucket has just changed. Nothing was done.");
+    }
+
+    private bool TryCallStep(LeaderRun run, TransactionStep step)
+    {
+        var function = new StepFunction(step, run.Request.Key, run.Bucket, (commands, held) => PartOf(run, step, commands, held))
+        {
+            RepairsReads = _context.Ring.Level >= ClusterVersion.V5,
+        };
+        if (function.Keys is not { IsEmpty: false } keys) return false;
+        Call(run, [.. keys], function);
+        return true;
+    }
+
+    private bool TryCallPart(in LeaderRun run, TransactionStep step)
+    {
+        var isRepeat = run.Request.IsRepeat || run.EarlierAttempts is not null;
+        if (step.Kind == StepKind.Finish) Call(run, _parts.Finish(step, run.Request.Key, isRepeat));
+        else if (step.BucketEpoch != run.Bucket.CreatedAt) Reply(run, StepOutcome.Aborted);
+        // The earlier attempt may be on a minority, and its keys may have changed since.
+        else if (isRepeat && step.Kind != StepKind.Read) Reply(run, StepOutcome.ReplyLost);
+        else if (PartOf(run, step, step.Commands, committed: null) is not { } commands) return false;
+        else Call(run, new PartStep(step, commands.Keys, commands) { IsHeldHere = _parts.Holds(step.Transaction) });
+        return true;
     }
 
     /// <summary>Runs on the replica's thread if the transaction is committed. Such a part has no deadline.</summary>
@@ -182,15 +204,17 @@ internal sealed class PartitionLeader
         IsolatedWriter = run.Mandate is null ? IsolatedWriters.NumberOf(_context.Self, _context.Ring, run.Bucket.Quorum) : 0,
     };
 
+    private void Call(in LeaderRun run, PartStep step) => Call(run, step.Keys, step);
+
     private void Call(in LeaderRun run, BucketKey[] keys, IKeyFunction function)
     {
         var request = run.Request;
         var call = new LeaderCall(request, function, run.Deadline, run.Client)
         {
-            IsRepeat = request.IsRepeat || run.EarlierAttempts is not null,
+            IsRepeat = (request.IsRepeat || run.EarlierAttempts is not null) && function is not PartStep,
             // EarlierAttempts lists only the router's attempts. If the client has also retried, its earlier attempts are not
             // listed, so the leader cannot prove that the command had no effect.
-            EarlierAttempts = request.IsRepeat ? null : run.EarlierAttempts,
+            EarlierAttempts = request.IsRepeat || function is PartStep ? null : run.EarlierAttempts,
             Mandate = run.Mandate,
             StartBy = request.StartBy ?? run.Deadline,
             Settled = request.Settled,
@@ -205,8 +229,18 @@ internal sealed class PartitionLeader
         for (var i = 0; i < batch.Calls.Count; i++) ended += isDone && batch.Calls[i].Postponement is not null ? 0 : 1;
         _slots.Release(ended);
         for (var i = 0; i < batch.Calls.Count; i++) CommandFunction.CommandOf(batch.Calls[i].Function)?.ReleaseMemory();
+        if (isDone && ended > 0 && batch.Part is { } part && _parts.OnDone(part, Now) is { } effects)
+            _context.OnAcknowledged(batch.Bucket.Name, effects);
         if (batch.Mandate is null) _termless.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
         else _inTerm.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
+    }
+
+    private void Reply(in LeaderRun run, StepOutcome outcome)
+    {
+        _slots.Release(1);
+        run.Client.Tell(
+            new ClientProtocol.CommandDone(
+                run.Request.Request, RequestResult.Done, CommandFailure.None, StepResult.Encode(outcome)));
     }
 
     private void Refuse(in LeaderRun run, string error)
@@ -231,7 +265,8 @@ internal sealed class PartitionLeader
     private void Begin(CommandBatch commandBatch, bool reads)
     {
         var needsTerm = commandBatch.Mandate is null && Mandate.IsRequired(_ring!, _preferenceList, commandBatch.Bucket.Quorum)
-            && new PartitionView(_preferenceList, _isReachable, _context.IsSlow, Now).ReachesMajority;
+            && (commandBatch.Part is not null
+                || new PartitionView(_preferenceList, _isReachable, _context.IsSlow, Now).ReachesMajority);
         if (!needsTerm && _ring!.Buckets.Find(commandBatch.Bucket.Name)?.CreatedAt == commandBatch.Bucket.CreatedAt)
         {
             var preferenceList = _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N);

@@ -37,6 +37,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     private long _lastTag;
     private bool _lastReadMissedCache;
 
+    /// <summary>Whether the batch stores or ends a prepared part. Its log relies on both, so they are always synced.</summary>
+    private bool _hasPart;
+
     /// <summary>The replica's address.</summary>
     public IActorRef Owner => slot.Address;
 
@@ -122,7 +125,8 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     public void Store(ReplicaEffect.Store store, StorageProtocol.DataWrite[] derived)
     {
         var (wasDue, due) = (DueKey.Of(store.Key, store.Before ?? SiblingSet.Empty), DueKey.Of(store.Key, store.Set));
-        if (wasDue == due && _batch.Count == 0 && IsOneSmallRecord(store))
+        _hasPart |= PartKeys.IsRecord(store.Key);
+        if (wasDue == due && _batch.Count == 0 && !_hasPart && IsOneSmallRecord(store))
         {
             Span<byte> key = stackalloc byte[DataKeys.StateSize(store.Key)];
             DataKeys.WriteState(key, partition, store.Key);
@@ -151,8 +155,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         }
         _run.Add(store);
         if (store.HasMoreInBatch) return;
-        var commit = new StorageProtocol.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), _batch.ToArray(), false);
-        var isTable = _run.End() >= context.Options.IngestedFromKeys && context.Ring.Level >= ClusterVersion.V5;
+        var commit = new StorageProtocol.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), _batch.ToArray(), _hasPart);
+        var isTable = _run.End() >= context.Options.IngestedFromKeys && context.Ring.Level >= ClusterVersion.V5 && !_hasPart;
+        _hasPart = false;
         Send(isTable ? new TableWriterActor.TableCommit(partition, commit) : commit);
         _batch.Clear();
         if (isTable) _batch.TrimExcess();

@@ -54,6 +54,7 @@ internal sealed class ReplicaServer
     private readonly ReplicaFill _fill;
     private readonly CellSources _sources;
     private readonly ReplicaRepair _repair;
+    private readonly ReplicaReservations _reservations;
     private PreferenceList? _primaries;
     private Ring _applied = null!;
     private Requester _from;
@@ -80,6 +81,7 @@ internal sealed class ReplicaServer
         _fetches = new ReplicaFetches(_host, context, Self, _host.WritePages);
         _repair = new ReplicaRepair(context, partition, _disk, _driver, _timers);
         _sources = new CellSources(_host, context.Disk.Store);
+        _reservations = new ReplicaReservations(_host, context, Self);
     }
 
     private PartitionAddress Self => _slot.Address;
@@ -171,7 +173,8 @@ internal sealed class ReplicaServer
             case LeaderProtocol.RequestPreVote m: OnPreVote(m); break;
             case LeaderProtocol.PromiseTerm m: OnPromise(m); break;
             case ExpireOverdue: OnExpireOverdue(); break;
-            case HandoffMessages.PrepareSource m: OnPrepareSource(m); break;
+            case HandoffMessages.PrepareSource m when _lifecycle.IsOpen: _reservations.PrepareSource(m, Sender); break;
+            case PartDecided m: WhenOpen(() => _reservations.OnDecided(m)); break;
             case HandoffMessages.StoreStreamed m: OnStreamed(m, () => _fill.Store(m, Sender)); break;
             case HandoffMessages.IngestTable m: OnStreamed(m, () => _fill.Ingest(m.Table, Sender)); break;
             case HandoffMessages.BatchArrived: _fill.OnBatchArrived(); break;
@@ -213,6 +216,7 @@ internal sealed class ReplicaServer
         else Begin(meta, opened);
         Replica.CachedReplies.MarkIncomplete(Now.Now);
         Replica.Reserved.Load(opened.Reservations);
+        _driver.ReportDamage([], hasHoles: opened.Reservations.Any(static record => record.State.IsEmpty));
         _primaries = PreferenceListIn(_context.Ring);
         Perform();
         // Apply a ring from a disaster recovery (a new generation) that arrived while the replica was not open, because no second
@@ -344,9 +348,7 @@ internal sealed class ReplicaServer
         _isExpiryScheduled = false;
         if (_lifecycle.IsOpening) return;
         Replica.ExpireProposals(Now, Effects);
-        var buckets = _context.Ring.Buckets;
-        foreach (var overdue in Replica.Reserved.CheckOverdue(held => held.IsValidIn(buckets.Find(held.Bucket))))
-            _host.Publish(new TransactionsActor.Overdue(overdue));
+        if (!Replica.Reserved.IsEmpty) WhenOpen(_reservations.Check);
         Perform();
     }
 
@@ -393,12 +395,6 @@ internal sealed class ReplicaServer
         }
         Replica.OnFence(_calls.Add(_from), m.Epoch, _context.Ring.RoleOf(_partition, _context.Self), Effects);
         Perform();
-    }
-
-    private void OnPrepareSource(HandoffMessages.PrepareSource m)
-    {
-        if (_lifecycle.IsOpen && Replica.ConfirmedFence >= m.Epoch && Replica.Meta.IsWhole)
-            Reply(new HandoffMessages.SourceReady(m.Generation, Replica.Meta.Watermarks.Join(Replica.Origins)));
     }
 
     private void OnStreamed(object request, Action store)
