@@ -1,5 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
+using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
@@ -195,6 +196,16 @@ public sealed class PreparedPartSpec
             return batch.Part;
         }
     }
+
+    [Theory]
+    [InlineData(1, true, 3, 2)]
+    [InlineData(3, true, 3, 3)]
+    [InlineData(3, true, 1, 2)]
+    [InlineData(3, false, 2, 3)]
+    public void A_part_needs_at_least_a_majority_of_the_primaries(int configured, bool sloppy, int reachable, int needed) =>
+        Assert.Equal(
+            Quorum.Create(3, needed, needed, sloppy: false),
+            Quorum.Create(3, configured, configured, sloppy: sloppy).ForPreparedPart(reachable));
 
     private static KeyContent WithFields(KeyContent found, int from, int count) => new(true, default, 0)
     {

@@ -53,8 +53,19 @@ public sealed record Quorum
     /// <summary>The same numbers, with R raised to a majority.</summary>
     internal Quorum ReadingMajority => R > N / 2 ? this : this with { R = N / 2 + 1 };
 
-    /// <summary>The same numbers without fallbacks, with R and W raised to a majority.</summary>
-    internal Quorum OfPrimaryMajorities => this with { R = Math.Max(R, N / 2 + 1), W = Math.Max(W, N / 2 + 1), Sloppy = false };
+    /// <summary>
+    /// Returns a quorum of primaries in which R and W are at least a majority. Beyond that, a sloppy quorum does without the
+    /// unreachable primaries, because their fallbacks store no prepared part.
+    /// </summary>
+    internal Quorum ForPreparedPart(int reachablePrimaries)
+    {
+        var majority = N / 2 + 1;
+        var most = Sloppy ? Math.Max(majority, reachablePrimaries) : N;
+        return this with
+        {
+            R = Math.Clamp(R, majority, most), W = Math.Clamp(W, majority, most), DW = Math.Min(DW, most), Sloppy = false,
+        };
+    }
 
     /// <summary>
     /// Caps each number at the number of primaries, so that a ring with fewer than N members does not wait for copies that cannot

@@ -173,7 +173,7 @@ internal sealed class LeaderQueues
         {
             var queue = (waiting.Keys[i] = Track(keys[i])).Waiting;
             var next = atFront ? queue.First : null;
-            while (next is { Value.Overtakes: true } && !waiting.Overtakes) next = next.Next;
+            while (next is { Value.Overtakes: true } && waiting.Call.Function.Role != ReservationRole.Settles) next = next.Next;
             next?.Value.ResetScan();
             _ = next is null ? queue.AddLast(waiting) : queue.AddBefore(next, waiting);
         }

@@ -43,8 +43,8 @@ internal sealed class QuorumBatch : WriteDriver
     private bool _changesNothing;
     private bool _isReplicaDone;
 
-    public QuorumBatch(PreferenceList preferenceList, CommandBatch batch, bool reads, TimeSpan uptime, IActorRef leader)
-        : base(preferenceList, QuorumOf(batch, uptime)) => (_batch, _reads, _leader) = (batch, reads, leader);
+    public QuorumBatch(PreferenceList preferenceList, CommandBatch batch, bool reads, Quorum quorum, IActorRef leader)
+        : base(preferenceList, quorum) => (_batch, _reads, _leader) = (batch, reads, leader);
 
     protected override Mandate? Mandate => _batch.Mandate;
 
@@ -142,15 +142,6 @@ internal sealed class QuorumBatch : WriteDriver
         if (_runsAgain) RunAgain();
         else IsFinished = true;
     }
-
-    /// <summary>
-    /// Returns the batch's quorum. In a term, R is raised to a majority: only a majority is sure to include a primary that has
-    /// promised any newer term. A prepared part needs a majority of the primaries even without a term.
-    /// </summary>
-    private static Quorum QuorumOf(CommandBatch batch, TimeSpan sinceStart) =>
-        batch.Part is not null ? batch.Bucket.Quorum.OfPrimaryMajorities
-        : TermlessBatchScheduler.QuorumOf(batch.Bucket, sinceStart) is var quorum && batch.Mandate is null ? quorum
-        : quorum.ReadingMajority;
 
     /// <summary>Replies to a batch that has changed nothing, once its term, if it has one, is known to be current.</summary>
     private void OnUnchanged()

@@ -3,6 +3,7 @@ using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
+using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
@@ -65,7 +66,8 @@ internal sealed class PartitionLeader
     /// <inheritdoc cref="PartitionLeaders.TryRun"/>
     public bool TryRun(in LeaderRun run)
     {
-        if (!_slots.TryTake()) return false;
+        if (!_slots.TryTake() && !(InvocationFormat.AdvancesTransaction(run.Request.Invocation) && _slots.TryExceed()))
+            return false;
         Now = run.Now;
         OnRun(run);
         Perform();
@@ -270,11 +272,22 @@ internal sealed class PartitionLeader
         if (!needsTerm && _ring!.Buckets.Find(commandBatch.Bucket.Name)?.CreatedAt == commandBatch.Bucket.CreatedAt)
         {
             var preferenceList = _ring.PreferenceList(_partition, commandBatch.Bucket.Quorum.N);
-            _start(new QuorumBatch(preferenceList, commandBatch, reads, Now - _context.StartedAt, Self));
+            _start(new QuorumBatch(preferenceList, commandBatch, reads, QuorumOf(commandBatch, preferenceList), Self));
             return;
         }
         foreach (var call in commandBatch.Calls) ((LeaderCall)call).Tell(RequestResult.NotDone, CommandFailure.StaleRing);
         OnBatchEnded(commandBatch, isDone: false, confirmedAt: null);
+    }
+
+    /// <summary>
+    /// Returns a batch's quorum. In a term, R is raised to a majority: only a majority is sure to include a primary that has
+    /// promised any newer term.
+    /// </summary>
+    private Quorum QuorumOf(CommandBatch batch, PreferenceList list)
+    {
+        if (batch.Part is not null) return batch.Bucket.Quorum.ForPreparedPart(list.Primaries.Count(_isReachable));
+        var quorum = TermlessBatchScheduler.QuorumOf(batch.Bucket, Now - _context.StartedAt);
+        return batch.Mandate is null ? quorum : quorum.ReadingMajority;
     }
 
     private void Perform()

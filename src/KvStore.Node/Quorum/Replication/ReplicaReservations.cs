@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.Transactions;
 using KvStore.Node.AntiEntropy;
@@ -31,8 +32,10 @@ internal sealed class ReplicaReservations(IReplicaHost host, ReplicaContext cont
     public void OnDecided(PartDecided decided)
     {
         var held = Parts.Of(decided.Part.Transaction.Id).Where(IsValid).ToList();
-        if (host.Replica.Role == ReplicaRole.Primary && held.Count > 0)
-            End(held.Find(part => decided.Decision.Commits(part.Stamp)) ?? held[0], decided.Decision);
+        if (host.Replica.Role != ReplicaRole.Primary || held.Count == 0) return;
+        var committed = held.Find(part => decided.Decision.Commits(part.Stamp));
+        // A stream may have passed the keys already, and only a leader sends the results to the new primaries.
+        if (committed is null || !MayBeStreaming(context.Ring)) End(committed ?? held[0], decided.Decision);
     }
 
     /// <summary>
@@ -50,6 +53,9 @@ internal sealed class ReplicaReservations(IReplicaHost host, ReplicaContext cont
                 new HandoffMessages.SourceReady(request.Generation, replica.Seen.Watermarks.Join(replica.Origins)),
                 ActorRefs.NoSender);
     }
+
+    private bool MayBeStreaming(Ring ring) => ring.PhaseOf(host.Partition) == MovePhase.WriteBothReadOld
+        && ring.PreferenceList(host.Partition, ring.Replicas).OldPrimaries.Contains(host.Self);
 
     private bool IsValid(PreparedPart part) => part.IsValidIn(context.Ring.Buckets.Find(part.Bucket));
 
