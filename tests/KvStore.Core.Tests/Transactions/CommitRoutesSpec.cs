@@ -68,6 +68,16 @@ public sealed class CommitRoutesSpec
         Assert.True(Choose(Later).IsSloppy);
     }
 
+    [Fact]
+    public void A_part_that_has_its_majority_is_not_prepared_while_no_log_has_one()
+    {
+        var self = Start(nodes: 3, primariesDown: 2);
+        var (single, own) = (_bucket with { Quorum = Quorum.Create(1, 1, 1) }, _ring.PartitionsOf(self, 1).First());
+
+        Assert.Equal(default, _routes.Choose(_ring, single, [own], Later / 2));
+        Assert.True(_routes.Choose(_ring, single, [own], Later).IsSloppy);
+    }
+
     private NodeId Start(int nodes, int primariesDown, int level = ClusterVersion.V5)
     {
         _ring = Rings.Of(nodes, Ring.MinPartitions).Next(level: level);

@@ -43,10 +43,10 @@ internal sealed class CommitRoutes(NodeId self, Func<NodeId, bool> isReachable, 
         var (decider, isSloppy) = (DeciderFor(ring, parts[0]), !bucket.IsStrong && bucket.Quorum.Sloppy);
         var lacking = parts.Select(part => ring.PreferenceList(part, ring.CopiesOf(bucket)))
             .Where(list => !IsMajority(list, isReachable)).ToList();
+        if (lacking.Count == 0 && decider is not null) return new CommitRoute(decider);
         // Without a log, the parts would be prepared and stay reserved.
-        if (lacking.Count == 0) return decider is null && isSloppy ? Sloppy : new CommitRoute(decider);
-        foreach (var node in lacking.SelectMany(list => list.WriteTargets).Where(node => !isReachable(node)))
-            _missingSince.TryAdd(node, now);
+        if (lacking.Count == 0)
+            return isSloppy && IsLasting(ring.PreferenceList(parts[0], ring.Replicas), now) ? Sloppy : default;
         var needed = ring.InForce(bucket.Quorum).W;
         // Otherwise the steps wait briefly for the majority, or fail, as other requests do.
         return isSloppy && lacking.TrueForAll(list => IsWritable(list, needed, now))
@@ -60,8 +60,14 @@ internal sealed class CommitRoutes(NodeId self, Func<NodeId, bool> isReachable, 
     private bool IsWritable(PreferenceList list, int needed, TimeSpan now)
     {
         var primaries = Math.Min(list.OldPrimaries.Count(isReachable), list.NewPrimaries.Count(isReachable));
-        return primaries >= needed || (primaries + list.Fallbacks.Count(isReachable) >= needed
-            && !IsMajority(list, node => isReachable(node) || now - _missingSince.GetValueOrDefault(node, now) < FallbackAfter));
+        return primaries >= needed || (primaries + list.Fallbacks.Count(isReachable) >= needed && IsLasting(list, now));
+    }
+
+    /// <summary>Whether a majority has been missing for <see cref="FallbackAfter"/>.</summary>
+    private bool IsLasting(PreferenceList list, TimeSpan now)
+    {
+        foreach (var node in list.WriteTargets.Where(node => !isReachable(node))) _missingSince.TryAdd(node, now);
+        return !IsMajority(list, node => isReachable(node) || now - _missingSince.GetValueOrDefault(node, now) < FallbackAfter);
     }
 
     /// <summary>
