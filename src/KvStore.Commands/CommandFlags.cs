@@ -42,9 +42,6 @@ internal enum CommandFlags
     /// <summary>Only sent to leaders. The Redis listener does not offer it in this form.</summary>
     Internal = 1 << 11,
 
-    /// <summary>May use undeclared keys that are colocated with its own.</summary>
+    /// <summary>May use undeclared keys, which are usually colocated with its own.</summary>
     UsesColocatedKeys = 1 << 12,
-
-    /// <summary>Is a <see cref="Transactions.ListMove"/>, so its keys need not be colocated outside strong buckets.</summary>
-    MovesElement = 1 << 13,
 }

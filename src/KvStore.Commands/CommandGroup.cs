@@ -9,7 +9,7 @@ internal delegate Decision OnKey(KeyValue current, CommandContext at);
 /// <summary>The body of a command on the members of one object.</summary>
 internal delegate Reply OnObject(ObjectDraft draft);
 
-/// <summary>The body of a command on colocated keys. It must change no key if it returns or throws an error.</summary>
+/// <summary>The body of a command on several keys. It must change no key if it returns or throws an error.</summary>
 internal delegate Reply OnKeys(KeyValues keys, CommandContext at);
 
 /// <summary>The body of a command on several objects, or on one whose key is not the first argument.</summary>
@@ -34,9 +34,6 @@ internal sealed class CommandGroup(string group, ObjectType? type)
         string name, int arity, KeyRange keys, CommandFlags flags, string summary, Func<Arguments, OnKeys> parse,
         FindKeys? find = null)
     {
-        if ((find is not null || keys.First != keys.Last) && !flags.HasFlag(CommandFlags.MovesElement)
-            && !summary.Contains("colocated", StringComparison.Ordinal))
-            summary += " The keys must be colocated.";
         return Define(name, arity, keys, flags, summary, Parse) with { MovableKeys = find };
 
         Command Parse(Arguments arguments) =>

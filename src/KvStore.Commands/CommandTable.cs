@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands.Accounts;
 using KvStore.Commands.Bitmaps;
+using KvStore.Commands.Copies;
 using KvStore.Commands.Expiries;
 using KvStore.Commands.Geo;
 using KvStore.Commands.HyperLogLogs;
@@ -32,6 +33,7 @@ internal static class CommandTable
             AnyTypeCommands.All,
             StreamCommands.All,
             RestrictedCommand.All,
+            FetchKey.All, PatchKey.All,
         }.SelectMany(list => list).ToFrozenDictionary(command => command.Name);
 
     /// <summary>All commands, sorted by name.</summary>

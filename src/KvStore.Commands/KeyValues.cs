@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using KvStore.Commands.Accounts;
+using KvStore.Commands.Copies;
 using KvStore.Commands.Keys;
 using KvStore.Commands.Scripts;
 using KvStore.Commands.Transactions;
@@ -15,12 +16,23 @@ namespace KvStore.Commands;
 /// </summary>
 internal sealed class KeyValues
 {
+    /// <summary>The number of missing pages after which an evaluation on copies stops looking for more.</summary>
+    private const int MaxMisses = 64;
+
+    private static readonly Reply.Error NotFetched = new("ERR", "a page has not been fetched yet");
+
     private readonly Dictionary<ReadOnlyMemory<byte>, (KeyValue Held, bool IsChanged)> _keys = new(BytesComparer.Instance);
     private KeyValues? _parent;
     private CommandEffects? _effects;
 
     /// <summary>Shared with all drafts.</summary>
     public UndeclaredKeys Undeclared { get => field ??= new UndeclaredKeys(); init; }
+
+    /// <summary>Supplies the copy of any key, in place of <see cref="Add"/>; null at a leader. Shared with all drafts.</summary>
+    public Func<ReadOnlyMemory<byte>, KeyValue>? Source { get; init; }
+
+    public IEnumerable<(ReadOnlyMemory<byte> Key, KeyValue Value)> Changes =>
+        _keys.Where(key => key.Value.IsChanged).Select(key => (key.Key, key.Value.Held));
 
     /// <summary>The effects of the commands that have run; null if there are none.</summary>
     public CommandEffects? EffectsOrNull => _effects;
@@ -44,7 +56,27 @@ internal sealed class KeyValues
     public KeyValue? ChangeOf(ReadOnlyMemory<byte> key) => _keys[key] is (var current, true) ? current : null;
 
     /// <summary>Runs a command of any kind. All of its keys must have been added.</summary>
-    public Reply Run(Command command, Invocation invocation, CommandContext at)
+    public Reply Run(Command command, Invocation invocation, CommandContext at) =>
+        Source is null ? RunAndRecord(command, invocation, at) : RunOnCopies(command, invocation, at);
+
+    /// <summary>
+    /// A script or transaction continues after a missing page, so that one fetch brings several. A script is then ended by an
+    /// error if possible, because an exception costs it its Lua state.
+    /// </summary>
+    private Reply RunOnCopies(Command command, Invocation invocation, CommandContext at)
+    {
+        try
+        {
+            return RunAndRecord(command, invocation, at);
+        }
+        catch (MissingPageException missing) when (Undeclared.MissedPages < 2 * MaxMisses)
+        {
+            missing.Copy.Expect(invocation.Arguments.Skip(1));
+            return ++Undeclared.MissedPages < MaxMisses ? Reply.None : NotFetched;
+        }
+    }
+
+    private Reply RunAndRecord(Command command, Invocation invocation, CommandContext at)
     {
         if (command is ScatterCommand scatter) return Run(scatter, at);
         if (!at.RecordsChanges || command.IsRead || command is Transaction or RunScript or RestrictedCommand)
@@ -73,6 +105,7 @@ internal sealed class KeyValues
     internal Reply.Error? Use(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> declared, CommandContext at)
     {
         if (at.Rights?.Allows(Access.ToKey(Role.Read, BucketName.Default, key.Span)) == false) return CommandErrors.KeyDenied;
+        if (Source is not null) return UndeclaredKeys.Invalid(key);
         if (Undeclared.Refusal(key, declared, at.Placement) is { } refusal) return refusal;
         var root = this;
         while (root._parent is { } parent) root = parent;
@@ -97,7 +130,8 @@ internal sealed class KeyValues
     }
 
     /// <summary>Returns a view for work that may be aborted. Its changes take effect only after <see cref="Keep"/>.</summary>
-    internal KeyValues Draft() => new() { _parent = this, Effort = Effort, Work = Work, Undeclared = Undeclared };
+    internal KeyValues Draft() =>
+        new() { _parent = this, Effort = Effort, Work = Work, Undeclared = Undeclared, Source = Source };
 
     internal void Keep(KeyValues draft)
     {
@@ -106,7 +140,7 @@ internal sealed class KeyValues
     }
 
     private (KeyValue Held, bool IsChanged) StateOf(ReadOnlyMemory<byte> key) =>
-        _parent is null ? _keys[key] : _keys.TryGetValue(key, out var own) ? own : _parent.StateOf(key);
+        _keys.TryGetValue(key, out var own) ? own : _parent is null ? (Source!(key), false) : _parent.StateOf(key);
 
     private Reply Execute(Command command, Invocation invocation, CommandContext at) => command switch
     {
@@ -127,7 +161,7 @@ internal sealed class KeyValues
         var (draft, replies) = (Draft(), new ReplyCollector());
         foreach (var part in command.Parts)
         {
-            var reply = CommandTable.TryParse(part, out var one, out var wrong) ? draft.Run(one, part, at) : wrong;
+            var reply = CommandTable.TryParse(part, out var one, out var wrong) ? draft.RunAndRecord(one, part, at) : wrong;
             if (ScatterCommand.IsFatal(reply)) return reply;
             if (!replies.TryAdd(reply)) return ReplyCollector.TooLarge;
         }

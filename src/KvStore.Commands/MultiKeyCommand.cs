@@ -1,7 +1,7 @@
 namespace KvStore.Commands;
 
 /// <summary>
-/// A pure command on colocated keys, which it reads and changes atomically. Transactions and scripts are such commands.
+/// A pure command on several keys, which it reads and changes atomically. Transactions and scripts are such commands.
 /// <para>Invariants: (1) equal inputs give equal changes and replies on every node; (2) it accesses only the keys that it
 /// declares, and those that <see cref="KeyValues.Use"/> allows.</para>
 /// </summary>

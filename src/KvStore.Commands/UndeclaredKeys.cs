@@ -16,6 +16,12 @@ internal sealed class UndeclaredKeys(ReadOnlyMemory<byte> routedBy = default)
     /// <summary>The maximum number of evaluations. Each finds the keys whose names depend on those of the previous one.</summary>
     public const int MaxEvaluations = 256;
 
+    /// <summary>
+    /// The code of <see cref="Elsewhere"/>, after which the origin runs the command again across partitions. It has a space, so
+    /// that a script which has changed keys cannot return it.
+    /// </summary>
+    public const string ElsewhereCode = "CROSSSLOT undeclared";
+
     public static readonly Reply.Error TooMany = new(
         "ERR",
         $"the command uses too many undeclared keys (the limit is {BatchLimits.MaxKeys} keys, found in {MaxEvaluations} "
@@ -23,21 +29,29 @@ internal sealed class UndeclaredKeys(ReadOnlyMemory<byte> routedBy = default)
 
     private const int MaxShown = 128;
 
+    private const string Advice = "Give both the same {tag}, or use a bucket with the placement 'together'.";
+
     /// <summary>The keys that were used but not loaded, in order of first use.</summary>
     public List<ReadOnlyMemory<byte>> Missing { get; } = [];
+
+    /// <summary>The leader's reply if a key was used that is not colocated with the others; otherwise null.</summary>
+    public Reply.Error? Elsewhere { get; private set; }
+
+    /// <summary>The number of pages that an evaluation on copies has needed but not had.</summary>
+    internal int MissedPages { get; set; }
+
+    internal static Reply.Error? Invalid(ReadOnlyMemory<byte> key) =>
+        Key.TryCreate(key, out _, out var invalid) ? null : new Reply.Error("ERR", $"{invalid} This call did nothing.");
 
     /// <inheritdoc cref="KeyValues.Use"/>
     internal Reply.Error? Refusal(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> declared, KeyPlacement placement)
     {
-        if (!Key.TryCreate(key, out var wanted, out var invalid))
-            return new Reply.Error("ERR", $"{invalid} This call did nothing.");
+        if (!Key.TryCreate(key, out var wanted, out _)) return Invalid(key);
         var anchor = !declared.IsEmpty ? declared : !routedBy.IsEmpty ? routedBy : Missing is [var first, ..] ? first : key;
-        return placement.Colocates(Key.Create(anchor), wanted)
-            ? null
-            : new Reply.Error(
-                "ERR",
-                $"the key '{Shown(key)}' is not in KEYS, and is not colocated with '{Shown(anchor)}'; this call did nothing. "
-                + "Give both the same {tag}, or use a bucket with the placement 'together'.");
+        if (placement.Colocates(Key.Create(anchor), wanted)) return null;
+        var cause = $"the key '{Shown(key)}' is not in KEYS, and is not colocated with '{Shown(anchor)}'";
+        Elsewhere ??= new Reply.Error(ElsewhereCode, $"{cause}; nothing was done. {Advice}");
+        return new Reply.Error("ERR", $"{cause}; this call did nothing. {Advice}");
     }
 
     private static string Shown(ReadOnlyMemory<byte> key) => Encoding.UTF8.GetString(key.Span[..Math.Min(key.Length, MaxShown)]);

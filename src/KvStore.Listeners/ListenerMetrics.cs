@@ -19,6 +19,8 @@ internal sealed class ListenerMetrics : IDisposable
         Errors = _meter.CreateCounter<long>("kv.resp.errors", "{command}", "Redis commands that returned an error");
         SiblingsHidden = _meter.CreateCounter<long>(
             "kv.resp.siblings_hidden", "{read}", "Plain reads that found concurrent siblings and returned only the latest");
+        CrossPartition = _meter.CreateCounter<long>(
+            "kv.resp.cross_partition", "{command}", "Redis commands that ran atomically across partitions, by command");
         SlowClients = _meter.CreateCounter<long>(
             "kv.resp.slow_clients", "{connection}", "Connections that were closed because they did not read their messages");
     }
@@ -28,6 +30,8 @@ internal sealed class ListenerMetrics : IDisposable
     public Counter<long> Errors { get; }
 
     public Counter<long> SiblingsHidden { get; }
+
+    public Counter<long> CrossPartition { get; }
 
     public Counter<long> SlowClients { get; }
 

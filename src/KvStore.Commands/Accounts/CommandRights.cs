@@ -1,4 +1,5 @@
 using KvStore.Commands.Codecs;
+using KvStore.Commands.Copies;
 using KvStore.Commands.Scripts;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
@@ -73,11 +74,11 @@ internal static class CommandRights
 
     /// <summary>
     /// A client's own <see cref="RestrictedCommand"/> would replace its rights. An invalid step might be valid for a leader of a
-    /// later release.
+    /// later release. A <see cref="PatchKey"/> writes cells without the checks of their commands.
     /// </summary>
     private static Role RoleOf(Command command) => command switch
     {
-        RestrictedCommand or Transaction { HasInvalidStep: true } => Role.Admin,
+        RestrictedCommand or PatchKey or Transaction { HasInvalidStep: true } => Role.Admin,
         Transaction transaction => transaction.Commands.Select(step => RoleOf(step.Command)).DefaultIfEmpty(Role.Read).Max(),
         ScatterCommand scatter => CommandTable.TryParse(scatter.Parts.First(), out var part, out _) ? RoleOf(part) : Role.Admin,
         RunScript or { IsRead: true } => Role.Read,

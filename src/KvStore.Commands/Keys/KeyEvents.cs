@@ -1,3 +1,4 @@
+using KvStore.Commands.Copies;
 using KvStore.Commands.Objects;
 using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
@@ -27,6 +28,8 @@ internal sealed class KeyEvents
     public static IReadOnlyList<KeyEvent> Of(
         Invocation command, Reply reply, IReadOnlyList<KeyTransition> keys, CommandContext at)
     {
+        // The node that has run the original commands publishes their events.
+        if (command.Name == PatchKey.Name) return [];
         var events = new KeyEvents(command, at with { Work = null });
         if (command.Name is "LMOVE" or "BLMOVE" or "RPOPLPUSH" or "BRPOPLPUSH") events.OnListMove(keys[0], keys[^1]);
         else if (command.Name is "RENAME" or "RENAMENX") events.OnRename(keys[0], keys[^1]);

@@ -5,7 +5,7 @@ using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Keys;
 
-/// <summary>SORT and SORT_RO. The keys that their patterns select must be colocated with the sorted key.</summary>
+/// <summary>SORT and SORT_RO. Their patterns select undeclared keys.</summary>
 internal sealed record Sort(ReadOnlyMemory<byte> Key)
 {
     private bool IsDescending { get; init; }

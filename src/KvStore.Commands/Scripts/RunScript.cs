@@ -6,11 +6,13 @@ namespace KvStore.Commands.Scripts;
 /// Runs a script or a function. One that reaches a limit changes nothing; one that fails keeps what it has written, as in Redis.
 /// </summary>
 internal sealed record RunScript(
-    ScriptSource Source, ReadOnlyMemory<byte> Function, IReadOnlyList<ReadOnlyMemory<byte>> Keys,
+    ScriptSource Source, ReadOnlyMemory<byte> Function, IReadOnlyList<ReadOnlyMemory<byte>> KeyArguments,
     IReadOnlyList<ReadOnlyMemory<byte>> Arguments, bool OnlyReads)
     : MultiKeyCommand
 {
-    public override IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; } = Keys;
+    /// <summary>Programs pass an empty string in KEYS in place of a key that they do not need.</summary>
+    public override IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; } =
+        KeyArguments.Any(static key => key.IsEmpty) ? [.. KeyArguments.Where(static key => !key.IsEmpty)] : KeyArguments;
 
     public override AccessMode Access => OnlyReads ? AccessMode.Reads : AccessMode.Updates;
 

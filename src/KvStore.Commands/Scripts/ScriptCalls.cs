@@ -8,7 +8,7 @@ using KvStore.Core.PubSub;
 
 namespace KvStore.Commands.Scripts;
 
-/// <summary>Implements redis.call for one run of a script: runs commands on its declared keys and colocated ones.</summary>
+/// <summary>Implements redis.call for one run of a script: runs commands on declared and undeclared keys.</summary>
 internal sealed class ScriptCalls(
     KeyValues keys, IReadOnlyList<ReadOnlyMemory<byte>> declared, CommandContext at, bool onlyReads)
 {

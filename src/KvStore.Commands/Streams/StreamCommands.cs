@@ -7,8 +7,6 @@ namespace KvStore.Commands.Streams;
 /// <summary>The definitions of the commands on streams.</summary>
 internal static class StreamCommands
 {
-    private const string ReadsApart = "In a transaction or script, the keys must be colocated.";
-
     private static readonly CommandGroup Streams = new("stream", ObjectType.Stream);
 
     private static readonly KeyRange Second = new(2, 2, 1);
@@ -29,10 +27,10 @@ internal static class StreamCommands
         Streams.OnObject("XREVRANGE", -4, Reads | Many, "Like XRANGE, in descending order.",
             arguments => EntryCommands.Range(arguments, backwards: true)),
         Streams.OnObjects("XREAD", -4, KeyRange.None, Reads | Many,
-            $"Returns the entries after an ID. [COUNT] [BLOCK] {ReadsApart}",
+            "Returns the entries after an ID. [COUNT] [BLOCK]",
             ReadCommands.Read, StreamRead.KeysOf("XREAD")),
         Streams.OnObjects("XREADGROUP", -7, KeyRange.None, Stores | Many,
-            $"Delivers new or pending entries to a consumer of a group. [COUNT] [BLOCK] [NOACK] {ReadsApart}",
+            "Delivers new or pending entries to a consumer of a group. [COUNT] [BLOCK] [NOACK]",
             ReadCommands.Read, StreamRead.KeysOf("XREADGROUP")),
         Streams.OnObjects("XGROUP", -2, Second, Stores,
             "Manages consumer groups: CREATE, SETID, DESTROY, CREATECONSUMER and DELCONSUMER.", GroupCommand.Parse)

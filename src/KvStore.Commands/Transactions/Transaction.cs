@@ -1,4 +1,5 @@
 using KvStore.Commands.Codecs;
+using KvStore.Commands.Copies;
 using KvStore.Core.Identity;
 
 namespace KvStore.Commands.Transactions;
@@ -68,6 +69,7 @@ internal sealed record Transaction : MultiKeyCommand
             // A committed move has pushed its element, so it succeeds even if there is nothing left to pop.
             if (invocation.Name == ListMove.Condition && reply != Reply.Ok)
                 return at.IsCommitted && reply == Reply.None ? new Reply.List([.. _steps.Select(_ => Reply.None)]) : reply;
+            if (command is PatchKey && reply != Reply.Ok) return reply;
             if (!replies.TryAdd(reply)) return ReplyCollector.TooLarge;
             if (draft.BytesPut > MaxPut) return TooMuchWork;
             if (draft.Work.IsOver) return WorkBudget.OverBudget;

@@ -14,8 +14,8 @@ using KvStore.Node.PubSub;
 namespace KvStore.Listeners.Keys;
 
 /// <summary>
-/// Runs a command atomically on all its keys: on their common leader, or on several for a transaction or a list move in an
-/// available bucket. Thread-safe.
+/// Runs a command atomically on all its keys: on their common leader, as one part for each partition, or on copies of the keys
+/// if it combines those of several partitions. Thread-safe.
 /// </summary>
 internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
 {
@@ -37,21 +37,61 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     private readonly LocalEvaluations _local = new(gateway.Admission, gateway.Time);
     private readonly CrossPartitionRunner _acrossPartitions = new(gateway);
     private readonly ScriptPublisher _publisher = new(gateway.PubSub);
+    private readonly ListMover _mover = new(gateway, ring);
+    private CopyLanes? _lanes;
 
-    /// <summary>Runs the command. One that uses no key has no leader and runs on this node.</summary>
+    private CopyLanes Lanes =>
+        LazyInitializer.EnsureInitialized(ref _lanes, () => new CopyLanes(gateway, new CopyRunner(gateway, ring, _local)));
+
+    public Task<Outcome<Reply>> Run(
+        BucketDefinition bucket, Command command, Invocation invocation, CancellationToken cancelled) =>
+        Run(bucket, command, invocation, origin: null, cancelled);
+
+    /// <summary>Runs the command. A <see cref="ScatterCommand"/> whose keys are not colocated is refused.</summary>
     public async Task<Outcome<Reply>> Run(
-        BucketDefinition bucket, Command command, Invocation invocation, CancellationToken cancelled)
+        BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
         if (InvocationCodec.MaxSize(invocation) > CommandLimits.MaxAtomicBytes) return TooLong;
-        if (Refuses(bucket, command.KeysIn(invocation)) is { } problem)
+        var problem = Refuses(bucket, command.KeysIn(invocation));
+        if (problem is not null)
         {
-            return problem.Code != CrossSlot || bucket.IsStrong ? problem
-                : KeySpaces.NotServingAt(ring()) is { } notServing ? notServing
-                : command is Transaction transaction ? await RunSplit(bucket, transaction, decidingKey: null, cancelled)
-                : ListMove.Of(invocation) is { } move ? await Move(bucket, move)
-                : problem;
+            if (problem.Code != CrossSlot || (bucket.IsStrong && ring().Level < ClusterVersion.V5)) return problem;
+            if (KeySpaces.NotServingAt(ring()) is { } notServing) return notServing;
+            if (command is ScatterCommand) return problem;
+            if (command.KeysIn(invocation).Select(InvalidKey).FirstOrDefault(wrong => wrong is not null) is { } invalid)
+                return invalid;
+            if (ListMove.Of(invocation) is { } move) return await Move(bucket, move, origin);
         }
 
+        if (problem is null || command is Transaction)
+        {
+            if (origin?.Previous is { } previous) await previous;
+            var outcome = await (problem is null
+                ? RunColocated(bucket, command, invocation, cancelled)
+                : RunSplit(bucket, (Transaction)command, origin, cancelled));
+            if (outcome.TryGet(out var reply, out problem) && reply is Reply.Error { Code: UndeclaredKeys.ElsewhereCode } error)
+                problem = new Problem(CrossSlot, error.Text);
+            if (problem is null) origin?.UsesCopies = false;
+            if (problem is not { Code: CrossSlot }) return outcome;
+        }
+
+        if (origin is { KeepsSlots: true } || ring().Level < ClusterVersion.V5) return problem;
+        origin?.UsesCopies = true;
+        var call = new CopyCall(bucket, command, invocation, origin, cancelled) { ArrivedAt = gateway.Time.GetTimestamp() };
+        return await Lanes.Run(call);
+    }
+
+    /// <summary>Moves an element between lists that are not colocated.</summary>
+    public Task<Outcome<Reply>> Move(BucketDefinition bucket, ListMove move, CommandOrigin? origin = null)
+    {
+        origin?.Partitions = 2;
+        return _mover.Move(bucket, move);
+    }
+
+    /// <summary>A command that uses no key has no leader, and runs on this node.</summary>
+    private async Task<Outcome<Reply>> RunColocated(
+        BucketDefinition bucket, Command command, Invocation invocation, CancellationToken cancelled)
+    {
         var first = command.KeysIn(invocation).FirstOrDefault();
         if (first.IsEmpty)
         {
@@ -68,26 +108,6 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         }
 
         return await RunAt(new BucketKey(bucket.Name, Key.Create(first)), invocation, command.IsRead, cancelled);
-    }
-
-    /// <summary>
-    /// Moves an element between lists that are not colocated. Another client may take it first, so this may repeat.
-    /// </summary>
-    public async Task<Outcome<Reply>> Move(BucketDefinition bucket, ListMove move)
-    {
-        var source = new BucketKey(bucket.Name, Key.Create(move.Source));
-        // A failure can leave the deciding part applied alone. That must be the push, because a pop would lose the element.
-        var decidingKey = ring().Level >= ClusterVersion.V5 ? Key.Create(move.Destination) : default(Key?);
-        for (var began = gateway.Time.GetTimestamp(); gateway.Time.GetElapsedTime(began) < gateway.MaxBudget;)
-        {
-            var peeked = await RunAt(source, move.Peek, isRead: true, CancellationToken.None);
-            if (!peeked.TryGet(out var found, out _) || found is not Reply.Bytes element) return peeked;
-            var moved = await RunSplit(bucket, move.TransactionFor(element.Value), decidingKey, CancellationToken.None);
-            if (!moved.TryGet(out var reply, out _) || reply is Reply.Error) return moved;
-            if (reply is Reply.List) return element;
-        }
-
-        return new Problem("TRYAGAIN", $"{Problems.Why(CommandFailure.Contention)}; nothing was changed, try again");
     }
 
     /// <summary>Evaluates a command without keys, under the same rules for memory as at a leader.</summary>
@@ -124,11 +144,10 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     private async Task<Outcome<Reply>> RunAt(BucketKey key, Invocation invocation, bool isRead, CancellationToken cancelled) =>
         Problems.OfCommand(await gateway.Run(key, invocation, cancelled), isRead);
 
-    /// <summary>Runs a transaction whose keys are not colocated. Without a deciding key, its first part decides.</summary>
+    /// <summary>Runs a transaction whose keys are not colocated. Refuses it if one command combines such keys.</summary>
     private async Task<Outcome<Reply>> RunSplit(
-        BucketDefinition bucket, Transaction transaction, Key? decidingKey, CancellationToken cancelled)
+        BucketDefinition bucket, Transaction transaction, CommandOrigin? origin, CancellationToken cancelled)
     {
-        if (transaction.Keys.Select(InvalidKey).FirstOrDefault(wrong => wrong is not null) is { } invalid) return invalid;
         foreach (var (invocation, command) in transaction.Commands)
         {
             if (command is MultiKeyCommand && Refuses(bucket, command.KeysIn(invocation)) is { } problem) return problem;
@@ -143,10 +162,11 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         var split = transaction.Split(PartitionOf);
         var parts = split.Parts.Select(part => (Key: new BucketKey(bucket.Name, Key.Create(part.Key)), part.Transaction))
             .ToList();
+        origin?.Partitions = parts.Count;
         if (parts is not [var only])
             return await _acrossPartitions.Run(
                 split, parts.Select(part => new TransactionPart(part.Key, InvocationCodec.Encode(part.Transaction))),
-                decidingKey is { } deciding ? parts.FindIndex(part => part.Key.Key == deciding) : 0, cancelled);
+                decider: 0, cancelled);
         var outcome = await RunAt(only.Key, only.Transaction, isRead: false, cancelled);
         return outcome.TryGet(out var reply, out _) && reply is Reply.List replies ? split.Gather([replies]) : outcome;
     }

@@ -72,6 +72,25 @@ internal sealed class CommandOrder
         return earlier;
     }
 
+    /// <summary>
+    /// Like <see cref="AddAlone"/>, for a script across partitions. It may start once the previous one is queued, so that
+    /// consecutive scripts can share a transaction.
+    /// </summary>
+    public Task AddToSequence(PipelinedCommand command)
+    {
+        var origin = command.Origin!;
+        origin.Queued = new TaskCompletionSource();
+        if (_lastOfKey.Count > 0 || _alone is not { IsFinished: false, Origin: { Queued: { } queued } previous })
+        {
+            origin.Sequence = new object();
+            return AddAlone(command);
+        }
+
+        var end = _alone.End;
+        (origin.Sequence, origin.Previous, _alone) = (previous.Sequence, end, command);
+        return Task.WhenAny(queued.Task, end);
+    }
+
     /// <summary>Reports that all commands have finished, so that their keys need not be removed one by one.</summary>
     public void OnIdle()
     {

@@ -48,6 +48,9 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     /// <summary>The command as it was sent, for the slow log. Null if it did not run, and once it has finished.</summary>
     public RespCommand? Sent { get; set; }
 
+    /// <inheritdoc cref="RespRequest.Origin"/>
+    public CommandOrigin? Origin { get; set; }
+
     /// <summary>The connection's next command, once it has arrived.</summary>
     public PipelinedCommand? Next
     {
@@ -133,6 +136,11 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
 
     private void Finish(object result, RespReply charged, long timestamp)
     {
+        if (Origin?.Previous is { IsCompleted: false } previous)
+        {
+            _ = FinishAfter(previous, result, charged, timestamp);
+            return;
+        }
         if (!_hasBlocked) Duration = pipeline.Time.GetElapsedTime(startedAt, timestamp);
         pipeline.Charge(this, charged);
         _replies?.Close();
@@ -142,6 +150,13 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
         end?.SetResult();
     }
 
+    /// <summary>Later commands wait only for the last script of a sequence, so it must not finish before the others.</summary>
+    private async Task FinishAfter(Task previous, object result, RespReply charged, long timestamp)
+    {
+        await previous;
+        Finish(result, charged, timestamp);
+    }
+
     private async Task Run(RespCommandInfo info, RespRequest request)
     {
         var memory = _replies = pipeline.NewReplies(request.Blocking);
@@ -149,7 +164,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
         RespReply reply;
         try
         {
-            reply = (await info.Execute(request with { Memory = memory })).Reply;
+            reply = (await info.Execute(request with { Memory = memory, Origin = Origin })).Reply;
         }
         catch (Exception failure)
         {

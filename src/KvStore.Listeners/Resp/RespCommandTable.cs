@@ -23,6 +23,8 @@ internal sealed class RespCommandTable(IEnumerable<RespCommandInfo> commands, Co
     /// <summary>Tests whether a bucket has the placement "together".</summary>
     public Func<BucketName, bool> ColocatesAllKeys { get; init; } = static _ => false;
 
+    public ScriptHabits Scripts { get; } = new();
+
     public RespCommandInfo? Find(string name) => _commands.GetValueOrDefault(name);
 
     /// <summary>Returns the error for a command whose name has been looked up, or null if it may run.</summary>

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using KvStore.Commands;
+using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Resp.Pushes;
 using KvStore.Listeners.Resp.Statistics;
@@ -198,7 +199,8 @@ internal sealed class RespPipeline(
     /// <summary>Replaces a command's reservation with the size of its reply, and logs it if it was slow.</summary>
     internal void Charge(PipelinedCommand command, RespReply reply)
     {
-        if (command.Sent is { } sent) session.Statistics.SlowLog.Observe(session, sent, command.ArgumentBytes, command.Duration);
+        if (command.Origin is { } origin) OnRun(command, origin);
+        if (command.Sent is not null) session.Statistics.SlowLog.Observe(session, command);
         command.Sent = null;
         SetReservation(command, CommandSize + reply.Size);
         session.Activity.ChangeUnsent(1, command.NodeBytes);
@@ -211,6 +213,13 @@ internal sealed class RespPipeline(
         SetReservation(command, command.ArgumentBytes > LargeBytes ? command.ArgumentBytes : 0);
         command.Block();
         HasOutput.Set();
+    }
+
+    private void OnRun(PipelinedCommand command, CommandOrigin origin)
+    {
+        commands.Scripts.OnFinished(origin);
+        if (origin.Partitions <= 1) return;
+        metrics.CrossPartition.Add(1, new KeyValuePair<string, object?>("command", command.Name));
     }
 
     /// <summary>Replies to a command that is refused or queued.</summary>
@@ -457,6 +466,7 @@ internal sealed class RespPipeline(
     /// <summary>Returns the end of the earlier commands that a command must wait for, or null if there are none.</summary>
     private Task? EarlierOf(PipelinedCommand command, RespCommandInfo info, RespRequest request, long argumentBytes)
     {
+        var origin = command.Origin = new CommandOrigin { KeepsSlots = session.Slots is not null };
         var (range, arguments) = request.Transaction is { } transaction
             ? (KeyRange.All, transaction.Keys)
             : info.LocateKeys(request.Arguments);
@@ -472,8 +482,15 @@ internal sealed class RespPipeline(
         if (usesWholeTags && (keys == 0 || commands.ColocatesAllKeys(request.Bucket))) return _order.AddAlone(command);
         Span<CommandOrder.KeyHash> hashes = stackalloc CommandOrder.KeyHash[keys];
         var (count, last) = (0, range.LastOf(arguments.Count));
-        for (var i = range.First; i <= last; i += range.Step) hashes[count++] = CommandOrder.HashOf(arguments[i - 1].Span);
-        return _order.Add(command, hashes[..count], usesWholeTags);
+        var hasOneTag = true;
+        for (var i = range.First; i <= last; i += range.Step)
+        {
+            hashes[count] = CommandOrder.HashOf(arguments[i - 1].Span);
+            hasOneTag &= hashes[count++].Tag == hashes[0].Tag || arguments[i - 1].IsEmpty;
+        }
+        if (!usesWholeTags || origin.KeepsSlots || (hasOneTag && commands.Scripts.KeepsToTag(info, request, origin)))
+            return _order.Add(command, hashes[..count], usesWholeTags);
+        return request.Transaction is null ? _order.AddToSequence(command) : _order.AddAlone(command);
     }
 
     private void SetReservation(PipelinedCommand command, long bytes)

@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Listeners.Keys;
 
 namespace KvStore.Listeners.Resp;
 
@@ -23,4 +24,7 @@ internal readonly record struct RespRequest(
 
     /// <summary>The memory for the reply; null if it is not charged in advance.</summary>
     internal CommandReplies? Memory { get; init; }
+
+    /// <summary>Null for a command that is ordered by its only key.</summary>
+    internal CommandOrigin? Origin { get; init; }
 }

@@ -90,7 +90,7 @@ internal sealed unsafe class LuaVm : IDisposable
         _meter->Begin(_lua, effort, work);
         PushBoolean(_lua, script.Source.Library is null ? 0 : 1);
         Push(_lua, script.Source.Library is null ? digest : script.Function.Span);
-        PushList(script.Keys);
+        PushList(script.KeyArguments);
         PushList(script.Arguments);
         PushInteger(_lua, (long)at.Random);
         // The runner catches the script's own errors, so a failure here means that a limit was reached.

@@ -60,7 +60,7 @@ internal sealed class KeyAccess(KeySpaces spaces)
 
     public async Task<Outcome<Reply>> RunTogether(RespRequest request, Command command, Invocation invocation) =>
         spaces.Bucket(request.Bucket).TryGet(out var bucket, out var problem)
-            ? await spaces.Together.Run(bucket, command, invocation, request.Cancelled)
+            ? await spaces.Together.Run(bucket, command, invocation, request.Origin, request.Cancelled)
             : problem;
 
     public Outcome<(IKeySpace Space, BucketKey Key)> Find(RespRequest request, ReadOnlyMemory<byte> name)

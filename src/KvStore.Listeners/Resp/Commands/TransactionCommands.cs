@@ -34,7 +34,7 @@ internal static class TransactionCommands
             "Aborts the next EXEC if one of these keys changes before it.", async request => await Watch(keys, request))
             with { Keys = KeyRange.All, InEventual = RedisCompatibility.Eventual },
         RespCommandGroup.Transactions.Async("EXEC", 1, CommandFlags.None,
-            "Runs the commands queued since MULTI atomically. In a strong bucket, their keys must be colocated.",
+            "Runs the commands queued since MULTI atomically.",
             async request => await Execute(keys, request)) with { InEventual = RedisCompatibility.Eventual },
     ];
 

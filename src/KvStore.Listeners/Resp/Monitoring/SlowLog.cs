@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace KvStore.Listeners.Resp.Monitoring;
 
 /// <summary>
@@ -36,10 +38,11 @@ internal sealed class SlowLog
     }
 
     /// <summary>Logs a command if it was slow.</summary>
-    public void Observe(RespSession session, RespCommand command, long argumentBytes, TimeSpan duration)
+    public void Observe(RespSession session, PipelinedCommand command)
     {
-        var (microseconds, threshold) = (duration.Ticks / TimeSpan.TicksPerMicrosecond, SlowerThan);
-        if (microseconds >= threshold && threshold >= 0) Add(session, command, argumentBytes, microseconds);
+        var (microseconds, threshold) = (command.Duration.Ticks / TimeSpan.TicksPerMicrosecond, SlowerThan);
+        if (microseconds >= threshold && threshold >= 0)
+            Add(session, command.Sent!, command.ArgumentBytes, microseconds, command.Origin?.Partitions ?? 0);
     }
 
     /// <summary>Returns the entries as SLOWLOG GET does, newest first.</summary>
@@ -57,14 +60,14 @@ internal sealed class SlowLog
 
     private static List<byte[]> WordsOf(RespCommand command) => LoggedCommand.Words(command, MaxWords, MaxWordBytes);
 
-    private void Add(RespSession session, RespCommand command, long argumentBytes, long microseconds)
+    private void Add(RespSession session, RespCommand command, long argumentBytes, long microseconds, int partitions)
     {
         object kept = argumentBytes <= SmallBytes && !LoggedCommand.MayHoldSecret(command) ? command : WordsOf(command);
         var (name, at) = (session.Name, session.Runtime.Time.GetUtcNow());
         if (name.Length > MaxWordBytes) name = name[..MaxWordBytes];
         lock (_lock)
         {
-            _entries.Enqueue(new Entry(_nextId++, at, microseconds, kept, session.Peer, name));
+            _entries.Enqueue(new Entry(_nextId++, at, microseconds, kept, session.Peer, name) { Partitions = partitions });
             Trim();
         }
     }
@@ -77,7 +80,13 @@ internal sealed class SlowLog
     /// <summary>Its command is a <see cref="RespCommand"/>, or the words to show.</summary>
     private readonly record struct Entry(long Id, DateTimeOffset At, long Microseconds, object Command, string Peer, string Name)
     {
-        private List<byte[]> Words => Command as List<byte[]> ?? WordsOf((RespCommand)Command);
+        public int Partitions { get; init; }
+
+        private List<byte[]> Sent => Command as List<byte[]> ?? WordsOf((RespCommand)Command);
+
+        /// <summary>Clients expect exactly six fields, so the note is one more word, like that on omitted arguments.</summary>
+        private List<byte[]> Words =>
+            Partitions > 1 ? [.. Sent, Encoding.ASCII.GetBytes($"... (across {Partitions} partitions)")] : Sent;
 
         public RespReply.Array ToReply() => new(
         [

@@ -21,7 +21,7 @@ internal sealed class ScriptingCommands(KeyAccess keys)
 
     public IEnumerable<RespCommandInfo> All() =>
     [
-        Runs("EVAL", BySource, "Runs a Lua script atomically on the keys that it declares."),
+        Runs("EVAL", BySource, "Runs a Lua script atomically."),
         Runs("EVAL_RO", BySource, "Like EVAL, for a read-only script."),
         Runs("EVALSHA", ByDigest,
             "Like EVAL, for a script that this node has cached under its SHA-1.") with { AwaitsEarlier = MustWait },

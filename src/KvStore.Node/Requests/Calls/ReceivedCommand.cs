@@ -5,6 +5,7 @@ using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Node.Memory;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
@@ -154,6 +155,12 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         {
             values.Clear();
             return ResultOf(UndeclaredKeys.TooMany);
+        }
+
+        if (all.Undeclared.Elsewhere is { } elsewhere && missing.Count == 0 && at.Level >= ClusterVersion.V5 && !at.IsCommitted)
+        {
+            values.Clear();
+            return ResultOf(elsewhere);
         }
 
         for (var i = 0; i < names.Length; i++) values[i] = all.ChangeOf(names[i].Key.Memory);

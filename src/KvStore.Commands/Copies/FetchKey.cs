@@ -1,0 +1,56 @@
+using KvStore.Commands.Transactions;
+using KvStore.Core.Binary;
+
+namespace KvStore.Commands.Copies;
+
+/// <summary>
+/// <c>KV.FETCH key [pages]</c>: returns the fields of a <see cref="KeyCopy"/>, with its first pages or the requested ones.
+/// </summary>
+internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
+{
+    private const string Name = "KV.FETCH";
+
+    internal static readonly CommandDefinition[] All =
+    [
+        CommandDefinition.Internal(
+            Name, -2, KeyRange.One, arguments => new FetchKey(arguments.Count > 1 ? PageRequest.Parse(arguments[1]) : null)),
+    ];
+
+    public override AccessMode Access => AccessMode.Reads;
+
+    public override bool ReadsMembers => true;
+
+    public static Invocation Of(ReadOnlyMemory<byte> key, PageRequest? pages) =>
+        pages is null ? new(Name, [key]) : new(Name, [key, pages.Encode()]);
+
+    private protected override Decision Decide(KeyValue current, CommandContext at)
+    {
+        var fields = new FieldBuffer();
+        fields.Number(WatchedKey.Of(key: default, current).Mark);
+        fields.Flag(current.Exists);
+        fields.Count(at.ExpiryTime);
+        fields.Number(at.IsolatedWriter);
+        fields.Count(current.ExpiresAt);
+        fields.Count((int)current.Type);
+        fields.Bytes(current.Bytes.Span);
+        if (current.Members is not { } members) return Decision.Only(new Reply.Bytes(fields.Written));
+        fields.Count(members.Bytes);
+        fields.Count(members.Cells.LatestExpiry);
+        foreach (var root in PageAddress.TreesOf(members.Type).Select(members.Cells.RootAt))
+        {
+            fields.Count(root.Height);
+            fields.Count(root.Count);
+        }
+        try
+        {
+            var selection = new PageSelection(members, fields, at.Work ?? new WorkBudget());
+            if (Pages is null) selection.WriteFirst();
+            else selection.Write(Pages);
+            return Decision.Only(new Reply.Bytes(fields.Written));
+        }
+        catch (RefusedException refused)
+        {
+            return Decision.Only(refused.Error);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+using KvStore.Core.Binary;
+using KvStore.Core.Objects;
+
+namespace KvStore.Commands.Copies;
+
+/// <summary>
+/// <c>KV.PATCH key change</c>: repeats at a key's leader what commands have done to its <see cref="KeyCopy"/>. It carries only
+/// the members that were written or removed. Increments and new expiries keep their form, so they merge as usual.
+/// </summary>
+internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Encoded) : MultiKeyCommand
+{
+    public const string Name = "KV.PATCH";
+
+    internal static readonly CommandDefinition[] All =
+        [CommandDefinition.Internal(Name, 3, KeyRange.One, arguments => new PatchKey(arguments[0], arguments[1]))];
+
+    private static readonly Reply.Error Damaged = new("ERR", "the change is damaged; nothing was changed");
+
+    /// <summary>The numbers are sent between nodes.</summary>
+    private enum Kind
+    {
+        Delete = 0,
+        Expire = 1,
+        Value = 2,
+        Edit = 3,
+        Replace = 4,
+        Rebuild = 5,
+    }
+
+    public override IReadOnlyList<ReadOnlyMemory<byte>> Keys => [Key];
+
+    public override bool MayStoreValue => Encoded.Span is not [(byte)Kind.Delete or (byte)Kind.Expire, ..];
+
+    /// <summary>Returns the approximate size of a change, without reading a page.</summary>
+    public static long SizeOf(KeyValue before, KeyValue after) => KindOf(before, after) switch
+    {
+        Kind.Delete or Kind.Expire => 0,
+        Kind.Value => after.Bytes.Length,
+        Kind.Edit => after.Members!.TouchedBytes,
+        _ => after.Members!.Bytes,
+    };
+
+    /// <exception cref="MissingPageException">The new members are on pages that have not been fetched.</exception>
+    public static Invocation Of(ReadOnlyMemory<byte> key, KeyValue before, KeyValue after)
+    {
+        var (fields, kind) = (new FieldBuffer(), KindOf(before, after));
+        fields.Count((int)kind);
+        fields.Count(after.ExpiresAt);
+        fields.Count((int)after.Type);
+        if (kind == Kind.Value) WriteValue(fields, after);
+        else if (kind == Kind.Edit) WriteEdits(fields, after.Members!);
+        else if (kind is Kind.Replace or Kind.Rebuild) fields.Bytes(MembersCodec.Encode(after.Members!));
+        return new Invocation(Name, [key, fields.Written]);
+    }
+
+    public override Reply Run(KeyValues keys, CommandContext at)
+    {
+        var fields = new FieldReader(Encoded);
+        var (kind, expiresAt) = ((Kind)fields.Count((long)Kind.Rebuild), fields.Time());
+        var (type, current) = ((ObjectType)fields.Count((long)ObjectTypes.Last), keys.Find(Key, at.ExpiryTime));
+        fields.Require(kind is not (Kind.Expire or Kind.Edit or Kind.Rebuild) || (current.Exists && current.Type == type));
+        if (!fields.Require((kind >= Kind.Edit) == (type != ObjectType.Bytes))) return Damaged;
+        Change[] changes = kind switch
+        {
+            Kind.Delete => [Change.Deletion],
+            Kind.Expire => [new Change.Expire(expiresAt)],
+            Kind.Value => ReadValue(ref fields, expiresAt, current.Exists),
+            Kind.Edit => [new Change.PutMembers(ReadEdits(ref fields, current.Members!, at.Now), expiresAt)],
+            _ when MembersCodec.TryDecode(type, fields.Bytes(), out var all) =>
+                [new Change.PutMembers(kind == Kind.Rebuild ? current.Members!.RebuiltAs(all) : all, expiresAt)],
+            _ => [],
+        };
+        if (!fields.IsDone || changes.Length == 0) return Damaged;
+        foreach (var change in changes) keys.Apply(Key, change);
+        return Reply.Ok;
+    }
+
+    private static Kind KindOf(KeyValue before, KeyValue after) =>
+        !after.Exists ? Kind.Delete
+        : after.Members is not { } members ? (after.History == default ? Kind.Expire : Kind.Value)
+        : members.Origin is null || members.Origin != before.Members?.Origin ? Kind.Replace
+        : members.IsRebuilt ? Kind.Rebuild
+        : Kind.Edit;
+
+    private static void WriteValue(FieldBuffer fields, KeyValue after)
+    {
+        var added = after.History.Added is { } sum && sum == (long)sum ? (long)sum : default(long?);
+        fields.Bytes(after.Bytes.Span);
+        fields.Flag(after.History.IsReplaced);
+        fields.Flag(added is not null);
+        fields.Count(added ?? 0);
+    }
+
+    private static Change[] ReadValue(ref FieldReader fields, long expiresAt, bool exists)
+    {
+        var put = new Change.Put(fields.Bytes(), expiresAt);
+        var (isReplaced, isIncremented, added) = (fields.Flag(), fields.Flag(), (long)fields.Number());
+        if (!isIncremented) return [put];
+        return [isReplaced || !exists ? put : new Change.Expire(expiresAt), put with { Added = added }];
+    }
+
+    private static void WriteEdits(FieldBuffer fields, Members members)
+    {
+        foreach (var name in members.Touched.Distinct(BytesComparer.Instance).Reverse())
+        {
+            var found = members.Find(name.Span);
+            fields.Bytes(name.Span);
+            fields.Flag(found is not null);
+            if (found is not { } member) continue;
+            fields.Bytes(member.Value.Span);
+            fields.Count(member.ExpiresAt);
+        }
+    }
+
+    private static Members ReadEdits(ref FieldReader fields, Members members, long now)
+    {
+        while (fields is { IsValid: true, IsDone: false })
+        {
+            var name = fields.Bytes();
+            if (!fields.Flag())
+            {
+                members = members.Without(name);
+                continue;
+            }
+            var member = new Member(name, fields.Bytes()) { ExpiresAt = fields.Time() };
+            if (!fields.Require(member.Fits(members.Type))) break;
+            var isNewExpiry = (member.ExpiresAt != 0 || members.Expiring > 0) && members.Find(name.Span) is { } old
+                && old.ExpiresAt != member.ExpiresAt && !old.IsExpiredAt(now) && old.Value.Span.SequenceEqual(member.Value.Span);
+            members = isNewExpiry ? members.WithExpiry(name, member.ExpiresAt, now) : members.With(member);
+        }
+        return members;
+    }
+}

@@ -1,0 +1,29 @@
+namespace KvStore.Listeners.Keys;
+
+/// <summary>
+/// What a Redis connection and <see cref="MultiKeyRunner"/> tell each other about one command. The connection reads the results
+/// once the command has finished.
+/// </summary>
+internal sealed class CommandOrigin
+{
+    /// <summary>Set on the cluster port, where a command must not combine keys of different slots.</summary>
+    public bool KeepsSlots { get; init; }
+
+    /// <summary>Shared by consecutive scripts of a connection, which <see cref="CopyLanes"/> keeps in order; or null.</summary>
+    public object? Sequence { get; set; }
+
+    /// <summary>The end of the previous script of the sequence. Outside its lane, the command must wait for it.</summary>
+    public Task? Previous { get; set; }
+
+    /// <summary>Completed once the command is in its lane, so that the next script of the sequence may start.</summary>
+    public TaskCompletionSource? Queued { get; set; }
+
+    /// <summary>The hashes of its scripts, if the connection wants to learn whether they keep to their tag.</summary>
+    public ulong[]? Scripts { get; set; }
+
+    /// <summary>Whether it has needed copies of its keys; null if it has not run.</summary>
+    public bool? UsesCopies { get; set; }
+
+    /// <summary>The number of partitions across which it has run; at most 1 if one leader has run it.</summary>
+    public int Partitions { get; set; }
+}

@@ -1,0 +1,39 @@
+using KvStore.Commands;
+using KvStore.Commands.Transactions;
+using KvStore.Core.Buckets;
+using KvStore.Listeners.Requests;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>A command that combines keys of several partitions, from its arrival until its reply. Owned by its lane.</summary>
+internal sealed class CopyCall(
+    BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
+    : TaskCompletionSource<Outcome<Reply>>
+{
+    public BucketDefinition Bucket => bucket;
+
+    public Command Command => command;
+
+    public Invocation Invocation => invocation;
+
+    public CommandOrigin? Origin => origin;
+
+    /// <summary>The declared keys, except for numbers, which some programs pass in KEYS. Others are fetched on use.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> LikelyKeys =>
+        command.KeysIn(invocation).Where(static key => key.Span.IndexOfAnyExceptInRange((byte)'-', (byte)'9') >= 0);
+
+    public bool IsCancelled => cancelled.IsCancellationRequested;
+
+    public long ArrivedAt { get; init; }
+
+    public ReplyMemory? Memory { get; } = ReplyMemory.Current;
+
+    /// <summary>The size of the reply for which <see cref="Memory"/> is reserved.</summary>
+    public long ReservedBytes { get; set; }
+
+    /// <summary>The sequence and the keys by which later calls find its lane.</summary>
+    public List<object> Claims { get; } = [];
+
+    /// <summary>Only a leader advances the marks that WATCH compares, and applies a default TTL, after each command.</summary>
+    public bool RunsAlone { get; set; } = command is Transaction || bucket.DefaultTtl is not null;
+}

@@ -1,0 +1,71 @@
+using KvStore.Commands;
+using KvStore.Commands.Copies;
+using KvStore.Commands.Objects;
+using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node.PubSub;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>
+/// Runs a group of commands across partitions as one transaction. The first attempt reserves nothing until it commits. After a
+/// conflict, each attempt first reserves all keys that the earlier ones have found, so busy keys cannot starve it. Thread-safe.
+/// <para>Invariant: only an attempt that has certainly changed nothing is repeated.</para>
+/// </summary>
+internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, LocalEvaluations local)
+{
+    private static readonly Problem Contended = new(
+        "TRYAGAIN", $"{Problems.Why(CommandFailure.Contention)}; nothing was changed, try again");
+
+    private readonly MemberCursors _cursors = new();
+    private readonly ScriptPublisher _publisher = new(gateway.PubSub);
+
+    /// <summary>Returns the outcomes of the first calls. The others have not run.</summary>
+    public async Task<List<Outcome<Reply>>> Run(List<CopyCall> calls)
+    {
+        var (name, began) = (calls[0].Bucket.Name, gateway.Time.GetTimestamp());
+        var declared = calls.SelectMany(call => call.LikelyKeys);
+        IEnumerable<ReadOnlyMemory<byte>> found = [];
+        for (var holds = false; gateway.Time.GetElapsedTime(began) < gateway.MaxBudget; holds = true)
+        {
+            var current = ring();
+            var bucket = current.Buckets.Find(name) ?? calls[0].Bucket;
+            var copies = new KeyCopies(key => current.PartitionOf(bucket.TokenOf(Key.Create(key))));
+            foreach (var key in declared.Concat(found)) copies.Use(key);
+            using var attempt = new CopyAttempt(gateway, local, calls, copies);
+            if (await attempt.Run(holds, () => ContextOf(bucket)) is { } results) return Finish(calls, results);
+            if (attempt.Problem is { } problem) return Fail(calls, problem, attempt.Proposed);
+            found = copies.Names;
+        }
+        return Fail(calls, Contended, proposed: 0);
+    }
+
+    private CommandContext ContextOf(BucketDefinition bucket) => gateway.CurrentContext() with
+    {
+        Level = ring().Level, Placement = bucket.Placement, Database = Databases.NumberOf(bucket.Name), Cursors = _cursors,
+        ReceiversOf = gateway.PubSub.ReceiversOf, RecordsChanges = gateway.Announcements.Events.WantsChanges(bucket.Name),
+    };
+
+    private List<Outcome<Reply>> Finish(List<CopyCall> calls, List<CopyResult> results)
+    {
+        foreach (var (call, result) in calls.Zip(results))
+        {
+            call.Origin?.Partitions = result.Partitions;
+            if (result.Effects is not { } effects) continue;
+            gateway.Announcements.Events.OnAcknowledged(call.Bucket.Name, effects);
+            _publisher.OnAcknowledged(call.Bucket.Name, effects);
+        }
+        return results.ConvertAll(result => new Outcome<Reply>(result.Reply));
+    }
+
+    /// <summary>A limit or an unavailable partition may concern only one call, so each then gets its own transaction.</summary>
+    private static List<Outcome<Reply>> Fail(List<CopyCall> calls, Problem problem, int proposed)
+    {
+        if (calls.Count == 1) return [problem];
+        if (problem.Code == "UNKNOWN") return [.. Enumerable.Repeat<Outcome<Reply>>(problem, Math.Max(1, proposed))];
+        foreach (var call in calls) call.RunsAlone = true;
+        return [];
+    }
+}
