@@ -1,5 +1,6 @@
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
+using KvStore.Commands.Copies;
 using KvStore.Commands.Scripts;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
@@ -235,6 +236,8 @@ public sealed class LimitsDocumentSpec
         ("keys of a script or `MSETNX`, or of a transaction in one partition",
             $"{Number(BatchLimits.MaxKeys)}, including undeclared keys", Error),
         ("evaluations in which a script or `SORT` finds its undeclared keys", Number(UndeclaredKeys.MaxEvaluations), Error),
+        ("data that a script or command moves between partitions",
+            $"{Bytes(CopyLimits.MaxFetchedBytes)} read, {Bytes(CopyLimits.MaxChangedBytes)} written", Error),
         ("concurrent reservations of a bucket in one partition", Number(TransactionKeys.ReservationsPerPartition),
             "later transactions wait"),
         ("commands of a transaction", Number(RespTransaction.MaxCommands), Error),

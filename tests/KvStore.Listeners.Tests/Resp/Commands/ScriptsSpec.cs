@@ -89,8 +89,8 @@ public sealed class ScriptsSpec(RespNode node) : IClassFixture<RespNode>, IDispo
     }
 
     [Fact]
-    public void A_script_over_two_tags_is_refused() =>
-        Assert.StartsWith("-CROSSSLOT", _redis.Ask("EVAL", Add, "2", "{one}k", "{two}k", "1"), StringComparison.Ordinal);
+    public void A_script_runs_over_two_tags() =>
+        Assert.Equal(":1\r\n", _redis.Ask("EVAL", "return redis.call('MSETNX', KEYS[1], 1, KEYS[2], 2)", "2", "{a}k", "{b}k"));
 
     [Fact]
     public void A_script_is_known_to_the_commands_that_were_sent_right_behind_it()

@@ -6,21 +6,15 @@ namespace KvStore.Listeners.Tests.Resp.Commands;
 /// <summary>Tests transactions and multi-key commands, over real connections to a full node.</summary>
 public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, IDisposable
 {
-    private const string Apart = "-CROSSSLOT Keys in request don't hash to the same slot. Nothing was done.";
-
     private readonly RawRedis _redis = new(node.Port.Port);
 
     public void Dispose() => _redis.Dispose();
 
     [Fact]
-    public void A_command_that_combines_keys_of_two_tags_is_refused_with_its_whole_transaction()
+    public void A_command_combines_keys_of_two_tags_in_a_transaction_and_alone()
     {
-        Assert.Equal(
-            $"{Apart} Give the keys the same {{tag}}, or colocate all keys with --placement together "
-            + "(an option of kv up and kv bucket create).",
-            Last("MULTI; SET {one}a 1; RENAME {one}a {two}a; EXEC"));
-        Assert.StartsWith(Apart, Last("MSETNX {one}a 1 {two}a 2"), StringComparison.Ordinal);
-        Assert.Equal(":0", Last("EXISTS {one}a {two}a"));
+        Assert.Equal("*2 +OK +OK", Last("MULTI; SET {one}a 1; RENAME {one}a {two}a; EXEC"));
+        Assert.Equal([":0", "*2 $-1 $1 1"], Ask("MSETNX {one}a 1 {two}a 2; MGET {one}a {two}a"));
     }
 
     [Fact]
@@ -93,15 +87,15 @@ public sealed class TransactionsSpec(RespNode node) : IClassFixture<RespNode>, I
             "*3 +OK +OK $1 1", Last($"KV.USE {RespNode.Together}; MULTI; SET left 1; RENAME left right; GET right; EXEC"));
 
     [Fact]
-    public void In_a_strong_bucket_a_transaction_is_one_change_of_colocated_keys()
+    public void In_a_strong_bucket_a_transaction_is_one_change_of_each_key()
     {
         Assert.Equal("*2 :1 :2", Last($"KV.USE {RespNode.Strong}; WATCH n; MULTI; INCR n; INCR n; EXEC"));
         Assert.Equal("*4 $5 value $1 2 $7 version :1", Last("KV.GET n"));
         Assert.Equal("*-1", Last("WATCH n; SET n 2; MULTI; DEL n; EXEC"));
         Assert.Equal("*2 :3 :1", Last("MULTI; INCR n; INCR {n}2; EXEC"));
         Assert.Equal("*-1", Last("WATCH {n}2; INCR {n}2; MULTI; DEL n; EXEC"));
-        Assert.StartsWith(Apart, Last("MULTI; INCR n; INCR {other}n; EXEC"), StringComparison.Ordinal);
-        Assert.Equal("$1 3", Last("GET n"));
+        Assert.Equal("*2 :4 :1", Last("MULTI; INCR n; INCR {other}n; EXEC"));
+        Assert.Equal("$1 4", Last("GET n"));
     }
 
     [Theory]

@@ -1,6 +1,6 @@
 namespace KvStore.Listeners.Tests.Resp.Commands;
 
-/// <summary>Scripts and SORT use colocated keys that they have not declared, as they do in redis-server.</summary>
+/// <summary>Scripts and SORT use keys that they have not declared, as they do in redis-server.</summary>
 public sealed class UndeclaredKeysSpec(RespNode node) : IClassFixture<RespNode>
 {
     private const string Enqueue =
@@ -64,13 +64,10 @@ public sealed class UndeclaredKeysSpec(RespNode node) : IClassFixture<RespNode>
     [Theory]
     [InlineData("default")]
     [InlineData(RespNode.Strong)]
-    public void A_key_that_is_not_colocated_or_too_many_keys_are_refused(string bucket)
+    public void Too_many_keys_are_refused(string bucket)
     {
         using var redis = new RawRedis(node.Port.Port);
         redis.Ask("KV.USE", bucket);
-        Assert.Contains(
-            "the key '{y}k' is not in KEYS, and is not colocated with '{x}k'",
-            redis.Ask("EVAL", "return redis.call('GET', '{y}k')", "1", "{x}k"), StringComparison.Ordinal);
         Assert.Contains(
             "too many undeclared keys", redis.Ask("EVAL", "for i = 1, 5000 do redis.call('SET', '{x}' .. i, 1) end", "1", "{x}k"),
             StringComparison.Ordinal);
@@ -90,12 +87,17 @@ public sealed class UndeclaredKeysSpec(RespNode node) : IClassFixture<RespNode>
         Assert.Equal(":1\r\n", redis.Ask("EVAL", script, "1", "{t}set"));
     }
 
+    private static string WithoutTags(string word) =>
+        word.Replace("{q}", "q:", StringComparison.Ordinal).Replace("{s}", "s:", StringComparison.Ordinal);
+
     private async Task Compare(string bucket, IEnumerable<string[]> generated)
     {
         using var server = await RedisServer.Start();
         using RawRedis theirs = new(server.Port), ours = new(node.Port.Port);
         Assert.Equal("+OK\r\n", ours.Ask("KV.USE", bucket));
         var commands = generated.ToList();
+        // The same again without the tags.
+        commands.AddRange(commands.ConvertAll(command => Array.ConvertAll(command, WithoutTags)));
         foreach (var command in commands)
         {
             theirs.Send(command);
