@@ -163,7 +163,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         var parts = split.Parts.Select(part => (Key: new BucketKey(bucket.Name, Key.Create(part.Key)), part.Transaction))
             .ToList();
         origin?.Partitions = parts.Count;
-        if (parts is not [var only])
+        if (parts is not [var only] || !CrossPartitionRunner.RunsOnePartAsCommand(current, bucket))
             return await _acrossPartitions.Run(
                 split, parts.Select(part => new TransactionPart(part.Key, InvocationCodec.Encode(part.Transaction))),
                 decider: 0, cancelled);
