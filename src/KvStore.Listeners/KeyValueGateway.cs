@@ -58,6 +58,8 @@ internal sealed class KeyValueGateway(
         init => _sender.Admission = value;
     }
 
+    public ByteWindow Window => _sender.Window;
+
     /// <inheritdoc cref="RequestSender.FirstReplyLimit"/>
     public Func<int> FirstReplyLimit
     {

@@ -19,7 +19,9 @@ internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations loca
     : IDisposable
 {
     private readonly OpenTransaction _transaction = new(gateway);
-    private readonly CopyMemory _memory = new(gateway.Memory, gateway.Time);
+    private readonly CopyMemory _memory = new(gateway);
+
+    public CopyMemory Memory => _memory;
 
     /// <summary>Why the attempt has failed; null after a conflict, which has changed nothing.</summary>
     public Problem? Problem { get; private set; }
@@ -42,10 +44,12 @@ internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations loca
             switch (await local.Run(() => Advance(evaluation, at)))
             {
                 case CopyStep.Commit commit:
-                    return await Commit(commit, evaluation.Results) ? evaluation.Results : null;
+                    _memory.IsServed = await Commit(commit, evaluation.Results);
+                    return _memory.IsServed ? evaluation.Results : null;
                 case CopyStep.Refuse refuse:
                     return Fail(refuse.Error);
                 case CopyStep.LacksMemory:
+                    _memory.OnRefused();
                     Problem = CopyMemory.Exhausted;
                     return null;
                 case CopyStep.Restart:
@@ -67,7 +71,7 @@ internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations loca
     {
         var before = copies.FetchedBytes;
         return RepliesOf(await _transaction.Read(Encode(copies.Fetches()))) is { } replies && copies.TryAdd(replies)
-            && (Problem = await _memory.Hold(RequestMemory.CopiesOfReply * (copies.FetchedBytes - before))) is null;
+            && (Problem = _memory.Hold(RequestMemory.CopiesOfReply * (copies.FetchedBytes - before))) is null;
     }
 
     private CopyStep Advance(CopyEvaluation evaluation, CommandContext at)
@@ -86,7 +90,7 @@ internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations loca
 
     private async Task<bool> Commit(CopyStep.Commit commit, List<CopyResult> results)
     {
-        Problem = await _memory.Hold(RequestMemory.CopiesOfWrite * commit.Bytes) ?? await ReserveFor(calls[0], results[0].Reply);
+        Problem = _memory.Hold(RequestMemory.CopiesOfWrite * commit.Bytes) ?? await ReserveFor(calls[0], results[0].Reply);
         if (Problem is not null) return false;
         Proposed = results.Count;
         return commit is { Writes: [], Checks: [] }

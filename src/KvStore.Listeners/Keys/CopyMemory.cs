@@ -4,30 +4,69 @@ using KvStore.Node.Memory;
 namespace KvStore.Listeners.Keys;
 
 /// <summary>
-/// The memory of one attempt across partitions: its copies, its changes and its steps' replies. It waits only briefly, because
-/// keys may be reserved meanwhile. One caller at a time.
+/// The memory of one attempt across partitions: its copies, its changes and its steps' replies. One caller at a time.
+/// <para>Invariant: it waits only before the attempt begins, when no key is reserved.</para>
 /// </summary>
-internal sealed class CopyMemory(RequestMemory node, TimeProvider time) : ReplyMemory, IDisposable
+internal sealed class CopyMemory(KeyValueGateway gateway) : ReplyMemory, IDisposable
 {
     private const int MaxRefusals = 8;
+
+    /// <summary>While other attempts hold this much, a large one must wait for its turn.</summary>
+    private const int MaxUnpacedBytes = 4 << 20;
 
     public static readonly Problem Exhausted = new(
         "BUSY", "this node has no memory for the command; nothing was changed, try again or work on less at a time");
 
-    private readonly RequestMemory.Share _share = node.Open();
+    private readonly RequestMemory.Share _share = (gateway.Memory.Copies ?? gateway.Memory).Open();
+    private ByteWindow.Entry? _turn;
+    private long _used;
+
+    /// <summary>The bytes for which the next attempt must wait; 0 unless this one has lacked memory.</summary>
+    public long Needs { get; private set; }
+
+    /// <summary>Whether the attempt has committed.</summary>
+    public bool IsServed { get; set; }
+
+    /// <summary>Waits for the memory that an earlier attempt has lacked, and for a turn among the large requests.</summary>
+    public async Task WaitFor(long bytes)
+    {
+        await _share.Take(bytes, input: 0, CancellationToken.None);
+        _turn = await gateway.Window.Enter(bytes / RequestMemory.CopiesOfReply, gateway.MaxBudget);
+    }
 
     /// <summary>Charges bytes until the attempt ends. Returns the problem if they do not fit.</summary>
-    public async ValueTask<Problem?> Hold(long bytes) =>
-        _share.Held + bytes > node.MaxRequestBytes ? Problem.Wrong($"the command {node.NeedsTooMuch("Nothing was changed")}")
-        : await Take(bytes) ? null
-        : Exhausted;
+    public Problem? Hold(long bytes) => _used + bytes > gateway.Memory.MaxRequestBytes
+        ? Problem.Wrong($"the command {gateway.Memory.NeedsTooMuch("Nothing was changed")}")
+        : TryUse(bytes) ? null : Exhausted;
 
-    public void Dispose() => _share.Dispose();
+    /// <summary>Sends the attempt back to the queue, because a later stage is full.</summary>
+    public void OnRefused() => Needs = Math.Max(_used, MaxUnpacedBytes);
 
-    protected override bool Continues(int refusals) => refusals < MaxRefusals;
+    public void Dispose()
+    {
+        _share.Dispose();
+        if (_turn is not null) gateway.Window.End(_turn, IsServed);
+        _turn = null;
+    }
 
-    protected override Task<bool> Take(long bytes) => _share.TakeSoon(bytes, input: 0, time).AsTask();
+    protected override bool Continues(int refusals)
+    {
+        if (refusals >= MaxRefusals) OnRefused();
+        return refusals < MaxRefusals;
+    }
+
+    protected override Task<bool> Take(long bytes) => Task.FromResult(TryUse(bytes));
 
     /// <summary>A reply is charged again by <see cref="Hold"/>, with its real size.</summary>
-    protected override void Return(long taken, long kept) => _share.Change(-taken);
+    protected override void Return(long taken, long kept) => _used -= taken;
+
+    private bool TryUse(long bytes)
+    {
+        var total = _used + bytes;
+        var needsTurn = _turn is null && total > LargeValues.MinBytes && _share.Node.Held - _share.Held > MaxUnpacedBytes;
+        var fits = total <= _share.Held || (!needsTurn && _share.TryTake(total - _share.Held));
+        if (fits) _used = total;
+        else Needs = Math.Max(total, 2 * _share.Held);
+        return fits;
+    }
 }

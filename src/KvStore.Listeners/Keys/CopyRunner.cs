@@ -16,6 +16,9 @@ namespace KvStore.Listeners.Keys;
 /// </summary>
 internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, LocalEvaluations local)
 {
+    /// <summary>How often a group queues for memory, each time with a new timeout.</summary>
+    private const int MaxWaits = 32;
+
     private static readonly Problem Contended = new(
         "TRYAGAIN", $"{Problems.Why(CommandFailure.Contention)}; nothing was changed, try again");
 
@@ -28,15 +31,24 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
         var (name, began) = (calls[0].Bucket.Name, gateway.Time.GetTimestamp());
         var declared = calls.SelectMany(call => call.LikelyKeys);
         IEnumerable<ReadOnlyMemory<byte>> found = [];
-        for (var holds = false; gateway.Time.GetElapsedTime(began) < gateway.MaxBudget; holds = true)
+        var (needs, waits, isWaiting) = (0L, 0, false);
+        for (var holds = false; isWaiting || gateway.Time.GetElapsedTime(began) < gateway.MaxBudget; holds |= !isWaiting)
         {
             var current = ring();
             var bucket = current.Buckets.Find(name) ?? calls[0].Bucket;
             var copies = new KeyCopies(key => current.PartitionOf(bucket.TokenOf(Key.Create(key))));
             foreach (var key in declared.Concat(found)) copies.Use(key);
             using var attempt = new CopyAttempt(gateway, local, calls, copies);
+            if (isWaiting)
+            {
+                await attempt.Memory.WaitFor(needs);
+                if (calls.Exists(call => call.IsCancelled)) return Fail(calls, CopyMemory.Exhausted, proposed: 0);
+                began = gateway.Time.GetTimestamp();
+            }
             if (await attempt.Run(holds, () => ContextOf(bucket)) is { } results) return Finish(calls, results);
-            if (attempt.Problem is { } problem) return Fail(calls, problem, attempt.Proposed);
+            needs = Math.Max(needs, attempt.Memory.Needs);
+            isWaiting = attempt is { Memory.Needs: > 0, Problem.Code: "BUSY" } && ++waits <= MaxWaits;
+            if (!isWaiting && attempt.Problem is { } problem) return Fail(calls, problem, attempt.Proposed);
             found = copies.Names;
         }
         return Fail(calls, Contended, proposed: 0);

@@ -27,6 +27,17 @@ internal sealed class ByteWindow(TimeProvider time)
         StartNext();
     }
 
+    /// <summary>Returns an entry once it has started, or null for a small request.</summary>
+    public async ValueTask<Entry?> Enter(long bytes, TimeSpan timeout)
+    {
+        if (bytes < MinRequestBytes) return null;
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var entry = new Entry((int)Math.Min(bytes, Ceiling), timeout, _ => started.TrySetResult());
+        Add(entry);
+        await started.Task;
+        return entry;
+    }
+
     /// <param name="entry">An entry that has started.</param>
     /// <param name="isServed">False for a refusal or failure, whose speed proves nothing.</param>
     public void End(Entry entry, bool isServed)

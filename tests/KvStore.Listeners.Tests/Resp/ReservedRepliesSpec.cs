@@ -43,6 +43,27 @@ public sealed class ReservedRepliesSpec(RespNode node) : IClassFixture<RespNode>
         Assert.True(SpinWait.SpinUntil(() => memory.Held == 0, HangGuard.Timeout));
     }
 
+    [Fact]
+    public async Task A_command_across_partitions_waits_for_the_memory_of_its_copies_and_reserves_no_key_meanwhile()
+    {
+        using RespConnection client = new(node.Port), observer = new(node.Port);
+        client.Require("SET", "a", Value);
+        var copies = node.Node.RequestMemory.Copies!;
+        using (RequestMemory.Share full = copies.Open(), overdrawn = copies.Open())
+        {
+            full.Change(copies.Limit);
+            Assert.True(overdrawn.TryTake(copies.Limit));
+            string[] script = ["EVAL", "redis.call('SET', KEYS[2], 1) return #redis.call('GET', KEYS[1])", "2", "a", "b"];
+            client.Write(script);
+            client.Flush();
+            Assert.True(SpinWait.SpinUntil(() => copies.Waiting == 1, HangGuard.Timeout));
+            observer.Require("APPEND", "a", "x");
+        }
+
+        Assert.Equal($":{Value.Length + 1}\r\n", Encoding.ASCII.GetString((await client.ReadAsync()).Span));
+        Assert.True(SpinWait.SpinUntil(() => copies.Held == 0, HangGuard.Timeout));
+    }
+
     [Theory]
     [InlineData(1_000_000, 1)]
     [InlineData(1_100_000, 2)]

@@ -40,7 +40,7 @@ internal sealed class CommandPacer(
     {
         var isRepeat = request.IsRepeat || arrival.EarlierAttempts is not null;
         if (isRepeat && _released is null && _waiting.Count > 0) StartAheadOfRepeat(request.Request, now);
-        var client = isRepeat || _released is not null || request.Kind != InvocationKind.Command
+        var client = isRepeat || _released is not null
             ? arrival.ReplyTo
             : LargeCommand.Admit(context.Memory, request, arrival.ReplyTo, now);
         if (client is null || _isRepeated || !MayBeCostly(request)) return client;

@@ -1,4 +1,6 @@
 using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Core.Transactions;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
 using KvStore.Wire;
@@ -22,13 +24,18 @@ internal sealed class LargeCommand(ValuesInUse values, ValuesInUse.Use use, IAct
     public static IActorRef? Admit(RequestMemory memory, ClientProtocol.RunCommand request, IActorRef client, TimeSpan now)
     {
         var bytes = memory.LargeValues.SizeOf(request.Key);
-        // Only a reservation gives a limit above the first one.
-        var needs = Math.Max(bytes, RequestMemory.MaxFirstReplyBytes + 1);
-        if (bytes <= 2L * request.Invocation.Length || needs <= request.ReplyLimit) return client;
+        if (bytes <= 2L * request.Invocation.Length) return client;
         var canWait = request.ReplyLimit > 0;
+        var isPart = canWait && request.Kind == InvocationKind.TransactionStep
+            && TransactionStep.Decode(request.Invocation) is { IsDecidedByLog: true, HasPart: true };
+        // Only a reservation gives a command a limit above the first one. The first limit of a part is small.
+        var needs = isPart ? bytes : Math.Max(bytes, RequestMemory.MaxFirstReplyBytes + 1);
+        if (needs <= request.ReplyLimit || !(isPart || request.Kind == InvocationKind.Command)) return client;
         if (memory.InUse.TryBegin(request.Key, bytes, canWait ? MaxBytes : memory.Limit, now + request.Budget, now) is { } begun)
             return new LargeCommand(memory.InUse, begun, client);
-        if (canWait) client.Tell(new ReplyShortage(needs).ReplyTo(request.Request), ActorRefs.NoSender);
+        var refusal = new ReplyShortage(needs, isPart ? request.Key.Key.Memory : default).ReplyTo(request.Request);
+        if (isPart) refusal = refusal with { Answer = StepResult.Encode(StepOutcome.Rejected, refusal.Answer) };
+        if (canWait) client.Tell(refusal, ActorRefs.NoSender);
         else client.Tell(new ClientProtocol.Busy(request.Request), ActorRefs.NoSender);
         return null;
     }

@@ -53,6 +53,9 @@ internal sealed class RequestMemory(long limit)
     /// </summary>
     public RequestMemory? Reads { get; private init; }
 
+    /// <summary>The stage for the copies on which this node runs commands across partitions. Null to use this one.</summary>
+    public RequestMemory? Copies { get; private init; }
+
     /// <summary>The stage for the commands that run here, for the clients of any node. Null for no limit.</summary>
     public RunningCommands? Commands { get; private init; }
 
@@ -71,7 +74,7 @@ internal sealed class RequestMemory(long limit)
         : small;
 
     /// <summary>The total of all stages.</summary>
-    public long Held => Volatile.Read(ref _held) + (Reads?.Held ?? 0) + (Commands?.Held ?? 0);
+    public long Held => Volatile.Read(ref _held) + (Copies?.Held ?? 0) + (Reads?.Held ?? 0) + (Commands?.Held ?? 0);
 
     /// <summary>The number of requests that are waiting.</summary>
     public int Waiting
@@ -90,7 +93,7 @@ internal sealed class RequestMemory(long limit)
     public static RequestMemory OfNode(long limit, Func<int>? inFlight = null, LargeValues? values = null) => new(limit)
     {
         Reads = new RequestMemory(limit), Commands = new RunningCommands(new RequestMemory(limit)), InFlight = inFlight,
-        LargeValues = values ?? new LargeValues(),
+        Copies = new RequestMemory(limit), LargeValues = values ?? new LargeValues(),
     };
 
     public static RequestMemory Unlimited() => new(1L << 50);
