@@ -83,7 +83,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
         var count = run.Parts.Length + (run.Call?.Reads.Length ?? 0);
         for (var refusals = 1; ; refusals++)
         {
-            var ended = await Ask(run with { ReplyLimitOf = LimitOf }, cancelled);
+            var ended = await AskInTurn(run with { ReplyLimitOf = LimitOf }, reserved, cancelled);
             var lacks = ended?.Outcome is TransactionOutcome.Rejected refused ? ReplyShortage.In(refused.Reply) : null;
             memory?.Settle(reserved, isUsed: lacks is null);
             if (lacks is not { } shortage) return ResultOf(run, ended);
@@ -109,6 +109,23 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
         { IsSloppy: true } when MayBeSloppy => new PartReplies { IsSloppy = true },
         _ => PartReplies.Of(ended.Outcome),
     };
+
+    /// <summary>A large transaction waits like a large command. An open one must not, because it may hold keys.</summary>
+    private async Task<TransactionsActor.Ended?> AskInTurn(TransactionsActor.Run run, long reserved, CancellationToken cancelled)
+    {
+        var bytes = run.Call is null ? reserved + run.Parts.Sum(static part => (long)part.Commands.Length) : 0;
+        if (await gateway.Window.Enter(bytes, run.Timeout) is not { } turn) return await Ask(run, cancelled);
+        TransactionsActor.Ended? ended = null;
+        try
+        {
+            cancelled.ThrowIfCancellationRequested();
+            return ended = await Ask(run, cancelled);
+        }
+        finally
+        {
+            gateway.Window.End(turn, isServed: ended?.Outcome is TransactionOutcome.Done);
+        }
+    }
 
     /// <summary>Lends the transaction to the actor. Returns null after a timeout, which leaves it to recovery.</summary>
     private async Task<TransactionsActor.Ended?> Ask(TransactionsActor.Run run, CancellationToken cancelled)
