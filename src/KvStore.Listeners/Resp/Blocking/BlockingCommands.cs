@@ -63,7 +63,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
         var wait = new PopWait(Gateway, request, bucket, pop)
         {
             Clients = _clients,
-            Move = move is null ? null : () => runner.Move(bucket, move),
+            Move = move is null ? null : () => runner.Move(bucket, move, request.Origin),
         };
         return await Run(request, wait, Gateway.Time.GetTimestamp());
     }
