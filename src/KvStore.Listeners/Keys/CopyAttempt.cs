@@ -1,6 +1,7 @@
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Copies;
+using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
 using KvStore.Listeners.Requests;
@@ -28,6 +29,14 @@ internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations loca
 
     /// <summary>The number of calls that it has tried to commit.</summary>
     public int Proposed { get; private set; }
+
+    /// <summary>Waits for a key, and reserves it until the attempt ends. Returns false if the attempt has failed.</summary>
+    public async Task<bool> Hold(BucketKey key)
+    {
+        ReplyMemory.Current = _memory;
+        var part = new CopyPart(key.Key.Memory, Transaction.Of([], [new Invocation("EXISTS", [key.Key.Memory])]));
+        return RepliesOf(await _transaction.Hold(Encode([part]))) is not null;
+    }
 
     /// <summary>Returns the results of the calls that are committed, or null.</summary>
     /// <param name="holds">Whether to reserve the known keys before reading them.</param>

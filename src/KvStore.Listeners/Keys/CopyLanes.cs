@@ -49,11 +49,12 @@ internal sealed class CopyLanes(KeyValueGateway gateway, CopyRunner runner)
     {
         for (var hasMore = true; hasMore;)
         {
-            var group = NextGroup(lane);
+            List<CopyCall> group = [];
+            Extend(group, lane);
             List<Outcome<Reply>> outcomes;
             try
             {
-                outcomes = IsAbandoned(group[0]) ? [TooLate] : await runner.Run(group);
+                outcomes = IsAbandoned(group[0]) ? [TooLate] : await runner.Run(group, () => Extend(group, lane));
             }
             catch (Exception failure)
             {
@@ -69,13 +70,14 @@ internal sealed class CopyLanes(KeyValueGateway gateway, CopyRunner runner)
     private bool IsAbandoned(CopyCall call) =>
         call.IsCancelled || gateway.Time.GetElapsedTime(call.ArrivedAt) >= gateway.MaxBudget;
 
-    private List<CopyCall> NextGroup(Lane lane)
+    private void Extend(List<CopyCall> group, Lane lane)
     {
         lock (_lock)
         {
             var first = lane.Calls.Peek();
-            var others = lane.Calls.Skip(1).Take(first.RunsAlone ? 0 : MaxGroup - 1);
-            return [first, .. others.TakeWhile(call => !call.RunsAlone && !call.IsCancelled && call.Bucket == first.Bucket)];
+            if (group.Count == 0) group.Add(first);
+            var others = lane.Calls.Take(first.RunsAlone ? 1 : MaxGroup).Skip(group.Count);
+            group.AddRange(others.TakeWhile(call => !call.RunsAlone && !call.IsCancelled && call.Bucket == first.Bucket));
         }
     }
 

@@ -1,6 +1,7 @@
 using KvStore.Commands;
 using KvStore.Commands.Copies;
 using KvStore.Commands.Objects;
+using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -10,8 +11,8 @@ using KvStore.Node.PubSub;
 namespace KvStore.Listeners.Keys;
 
 /// <summary>
-/// Runs a group of commands across partitions as one transaction. The first attempt reserves nothing until it commits. After a
-/// conflict, each attempt first reserves all keys that the earlier ones have found, so busy keys cannot starve it. Thread-safe.
+/// Runs a group of commands across partitions as one transaction. The first attempt reserves at most a gate until it commits.
+/// After conflicts, each attempt first reserves all keys found so far, so busy keys cannot starve it. Thread-safe.
 /// <para>Invariant: only an attempt that has certainly changed nothing is repeated.</para>
 /// </summary>
 internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, LocalEvaluations local)
@@ -22,22 +23,25 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
     private static readonly Problem Contended = new(
         "TRYAGAIN", $"{Problems.Why(CommandFailure.Contention)}; nothing was changed, try again");
 
+    private readonly CopyGates _gates = new(gateway.Time);
     private readonly MemberCursors _cursors = new();
     private readonly ScriptPublisher _publisher = new(gateway.PubSub);
 
     /// <summary>Returns the outcomes of the first calls. The others have not run.</summary>
-    public async Task<List<Outcome<Reply>>> Run(List<CopyCall> calls)
+    /// <param name="calls">The group.</param>
+    /// <param name="extend">Adds the calls that have arrived meanwhile to the group.</param>
+    public async Task<List<Outcome<Reply>>> Run(List<CopyCall> calls, Action extend)
     {
         var (name, began) = (calls[0].Bucket.Name, gateway.Time.GetTimestamp());
         var declared = calls.SelectMany(call => call.LikelyKeys);
         IEnumerable<ReadOnlyMemory<byte>> found = [];
         var (needs, waits, isWaiting) = (0L, 0, false);
-        for (var holds = false; isWaiting || gateway.Time.GetElapsedTime(began) < gateway.MaxBudget; holds |= !isWaiting)
+        var (gate, holds) = (calls[0].Command is Transaction ? null : CopyGates.Of(name, calls[0].LikelyKeys), false);
+        while (isWaiting || gateway.Time.GetElapsedTime(began) < gateway.MaxBudget)
         {
             var current = ring();
             var bucket = current.Buckets.Find(name) ?? calls[0].Bucket;
             var copies = new KeyCopies(key => current.PartitionOf(bucket.TokenOf(Key.Create(key))));
-            foreach (var key in declared.Concat(found)) copies.Use(key);
             using var attempt = new CopyAttempt(gateway, local, calls, copies);
             if (isWaiting)
             {
@@ -45,10 +49,17 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
                 if (calls.Exists(call => call.IsCancelled)) return Fail(calls, CopyMemory.Exhausted, proposed: 0);
                 began = gateway.Time.GetTimestamp();
             }
-            if (await attempt.Run(holds, () => ContextOf(bucket)) is { } results) return Finish(calls, results);
+            if (holds || gate is not { } passed || !_gates.IsInUse(passed) || await attempt.Hold(passed))
+            {
+                if (!holds && waits == 0) extend();
+                if (holds && gate is { } held) copies.Use(held.Key.Memory);
+                foreach (var key in declared.Concat(found)) copies.Use(key);
+                if (await attempt.Run(holds, () => ContextOf(bucket)) is { } results) return Finish(calls, results);
+            }
             needs = Math.Max(needs, attempt.Memory.Needs);
             isWaiting = attempt is { Memory.Needs: > 0, Problem.Code: "BUSY" } && ++waits <= MaxWaits;
             if (!isWaiting && attempt.Problem is { } problem) return Fail(calls, problem, attempt.Proposed);
+            if (!isWaiting && (gate is not { } contended || !_gates.OnConflict(contended))) holds = true;
             found = copies.Names;
         }
         return Fail(calls, Contended, proposed: 0);

@@ -64,22 +64,25 @@ public sealed class AnyKeysSpec(RespNode node) : IClassFixture<RespNode>
 
     [Theory]
     [Trait("Run", "Release")]
-    [InlineData("default")]
-    [InlineData(RespNode.Strong)]
-    public async Task Scripts_that_find_each_others_busy_keys_neither_deadlock_nor_starve(string bucket)
+    [InlineData("default", 1)]
+    [InlineData("default", 5)]
+    [InlineData(RespNode.Strong, 1)]
+    [InlineData(RespNode.Strong, 5)]
+    public async Task Scripts_that_find_each_others_busy_keys_neither_deadlock_nor_starve(string bucket, int keys)
     {
         const string script = "for _, key in ipairs{KEYS[1], ARGV[1]} do redis.call('SET', key, redis.call('GET', key) + 1) end";
         using var writer = Connect(bucket);
-        writer.Ask("MSET", "left", "0", "right", "0");
-        var (scripts, total) = (Task.WhenAll(Repeat("left", "right"), Repeat("right", "left")), 60);
-        for (; !scripts.IsCompleted; total++) Assert.StartsWith(":", writer.Ask("INCR", "left"), StringComparison.Ordinal);
+        writer.Ask("MSET", "q:a", "0", "q:b", "0");
+        var (scripts, total) = (Task.WhenAll(Repeat("q:a", "q:b"), Repeat("q:b", "q:a")), 60);
+        for (; !scripts.IsCompleted; total++) Assert.StartsWith(":", writer.Ask("INCR", "q:a"), StringComparison.Ordinal);
         await scripts;
-        Assert.Equal($":{total}\r\n:60\r\n", writer.Ask("INCRBY", "left", "0") + writer.Ask("INCRBY", "right", "0"));
+        Assert.Equal($":{total}\r\n:60\r\n", writer.Ask("INCRBY", "q:a", "0") + writer.Ask("INCRBY", "q:b", "0"));
 
         Task Repeat(string declared, string found) => Task.Factory.StartNew(() =>
         {
             using var redis = Connect(bucket);
-            for (var i = 0; i < 30; i++) Assert.Equal("$-1\r\n", redis.Ask("EVAL", script, "1", declared, found));
+            string[] command = ["EVAL", script, $"{keys}", .. Enumerable.Repeat(declared, keys), found];
+            for (var i = 0; i < 30; i++) Assert.Equal("$-1\r\n", redis.Ask(command));
         }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
