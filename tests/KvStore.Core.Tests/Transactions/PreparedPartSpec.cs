@@ -131,6 +131,14 @@ public sealed class PreparedPartSpec
     }
 
     [Fact]
+    public void A_leader_that_may_have_lost_a_result_waits_for_the_part_again()
+    {
+        _a.Finish(1, PrepareOnTwo(Increment));
+        _a.Step(() => _a.Replica.OnDamageFound(SomeKey, _a.Effects));
+        Assert.NotNull(_a.Run(new TestPart(Increment), reads: _b).Calls[0].Postponement);
+    }
+
+    [Fact]
     public void The_part_of_a_large_object_holds_its_change_and_is_stored_only_with_its_base()
     {
         _b.Receive(_a.Run(new TestPart(found => WithFields(found, 0, 2000))).States);

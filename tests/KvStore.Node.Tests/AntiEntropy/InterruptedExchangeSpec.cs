@@ -1,9 +1,11 @@
 using Akka.Actor;
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Causality;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
+using KvStore.Core.Transactions;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
 using KvStore.Node.Replication;
@@ -61,10 +63,30 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
         ExpectNoMsg(TimeSpan.FromMilliseconds(100));
     }
 
-    /// <summary>Counts the listing requests to storage, and returns nothing.</summary>
+    [Fact]
+    public void An_exchange_opens_only_once_the_peer_has_stored_the_prepared_parts()
+    {
+        var (host, peer) = (new Host(), new NodeId(1, 1));
+        var step = new TransactionStep(StepKind.Prepare, new TransactionName(new RequestId(1, 1), StartedAt: 0, Partition));
+        var value = PreparedPart.Encode(step, firstCounter: 1, [new(new(BucketName.Default, Key.Of("k")), SiblingSet.Empty)]);
+        var version = Sibling.OfValue(new Dot(new Incarnation(peer, 1), 1), value);
+        host.Replica.Reserved.Load(
+            [(PartKeys.RecordOf(step.Transaction), SiblingSet.Empty.Update(VersionVector.Empty, version))]);
+        new ReplicaExchanges(host, NodeSettings.Read(Sys.Settings.Config).AntiEntropy).Begin(new(Partition, peer, Session: 1));
+        Assert.True(Assert.IsType<ReplicaProtocol.StoreReplica>(Assert.Single(host.Sent)).Set.Contains(version.Dot));
+
+        host.OnReply!(new ReplicaProtocol.ReplicaStored(peer, Durable: true));
+        Assert.IsType<ExchangeMessage.Open>(Assert.IsType<ReplicaProtocol.ExchangeStep>(host.Sent[1]).Step);
+    }
+
+    /// <summary>Records the listing requests and the messages, and returns nothing.</summary>
     private sealed class Host : IReplicaHost
     {
         public int Listings { get; private set; }
+
+        public List<IWireMessage> Sent { get; } = [];
+
+        public Action<object>? OnReply { get; private set; }
 
         public NodeId Self => new(1, 2);
 
@@ -78,7 +100,8 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
 
         public BackgroundPace Pace => throw new NotSupportedException();
 
-        public Replica Replica => throw new NotSupportedException();
+        public Replica Replica { get; } =
+            new(InterruptedExchangeSpec.Partition, ReplicaMeta.New, stoppedCleanly: true, new HashTree(1), new ReplicaOptions());
 
         public List<ReplicaEffect> Effects => throw new NotSupportedException();
 
@@ -94,9 +117,13 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
 
         public CallId Call(Action<ReplicaEffect> done) => throw new NotSupportedException();
 
-        public void Send(NodeId node, IWireMessage message) => throw new NotSupportedException();
+        public void Send(NodeId node, IWireMessage message) => Sent.Add(message);
 
-        public void Ask(NodeId node, IWireMessage message, Action<object> done) => throw new NotSupportedException();
+        public void Ask(NodeId node, IWireMessage message, Action<object> done)
+        {
+            Sent.Add(message);
+            OnReply = done;
+        }
 
         public void ClearPendingRequests() => throw new NotSupportedException();
 
@@ -106,7 +133,9 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
 
         public void Publish(object fact) => throw new NotSupportedException();
 
-        public void StartTimer(object timer, TimeSpan after, Action action) => throw new NotSupportedException();
+        public void StartTimer(object timer, TimeSpan after, Action action)
+        {
+        }
 
         public void StopTimer(object timer) => throw new NotSupportedException();
     }

@@ -222,6 +222,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
         effects.Add(new ReplicaEffect.Damaged(key));
         // A cached reply implies that its change is stored here.
         Replies.Clear();
+        Reserved.Parts.ForgetEnds();
         _lostSinceBatch.Add(key);
         EndIncarnation(effects);
         _exchangedWith.Clear();
@@ -260,6 +261,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
             _exchangedWith.Clear();
         if (role == Role)
             return;
+        Reserved.Parts.ForgetEnds();
         // A log forgets a commit without asking former primaries, so the results of the reserved dots may never arrive.
         if (!Reserved.Parts.IsEmpty)
             EndIncarnation(effects);

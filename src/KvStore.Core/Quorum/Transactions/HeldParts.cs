@@ -16,9 +16,6 @@ internal sealed class HeldParts
     /// <summary>Forgetting an end is safe: a copy or a mark of that part then waits for recovery.</summary>
     private const int MaxEnded = 256;
 
-    /// <summary>The number of checks after which a part's log is probably unavailable.</summary>
-    private const int StuckAfterChecks = 15;
-
     private readonly Dictionary<RequestId, List<Entry>> _entries = [];
     private readonly Dictionary<BucketKey, ImmutableArray<Entry>> _entriesOfKey = [];
     private readonly Dictionary<RequestId, int> _endedRounds = [];
@@ -40,8 +37,8 @@ internal sealed class HeldParts
     /// <summary>Whether a part that reserves the key has yet to reach the disk.</summary>
     public bool IsPreparing(BucketKey key) => EntriesOf(key).Any(static entry => !entry.IsStored);
 
-    public bool MayEndSoon(PreparedPart part) =>
-        Find(_entries.GetValueOrDefault(part.Name.Id), part.Version.Dot) is { Checks: < StuckAfterChecks };
+    public bool IsStored(PreparedPart part) =>
+        Find(_entries.GetValueOrDefault(part.Name.Id), part.Version.Dot) is { IsStored: true };
 
     /// <summary>Whether a write was made without knowing of a part. One that follows the part's dots proves its end.</summary>
     public bool IsBypassedBy(BucketKey key, VersionVector written)
@@ -65,6 +62,13 @@ internal sealed class HeldParts
         if (_endedRounds.TryAdd(transaction, round)) _endedOrder.Enqueue(transaction);
         else _endedRounds[transaction] = Math.Max(_endedRounds[transaction], round);
         if (_endedOrder.Count >= MaxEnded) _endedRounds.Remove(_endedOrder.Dequeue());
+    }
+
+    /// <summary>Called when the replica may have lost the results of the parts that it has ended.</summary>
+    public void ForgetEnds()
+    {
+        _endedRounds.Clear();
+        _endedOrder.Clear();
     }
 
     /// <summary>Lowers a claim to have seen events, so that it covers no reserved dot.</summary>
@@ -96,8 +100,7 @@ internal sealed class HeldParts
     {
         _entries.Clear();
         _entriesOfKey.Clear();
-        _endedRounds.Clear();
-        _endedOrder.Clear();
+        ForgetEnds();
         _lowest.Clear();
         foreach (var (record, state) in stored)
         {

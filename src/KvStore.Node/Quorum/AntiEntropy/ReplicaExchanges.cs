@@ -114,6 +114,9 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
     {
         switch (effect)
         {
+            case ExchangeEffect.Send { Message: ExchangeMessage.Open or ExchangeMessage.Opened } first:
+                host.SendPartsFirst(side.Peer, () => Send(side.Peer, side.Session, first.Message));
+                break;
             case ExchangeEffect.Send send:
                 Send(side.Peer, side.Session, send.Message);
                 break;

@@ -15,7 +15,7 @@ internal static class HandoffMessages
     /// Prepares a stream from a replica. The reply is <see cref="SourceReady"/> if the replica is complete and has stored
     /// everything up to the epoch's fence; otherwise there is no reply.
     /// </summary>
-    public sealed record PrepareSource(PartitionId Partition, RingEpoch Epoch, ulong Generation) : ILocalMessage;
+    public sealed record PrepareSource(PartitionId Partition, RingEpoch Epoch, ulong Generation, NodeId Receiver) : ILocalMessage;
 
     /// <summary>
     /// The replica has stored all writes up to the fence. <paramref name="Seen"/> covers the events that it has certainly seen.

@@ -75,7 +75,8 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
             case HandoffEffect.TakeSnapshot take:
                 Release();
                 _generation = take.Generation;
-                _context.Replicas.Tell(new HandoffMessages.PrepareSource(_handoff.Partition, _handoff.Epoch, take.Generation));
+                _context.Replicas.Tell(
+                    new HandoffMessages.PrepareSource(_handoff.Partition, _handoff.Epoch, take.Generation, _handoff.Receiver));
                 break;
             case HandoffEffect.Read read:
                 var bytes = Math.Max(MinBatchBytes, _context.Disk.Pace.StepOf(BackgroundWork.Transfer, read.Bytes));

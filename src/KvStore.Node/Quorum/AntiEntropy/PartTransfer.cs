@@ -1,0 +1,39 @@
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Transactions;
+using KvStore.Wire;
+
+namespace KvStore.Node.AntiEntropy;
+
+/// <summary>
+/// Gives a peer a replica's prepared parts before an exchange or a stream copies any key. Neither sees one instant, so it could
+/// otherwise pass a key before a commit and the part's record after it, and complete a primary that has neither part nor result.
+/// </summary>
+internal static class PartTransfer
+{
+    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// Calls back once each part that is stored now has reached the peer or has ended here. After a failure it does not, and the
+    /// exchange or stream times out.
+    /// </summary>
+    public static void SendPartsFirst(this IReplicaHost host, NodeId peer, Action then) =>
+        SendNext(host, peer, new Queue<PreparedPart>(host.Replica.Reserved.Parts.All), then);
+
+    private static void SendNext(IReplicaHost host, NodeId peer, Queue<PreparedPart> left, Action then)
+    {
+        while (left.TryDequeue(out var part))
+        {
+            if (!host.Replica.Reserved.Parts.IsStored(part)) continue;
+            var store = new ReplicaProtocol.StoreReplica(
+                host.Replica.Fence, host.Partition, PartKeys.RecordOf(part.Name.Id),
+                new SiblingSet(VersionVector.Of(part.Version.Dot), part.Version), FallbackFor: null, Budget);
+            host.Ask(peer, store, reply =>
+            {
+                if (reply is ReplicaProtocol.ReplicaStored) SendNext(host, peer, left, then);
+            });
+            return;
+        }
+        then();
+    }
+}
