@@ -35,6 +35,8 @@ builder.Services.AddAkka("bank", akka =>
         // The accounts of a crashed node wait for both periods, which default to 20 s. The first suits about five nodes. The
         // second can be short, because the journal fences an account's earlier instance, and the projection holds a lease.
         .AddHocon("akka.cluster { split-brain-resolver.stable-after = 7s, down-removal-margin = 1s }", HoconAddMode.Prepend)
+        // The shard coordinator's writes wait for a crashed node too, and are repeated after this time.
+        .AddHocon("akka.cluster.sharding.updating-state-timeout = 1s", HoconAddMode.Prepend)
         .WithKvStore(store);
 
     // A backup is restored into a store that the application has not used yet.
