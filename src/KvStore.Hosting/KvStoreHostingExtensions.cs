@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Hosting;
 using KvStore.Persistence;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace KvStore.Hosting;
 
@@ -51,7 +52,8 @@ public static class KvStoreHostingExtensions
     /// <summary>
     /// Like <c>WithShardRegion</c>, but each entity runs on the node that leads its events. Unless the options say otherwise, the
     /// coordinator's state is in distributed data, and remembered entities are in the journal. If the entities do not use the
-    /// default journal, name theirs in <see cref="ShardOptions.JournalPluginId"/>.
+    /// default journal, name theirs in <see cref="ShardOptions.JournalPluginId"/>. Adds the health check
+    /// <c>kvstore-region-TYPE</c>.
     /// </summary>
     /// <typeparam name="TKey">The region's key in the actor registry.</typeparam>
     /// <param name="builder">The builder, which also needs <see cref="WithKvStorePersistence"/>.</param>
@@ -64,6 +66,8 @@ public static class KvStoreHostingExtensions
         Func<ActorSystem, IActorRegistry, IDependencyResolver, Func<string, Props>> entityProps, IMessageExtractor extractor,
         ShardOptions? options = null) => builder
         .AddHocon(Node.Settings.ConfigurationFiles.WithAkkaExtensions(Config.Empty), HoconAddMode.Append)
+        .WithHealthCheck(new AkkaHealthCheckRegistration(
+            $"kvstore-region-{typeName}", new RegionHealthCheck<TKey>(), HealthStatus.Unhealthy, ["akka", "kvstore", "ready"]))
         .StartActors(async (ActorSystem system, IActorRegistry registry, IDependencyResolver resolver) =>
         {
             var sharding = ClusterSharding.Get(system);

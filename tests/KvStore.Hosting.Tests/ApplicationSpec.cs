@@ -42,6 +42,7 @@ public sealed class ApplicationSpec(SharedHosts shared)
     [InlineData("kvstore-client")]
     [InlineData("kvstore-journal")]
     [InlineData("audit-journal")]
+    [InlineData("kvstore-region-counter")]
     public async Task Each_health_check_becomes_healthy_and_counts_for_readiness(string check)
     {
         await _group[1].UntilHealth(check, HealthStatus.Healthy);

@@ -21,6 +21,25 @@ public sealed class LifecycleSpec
         Assert.Equal(2, (await Counter.Ask(group[0], "a", Counter.Read)).Events);
     }
 
+    [Theory]
+    [InlineData(true, HealthStatus.Unhealthy)]
+    [InlineData(false, HealthStatus.Degraded)]
+    [Trait("Run", "Release")]
+    public async Task A_restarted_host_is_not_healthy_before_its_shard_region_can_route(bool isAutomatic, HealthStatus waiting)
+    {
+        await using var group = new HostGroup(1) { Application = (akka, _) => Counter.AddRegion(akka.WithKvStorePersistence()) };
+        group[0].Options!.AutomaticMembership = isAutomatic;
+        await group.Start();
+        await group.Stop();
+
+        group.Seeds = [];
+        await group.Start();
+        Assert.Equal(waiting, (await group[0].Health("kvstore-region-counter")).Status);
+        var cluster = Cluster.Get(group[0].System);
+        cluster.Join(cluster.SelfAddress);
+        await group[0].UntilHealth("kvstore-region-counter", HealthStatus.Healthy);
+    }
+
     [Fact]
     [Trait("Run", "Release")]
     public async Task Hosts_wait_for_the_initial_nodes_and_their_data_survives_a_restart_of_all()
