@@ -14,8 +14,14 @@ namespace KvStore.Core.Tests.Transactions;
 public sealed class PreparedPartModelSpec
 {
     [Fact]
-    public void Every_majority_shows_each_commit_once_or_reports_its_reservation() =>
-        Assert.InRange(Enumerable.Range(0, 100).Sum(seed => new History(seed).Run()), 200, int.MaxValue);
+    public void Every_majority_shows_each_commit_once_or_reports_its_reservation() => RunSeeds(40);
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void Thousands_of_histories_keep_each_commit_once() => RunSeeds(5000);
+
+    private static void RunSeeds(int count) =>
+        Assert.InRange(Enumerable.Range(0, count).Sum(seed => new History(seed).Run()), 2 * count, int.MaxValue);
 
     private sealed class History(int seed)
     {
