@@ -11,6 +11,9 @@ namespace KvStore.Storage;
 /// </summary>
 public sealed class WriteBatch
 {
+    /// <summary>A larger buffer grows by this much at a time, and is not kept for reuse.</summary>
+    private const int LargeBytes = 8 << 20;
+
     private byte[] _buffer = [];
     private int _length;
     private List<DeferredInsertion>? _deferred;
@@ -54,6 +57,8 @@ public sealed class WriteBatch
 
     public void Clear()
     {
+        if (_buffer.Length > LargeBytes)
+            _buffer = [];
         _length = 0;
         Count = 0;
         LongestKey = LongestValue = 0;
@@ -100,6 +105,6 @@ public sealed class WriteBatch
     {
         if (_buffer.Length - _length < bytes)
             Array.Resize(ref _buffer,
-                checked(Math.Max(_length + bytes, Math.Max(256, (int)Math.Min(2L * _buffer.Length, Array.MaxLength)))));
+                checked(Math.Max(_length + bytes, Math.Max(256, _buffer.Length + Math.Min(_buffer.Length, LargeBytes)))));
     }
 }

@@ -120,8 +120,9 @@ internal sealed class BlockBuilder(int restartInterval, bool pointIndex = false)
     private Span<byte> Room(int size)
     {
         int needed = checked(_length + size);
+        // The margin takes the trailer, which would otherwise double the buffer of a large value.
         if (needed > _buffer.Length)
-            Array.Resize(ref _buffer, (int)Math.Min(Array.MaxLength, Math.Max(needed, _buffer.Length * 2L)));
+            Array.Resize(ref _buffer, (int)Math.Min(Array.MaxLength, needed + (needed / 8L)));
         return _buffer.AsSpan(_length);
     }
 }

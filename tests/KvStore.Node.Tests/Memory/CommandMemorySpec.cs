@@ -15,7 +15,7 @@ public sealed class CommandMemorySpec
     private const string LargeState = "redis.call('del', KEYS[1]) return #string.rep('x', 5e6)";
 
     private readonly RequestMemory _node = RequestMemory.OfNode(1 << 20);
-    private TimeSpan _now;
+    private TimeSpan _now, _delay;
     private bool _isCommitted, _isWithdrawn;
 
     [Fact]
@@ -63,6 +63,17 @@ public sealed class CommandMemorySpec
     }
 
     [Fact]
+    public void A_large_write_returns_to_its_port_if_it_is_late_or_the_logs_are_behind()
+    {
+        _delay = TimeSpan.FromSeconds(3);
+        Assert.True(Run(Heavy, "APPEND", "k", "x").Needs > 0);
+        _delay = TimeSpan.Zero;
+        _node.ChangeLogBacklog(_node.Limit);
+        Assert.True(Run(Heavy, "APPEND", "k", "x").Needs > 0);
+        Assert.True(Run(Heavy, "GETDEL", "k").HasChanged);
+    }
+
+    [Fact]
     public void A_command_is_either_withdrawn_or_evaluated()
     {
         Assert.False(Run(Heavy, "PEXPIRE", "k", "0").Command.TryWithdraw());
@@ -99,9 +110,10 @@ public sealed class CommandMemorySpec
         };
         Assert.True(ReceivedCommand.TryRead(request, _now, out var command, out _));
         command.ChargeTo(_node, request);
+        command.WritesToLog = true;
         if (_isWithdrawn) Assert.True(command.TryWithdraw());
         KeyValue?[] values = [words[0] == "SADD" ? KeyValue.Nothing : new KeyValue(true, new byte[ValueBytes], 0)];
-        var at = new CommandContext(1, 1, 1 << 20, () => _now) { IsCommitted = _isCommitted };
+        var at = new CommandContext(1, 1, 1 << 20, () => _now + _delay) { IsCommitted = _isCommitted };
         var needs = ReplyShortage.In(command.Run(command.Keys, values, at).Answer)?.Bytes ?? 0;
         Assert.True(needs == 0 || values[0] is null, "a refused command has changed its key");
         return (command, needs, values[0] is not null);

@@ -9,6 +9,9 @@ internal sealed class LogBatch
     /// <summary>The maximum encoded size. It fits a link's queue, and twice that fits a batch of the engine.</summary>
     public const int MaxBytes = 25 << 20;
 
+    /// <summary>From this size, the memory of a batch matters more than a message or a store.</summary>
+    public const int LargeBytes = 256 << 10;
+
     private const int Format = 1, FormatWithOrigin = 2;
 
     private LogBatch(RowWrite[] writes, LogAgenda agenda, bool isVerified, ReadOnlyMemory<byte> encoded) =>
@@ -26,6 +29,8 @@ internal sealed class LogBatch
 
     /// <summary>The form in which it is sent and stored.</summary>
     public ReadOnlyMemory<byte> Encoded { get; }
+
+    public bool IsLarge => Encoded.Length >= LargeBytes;
 
     public static LogBatch Of(RowWrite[] writes, LogAgenda agenda, bool isVerified = false, LogHistory origin = default)
     {

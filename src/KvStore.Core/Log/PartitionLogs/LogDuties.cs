@@ -84,7 +84,8 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
             if (view.IsReachable(node)) rank++;
         }
         var hasLeader = !member.State.Accepted.IsNone || member.State.Agenda.HasOutbox;
-        return options.TakeOverAfter * (rank + (hasLeader ? 1 : 0));
+        // A large batch takes its leader longer, and a takeover sends it several more times.
+        return options.TakeOverAfter * (rank + (hasLeader ? 1 : 0) + ((member.Open?.Encoded.Length ?? 0) >> 20));
     }
 
     /// <summary>The new primaries get their copies first, because writes would wait for them after the seal.</summary>

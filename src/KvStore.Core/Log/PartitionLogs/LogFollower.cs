@@ -27,7 +27,7 @@ internal sealed class LogFollower(
         catchUp.OnAhead(leader, accept.Slot - 1);
         if (accept.Slot <= member.State.Applied.Slot)
             output.Send(leader, new LogMessage.Progress(member.State.Applied, member.State.IsComplete));
-        else if (awaitsPage || !member.CanAccept(accept.Slot) || (leader != output.Self && member.IsDiskBehind(view)))
+        else if (awaitsPage || !member.CanAccept(accept.Slot) || (leader != output.Self && AwaitsDisk(accept.Batch, view)))
         {
             if (view.IsDiskFull && IsRepeated(accept)) catchUp.OnNeeded(accept.Slot - 1);
             Defer(leader, accept);
@@ -59,6 +59,10 @@ internal sealed class LogFollower(
         _lastWhileFull = (accept.Ballot, accept.Slot);
         return isRepeated;
     }
+
+    /// <summary>A large batch is too large to defer, and sending it again costs more than holding it through a stall.</summary>
+    private bool AwaitsDisk(LogBatch batch, in LogView view) =>
+        member.IsDiskBehind(view) && !(batch.IsLarge && batch.Encoded.Length <= view.SpareBytes);
 
     private void Defer(NodeId leader, LogMessage.Accept accept)
     {

@@ -86,7 +86,7 @@ internal sealed class LogLeader(
             || accepted.Applied.Slot + 1 != accept.Slot || !_round.Vote(from))
             return;
         member.Learn(accept.Slot, _ballot, view.Now);
-        peers.AnnounceAt(accept.Batch.IsVerified ? view.Now : view.Now + options.CommitAfter);
+        peers.AnnounceAt(accept.Batch.IsVerified || accept.Batch.IsLarge ? view.Now : view.Now + options.CommitAfter);
         Invariant.Check(member.State.Applied.Slot == accept.Slot);
         _appends?.OnChosen(view.Now);
         EndBatch(view.Now);

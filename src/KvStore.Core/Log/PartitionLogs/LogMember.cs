@@ -35,6 +35,9 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
 
     public (long Issued, long Completed) Stores => _writer.Stores;
 
+    /// <summary>The size of its open batch or of its unstored changes, which may be the same bytes.</summary>
+    public long HeldBytes => Math.Max(_open?.Encoded.Length ?? 0, _writer.UnstoredBytes);
+
     public bool IsDiskBehind(in LogView view) => view.IsDiskStalled || _writer.UnstoredBytes > options.MaxUnstoredBytes;
 
     public IReadOnlyList<RowWrite>[] UnstoredRows() => _writer.UnstoredRows();
@@ -75,7 +78,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         Invariant.Check(_open is not null, "an accepted ballot has a batch");
         Apply(_open);
         ChosenAt = chosenAt;
-        if (State.Applied.Offset - State.Previous.Offset > (ulong)options.BatchBytes) Flush();
+        if (State.Applied.Offset - State.Previous.Offset > (ulong)Math.Min(options.BatchBytes, LogBatch.LargeBytes)) Flush();
         else if (_writer.HasGathered) StoreAt ??= now + options.CommitAfter;
     }
 

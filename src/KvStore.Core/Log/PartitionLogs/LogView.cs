@@ -20,6 +20,9 @@ internal readonly record struct LogView(
     /// <summary>Whether the engine does not take writes at present.</summary>
     public bool IsDiskStalled { get; init; }
 
+    /// <summary>The bytes of large batches that the node can still hold until its disk takes them.</summary>
+    public long SpareBytes { get; init; }
+
     /// <summary>Whether writes use the disk's reserved space.</summary>
     public bool IsDiskFull { get; init; }
 

@@ -73,6 +73,9 @@ internal sealed class PartitionLog
     /// <summary>The size of the outbox while this member leads; otherwise 0.</summary>
     public long OutboxBytes => State.Agenda.HasOutbox && _leader.IsLeading ? _outbox.Bytes : 0;
 
+    /// <inheritdoc cref="LogMember.HeldBytes"/>
+    public long HeldBytes => _member.HeldBytes;
+
     public LogHealth Health => _standings.IsDisputed || _checksums.IsSplit ? LogHealth.Diverged
         : State.Abstains ? LogHealth.Abstaining
         : _catchUp.IsDamaged ? LogHealth.Damaged

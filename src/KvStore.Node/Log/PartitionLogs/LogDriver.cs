@@ -34,6 +34,9 @@ internal sealed class LogDriver
     /// </summary>
     private const int MaxHeld = 32;
 
+    /// <summary>The large batches that all logs of a node may hold when one accepts another during a stall.</summary>
+    private const int MaxStalledBytes = 20 << 20;
+
     private static readonly TimeSpan ReopenAfter = TimeSpan.FromSeconds(10);
 
     private readonly LogShard _shard;
@@ -62,6 +65,7 @@ internal sealed class LogDriver
     private LogView _view;
     private RingEpoch? _sealRequest;
     private ulong _random;
+    private long _backlog;
 
     public LogDriver(LogShard shard, PartitionAddress self)
     {
@@ -108,6 +112,7 @@ internal sealed class LogDriver
         _view = new LogView(_context.Requests.Ring, _partition, _clock.At(time), Mix64.Finish(++_random), _isReachable)
         {
             IsDiskStalled = disk.IsBehind && !disk.IsFull,
+            SpareBytes = MaxStalledBytes - _context.Requests.Memory.LogBacklog,
             IsDiskFull = disk.IsFull,
             IsSlow = _context.Requests.IsSlow,
             IsFull = _context.Requests.Peers.Health.Slow.IsEmpty ? null : _isFull,
@@ -123,6 +128,7 @@ internal sealed class LogDriver
         // After a rewind, a log has work to do even if it has never had a request.
         if (_log is null && !_isOpening && _view.Ring.Rewinds.Count > 0) CreateIfMissing()?.OnTick(_view);
         Perform();
+        ReportBacklog();
         if (HasReservations) _reservations.Schedule();
         if (!_isOpening) _repairs.Report(_log?.Health ?? (_isUnreadable && IsMember ? LogHealth.Abstaining : LogHealth.Intact));
     }
@@ -134,6 +140,7 @@ internal sealed class LogDriver
         _isOpening = true;
         _log?.Abandon();
         _log = null;
+        ReportBacklog();
         _timers.CancelAll();
         _clients.Abandon();
         _courier.ReportSize(0);
@@ -189,6 +196,13 @@ internal sealed class LogDriver
                 Close(CommandFailure.Unreachable, erase: false);
                 break;
         }
+    }
+
+    private void ReportBacklog()
+    {
+        var backlog = _log is { HeldBytes: >= LogBatch.LargeBytes and var held } ? held : 0;
+        if (backlog != _backlog) _context.Requests.Memory.ChangeLogBacklog(backlog - _backlog);
+        _backlog = backlog;
     }
 
     /// <summary>Begins a session. Its state is read once the writes of earlier sessions have completed.</summary>

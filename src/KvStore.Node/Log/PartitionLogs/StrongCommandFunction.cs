@@ -51,6 +51,7 @@ internal sealed class StrongCommandFunction(
             ReceiversOf = context.ReceiversOf,
         };
         BucketKey[] names = evaluation == 1 ? command.Keys : [.. keys.Select(key => new BucketKey(bucket, key.Name))];
+        command.WritesToLog = true;
         var result = command.Run(names, values, environment, evaluation);
         for (var i = 0; i < values.Length; i++)
         {

@@ -37,6 +37,12 @@ internal sealed class CommandMemory(RequestMemory node, int replyLimit, int inpu
     /// <summary>The error of a command that this node could not run even alone; otherwise null.</summary>
     public Reply.Error? TooLarge { get; private set; }
 
+    /// <summary>After this time, a large write returns to its port for a new timeout.</summary>
+    public TimeSpan WriteBy { get; init; } = TimeSpan.MaxValue;
+
+    /// <inheritdoc cref="ReceivedCommand.WritesToLog"/>
+    public bool WritesToLog { get; init; }
+
     public bool IsLargeWrite { get; private set; }
 
     public static long SizeOf(Reply reply) => ItemBytes + reply switch
@@ -61,6 +67,9 @@ internal sealed class CommandMemory(RequestMemory node, int replyLimit, int inpu
         if (replyLimit > 0 ? replyBytes > replyLimit : !node.AllowsUnreserved(replyBytes)) return Refuse(replyBytes);
         // The batch refuses a larger change.
         var written = Math.Min(writtenBytes, BatchLimits.MaxWrittenBytes) - inputBytes;
+        if (writtenBytes >= LargeValues.MinBytes
+            && ((WritesToLog && node.LogBacklog > node.Limit / 2) || (replyLimit > 0 && clock?.Invoke() > WriteBy)))
+            return Refuse(Math.Max(replyBytes, written));
         // Neither its port nor its leader has expected a large write.
         if (replyLimit > 0 && written > Math.Max(replyLimit, LargeValues.MinBytes) && !node.InUse.Contains(key))
             return Refuse(Math.Max(replyBytes, written));

@@ -27,6 +27,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     private CommandMemory? _memory;
     private int _inputBytes;
     private bool _isPart;
+    private TimeSpan _budget;
     private Progress _progress;
 
     private enum Progress
@@ -40,6 +41,9 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
 
     /// <inheritdoc cref="ClientProtocol.ILimitedRequest.ReplyLimit"/>
     public int ReplyLimit { get; private set; }
+
+    /// <summary>Whether it runs in a partition's log.</summary>
+    public bool WritesToLog { get; set; }
 
     public string Name => invocation.Name;
 
@@ -66,8 +70,11 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     }
 
     /// <summary>Charges each evaluation to a node's memory, until the next one or <see cref="ReleaseMemory"/>.</summary>
-    public void ChargeTo(RequestMemory node, ClientProtocol.RunCommand request) => (_node, ReplyLimit, _inputBytes, _isPart) =
-        (node, request.ReplyLimit, request.Invocation.Length, request.Kind == InvocationKind.TransactionStep);
+    public void ChargeTo(RequestMemory node, ClientProtocol.RunCommand request)
+    {
+        (_node, ReplyLimit, _inputBytes, _budget) = (node, request.ReplyLimit, request.Invocation.Length, request.Budget);
+        _isPart = request.Kind == InvocationKind.TransactionStep;
+    }
 
     public void ReleaseMemory() => _memory?.Release();
 
@@ -122,7 +129,10 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         return _memory!.TooLarge is { } tooLarge ? Encoded(ResultOf(tooLarge)) : Refusal(_memory.Needs);
     }
 
-    private CommandMemory MemoryAt(in CommandContext at) => _memory ??= new(_node!, ReplyLimit, _inputBytes, deadline, at.Clock);
+    private CommandMemory MemoryAt(in CommandContext at) => _memory ??= new(_node!, ReplyLimit, _inputBytes, deadline, at.Clock)
+    {
+        WriteBy = deadline - (_budget / 2), WritesToLog = WritesToLog,
+    };
 
     private static CommandResult ResultOf(Reply reply, CommandEffects? effects = null) => new(reply, Answer: default, effects);
 

@@ -36,7 +36,7 @@ internal sealed class RequestMemory(long limit)
 
     private readonly Lock _lock = new();
     private readonly Lane _small = new(limit), _large = new(limit / 4 * 3), _bulk = new(limit / 2);
-    private long _held, _overdraft, _tickets, _refusals, _unsent;
+    private long _held, _overdraft, _tickets, _refusals, _unsent, _logBacklog;
     private Share? _overdrawn;
 
     public long Limit => limit;
@@ -73,6 +73,9 @@ internal sealed class RequestMemory(long limit)
         ? (int)Math.Clamp(limit / 2 / Math.Max(1, inFlight()), small, MaxFirstReplyBytes)
         : small;
 
+    /// <summary>The large batches that the logs hold, as leaders or followers. They can outlast their requests.</summary>
+    public long LogBacklog => Volatile.Read(ref _logBacklog);
+
     /// <summary>The total of all stages.</summary>
     public long Held => Volatile.Read(ref _held) + (Copies?.Held ?? 0) + (Reads?.Held ?? 0) + (Commands?.Held ?? 0);
 
@@ -100,6 +103,8 @@ internal sealed class RequestMemory(long limit)
 
     /// <summary>Counts the bytes that .NET clients, which reserve nothing for their replies, have yet to read.</summary>
     public void ChangeUnsent(long by) => Interlocked.Add(ref _unsent, by);
+
+    public void ChangeLogBacklog(long by) => Interlocked.Add(ref _logBacklog, by);
 
     /// <summary>Whether a reply for which nothing is reserved may be produced.</summary>
     public bool AllowsUnreserved(long bytes)
