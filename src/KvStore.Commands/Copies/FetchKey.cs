@@ -34,16 +34,16 @@ internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
         fields.Count((int)current.Type);
         fields.Bytes(current.Bytes.Span);
         if (current.Members is not { } members) return Decision.Only(new Reply.Bytes(fields.Written));
+        var selection = new PageSelection(members, fields, at.Work ?? new WorkBudget());
         fields.Count(members.Bytes);
         fields.Count(members.Cells.LatestExpiry);
-        foreach (var root in PageAddress.TreesOf(members.Type).Select(members.Cells.RootAt))
+        foreach (var root in PageAddress.TreesOf(members.Type).Select(selection.RootAt))
         {
             fields.Count(root.Height);
             fields.Count(root.Count);
         }
         try
         {
-            var selection = new PageSelection(members, fields, at.Work ?? new WorkBudget());
             if (Pages is null) selection.WriteFirst();
             else selection.Write(Pages);
             return Decision.Only(new Reply.Bytes(fields.Written));

@@ -15,7 +15,11 @@ internal sealed class PageSelection(Members members, FieldBuffer fields, WorkBud
 
     private readonly HashSet<long> _written = [];
     private readonly int[] _trees = PageAddress.TreesOf(members.Type);
+    private readonly CellNode?[] _roots = new CellNode?[CellMap.Trees];
     private long _budget;
+
+    /// <summary>A tree that the same batch has built in bulk is still one leaf, so it is split first.</summary>
+    public CellNode RootAt(int tree) => _roots[tree] ??= CellTree.Fit(members.Cells.RootAt(tree));
 
     /// <summary>Writes the roots, and both ends of each tree that commands use as a queue.</summary>
     public void WriteFirst()
@@ -23,7 +27,7 @@ internal sealed class PageSelection(Members members, FieldBuffer fields, WorkBud
         _budget = FirstBytes;
         foreach (var tree in _trees)
         {
-            var root = members.Cells.RootAt(tree);
+            var root = RootAt(tree);
             var isQueue = (ObjectType)tree is not (ObjectType.Hash or ObjectType.Set or ObjectType.SortedSet);
             var ends = members.Bytes <= SmallBytes ? root.Count : isQueue ? 1 + (EndBytes * members.Count / members.Bytes) : 0;
             if (root.Count > 0) WriteEnds(tree, root, rank: 0, below: ends, from: root.Count - ends);
@@ -58,7 +62,7 @@ internal sealed class PageSelection(Members members, FieldBuffer fields, WorkBud
 
     private void WritePathTo(ReadOnlySpan<byte> name)
     {
-        var (node, rank) = (Open(members.Cells.RootAt(_trees[0])), 0L);
+        var (node, rank) = (Open(RootAt(_trees[0])), 0L);
         while (_budget > 0 && node is CellNode.Branch branch)
         {
             var index = branch.IndexOf(name);
@@ -71,7 +75,7 @@ internal sealed class PageSelection(Members members, FieldBuffer fields, WorkBud
     private CellNode? Find(PageAddress page)
     {
         if (Array.IndexOf(_trees, page.Tree) < 0) return null;
-        var (node, rank) = (members.Cells.RootAt(page.Tree), page.Rank);
+        var (node, rank) = (RootAt(page.Tree), page.Rank);
         if (rank >= node.Count) return null;
         while (node.Height > page.Height)
         {

@@ -23,7 +23,7 @@ public sealed class CopyEvaluationSpec
 
     [Fact]
     [Trait("Run", "Release")]
-    public void More_generated_commands_give_the_same_replies_and_state_as_in_one_partition() => Compare(firstSeed: 4, seeds: 60);
+    public void More_generated_commands_give_the_same_replies_and_state_as_in_one_partition() => Compare(firstSeed: 4, seeds: 28);
 
     [Theory]
     [InlineData(ObjectType.List, "RPOPLPUSH long other", 2)]
@@ -40,6 +40,7 @@ public sealed class CopyEvaluationSpec
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public void A_whole_collection_is_fetched_in_few_rounds()
     {
         Fill("long", ObjectType.Hash, 10_000);

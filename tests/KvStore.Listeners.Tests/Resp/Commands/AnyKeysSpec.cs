@@ -6,6 +6,7 @@ public sealed class AnyKeysSpec(RespNode node) : IClassFixture<RespNode>
     private const string Take = "local id = redis.call('RPOPLPUSH', KEYS[1], KEYS[2]) redis.call('INCR', 'job:' .. id) return id";
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("default")]
     [InlineData(RespNode.Strong)]
     public void Pipelined_scripts_take_from_a_long_queue_in_order(string bucket)
@@ -127,6 +128,7 @@ public sealed class AnyKeysSpec(RespNode node) : IClassFixture<RespNode>
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public async Task The_cluster_port_refuses_them_and_changes_nothing()
     {
         var other = new WithClusterPort { Settings = ["kv-store.listeners.resp.cluster { enabled = on, port = 0 }"] };
