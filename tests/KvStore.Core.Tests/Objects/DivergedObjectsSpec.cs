@@ -2,6 +2,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Objects;
+using KvStore.Core.Placement;
 using static KvStore.Core.Tests.Objects.ObjectOperations;
 
 namespace KvStore.Core.Tests.Objects;
@@ -238,6 +239,19 @@ public sealed class DivergedObjectsSpec
         }
         Assert.Equal(GetResult.Done, effects.OfType<GetEffect.Reply>().Single().Outcome.Result);
         Assert.All([a, b], primary => Assert.Equal("f=1 g=2 h=3", primary.Shown));
+    });
+
+    [Fact]
+    public void A_monotonic_read_repairs_a_joining_primary_that_it_has_not_asked() => InBothForms((_, a, _) =>
+    {
+        a.Run(HSet("f", "1"));
+        var moving = Nodes.Few(epoch: 2, MovePhase.WriteBothReadOld, [Nodes.A, Nodes.B, Nodes.C], [Nodes.A, Nodes.C, Nodes.D]);
+        var options = new ReadOptions { Deadline = TimeSpan.FromSeconds(5), Monotonic = true };
+        var (read, effects) = (new GetOperation(moving, Quorum.Default, Nodes.AllReachable, options), new List<GetEffect>());
+        read.Start(effects);
+        read.OnAnswer(Nodes.A, ReadReply.Found(a.State, provisional: false), effects);
+        read.OnAnswer(Nodes.B, ReadReply.Found(a.State, provisional: false), effects);
+        Assert.Equal(Nodes.D, Assert.Single(effects.OfType<GetEffect.Repair>()).Node);
     });
 
     [Fact]

@@ -418,7 +418,7 @@ internal sealed class GetOperation
     /// </summary>
     private SiblingSet[] StatesMissingAt(NodeId node)
     {
-        var own = _answers.Find(known => known.Node == node).Answer.Set ?? SiblingSet.Empty;
+        var own = _answers.Find(known => known.Node == node).Answer?.Set ?? SiblingSet.Empty;
         SiblingSet[] missing = [.. States.Where(state => !own.Dominates(state))];
         return Array.Find(missing, state => own.Context.Join(state.Context).Covers(_merged.Context)) is { } enough ? [enough]
             : missing.Length > 1 ? missing
