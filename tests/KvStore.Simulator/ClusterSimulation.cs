@@ -44,7 +44,7 @@ internal static class ClusterSimulation
             Trace = trace,
         };
         if (scenario.HasApplications) return ApplicationSimulation.Run(scenario, options);
-        using var world = new World(options);
+        using var world = new World(scenario.HasAimedFaults ? AtomicSimulation.Adjust(options) : options);
         if (scenario.HasRedisClients) return new RedisSimulation(world, scenario).Run(longest ?? Longest);
         if (scenario.HasAimedFaults) return new AtomicSimulation(world, scenario).Run(longest ?? Longest, !hasPlantedBug);
         var cluster = NewCluster(world, scenario);

@@ -57,7 +57,7 @@ internal static class Convergence
     /// Waits until the primaries of a key agree. They reap a deleted key one after another, long after all other activity has
     /// ended, and may differ only during that time.
     /// </summary>
-    private static async Task<IReadOnlyList<string>> Alike(World world, SimulatedCluster cluster, BucketKey key)
+    public static async Task<IReadOnlyList<string>> Alike(World world, SimulatedCluster cluster, BucketKey key)
     {
         var until = world.Now + MaxWait;
         while (true)

@@ -12,6 +12,8 @@ namespace KvStore.Simulator;
 /// </summary>
 internal static class Program
 {
+    private const int ProgressEvery = 25;
+
     private const string Usage = """
         usage: kv sim [--seed S] [--count N] [--scenario NAME] [--trace]
           --seed S         the first seed (default 1; 0x... for hexadecimal)
@@ -48,6 +50,8 @@ internal static class Program
         var (failures, operations, virtualTime, real) = (0, 0L, TimeSpan.Zero, Stopwatch.StartNew());
         for (var i = 0; i < count; i++)
         {
+            if (i > 0 && i % ProgressEvery == 0)
+                Console.WriteLine($"after {i} seeds and {real.Elapsed.TotalSeconds:0} s: {failures} failed");
             foreach (var scenario in scenarios)
             {
                 try

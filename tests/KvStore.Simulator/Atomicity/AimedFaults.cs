@@ -26,12 +26,23 @@ internal sealed class AimedFaults(World world, SimulatedCluster cluster, Timelin
         foreach (var machine in world.Machines) machine.ClockOffset += TimeSpan.FromHours(1);
     }
 
+    /// <summary>Starts a node's anti-entropy and reaping, which would otherwise not be due before the end of the run.</summary>
+    public void CompareAndReap(int node)
+    {
+        foreach (var partition in BucketClient.PartitionsOf(world))
+        {
+            cluster.Node(node)?.AntiEntropy.Tell(new AntiEntropyActor.CompareNow(partition));
+            cluster.Node(node)?.AntiEntropy.Tell(new AntiEntropyActor.ReapNow(partition));
+        }
+    }
+
     public async Task Run()
     {
         Func<int[], Task>[] faults = [CutPower, Sicken, Split];
         foreach (var fault in Shuffled(faults))
         {
             var load = burst(3);
+            CompareAndReap(world.Random.Next(cluster.Count));
             await Within(8 * _write);
             while (!load.IsCompleted && !ReservationsLeft.In(cluster).Any()) await Within(4 * _write);
             await fault(Shuffled(Enumerable.Range(0, cluster.Count).Where(node => cluster.Machine(node).IsUp)));
@@ -66,7 +77,7 @@ internal sealed class AimedFaults(World world, SimulatedCluster cluster, Timelin
         await Start(order[0]);
         NoteWithRecords($"n{order[0] + 1} has started");
         // Anti-entropy races with the recovery of the late node's reservations.
-        if (world.Random.Chance(0.5)) cluster.Node(order[0])?.AntiEntropy.Tell(AntiEntropyActor.Repair.Instance);
+        if (world.Random.Chance(0.5)) CompareAndReap(order[0]);
         await load;
     }
 

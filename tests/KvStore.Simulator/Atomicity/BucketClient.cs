@@ -1,5 +1,6 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Worlds;
 
@@ -8,6 +9,8 @@ namespace KvStore.Simulator.Atomicity;
 /// <summary>Sends a workload's commands to its bucket, and notes them and their replies in the timeline.</summary>
 internal sealed class BucketClient(RedisCluster cluster, string bucket, Timeline timeline)
 {
+    private const int Partitions = 5;
+
     public string Bucket => bucket;
 
     public bool IsStrong => bucket == RedisCluster.Strong;
@@ -17,13 +20,17 @@ internal sealed class BucketClient(RedisCluster cluster, string bucket, Timeline
     /// <summary>Returns a script as one word of a command.</summary>
     public static string Word(string script) => script.Replace(' ', '\t').Replace('\n', '\t');
 
+    /// <summary>Returns the few partitions that all workloads of a seed share, so that their dots interleave.</summary>
+    public static IEnumerable<PartitionId> PartitionsOf(World world) => Enumerable
+        .Range(world.Fork("partitions").Next(Ring.MinPartitions - Partitions), Partitions).Select(i => new PartitionId(i));
+
     public BucketKey KeyOf(string key) => new(BucketName.Create(bucket), Key.Of(key));
 
-    /// <summary>Returns keys in different partitions. They depend on the seed, and so do their leaders.</summary>
+    /// <summary>Returns keys in different partitions.</summary>
     public string[] KeysApart(string prefix, int count) =>
     [
-        .. Enumerable.Range(World.Random.Next(900), 100).Select(i => $"{prefix}{i}")
-            .DistinctBy(key => cluster.Nodes.Ring(0)!.PartitionOf(KeyOf(key))).Take(count),
+        .. Draw(PartitionsOf(World), count).Select(partition => Enumerable.Range(0, int.MaxValue).Select(i => $"{prefix}{i}")
+            .First(key => cluster.Nodes.Ring(0)!.PartitionOf(KeyOf(key)) == partition)),
     ];
 
     public T[] Draw<T>(IEnumerable<T> items, int count) => [.. items.OrderBy(_ => World.Random.NextUInt64()).Take(count)];
