@@ -10,7 +10,7 @@ internal sealed class CommandOrigin
     public bool KeepsSlots { get; init; }
 
     /// <summary>Shared by consecutive scripts of a connection, which <see cref="CopyLanes"/> keeps in order; or null.</summary>
-    public object? Sequence { get; set; }
+    public ScriptSequence? Sequence { get; set; }
 
     /// <summary>The end of the previous script of the sequence. Outside its lane, the command must wait for it.</summary>
     public Task? Previous { get; set; }
@@ -26,4 +26,11 @@ internal sealed class CommandOrigin
 
     /// <summary>The number of partitions across which it has run; at most 1 if one leader has run it.</summary>
     public int Partitions { get; set; }
+}
+
+/// <summary>Consecutive scripts of one connection. Owned by their lane.</summary>
+internal sealed class ScriptSequence
+{
+    /// <summary>When one last succeeded. As for other commands, the wait for the connection's own is not timed.</summary>
+    public long AdvancedAt { get; set; }
 }

@@ -63,12 +63,16 @@ internal sealed class CopyLanes(KeyValueGateway gateway, CopyRunner runner)
                 continue;
             }
             hasMore = Remove(lane, outcomes.Count);
-            foreach (var (call, outcome) in group.Zip(outcomes)) call.SetResult(outcome);
+            foreach (var (call, outcome) in group.Zip(outcomes))
+            {
+                if (outcome.Problem is null) call.Origin?.Sequence?.AdvancedAt = gateway.Time.GetTimestamp();
+                call.SetResult(outcome);
+            }
         }
     }
 
-    private bool IsAbandoned(CopyCall call) =>
-        call.IsCancelled || gateway.Time.GetElapsedTime(call.ArrivedAt) >= gateway.MaxBudget;
+    private bool IsAbandoned(CopyCall call) => call.IsCancelled
+        || gateway.Time.GetElapsedTime(Math.Max(call.ArrivedAt, call.Origin?.Sequence?.AdvancedAt ?? 0)) >= gateway.MaxBudget;
 
     private void Extend(List<CopyCall> group, Lane lane)
     {

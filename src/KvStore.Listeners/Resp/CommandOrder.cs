@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using KvStore.Core.Placement;
+using KvStore.Listeners.Keys;
 
 namespace KvStore.Listeners.Resp;
 
@@ -82,7 +83,7 @@ internal sealed class CommandOrder
         origin.Queued = new TaskCompletionSource();
         if (_lastOfKey.Count > 0 || _alone is not { IsFinished: false, Origin: { Queued: { } queued } previous })
         {
-            origin.Sequence = new object();
+            origin.Sequence = new ScriptSequence();
             return AddAlone(command);
         }
 
