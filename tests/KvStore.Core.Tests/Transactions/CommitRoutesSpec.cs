@@ -64,7 +64,7 @@ public sealed class CommitRoutesSpec
         Start(nodes: 3, primariesDown: 2);
         Assert.False(Choose(Later).IsSloppy);
 
-        _bucket = _bucket with { Quorum = Quorum.Create(3, 1, 1) };
+        _bucket = _bucket with { Quorum = Quorum.Create(3, 1, 1, sloppy: false) };
         Assert.True(Choose(Later).IsSloppy);
     }
 

@@ -1,4 +1,5 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -40,16 +41,15 @@ internal sealed class CommitRoutes(NodeId self, Func<NodeId, bool> isReachable, 
     {
         if (ring.Level < ClusterVersion.V5) return bucket.IsStrong ? default : Sloppy;
         if (ring.Epoch != _epoch) OnAvailabilityChanged(ring, now);
-        var (decider, isSloppy) = (DeciderFor(ring, parts[0]), !bucket.IsStrong && bucket.Quorum.Sloppy);
+        var decider = DeciderFor(ring, parts[0]);
         var lacking = parts.Select(part => ring.PreferenceList(part, ring.CopiesOf(bucket)))
             .Where(list => !IsMajority(list, isReachable)).ToList();
         if (lacking.Count == 0 && decider is not null) return new CommitRoute(decider);
         // Without a log, the parts would be prepared and stay reserved.
         if (lacking.Count == 0)
-            return isSloppy && IsLasting(ring.PreferenceList(parts[0], ring.Replicas), now) ? Sloppy : default;
-        var needed = ring.InForce(bucket.Quorum).W;
+            return !bucket.IsStrong && IsLasting(ring.PreferenceList(parts[0], ring.Replicas), now) ? Sloppy : default;
         // Otherwise the steps wait briefly for the majority, or fail, as other requests do.
-        return isSloppy && lacking.TrueForAll(list => IsWritable(list, needed, now))
+        return !bucket.IsStrong && lacking.TrueForAll(list => IsWritable(list, ring.InForce(bucket.Quorum), now))
             ? Sloppy
             : new CommitRoute(decider ?? lacking[0].Partition);
     }
@@ -57,10 +57,11 @@ internal sealed class CommitRoutes(NodeId self, Func<NodeId, bool> isReachable, 
     private bool IsMajority(PreferenceList list, Func<NodeId, bool> matches) =>
         new PartitionView(list, matches, isSlow, Now: default).ReachesMajority;
 
-    private bool IsWritable(PreferenceList list, int needed, TimeSpan now)
+    private bool IsWritable(PreferenceList list, Quorum quorum, TimeSpan now)
     {
         var primaries = Math.Min(list.OldPrimaries.Count(isReachable), list.NewPrimaries.Count(isReachable));
-        return primaries >= needed || (primaries + list.Fallbacks.Count(isReachable) >= needed && IsLasting(list, now));
+        return primaries >= quorum.W
+            || (quorum.Sloppy && primaries + list.Fallbacks.Count(isReachable) >= quorum.W && IsLasting(list, now));
     }
 
     /// <summary>Whether a majority has been missing for <see cref="FallbackAfter"/>.</summary>
