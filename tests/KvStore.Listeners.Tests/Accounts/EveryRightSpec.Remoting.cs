@@ -10,6 +10,7 @@ using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
+using KvStore.Core.Decisions;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
@@ -257,6 +258,7 @@ public sealed partial class EveryRightSpec
                 Run(strong, new ListStrongKeys(strong.Bucket, default, Max: 10, Only: null).Encode()),
                 Run(strong, new CountStrongKeys(strong.Bucket).Encode()), Run(strong, new FinishImport().Encode()),
                 Run(strong, new CountJournal(strong.Bucket).Encode()),
+                Run(strong, new Decide([]).Encode()), Run(strong, new ForgetDecisions(Before: 1).Encode()),
                 // The beginning of an outbox's delivery.
                 Run(strong, new byte[] { 0x54, 1 }),
             ];
