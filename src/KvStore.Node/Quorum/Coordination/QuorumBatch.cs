@@ -233,7 +233,7 @@ internal sealed class QuorumBatch : WriteDriver
         for (var i = 0; i < _batch.Calls.Count; i++)
         {
             if (_batch.Calls[i] is not LeaderCall { Postponement: null } call) continue;
-            if (call.Effects is { } effects) Node.OnAcknowledged(_batch.Bucket.Name, effects);
+            if (call.TakeEffects() is { } effects) Node.OnAcknowledged(_batch.Bucket.Name, effects);
             if (!_changesNothing && CommandFunction.CommandOf(call.Function)?.TakeLargeWrite() is { } charge)
                 (_charges ??= []).Add(charge);
             Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Aggregate);

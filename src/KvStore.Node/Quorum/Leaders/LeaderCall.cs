@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Core.Calls;
@@ -12,8 +13,12 @@ namespace KvStore.Node.Leaders;
 internal sealed class LeaderCall(ClientProtocol.RunCommand request, IKeyFunction function, TimeSpan deadline, IActorRef client)
     : BatchCall(request.Request, function, deadline)
 {
-    /// <summary>The effects of the command if it has run in its batch; otherwise null.</summary>
-    public CommandEffects? Effects => Result != RequestResult.Done ? null
+    /// <summary>The effects of the prepared part that it commits, until a call has taken them.</summary>
+    public StrongBox<CommandEffects?>? CommittedEffects { get; init; }
+
+    /// <summary>Returns the effects to announce if the command has run in its batch; otherwise null.</summary>
+    public CommandEffects? TakeEffects() => Result != RequestResult.Done ? null
+        : CommittedEffects is { } committed ? Interlocked.Exchange(ref committed.Value, null)
         : (Function is StepFunction step ? step.HasAppliedPart ? step.Part : null : Function) is CommandFunction command
             ? command.Effects
             : null;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using KvStore.Commands;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
@@ -29,19 +30,22 @@ internal sealed class LeaderParts
             }
             : new PartStep(step, [routedBy], commands: null);
 
-    /// <summary>Records a step that a majority has acknowledged. Returns the effects of a part that it has committed.</summary>
-    public CommandEffects? OnDone(PartStep done, TimeSpan now)
+    /// <summary>Returns the effects of the part that a step commits. Repeated steps share the box.</summary>
+    public StrongBox<CommandEffects?>? EffectsOf(TransactionStep step) =>
+        _entries.TryGetValue(step.Transaction, out var entry) && step.Decision.Commits(entry.Stamp) ? entry.Effects : null;
+
+    /// <summary>Records a step that a majority has acknowledged.</summary>
+    public void OnDone(PartStep done, TimeSpan now)
     {
         var step = done.Step;
         if (done is { Stamp: { } stamp, Commands: CommandFunction commands })
         {
             Sweep(now);
-            _entries[step.Transaction] = new Entry(step.Round, stamp, commands.Keys, commands.Effects, now + Lifetime);
+            _entries[step.Transaction] = new Entry(step.Round, stamp, commands.Keys, new(commands.Effects), now + Lifetime);
         }
 
-        if (!done.Finishes || !_entries.TryGetValue(step.Transaction, out var entry) || entry.Round > step.Round) return null;
-        _entries.Remove(step.Transaction);
-        return step.Decision.Commits(entry.Stamp) ? entry.Effects : null;
+        if (done.Finishes && _entries.TryGetValue(step.Transaction, out var entry) && entry.Round <= step.Round)
+            _entries.Remove(step.Transaction);
     }
 
     private void Sweep(TimeSpan now)
@@ -54,5 +58,6 @@ internal sealed class LeaderParts
         }
     }
 
-    private sealed record Entry(int Round, ulong Stamp, ImmutableArray<BucketKey> Keys, CommandEffects? Effects, TimeSpan Until);
+    private sealed record Entry(
+        int Round, ulong Stamp, ImmutableArray<BucketKey> Keys, StrongBox<CommandEffects?> Effects, TimeSpan Until);
 }

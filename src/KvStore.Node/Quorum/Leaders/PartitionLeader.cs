@@ -220,6 +220,7 @@ internal sealed class PartitionLeader
             Mandate = run.Mandate,
             StartBy = request.StartBy ?? run.Deadline,
             Settled = request.Settled,
+            CommittedEffects = function is PartStep { Finishes: true } finish ? _parts.EffectsOf(finish.Step) : null,
         };
         if (run.Mandate is null) _termless.OnCall(keys, run.Bucket, call, View(), _effects);
         else _inTerm.OnCall(keys, run.Bucket, call, View(), _effects);
@@ -231,8 +232,7 @@ internal sealed class PartitionLeader
         for (var i = 0; i < batch.Calls.Count; i++) ended += isDone && batch.Calls[i].Postponement is not null ? 0 : 1;
         _slots.Release(ended);
         for (var i = 0; i < batch.Calls.Count; i++) CommandFunction.CommandOf(batch.Calls[i].Function)?.ReleaseMemory();
-        if (isDone && ended > 0 && batch.Part is { } part && _parts.OnDone(part, Now) is { } effects)
-            _context.OnAcknowledged(batch.Bucket.Name, effects);
+        if (isDone && ended > 0 && batch.Part is { } part) _parts.OnDone(part, Now);
         if (batch.Mandate is null) _termless.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
         else _inTerm.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
     }
