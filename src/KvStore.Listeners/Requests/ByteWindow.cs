@@ -19,6 +19,14 @@ internal sealed class ByteWindow(TimeProvider time)
     private readonly Queue<Entry> _waiting = new();
     private long _limit = Floor, _inFlight;
 
+    public bool HasWaiting
+    {
+        get
+        {
+            lock (_lock) return _waiting.Count > 0;
+        }
+    }
+
     /// <summary>Starts an entry now or later.</summary>
     public void Add(Entry entry)
     {

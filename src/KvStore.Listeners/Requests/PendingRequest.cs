@@ -19,6 +19,9 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
 {
     private const int MaxRefusalsInBurst = 3, BytesInBurst = 4 << 20;
 
+    /// <summary>The factor by which a timeout grows while large requests queue.</summary>
+    private const int Extension = 4;
+
     /// <summary>A request that has waited for less is sent even if its client has left, like one that never waits.</summary>
     private static readonly TimeSpan BriefWait = TimeSpan.FromMilliseconds(100);
 
@@ -30,6 +33,9 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     private RequestAttempts _attempts;
     private TimeSpan _budget;
     private bool _isAwaiting, _hasBegun;
+
+    /// <summary>Whether it has timed out, and is being repeated to learn its outcome.</summary>
+    private bool _isResolving;
 
     /// <summary>How often it was refused for lack of memory. If positive, its reply limit is reserved.</summary>
     private byte _refusals;
@@ -58,12 +64,14 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     /// <summary>The memory for a large reply; null if none is reserved.</summary>
     protected virtual ReplyMemory? Memory => null;
 
+    private bool IsInBurst => Memory is { IsPatient: true } memory && (memory.IsContended || _sender.Window.HasWaiting);
+
     /// <summary>Queues the first attempt. After <paramref name="cancelled"/>, no further attempt is made.</summary>
     internal void Start(RequestSender sender, ClientProtocol.IClientRequest request, CancellationToken cancelled)
     {
         _sender = sender;
         _request = request;
-        _cancelled = cancelled;
+        (_cancelled, _budget) = (cancelled, request.Budget);
         // Several clients may await one read of an internal bucket, so it must not wait for the memory of any.
         if (request is ClientProtocol.ILimitedRequest limited && HasMemory && !request.Key.Bucket.IsReserved)
             limited.ReplyLimit = sender.FirstReplyLimit();
@@ -81,7 +89,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
             _attempts = command is null
                 ? new RequestAttempts(RequestKind.Plain, TimeSpan.MaxValue)
                 : new RequestAttempts(RequestKind.Command, now + command.Budget);
-            (_hasBegun, _budget) = (true, command?.Budget ?? default);
+            _hasBegun = true;
         }
         if (_attempts.Begin(now) is not { } budget) return null;
         if (command is not null) _request = command = _attempts.CommandFor(command, budget);
@@ -135,13 +143,14 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
             _ => 0,
         };
         if (bytes < ByteWindow.MinRequestBytes || !HasMemory || _request.Key.Bucket.IsReserved) _sender.Enqueue(this);
-        else _sender.Window.Add(_large = new ByteWindow.Entry(bytes, _request.Budget, TryStart));
+        else _sender.Window.Add(_large = new ByteWindow.Entry(bytes, _budget, TryStart));
     }
 
     private bool TryStart(TimeSpan waited)
     {
         if (waited < BriefWait || Memory!.StartsAfter(waited))
         {
+            if (IsInBurst || (waited >= BriefWait && Memory!.IsPatient)) ExtendTimeout();
             _sender.Enqueue(this);
             return true;
         }
@@ -150,8 +159,30 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         return false;
     }
 
+    private void ExtendTimeout()
+    {
+        var budget = Extension * _budget < WireLimits.MaxBudget ? Extension * _budget : WireLimits.MaxBudget;
+        if (_request is ClientProtocol.RunCommand command) _request = command with { Budget = budget, StartBy = null };
+        else if (_request is ClientProtocol.Put put) put.Budget = budget;
+    }
+
+    /// <summary>Repeats a command that has timed out in a burst. It keeps its id, so it takes effect at most once.</summary>
+    private bool TryResolve()
+    {
+        if (_isResolving || _request is not ClientProtocol.RunCommand { ReplyLimit: > 0 } command
+            || (_reply is not null && RoutedReplies.KindOf(_reply) is ReplyKind.Answered or ReplyKind.Lost)
+            || _cancelled.IsCancellationRequested || !IsInBurst || !Memory!.StartsAfter(_budget))
+            return false;
+        (_request, _reply, _hasBegun, _isResolving) = (command with { IsRepeat = true }, null, false, true);
+        ExtendTimeout();
+        _sender.Enqueue(this);
+        return true;
+    }
+
     private void End(ref ReplyTime time)
     {
+        if (_attempts.MayHaveRun && TryResolve()) return;
+        if (_isResolving && _reply is not null) _reply = (IWireMessage)RoutedReplies.AfterUnknown(_request, _reply);
         _sender.OnEnded(_request);
         var lacks = _hasBegun ? ShortageOf(_reply) : null;
         if (_large is { } large)
@@ -165,7 +196,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
             return;
         }
         if (_refusals > 0) Memory!.Settle(((ClientProtocol.ILimitedRequest)_request).ReplyLimit, MayBeLarge(_reply));
-        var hasTimedOut = _reply is null && _attempts.MayHaveRun;
+        var hasTimedOut = _reply is null && (_attempts.MayHaveRun || _isResolving);
         OnEnded(hasTimedOut ? null : _attempts.FinalReply(_request, _reply), ref time);
     }
 
@@ -178,7 +209,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
             {
                 Result: RequestResult.NotDone, Failure: CommandFailure.TooFewPrimaries or CommandFailure.Unreachable,
             }
-            when !_attempts.MayHaveRun && _refusals < MaxRefusalsInBurst && Memory is { IsContended: true } =>
+            when !_attempts.MayHaveRun && _refusals < MaxRefusalsInBurst && IsInBurst =>
             new ReplyShortage(BytesInBurst),
         _ => null,
     };
@@ -205,7 +236,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
             _ => refused,
         };
         next.ReplyLimit = limit;
-        (_request, _reply, _hasBegun) = (next, null, false);
+        (_request, _reply, _hasBegun, _isResolving) = (next, null, false, false);
         if (next is ClientProtocol.ILeaderRequest write) _sender.WriteObserver?.Invoke(write, _cancelled);
         Send(reserved: limit);
     }

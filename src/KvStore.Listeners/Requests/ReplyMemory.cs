@@ -20,6 +20,9 @@ internal abstract class ReplyMemory
         set => Flowing.Value = value;
     }
 
+    /// <summary>Whether its client waits during an overload, instead of being refused.</summary>
+    public virtual bool IsPatient => false;
+
     /// <summary>Whether other requests wait for memory, and this one may wait behind them.</summary>
     public virtual bool IsContended => false;
 

@@ -26,6 +26,8 @@ internal sealed class CommandReplies(ConnectionMemory memory, WakeSignal writer,
     /// <summary>Whether it awaits <see cref="WaitInTurn"/>.</summary>
     public bool IsWaiting => _isWaiting;
 
+    public override bool IsPatient => true;
+
     public override bool IsContended => memory.IsContended;
 
     /// <summary>A command that is interrupted must not take an element, which no client would receive.</summary>

@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Text;
 using Akka.Actor;
 using KvStore.Commands;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
@@ -73,6 +74,22 @@ public sealed class RequestBatchingSpec : ActorSpec
     }
 
     [Fact]
+    public async Task A_command_that_times_out_in_a_burst_is_repeated_once_under_its_id_and_a_refusal_stays_unknown()
+    {
+        var sender = new RequestSender(TestActor, HangGuard.Timeout) { FirstReplyLimit = () => 1 };
+        ReplyMemory.Current = new ContendedMemory();
+        var reply = sender.Run(Reads(1)[0].Key, new byte[1], TimeSpan.FromSeconds(5), default);
+        var first = ExpectMsg<ClientProtocol.RunCommand>();
+        LastSender.Tell(
+            new ClientProtocol.CommandDone(first.Request, RequestResult.Unknown, CommandFailure.TooFewPrimaries, default));
+
+        var second = ExpectMsg<ClientProtocol.RunCommand>();
+        Assert.Equal((first.Request, true, 4 * first.Budget), (second.Request, second.IsRepeat, second.Budget));
+        LastSender.Tell(new ClientProtocol.Busy(first.Request));
+        Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await reply).Result);
+    }
+
+    [Fact]
     public void The_requests_of_NET_clients_form_batches_of_a_limited_size()
     {
         var (batcher, reads) = (new RequestBatcher(new Coordinators(TestActor), _loop), Reads(BatchProtocol.MaxEntries + 1));
@@ -130,6 +147,21 @@ public sealed class RequestBatchingSpec : ActorSpec
         .. Enumerable.Range(1, count).Select(i => new ClientProtocol.Get(
             new RequestId(1, (ulong)i), new BucketKey(BucketName.Default, Key.Of($"{i}")), HangGuard.Timeout)),
     ];
+
+    private sealed class ContendedMemory : ReplyMemory
+    {
+        public override bool IsPatient => true;
+
+        public override bool IsContended => true;
+
+        protected override bool Continues(int refusals) => true;
+
+        protected override Task<bool> Take(long bytes) => Task.FromResult(false);
+
+        protected override void Return(long taken, long kept)
+        {
+        }
+    }
 
     private sealed class ManualQueue : IWorkQueue
     {

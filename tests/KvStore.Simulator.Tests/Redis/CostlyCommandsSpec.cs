@@ -1,4 +1,10 @@
+using Akka.Actor;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
 using KvStore.Simulator.Redis;
+using KvStore.Wire;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
 
 namespace KvStore.Simulator.Tests.Redis;
@@ -6,6 +12,24 @@ namespace KvStore.Simulator.Tests.Redis;
 /// <summary>Evaluations take no virtual time, so the test reports long ones to the meters.</summary>
 public sealed class CostlyCommandsSpec
 {
+    [Fact]
+    public void A_repeated_command_on_a_strong_key_waits_too() => Run(async (world, cluster) =>
+    {
+        var running = Enumerable.Range(0, 30).Select(i => cluster.Nodes.Node(i % 3)!.Admission)
+            .Select(gate => (Gate: gate, Began: gate.Now)).ToList();
+        foreach (var (gate, began) in running) gate.Commands.TryBegin(null, began);
+        await world.Delay(Second / 10);
+
+        var key = new BucketKey(BucketName.Create(RedisCluster.Strong), Key.Of("k"));
+        var command = InvocationCodec.Encode(new Invocation("SETRANGE", ["k"u8.ToArray(), "1"u8.ToArray(), "x"u8.ToArray()]));
+        var repeat = new ClientProtocol.RunCommand(new RequestId(1, 1), key, command, 5 * Second) { IsRepeat = true };
+        var reply = cluster.Nodes.Coordinator(0)!.Ask<ClientProtocol.CommandDone>(repeat, Timeout.InfiniteTimeSpan);
+        await world.Delay(Second);
+        Assert.False(reply.IsCompleted);
+        foreach (var (gate, began) in running) gate.Commands.End(began, gate.Now);
+        Assert.Equal(RequestResult.Done, (await reply).Result);
+    });
+
     [Theory]
     [InlineData(RedisCluster.Default)]
     [InlineData(RedisCluster.Strong)]

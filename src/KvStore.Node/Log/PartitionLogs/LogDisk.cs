@@ -5,6 +5,7 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
 using KvStore.Data;
 using KvStore.Node.Disk;
+using KvStore.Node.Memory;
 using KvStore.Storage;
 
 namespace KvStore.Node.PartitionLogs;
@@ -98,6 +99,8 @@ internal sealed class LogDisk(LogContext context, PartitionId partition, IActorR
                 for (var i = 0; i < rows.Writes.Count; i++)
                 {
                     var row = rows.Writes[i];
+                    if (row.Value.Length >= LargeValues.MinBytes && BucketRows.KeyOfRecord(row.Key) is { } large)
+                        context.Disk.LargeValues.Record(large, row.Value.Length);
                     if (row.Kind != RowWriteKind.Put || writes.Encoded is null) writes.Add(WriteOf(row));
                     else writes.Encoded.Put(Keys.RowIn(buffer, row.Key), row.Value.Span);
                 }

@@ -52,7 +52,10 @@ internal sealed class PacedCommand(RequestContext context, IActorRef coordinator
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (_hasYielded && message is ClientProtocol.CommandDone { Result: RequestResult.NotDone }) coordinator.Tell(waiting);
+        // A log reports any repeat that it has not run as unknown.
+        if (_hasYielded && message is ClientProtocol.CommandDone done
+            && (done.Result == RequestResult.NotDone || (IsRepeat && done.Failure == CommandFailure.Contention)))
+            coordinator.Tell(waiting);
         else Client.Tell(message, sender);
     }
 
