@@ -208,7 +208,7 @@ internal ref struct SegmentReader
         // End records are exempt. One torn after its length differs from the intended record by one bit, in "durable", and it
         // holds no data that could be lost.
         if (stated <= (uint)room && stated != CommitLogFormat.EndLength
-            && SingleBitDamage.Explains(_segment.Slice(at + 4, CommitLogFormat.RecordHeaderSize - 4 + (int)stated), seed, stored))
+            && SingleBitDamage.IsOnlyExplanation(_segment.Slice(at, CommitLogFormat.RecordHeaderSize + (int)stated), at, seed))
         {
             throw new CorruptionException(_path, at, "a record fails its checksum by one bit");
         }

@@ -68,6 +68,25 @@ public class SegmentReaderSpec
         }
     }
 
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(8, 0)]
+    [InlineData(1, 3)]
+    public void A_record_whose_unwritten_last_sector_differs_by_one_bit_is_torn(int bytesInSector, byte oldData)
+    {
+        var value = new byte[200 + 512 + bytesInSector - With(new byte[200]).Length];
+        value[^bytesInSector] = 1;
+        byte[] segment = With(value);
+        segment[511] ^= 0x80;
+        Assert.Throws<CorruptionException>(() => Read(segment));
+
+        segment[511] ^= 0x80;
+        segment[512] = oldData;
+        Assert.Equal((0, SegmentEnd.Torn), Read(segment));
+
+        static byte[] With(byte[] put) => Write(writer => writer.AppendOne(new SequenceNumber(1), ValueKind.Put, "a"u8, put));
+    }
+
     [Fact]
     public void An_end_record_of_which_only_the_beginning_reached_the_disk_is_torn()
     {
