@@ -45,7 +45,7 @@ public sealed class LargeCommandSpec : ActorSpec
     {
         var key = new BucketKey(BucketName.Default, Key.Of(name));
         _node.LargeValues.Record(key, bytes);
-        var request = new ClientProtocol.RunCommand(default, key, new byte[20], TimeSpan.FromSeconds(5));
+        var request = new ClientProtocol.RunCommand(default, key, new[] { InvocationFormat.Command }, TimeSpan.FromSeconds(5));
         return LargeCommand.Admit(_node, request with { ReplyLimit = replyLimit }, TestActor, _now);
     }
 }
