@@ -13,6 +13,9 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
     /// <summary>Decompressing a larger block would delay a caller that must not block.</summary>
     private const int MaxPromptBytes = 64 * 1024;
 
+    /// <summary>A scan holds a block of each table, so it caches those of this size to keep them within the budget.</summary>
+    private const int AlwaysCachedBytes = 2 << 20;
+
     private readonly ulong _number = number.Value;
 
     public string Path => file.Path;
@@ -33,7 +36,7 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
         if (cache.TryPin(_number, location.Offset, out BlockPin pin))
             return pin;
         cache.NoteMiss();
-        return Read(location, fillCache ? cache : null);
+        return fillCache ? Read(location, cache) : ReadForScan(location);
     }
 
     /// <summary>
@@ -174,6 +177,13 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private BlockPin Read(BlockLocation location, BlockCache? keeper) => Admit(location, ReadRaw(location), keeper);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private BlockPin ReadForScan(BlockLocation location)
+    {
+        BlockPin block = ReadRaw(location);
+        return Admit(location, block, block.Length >= AlwaysCachedBytes ? cache : null);
+    }
 
     /// <summary>Loads a block from the page cache. A damaged one is left to the blocking read, which reports it.</summary>
     private bool TryLoad(BlockLocation location, BlockCache keeper, out BlockPin pin)

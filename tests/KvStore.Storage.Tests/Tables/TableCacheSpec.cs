@@ -45,6 +45,19 @@ public sealed class TableCacheSpec : IDisposable
     }
 
     [Fact]
+    public void A_large_value_has_its_own_block_which_even_a_scan_charges_to_the_cache()
+    {
+        _files.Write(30, [Entry.Put("a", 1, "small"), Entry.Put("b", 1, new string('v', 2 << 20))]);
+        using var blocks = new BlockCache(4 << 20);
+        using TableReader table = _files.Open(30, blocks);
+        using InternalIterator scan = table.NewIterator(fillCache: false);
+        scan.SeekToFirst();
+        Assert.Equal(0, blocks.UsedBytes);
+        scan.Next();
+        Assert.InRange(blocks.UsedBytes, 2 << 20, 3 << 20);
+    }
+
+    [Fact]
     public void Indexes_and_filters_share_the_capacity_of_the_block_cache()
     {
         var options = new EngineOptions { BlockCacheBytes = 2 << 20, CacheIncludesIndexes = true, BloomBitsPerKey = 64 };
