@@ -24,6 +24,7 @@ internal sealed class QuorumWrite(
     : WriteDriver(preferenceList, quorum)
 {
     private RepeatedWriteRead? _read;
+    private bool _hasMetReservation;
 
     protected override Mandate? Mandate => write.Mandate;
 
@@ -49,6 +50,7 @@ internal sealed class QuorumWrite(
 
     public override void OnMessage(object message)
     {
+        _hasMetReservation |= message is ReplicaProtocol.ReplicaRefused { Refusal: Refusal.Reserved };
         if (message is not Tagged { Tag: 0 } tagged) base.OnMessage(message);
         else if (_read is { MayWrite: null } read)
         {
@@ -74,14 +76,16 @@ internal sealed class QuorumWrite(
 
     protected override void Reply(in PutOutcome outcome)
     {
-        if (outcome.Refusal == Refusal.Reserved)
+        // An immediate repeat would lock the key again and begin another term, and so keep the reservation from ending.
+        if (_hasMetReservation && outcome.Result != RequestResult.Done && outcome.Reason != PutReason.Timeout)
         {
             var arrival = new Arrival(client, MayRoute: false)
             {
                 Mandate = write.Mandate,
                 EarlierAttempts = write.EarlierAttempts,
             };
-            Node.Transactions().Tell(new TransactionsActor.AwaitRelease(Put, arrival, Deadline));
+            var reply = outcome.Result == RequestResult.Unknown ? ReplyOf(outcome with { Refusal = Refusal.Unreachable }) : null;
+            Node.Transactions().Tell(new TransactionsActor.AwaitRelease(Put, arrival, Deadline) { HeldReply = reply });
             return;
         }
 

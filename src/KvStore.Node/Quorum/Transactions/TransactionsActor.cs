@@ -181,14 +181,15 @@ internal sealed class TransactionsActor : ReceiveActor
         var (request, client) = (delayed.Request, delayed.Arrival.ReplyTo);
         if (_open >= _limit)
         {
-            client.Tell(new ClientProtocol.Busy(request.Request));
+            client.Tell(delayed.HeldReply ?? new ClientProtocol.Busy(request.Request));
             return;
         }
 
         var wait = new ReleaseWait(request.Key, isWrite: request is ClientProtocol.Put, delayed.Deadline);
         Drive(wait, _ =>
         {
-            if (wait.IsReleased) _coordinator().Tell(delayed);
+            if (delayed.HeldReply is { } reply) client.Tell(reply);
+            else if (wait.IsReleased) _coordinator().Tell(delayed);
             else if (request is ClientProtocol.Put) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
             else client.Tell(new ClientProtocol.GetDone(request.Request, GetResult.Timeout, SiblingSet.Empty, default));
         });
@@ -287,7 +288,11 @@ internal sealed class TransactionsActor : ReceiveActor
     }
 
     /// <summary>A plain read or write that met a reservation. It is returned to the coordinator once that has ended.</summary>
-    public sealed record AwaitRelease(ClientProtocol.IClientRequest Request, Arrival Arrival, TimeSpan Deadline) : ILocalMessage;
+    public sealed record AwaitRelease(ClientProtocol.IClientRequest Request, Arrival Arrival, TimeSpan Deadline) : ILocalMessage
+    {
+        /// <summary>The reply to a write that a primary may have stored. Only its origin can repeat such a write.</summary>
+        public IWireMessage? HeldReply { get; init; }
+    }
 
     /// <summary>Like <see cref="OverduePart"/>, for a reservation that no log decides.</summary>
     public sealed record Overdue(Reservation Reservation) : ILocalMessage;
