@@ -19,6 +19,10 @@ internal sealed record RingDocument(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RingEpoch? MigratingSince { get; init; }
 
+    /// <summary>From cluster version 5, the epoch in which the logs began, unless the cluster always had them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RingEpoch? LogsSince { get; init; }
+
     /// <summary>The accounts and revoked certificates; omitted if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public AccountsDocument? Access { get; init; }
@@ -31,6 +35,7 @@ internal sealed record RingDocument(
         [.. ring.Buckets.Dropped.Select(bucket => new Dropped(bucket.Name, bucket.CreatedAt, bucket.DroppedAt))])
     {
         MigratingSince = ring.IsMigrating ? ring.StrongEpochs.Migration : null,
+        LogsSince = ring.Level >= ClusterVersion.V5 && ring.LogsSince != RingEpoch.None ? ring.LogsSince : null,
         Access = ring.Accounts.IsEmpty ? null : AccountsDocument.Of(ring.Accounts),
     };
 
@@ -46,7 +51,7 @@ internal sealed record RingDocument(
         return new Ring(Cluster, Epoch, Replicas, [.. members], [.. Owners], [.. NextOwners], [.. Phases], [.. Removed], buckets)
         {
             Level = Level,
-            StrongEpochs = new StrongEpochs(RingEpoch.None, MigratingSince ?? RingEpoch.None),
+            StrongEpochs = new StrongEpochs(LogsSince ?? RingEpoch.None, MigratingSince ?? RingEpoch.None),
             Accounts = Access?.ToCatalogue() ?? AccountCatalogue.Empty,
         };
     }
