@@ -52,7 +52,7 @@ internal enum Refusal : byte
     /// <summary>The replica has promised a higher term than the message's. Never sent to a client.</summary>
     StaleTerm = 13,
 
-    /// <summary>A transaction has reserved the key. Never sent to another node: the coordinator waits for the release.</summary>
+    /// <summary>A transaction has reserved the key. Never sent to a client: the coordinator waits for the release.</summary>
     Reserved = 14,
 
     /// <summary>
