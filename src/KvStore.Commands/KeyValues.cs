@@ -105,7 +105,8 @@ internal sealed class KeyValues
     internal Reply.Error? Use(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> declared, CommandContext at)
     {
         if (at.Rights?.Allows(Access.ToKey(Role.Read, BucketName.Default, key.Span)) == false) return CommandErrors.KeyDenied;
-        if (Source is not null) return UndeclaredKeys.Invalid(key);
+        if (Source is not null)
+            return Undeclared.KeepsSlots ? Undeclared.Refusal(key, declared, at.Placement) : UndeclaredKeys.Invalid(key);
         if (Undeclared.Refusal(key, declared, at.Placement) is { } refusal) return refusal;
         var root = this;
         while (root._parent is { } parent) root = parent;

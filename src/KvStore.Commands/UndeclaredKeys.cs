@@ -31,6 +31,11 @@ internal sealed class UndeclaredKeys(ReadOnlyMemory<byte> routedBy = default)
 
     private const string Advice = "Give both the same {tag}, or use a bucket with the placement 'together'.";
 
+    private ReadOnlyMemory<byte> _first = routedBy;
+
+    /// <summary>Whether an evaluation on copies also refuses keys that are not colocated, as Redis Cluster does.</summary>
+    public bool KeepsSlots { get; init; }
+
     /// <summary>The keys that were used but not loaded, in order of first use.</summary>
     public List<ReadOnlyMemory<byte>> Missing { get; } = [];
 
@@ -47,7 +52,8 @@ internal sealed class UndeclaredKeys(ReadOnlyMemory<byte> routedBy = default)
     internal Reply.Error? Refusal(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> declared, KeyPlacement placement)
     {
         if (!Key.TryCreate(key, out var wanted, out _)) return Invalid(key);
-        var anchor = !declared.IsEmpty ? declared : !routedBy.IsEmpty ? routedBy : Missing is [var first, ..] ? first : key;
+        if (_first.IsEmpty) _first = key;
+        var anchor = declared.IsEmpty ? _first : declared;
         if (placement.Colocates(Key.Create(anchor), wanted)) return null;
         var cause = $"the key '{Shown(key)}' is not in KEYS, and is not colocated with '{Shown(anchor)}'";
         Elsewhere ??= new Reply.Error(ElsewhereCode, $"{cause}; nothing was done. {Advice}");

@@ -25,6 +25,9 @@ internal sealed class CopyEvaluation(
     private bool _isEvaluated;
     private long _now;
 
+    /// <inheritdoc cref="UndeclaredKeys.KeepsSlots"/>
+    public bool KeepsSlots { get; init; }
+
     /// <summary>The commands that have finished, in order.</summary>
     public List<CopyResult> Results { get; } = [];
 
@@ -63,7 +66,12 @@ internal sealed class CopyEvaluation(
         for (var i = Results.Count; i < commands.Count && steps < MaxSharedSteps && bytes < MaxSharedBytes; i++)
         {
             var used = new HashSet<KeyCopy>();
-            var keys = new KeyValues { Work = new WorkBudget { Memory = memory }, Source = key => Read(key, state, used) };
+            var first = commands[i].Command.KeysIn(commands[i].Invocation).FirstOrDefault();
+            var keys = new KeyValues
+            {
+                Work = new WorkBudget { Memory = memory }, Source = key => Read(key, state, used),
+                Undeclared = new UndeclaredKeys(first) { KeepsSlots = KeepsSlots },
+            };
             var reply = Run(keys, i, at with { Random = new SplitMix64(at.Random + (ulong)i).Next() });
             if (keys.Work.LacksMemory) return false;
             var (isFinal, runsAlone) = (!copies.IsIncomplete, isLarge(reply));

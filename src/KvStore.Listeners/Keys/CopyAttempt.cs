@@ -46,7 +46,10 @@ internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations loca
         ReplyMemory.Current = _memory;
         if (copies.Excess is { } excess) return Fail(excess);
         if (holds && copies.IsIncomplete && RepliesOf(await _transaction.Hold(Encode(copies.Holds()))) is null) return null;
-        var evaluation = new CopyEvaluation(calls.ConvertAll(call => (call.Command, call.Invocation)), copies, IsLarge);
+        var evaluation = new CopyEvaluation(calls.ConvertAll(call => (call.Command, call.Invocation)), copies, IsLarge)
+        {
+            KeepsSlots = calls[0].Origin is { KeepsSlots: true },
+        };
         var (at, began) = (context(), gateway.Time.GetTimestamp());
         while (gateway.Time.GetElapsedTime(began) < gateway.MaxBudget && (!copies.IsIncomplete || await Fetch()))
         {

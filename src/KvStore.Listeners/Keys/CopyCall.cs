@@ -34,6 +34,10 @@ internal sealed class CopyCall(
     /// <summary>The sequence and the keys by which later calls find its lane.</summary>
     public List<object> Claims { get; } = [];
 
-    /// <summary>Only a leader advances the marks that WATCH compares, and applies a default TTL, after each command.</summary>
-    public bool RunsAlone { get; set; } = command is Transaction || bucket.DefaultTtl is not null;
+    /// <summary>
+    /// Only a leader advances the marks that WATCH compares, and applies a default TTL, after each command. The cluster port's
+    /// rule on slots applies to a whole evaluation.
+    /// </summary>
+    public bool RunsAlone { get; set; } =
+        command is Transaction || bucket.DefaultTtl is not null || origin is { KeepsSlots: true };
 }

@@ -69,16 +69,17 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
             var outcome = await (problem is null
                 ? RunColocated(bucket, command, invocation, cancelled)
                 : RunSplit(bucket, (Transaction)command, origin, cancelled));
+            // Also on the cluster port, where the script gets an error that it may catch, and keeps its other changes.
             if (outcome.TryGet(out var reply, out problem) && reply is Reply.Error { Code: UndeclaredKeys.ElsewhereCode } error)
-                problem = new Problem(CrossSlot, error.Text);
+                return ring().Level < ClusterVersion.V5
+                    ? new Problem(CrossSlot, error.Text)
+                    : await RunOnCopies(bucket, command, invocation, origin, cancelled);
             if (problem is null) origin?.UsesCopies = false;
             if (problem is not { Code: CrossSlot }) return outcome;
         }
 
         if (origin is { KeepsSlots: true } || ring().Level < ClusterVersion.V5) return problem;
-        origin?.UsesCopies = true;
-        var call = new CopyCall(bucket, command, invocation, origin, cancelled) { ArrivedAt = gateway.Time.GetTimestamp() };
-        return await Lanes.Run(call);
+        return await RunOnCopies(bucket, command, invocation, origin, cancelled);
     }
 
     /// <summary>Moves an element between lists that are not colocated.</summary>
@@ -86,6 +87,14 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     {
         origin?.Partitions = 2;
         return _mover.Move(bucket, move);
+    }
+
+    private Task<Outcome<Reply>> RunOnCopies(
+        BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
+    {
+        origin?.UsesCopies = true;
+        return Lanes.Run(
+            new CopyCall(bucket, command, invocation, origin, cancelled) { ArrivedAt = gateway.Time.GetTimestamp() });
     }
 
     /// <summary>A command that uses no key has no leader, and runs on this node.</summary>

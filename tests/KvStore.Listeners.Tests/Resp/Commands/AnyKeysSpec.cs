@@ -39,6 +39,16 @@ public sealed class AnyKeysSpec(RespNode node) : IClassFixture<RespNode>
     }
 
     [Fact]
+    public void A_function_uses_keys_of_several_partitions()
+    {
+        using var redis = Connect("default");
+        redis.Ask("FUNCTION", "LOAD", $"#!lua name=queues\nredis.register_function('take', function(KEYS) {Take} end)");
+        redis.Ask("LPUSH", "new", "7");
+        Assert.Equal("$1\r\n7\r\n", redis.Ask("FCALL", "take", "2", "new", "taken"));
+        Assert.Equal(":2\r\n", redis.Ask("EXISTS", "taken", "job:7"));
+    }
+
+    [Fact]
     public void A_script_that_returns_CROSSSLOT_itself_is_not_repeated()
     {
         using var redis = Connect("default");
@@ -129,7 +139,7 @@ public sealed class AnyKeysSpec(RespNode node) : IClassFixture<RespNode>
 
     [Fact]
     [Trait("Run", "Release")]
-    public async Task The_cluster_port_refuses_them_and_changes_nothing()
+    public async Task The_cluster_port_refuses_them_with_an_error_that_a_script_can_catch()
     {
         var other = new WithClusterPort { Settings = ["kv-store.listeners.resp.cluster { enabled = on, port = 0 }"] };
         await other.InitializeAsync();
@@ -138,9 +148,11 @@ public sealed class AnyKeysSpec(RespNode node) : IClassFixture<RespNode>
             using var redis = new RawRedis(other.ClusterPort);
             Assert.StartsWith("-CROSSSLOT Keys in request", redis.Ask("MSETNX", "a", "1", "b", "2"), StringComparison.Ordinal);
             Assert.StartsWith(
-                "-CROSSSLOT the key 'b'", redis.Ask("EVAL", "redis.call('INCR', 'a') redis.call('INCR', 'b')", "1", "a"),
+                "-ERR the key 'b'", redis.Ask("EVAL", "redis.call('INCR', 'a') redis.call('INCR', 'b')", "1", "a"),
                 StringComparison.Ordinal);
-            Assert.Equal(":0\r\n", redis.Ask("EXISTS", "a"));
+            Assert.Equal(":2\r\n", redis.Ask("EVAL", "redis.pcall('INCR', 'b') return redis.call('INCR', 'a')", "1", "a"));
+            Assert.Equal(":3\r\n", redis.Ask("EVAL", "local n = redis.call('INCR', 'a') redis.pcall('INCR', 'b') return n", "0"));
+            Assert.Equal(":0\r\n", redis.Ask("EXISTS", "b"));
         }
         finally
         {
