@@ -1,8 +1,8 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>
-/// Assigns ports to test clusters. Each class has its own block, whose offset is added to all ports of its nodes, so that a
-/// client left over from a failed test cannot reach another class's cluster.
+/// Assigns ports to test clusters. Each class gets the next block, whose offset is added to all ports of its nodes. A block is
+/// reused only after all others, so that a client left over from a failed test does not reach the next clusters. Thread-safe.
 /// <para>Invariants: (1) no two blocks share a port of any kind: a node's ports other than DynamoDB's are at least 1,030 apart,
 /// and all blocks together span less; (2) all ports are below the kernel's ephemeral range, which starts at 32768.</para>
 /// </summary>
@@ -17,31 +17,18 @@ internal static class TestPorts
     /// </summary>
     private const int Block = 18;
 
-    private static readonly string[] Owners =
-    [
-        nameof(SmokeSpec), nameof(RedisParitySpec), nameof(DotnetClientSpec), nameof(DurabilitySpec), nameof(RingChangeSpec),
-        nameof(ClusterClientsSpec), nameof(RealDataSpec), nameof(ChangeUnderLoadSpec), nameof(KilledUnderLoadSpec),
-        nameof(NetworkPartitionSpec), nameof(RefusedStartSpec), nameof(OneNode), nameof(ThreeNodes), nameof(BucketsSpec),
-        nameof(RecoverSpec), nameof(RealClientsSpec), nameof(HostileClientsSpec), nameof(HealingSpec), nameof(OldestNodeSpec),
-        nameof(StrongBucketSpec), nameof(RequestAccountingSpec), nameof(StoppedNodeSpec), nameof(DatabasesSpec), nameof(TlsSpec),
-        nameof(SecuredListenersSpec), nameof(ConsoleSpec), nameof(LateHandshakeSpec), nameof(GrowingClusterSpec),
-        nameof(RestartSpec), nameof(ForeignServerSpec), nameof(TerminalSpec), nameof(SilentUnderLoadSpec), nameof(PageSpec),
-        nameof(LocksAndCountersSpec), nameof(BackupSpec), nameof(RestoreSpec), nameof(ExportAndImportSpec),
-        nameof(RollingUpgradeSpec), nameof(TypeProgramsSpec), nameof(SecuredBackupSpec), nameof(InterruptedJoinSpec),
-        nameof(MemoryBudgetSpec), nameof(StrongTransactionsSpec), nameof(StrongMigrationSpec), nameof(BankSpec),
-        nameof(SentinelClientsSpec), nameof(HealthChecksSpec),
-        nameof(TableExportSpec), nameof(TableTransactionsSpec), nameof(LogKeepingSpec), nameof(DisastersSpec),
-        nameof(JobQueuesSpec), nameof(RotationSpec), nameof(DynamoDbProgramsSpec), nameof(DynamoDbPortsSpec),
-        nameof(OrchestratorSpec),
-    ];
+    private const int Blocks = (1_030 / Block) - 1;
+
+    private static readonly List<string> Owners = [];
 
     /// <param name="spec">The class whose tests use the block, one at a time.</param>
     public static int OffsetOf(string spec)
     {
-        var index = Array.IndexOf(Owners, spec);
-        Assert.True(
-            index >= 0 && (Owners.Length + 1) * Block <= 1_030,
-            $"{spec} has no block of ports: give it one in {nameof(TestPorts)}");
-        return First + index * Block;
+        lock (Owners)
+        {
+            if (!Owners.Contains(spec)) Owners.Add(spec);
+            // Each run begins at another block, because a run that was killed may have left nodes behind.
+            return First + ((Environment.ProcessId + Owners.IndexOf(spec)) % Blocks * Block);
+        }
     }
 }
