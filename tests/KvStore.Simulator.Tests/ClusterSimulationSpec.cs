@@ -10,13 +10,29 @@ public sealed class ClusterSimulationSpec
     /// <summary>Marks bugs in the path without an elected leader, which terms would mask.</summary>
     private const bool WithoutTerms = true;
 
+    /// <summary>Costly combinations of workloads and faults, each of which another scenario has too.</summary>
+    private static readonly string[] Combined =
+    [
+        "commands-sick", "commands-away", "commands-sick-change", "commands-pause", "transactions-change", "transactions-sick",
+        "split-strict", "strong-split", "strong-change", "crashing-change",
+    ];
+
+    public static TheoryData<string> UsualScenarios => [.. Names.Except(Combined)];
+
+    public static TheoryData<string> CombinedScenarios => [.. Combined];
+
     public static TheoryData<string> Scenarios => [.. Names];
 
     private static IEnumerable<string> Names => Scenario.All.Select(scenario => scenario.Name);
 
     [Theory]
-    [MemberData(nameof(Scenarios))]
+    [MemberData(nameof(UsualScenarios))]
     public void Whatever_fails_no_acknowledged_write_is_lost_and_nothing_is_invented(string name) => Check(name, seed: 1);
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [MemberData(nameof(CombinedScenarios))]
+    public void The_same_holds_in_combined_scenarios(string name) => Check(name, seed: 1);
 
     [Theory]
     [Trait("Run", "Release")]

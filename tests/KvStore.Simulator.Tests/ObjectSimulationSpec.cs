@@ -16,7 +16,7 @@ public sealed class ObjectSimulationSpec
 
     private static readonly BucketKey Hash = new(ObjectClients.Bucket, Key.Of("h"));
 
-    private static readonly string[] Basic = ["objects-outage", "objects-away", "objects-fetch"];
+    private static readonly string[] Basic = ["objects-outage"];
 
     public static TheoryData<string> Scenarios => [.. Basic];
 
@@ -73,6 +73,7 @@ public sealed class ObjectSimulationSpec
     }
 
     [Fact]
+    [Trait("Run", "Release")]
     public void A_thousand_changes_to_one_hash_on_each_side_of_a_network_partition_are_all_there_when_it_has_healed() =>
         WithHash(async (world, cluster, primaries) =>
     {

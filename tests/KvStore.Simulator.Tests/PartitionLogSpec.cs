@@ -106,6 +106,7 @@ public sealed class PartitionLogSpec : IDisposable
     }, ClusterVersion.Objects);
 
     [Fact]
+    [Trait("Run", "Release")]
     public void The_migration_survives_crashes_revives_no_flushed_key_and_ends_with_the_registers_deleted() => Run(async () =>
     {
         foreach (var name in Names) await Registers.Write(KeyOf(Strong, name), "flushed");

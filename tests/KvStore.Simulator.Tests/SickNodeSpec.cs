@@ -9,13 +9,25 @@ public sealed class SickNodeSpec
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
+    private static readonly string[] Usual = ["frozen", "hanging syncs"];
+
+    public static TheoryData<string> UsualFaults => [.. Usual];
+
+    public static TheoryData<string> OtherFaults => [.. Sickness.All.Select(sickness => sickness.Name).Except(Usual)];
+
     public static TheoryData<string> Faults => [.. Sickness.All.Select(sickness => sickness.Name)];
 
     [Theory]
-    [MemberData(nameof(Faults))]
+    [MemberData(nameof(UsualFaults))]
     public void No_request_fails_or_takes_a_second_on_three_nodes(string fault) => Serve(fault, nodes: 3, seed: 1);
 
+    [Theory]
+    [Trait("Run", "Release")]
+    [MemberData(nameof(OtherFaults))]
+    public void No_request_fails_or_takes_a_second_under_the_other_faults(string fault) => Serve(fault, nodes: 3, seed: 1);
+
     [Fact]
+    [Trait("Run", "Release")]
     public void No_request_fails_or_takes_a_second_on_five_nodes() => Serve("frozen", nodes: 5, seed: 1);
 
     [Theory]

@@ -40,10 +40,15 @@ public sealed class SlowClusterSpec : IDisposable
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData(300, 0)]
     [InlineData(2000, 0)]
     [InlineData(0, 300)]
     [InlineData(0, 1000)]
+    public void Everything_completes_if_only_the_disks_or_the_network_are_slow(int syncMs, int roundTripMs) =>
+        Ring_changes_writes_and_repairs_complete(syncMs, roundTripMs);
+
+    [Theory]
     [InlineData(500, 500)]
     public void Ring_changes_writes_and_repairs_complete(int syncMs, int roundTripMs) => Run(syncMs, roundTripMs, async () =>
     {

@@ -21,6 +21,11 @@ public sealed class RingPlannerProperties
 
     [Fact]
     public void Acknowledged_writes_stay_on_W_primaries_and_overlap_R_after_each_change_even_with_fewer_than_N() =>
+        Check(maxNodes: 6, cases: 15, step => step.CheckCopies());
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void Acknowledged_writes_stay_on_W_primaries_in_more_cases() =>
         Check(maxNodes: 6, cases: 100, step => step.CheckCopies());
 
     [Fact]

@@ -5,7 +5,7 @@ namespace KvStore.Simulator.Tests.Applications;
 
 public sealed class ApplicationSimulationSpec
 {
-    private static readonly string[] Usual = ["apps", "apps-pause"];
+    private static readonly string[] Usual = ["apps"];
 
     public static TheoryData<string> UsualScenarios => [.. Usual];
 

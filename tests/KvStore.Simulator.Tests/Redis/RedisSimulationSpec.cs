@@ -5,11 +5,14 @@ namespace KvStore.Simulator.Tests.Redis;
 
 public sealed class RedisSimulationSpec
 {
+    [Fact]
+    public void Pipelines_blocked_workers_and_subscribers_keep_their_guarantees() => Check("redis-partition");
+
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("redis-crash")]
-    [InlineData("redis-partition")]
     [InlineData("redis-pause")]
-    public void Pipelines_blocked_workers_and_subscribers_keep_their_guarantees(string scenario) => Check(scenario);
+    public void They_keep_them_through_crashes_and_pauses(string scenario) => Check(scenario);
 
     [Fact]
     [Trait("Run", "Release")]
