@@ -9,6 +9,7 @@ internal static class BanExemptions
         // The source that the simulator replaces, and the waits that use it.
         ["Listeners/Runtime/ListenerRuntime"] = @"TimeProvider\.System|Environment\.TickCount64|Random\.Shared",
         ["Listeners/Runtime/Waits"] = @"Task\.Delay\(delay, time|\.ConfigureAwait\(ConfigureAwaitOptions",
+        ["Data/Backups/BackupOptions"] = @"Task\.Delay\(delay, Time",
         // Secrets must be unpredictable.
         ["Listeners/Security/NewCredentials"] = "RandomNumberGenerator",
         // Work that would block the event loop.

@@ -12,6 +12,7 @@ public sealed partial class LayeringSpec
         ["KvStore.Commands"] = ["KvStore.Core"],
         ["KvStore.Tables"] = ["KvStore.Core"],
         ["KvStore.Data"] = ["KvStore.Core", "KvStore.Storage"],
+        ["KvStore.Backups.S3"] = ["KvStore.Data"],
         ["KvStore.Wire"] = ["KvStore.Core"],
         ["KvStore.Transport"] = [],
         ["KvStore.Node"] =
@@ -27,7 +28,8 @@ public sealed partial class LayeringSpec
         ["KvStore.Coordination"] = ["KvStore.Client"],
         ["KvStore.Hosting"] = ["KvStore.Coordination", "KvStore.Listeners", "KvStore.Persistence"],
         ["KvStore.Testing"] = ["KvStore.Node"],
-        ["KvStore.Cli"] = ["KvStore.Client", "KvStore.Commands", "KvStore.Storage", "KvStore.Data", "KvStore.Tables"],
+        ["KvStore.Cli"] =
+            ["KvStore.Backups.S3", "KvStore.Client", "KvStore.Commands", "KvStore.Storage", "KvStore.Data", "KvStore.Tables"],
         ["KvStore.Console"] = [],
     };
 

@@ -11,6 +11,7 @@ namespace KvStore.Data.Backups;
 internal sealed class BackupFolder
 {
     internal const string Marker = "KV-BACKUPS";
+    internal const string S3Scheme = "s3://";
     private const string ManifestEnding = ".json";
 
     internal BackupFolder(string path, IFileSystem files) =>
