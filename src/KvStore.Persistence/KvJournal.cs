@@ -24,19 +24,19 @@ internal sealed class KvJournal : AsyncWriteJournal
 
     public override Task<long> ReadHighestSequenceNrAsync(
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        CallerContext.Without(async () => await (await _store.Open()).Claim(IdOf(persistenceId)));
+        CallerContext.Without(async () => await (await _store.Open()).Claim(IdOf(persistenceId), fromSequenceNr));
 
     public override Task ReplayMessagesAsync(
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
         Action<IPersistentRepresentation> recoveryCallback) => CallerContext.Without(async () =>
     {
         if (max <= 0) return;
-        var (journal, id) = (await _store.Open(), IdOf(persistenceId));
-        for (var next = journal.Read(id, fromSequenceNr, toSequenceNr, max); next is not null;)
+        var (reader, id) = ((await _store.Open()).Reader, IdOf(persistenceId));
+        for (var next = reader.Events(id, fromSequenceNr, toSequenceNr, max); next is not null;)
         {
             var (events, hasMore, _) = await next;
             // The next page is read while this one is deserialized.
-            next = hasMore && (max -= events.Count) > 0 ? journal.Read(id, events[^1].SequenceNr + 1, toSequenceNr, max) : null;
+            next = hasMore && (max -= events.Count) > 0 ? reader.Events(id, events[^1].SequenceNr + 1, toSequenceNr, max) : null;
             foreach (var stored in events) recoveryCallback(_store.Serializer.ToEvent(persistenceId, stored));
         }
     });

@@ -5,7 +5,6 @@ using Akka.Persistence.Snapshot;
 using KvStore.Client;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
-using KvStore.Core.SortedRows;
 using KvStore.Persistence.Storage;
 using KvStore.Transport;
 
@@ -29,7 +28,7 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
                 await journal.Send(new FindSnapshot(journal.SliceOf(id), id, Of(criteria)))) is var (header, first))
             {
                 // A missing part means that another system has just deleted or replaced the snapshot.
-                if (await ReadParts(journal, id, header, first) is not { } bytes) continue;
+                if (await journal.Reader.Snapshot(id, header, first) is not { } bytes) continue;
                 var metadata = new SnapshotMetadata(
                     persistenceId, header.SequenceNr, new DateTime(header.Timestamp, DateTimeKind.Utc));
                 return new SelectedSnapshot(metadata, _store.Serializer.ToSnapshot(bytes));
@@ -99,26 +98,10 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
                 journal.SliceOf(id), id, header, part, bytes.Slice(part * size, Math.Min(size, bytes.Length - part * size)));
             if (!PutSnapshotPart.ReadReply(await journal.Send(request)))
                 throw new KvException(
-                    $"Another actor is saving or deleting a snapshot of {id}. This one was not stored. "
+                    $"Another actor is saving or deleting a snapshot of {id}, or the id was purged. This one was not stored. "
                     + "Check that only one actor has this id.");
         }
         return true;
-    }
-
-    private static async Task<ReadOnlyMemory<byte>?> ReadParts(
-        OpenJournal journal, Key id, SnapshotHeader header, ReadOnlyMemory<byte> first)
-    {
-        if (header.Parts == 1) return first;
-        var (bytes, length) = (new byte[header.Parts * SnapshotHeader.PartBytes], first.Length);
-        first.CopyTo(bytes);
-        for (var part = 1; part < header.Parts; part++)
-        {
-            var request = new GetRows(journal.SliceOf(id), [JournalKeys.SnapshotPart(id, header.Upload, part)]);
-            if (GetRows.ReadReply(await journal.Send(request))[0] is not { } next) return null;
-            next.CopyTo(bytes, length);
-            length += next.Length;
-        }
-        return bytes.AsMemory(0, length);
     }
 
     /// <summary>Called only on the actor's thread.</summary>

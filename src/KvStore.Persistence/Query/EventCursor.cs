@@ -16,7 +16,7 @@ internal sealed class EventCursor(OpenJournal journal, Key id, long from, long t
     public async Task<List<FoundEvent>> Next()
     {
         var readAt = journal.Client.Now;
-        var (events, hasMore, highest) = await journal.Read(id, from, to, PageEvents, waits: _hasCaughtUp);
+        var (events, hasMore, highest) = await journal.Reader.Events(id, from, to, PageEvents, waits: _hasCaughtUp);
         if (!isLive) to = Math.Min(to, highest);
         IsAtEnd = from > to || (!hasMore && highest >= to);
         // A recovery of the actor ends one wait without an event.

@@ -1,4 +1,5 @@
 using KvStore.Client;
+using KvStore.Client.Journals;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.Placement;
@@ -15,15 +16,14 @@ internal sealed class OpenJournal
     private static readonly TimeSpan ReclaimWithin = TimeSpan.FromSeconds(1);
 
     private readonly RingEpoch _bucketEpoch;
-    private readonly BucketKey[] _slices;
     private readonly SliceQueue[] _queues;
 
     public OpenJournal(JournalStore store, JournalLayout layout, RingEpoch bucketEpoch)
     {
         (Store, Layout, _bucketEpoch) = (store, layout, bucketEpoch);
-        _slices = [.. Enumerable.Range(0, layout.Slices).Select(slice => new BucketKey(store.Bucket, JournalKeys.Slice(slice)))];
+        Reader = new JournalReader(store.Bucket, layout, request => Send(request));
         var waves = new AppendWaves(store.Client.Timers);
-        _queues = Array.ConvertAll(_slices, slice => new SliceQueue(this, slice, waves));
+        _queues = [.. Enumerable.Range(0, layout.Slices).Select(slice => new SliceQueue(this, Slice(slice), waves))];
     }
 
     public JournalStore Store { get; }
@@ -32,9 +32,11 @@ internal sealed class OpenJournal
 
     public JournalLayout Layout { get; }
 
-    public BucketKey Slice(int number) => _slices[number];
+    public JournalReader Reader { get; }
 
-    public BucketKey SliceOf(Key id) => _slices[Layout.SliceOf(id.Span)];
+    public BucketKey Slice(int number) => Reader.Slice(number);
+
+    public BucketKey SliceOf(Key id) => Reader.SliceOf(id);
 
     /// <summary>Returns the reply to a request, which is repeated while the cluster does not answer.</summary>
     /// <exception cref="KvException">There was none by the deadline, which is by default the timeout from now.</exception>
@@ -67,15 +69,19 @@ internal sealed class OpenJournal
     /// head, so that it has no effect if it arrives after a later recovery. A prompt claim that is superseded may have lost to
     /// the delayed claim of an older actor, so it is made again unless the id has new events.
     /// </summary>
-    public async Task<long> Claim(Key id)
+    /// <param name="id">The persistence id.</param>
+    /// <param name="snapshot">The sequence number of the snapshot that the actor has loaded, or 0.</param>
+    public async Task<long> Claim(Key id, long snapshot = 0)
     {
         var began = Client.Now;
         if ((await Client.RequireRing(isFresh: false, CancellationToken.None)).Level < ClusterVersion.V5)
             return await Run(JournalWrite.Claim(id, default));
         for (var claims = 1; ; claims++)
         {
-            var head = JournalHead.Decode(await Get(SliceOf(id), JournalKeys.Head(id)));
+            var head = await HeadFor(id, snapshot);
             var (outcome, highest) = await Submit(JournalWrite.Claim(id, default, head.Generation + 1));
+            // A purge may have come in between.
+            if (snapshot > 0 && highest != head.Highest) await HeadFor(id, snapshot);
             var mayBeNewer = highest == head.Highest && Client.Now - began < ReclaimWithin;
             if (outcome == AppendOutcome.Done || !mayBeNewer || claims == MaxClaims) return highest;
         }
@@ -85,32 +91,10 @@ internal sealed class OpenJournal
     public async Task<ReadOnlyMemory<byte>> Get(BucketKey partitionKey, byte[] sortKey) =>
         GetRows.ReadReply(await Send(new GetRows(partitionKey, [sortKey])))[0];
 
-    /// <summary>Reads a page of the events between two sequence numbers, and the id's highest number.</summary>
-    /// <param name="id">The persistence id.</param>
-    /// <param name="from">The first sequence number.</param>
-    /// <param name="to">The last one.</param>
-    /// <param name="limit">The maximum number of events.</param>
-    /// <param name="waits">Whether to wait a short time for an event if there is none.</param>
-    public async Task<(List<JournalEvent> Events, bool HasMore, long Highest)> Read(
-        Key id, long from, long to, long limit, bool waits = false)
-    {
-        var request = new ReadRange(
-            SliceOf(id), JournalKeys.Event(id, Math.Max(from, 0)), JournalKeys.AfterEvent(id, Math.Max(to, 0)), Descending: false,
-            (int)Math.Min(limit, int.MaxValue))
-        {
-            Counter = JournalKeys.Head(id),
-            Waits = waits,
-        };
-        var page = ReadRange.ReadReply(await Send(request));
-        return (
-            page.Rows.ConvertAll(row => JournalEvent.Decode(JournalKeys.NumberOf(row.Key), row.Value, out _)), page.HasMore,
-            JournalHead.Decode(page.Counter).Highest);
-    }
-
     /// <summary>Deletes the events up to a sequence number, oldest first.</summary>
     public async Task Delete(Key id, long to)
     {
-        var highest = (await Read(id, from: 1, to: 0, limit: 0)).Highest;
+        var highest = (await Reader.Events(id, from: 1, to: 0, limit: 0)).Highest;
         var request = new DeleteEvents(SliceOf(id), Layout.IndexesAll, id, Math.Clamp(to, 0, highest));
         for (var outcome = DeleteOutcome.Partial; outcome != DeleteOutcome.Complete;)
         {
@@ -142,10 +126,25 @@ internal sealed class OpenJournal
         return new RemoveSnapshots(SliceOf(id), id, criteria with { MaxSequenceNr = number, MaxTimestamp = time });
     }
 
+    /// <summary>Returns the head that a claim changes. An actor with a purged snapshot would store that state again.</summary>
+    private async Task<JournalHead> HeadFor(Key id, long snapshot)
+    {
+        var (head, tombstone) = await Reader.Heads(id);
+        if (snapshot > 0 && snapshot < tombstone.Highest)
+            throw new KvException(
+                $"Persistence id {id} was purged after its snapshot {snapshot}. Nothing was done. Recover the actor again. "
+                + "If another plugin stores its snapshots, delete them there first.");
+        return head == default ? tombstone : head;
+    }
+
     private async Task<(AppendOutcome Outcome, long Highest)> Submit(JournalWrite write)
     {
         var (outcome, highest) = await _queues[Layout.SliceOf(write.Id.Span)].Submit(write);
         if (outcome is AppendOutcome.Done or AppendOutcome.Superseded) return (outcome, highest);
+        if (outcome == AppendOutcome.Purged)
+            throw ResultExtensions.Failure(WriteStatus.NotDone, write.IsClaim
+                ? $"Persistence id {write.Id} is being purged. Wait for kv journal purge, or run it again if it was interrupted."
+                : $"Persistence id {write.Id} has been purged, and these events are not stored. The actor must recover again.");
         // An earlier attempt without a reply may have been stored before the outcome changed.
         throw ResultExtensions.Failure(WriteStatus.Unknown, outcome == AppendOutcome.IndexBehind
             ? IndexBehind

@@ -1,9 +1,7 @@
 using System.Runtime.Serialization;
-using System.Text;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Serialization;
-using KvStore.Core.Binary;
 using KvStore.Core.Journals;
 
 namespace KvStore.Persistence.Storage;
@@ -16,54 +14,33 @@ namespace KvStore.Persistence.Storage;
 /// <param name="fallback">The name of the serializer for types without a binding; null for the system's.</param>
 internal sealed class PayloadSerializer(ActorSystem system, string? fallback)
 {
-    public ReadOnlyMemory<byte> OfEvent(IPersistentRepresentation persistent, object payload)
-    {
-        var fields = Write(payload);
-        fields.Count(persistent.Timestamp > 0 ? persistent.Timestamp : system.Scheduler.Now.UtcTicks);
-        fields.Bytes(Encoding.UTF8.GetBytes(persistent.Manifest ?? ""));
-        fields.Bytes(Encoding.UTF8.GetBytes(persistent.WriterGuid ?? ""));
-        return fields.Written;
-    }
+    public ReadOnlyMemory<byte> OfEvent(IPersistentRepresentation persistent, object payload) => new EventPayload(
+        Write(payload), persistent.Timestamp > 0 ? persistent.Timestamp : system.Scheduler.Now.UtcTicks,
+        persistent.Manifest ?? "", persistent.WriterGuid ?? "").Encode();
 
     public Persistent ToEvent(string persistenceId, JournalEvent stored)
     {
-        var reader = new FieldReader(stored.Payload);
-        var (payload, timestamp) = (Read(ref reader), reader.Time());
+        var (value, timestamp, manifest, writer) = EventPayload.Decode(stored.Payload) ?? throw Damaged();
         return new Persistent(
-            payload, stored.SequenceNr, persistenceId, Text(ref reader), isDeleted: false, ActorRefs.NoSender, Text(ref reader),
-            timestamp);
+            Read(value), stored.SequenceNr, persistenceId, manifest, isDeleted: false, ActorRefs.NoSender, writer, timestamp);
     }
 
-    public ReadOnlyMemory<byte> OfSnapshot(object snapshot) => Write(snapshot).Written;
+    public ReadOnlyMemory<byte> OfSnapshot(object snapshot) => Write(snapshot).Encode();
 
-    public object ToSnapshot(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new FieldReader(bytes);
-        return Read(ref reader);
-    }
+    public object ToSnapshot(ReadOnlyMemory<byte> bytes) => Read(SerializedValue.Decode(bytes) ?? throw Damaged());
 
-    private static string Text(ref FieldReader reader) => Encoding.UTF8.GetString(reader.Bytes().Span);
+    private static SerializationException Damaged() =>
+        new("A stored event or snapshot was not written by this plugin, or is damaged.");
 
-    private FieldBuffer Write(object payload)
+    private SerializedValue Write(object payload)
     {
         var serializer = system.Serialization.FindSerializerFor(payload, fallback);
         // Actor references in the payload need the system's address.
         var bytes = Serialization.WithTransport(
             (ExtendedActorSystem)system, (serializer, payload), static state => state.serializer.ToBinary(state.payload));
-        var manifest = Encoding.UTF8.GetBytes(Serialization.ManifestFor(serializer, payload) ?? "");
-        var fields = new FieldBuffer(bytes.Length + manifest.Length + 80);
-        fields.Number((uint)serializer.Identifier);
-        fields.Bytes(manifest);
-        fields.Bytes(bytes);
-        return fields;
+        return new SerializedValue(serializer.Identifier, Serialization.ManifestFor(serializer, payload) ?? "", bytes);
     }
 
-    private object Read(ref FieldReader reader)
-    {
-        var (serializer, manifest) = ((int)reader.Number(), Text(ref reader));
-        var bytes = reader.Bytes();
-        return reader.IsValid
-            ? system.Serialization.Deserialize(bytes.ToArray(), serializer, manifest)
-            : throw new SerializationException("A stored event or snapshot was not written by this plugin, or is damaged.");
-    }
+    private object Read(SerializedValue value) =>
+        system.Serialization.Deserialize(value.Bytes.ToArray(), value.SerializerId, value.Manifest);
 }

@@ -84,8 +84,11 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
         public (AppendOutcome, long Highest) Run(JournalWrite write)
         {
             var key = bucket.Sorted(slice, JournalKeys.Head(write.Id));
-            var exists = batch.Rows.TryGet(key, out var stored);
+            var isListed = batch.Rows.TryGet(key, out var stored);
+            var storedAt = isListed ? key : bucket.Sorted(slice, JournalKeys.Tombstone(write.Id));
+            var exists = isListed || batch.Rows.TryGet(storedAt, out stored);
             var head = exists ? JournalHead.Decode(stored) : default;
+            if (head.IsPurged && (isListed || !write.IsClaim)) return (AppendOutcome.Purged, head.Highest);
             var isOwner = head.LastWrite.Source == write.WriteId.Source;
             if (exists && head.LastWrite == write.WriteId) return (AppendOutcome.Done, head.Highest);
             if (isOwner && write.WriteId.Number < head.LastWrite.Number) return (AppendOutcome.Fenced, head.Highest);
@@ -93,8 +96,8 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
             {
                 if (write.IsSupersededBy(head)) return (AppendOutcome.Superseded, head.Highest);
                 // An id without a head gets none, or every lookup of an unknown entity would take space for ever.
-                if (exists)
-                    batch.Rows.Put(key, (head with { LastWrite = write.WriteId, Generation = GenerationAfter(head) }).Encode());
+                head = head with { LastWrite = write.WriteId, Generation = GenerationAfter(head) };
+                if (exists) batch.Rows.Put(storedAt, head.Encode());
                 return (AppendOutcome.Done, head.Highest);
             }
             if (exists && !isOwner) return (AppendOutcome.Fenced, head.Highest);
@@ -102,7 +105,7 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
             if (exists && head.Generation < _floor) return (AppendOutcome.Fenced, head.Highest);
             if (write.First <= head.Highest) return (AppendOutcome.Conflict, head.Highest);
             if (_isOutboxFull) return (AppendOutcome.IndexBehind, head.Highest);
-            if (!exists)
+            if (!isListed)
             {
                 head = head with { FirstChunk = NextEntry(), Generation = GenerationAfter(head) };
                 if (_reindex?.WillReach(key) != true)
@@ -159,4 +162,7 @@ internal enum AppendOutcome
 
     /// <summary>Another source has already begun the generation that a claim names.</summary>
     Superseded = 4,
+
+    /// <summary>The id has been purged since its last claim, or its purge is unfinished.</summary>
+    Purged = 5,
 }

@@ -34,16 +34,10 @@ internal sealed record DeleteEvents(BucketKey PartitionKey, bool IndexesAll, Key
 
     public static DeleteOutcome ReadReply(ReadOnlyMemory<byte> reply) => (DeleteOutcome)reply.Span[0];
 
-    protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
+    /// <summary>Returns the sequence number that it has reached. The caller stores the head and sends the updates.</summary>
+    public long DeletePage(BatchContext batch, BucketRows bucket, JournalHead head, IndexUpdates updates)
     {
-        var slice = PartitionKey.Key;
-        var headKey = bucket.Sorted(slice, JournalKeys.Head(Id));
-        var head = JournalHead.Decode(batch.Rows.TryGet(headKey, out var stored) ? stored : default);
-        var to = Math.Min(To, head.Highest);
-        if (to <= head.DeletedTo) return Reply(DeleteOutcome.Complete);
-        if (batch.Outbox.IsFull) return Reply(DeleteOutcome.IndexBehind);
-
-        var updates = new IndexUpdates(JournalKeys.SliceNumberOf(slice)!.Value, IndexesAll);
+        var (slice, to) = (PartitionKey.Key, Math.Min(To, head.Highest));
         var range = new RowRange(
             bucket.Sorted(slice, JournalKeys.AfterEvent(Id, head.DeletedTo)),
             bucket.Sorted(slice, JournalKeys.AfterEvent(Id, to)));
@@ -64,6 +58,20 @@ internal sealed record DeleteEvents(BucketKey PartitionKey, bool IndexesAll, Key
         foreach (var (key, bytes) in keys) totals.Remove(key, bytes);
         totals.Save();
         batch.BytesRead += cost;
+        return reached;
+    }
+
+    protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
+    {
+        var slice = PartitionKey.Key;
+        var headKey = bucket.Sorted(slice, JournalKeys.Head(Id));
+        var head = JournalHead.Decode(batch.Rows.TryGet(headKey, out var stored) ? stored : default);
+        var to = Math.Min(To, head.Highest);
+        if (to <= head.DeletedTo) return Reply(DeleteOutcome.Complete);
+        if (batch.Outbox.IsFull) return Reply(DeleteOutcome.IndexBehind);
+
+        var updates = new IndexUpdates(JournalKeys.SliceNumberOf(slice)!.Value, IndexesAll);
+        var reached = DeletePage(batch, bucket, head, updates);
         batch.Rows.Put(headKey, (head with { DeletedTo = reached }).Encode());
         return Reply(reached == to ? DeleteOutcome.Complete : DeleteOutcome.Partial) with
         {

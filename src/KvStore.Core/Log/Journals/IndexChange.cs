@@ -1,6 +1,8 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
+using KvStore.Core.Rows;
 
 namespace KvStore.Core.Journals;
 
@@ -20,6 +22,8 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
     /// <summary>The index may have lost earlier entries, which these must not overtake.</summary>
     public override bool IsSentAgainAfterRewind => !Removes;
 
+    public override bool Scans => Removes && IndexCounter.IsOfTag(KeyOf(JournalKeys.Counter));
+
     public static IndexChange Read(ref FieldReader reader, bool removes)
     {
         var (prefix, floor, chunks) = (reader.Bytes().ToArray(), reader.Count(long.MaxValue), new IndexChunk[reader.Items()]);
@@ -29,15 +33,17 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
 
     public override void Apply(BatchContext batch)
     {
-        var rows = batch.Rows;
+        var (rows, counterKey) = (batch.Rows, KeyOf(JournalKeys.Counter));
         if (Removes)
         {
             foreach (var chunk in Chunks) Remove(batch, chunk);
+            var chunks = RowRange.WithPrefix(KeyOf([JournalKeys.ChunkArea]));
+            if (Scans && batch.Ring.Level >= ClusterVersion.V5 && !rows.Scan(chunks, descending: true).Any())
+                IndexCounter.Hide(rows, counterKey);
             return;
         }
-        var counterKey = KeyOf(JournalKeys.Counter);
-        var offset = Math.Max(Floor, JournalKeys.ReadCounter(rows.TryGet(counterKey, out var counter) ? counter : default));
-        offset = Math.Max(offset, batch.RewindFloor);
+        var offset = IndexCounter.TryGet(rows, counterKey, out var counter) ? JournalKeys.ReadCounter(counter) : 0;
+        offset = Math.Max(offset, Math.Max(Floor, batch.RewindFloor));
         foreach (var chunk in Chunks)
         {
             var offsetKey = KeyOf(JournalKeys.ChunkOffset(chunk.Slice, chunk.Number));

@@ -3,7 +3,7 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Core.Journals;
 
-/// <summary>An event. Only the plugin can read its payload.</summary>
+/// <summary>An event. Its payload is an encoded <see cref="EventPayload"/>.</summary>
 internal readonly record struct JournalEvent(long SequenceNr, Key[] Tags, ReadOnlyMemory<byte> Payload)
 {
     public const int MaxTags = 64;

@@ -2,7 +2,7 @@ using KvStore.Core.Binary;
 
 namespace KvStore.Core.Journals;
 
-/// <summary>The state of one persistence id. It is never deleted, because the highest number must outlive the events.</summary>
+/// <summary>The state of one persistence id. It outlives the events, and a purge leaves one as its tombstone.</summary>
 /// <param name="Highest">The highest sequence number that was used, even by a rejected event.</param>
 /// <param name="DeletedTo">No event up to this sequence number exists.</param>
 /// <param name="LastWrite">The last append or claim. Only later ones of the same source may append.</param>
@@ -10,6 +10,11 @@ namespace KvStore.Core.Journals;
 /// <param name="Generation">Increases with the first append and with each claim, from cluster version 5.</param>
 internal readonly record struct JournalHead(long Highest, long DeletedTo, UniqueId LastWrite, long FirstChunk, long Generation)
 {
+    /// <summary>The <see cref="LastWrite"/> of an unfinished purge, and of a tombstone that no actor has claimed.</summary>
+    public static readonly UniqueId Purge = new(Source: 0, ulong.MaxValue);
+
+    public bool IsPurged => LastWrite == Purge;
+
     /// <summary>An empty value is the head of an id without events. A missing generation is 0.</summary>
     public static JournalHead Decode(ReadOnlyMemory<byte> value)
     {

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
@@ -28,6 +29,8 @@ internal static class JournalKeys
     /// <summary>In a slice of a restored journal, the offset above which every index continues.</summary>
     public static readonly byte[] OffsetFloor = [(byte)'f'];
 
+    public static ReadOnlySpan<byte> TagPrefix => "tag/"u8;
+
     private static ReadOnlySpan<byte> SlicePrefix => "slice/"u8;
 
     public static Key Slice(int number) => Key.Of(string.Create(CultureInfo.InvariantCulture, $"slice/{number}"));
@@ -50,9 +53,14 @@ internal static class JournalKeys
             ? rest[length]
             : default;
 
-    public static Key Tag(Key tag) => Key.Create((byte[])[.. "tag/"u8, .. tag.Span]);
+    public static Key Tag(Key tag) => Key.Create((byte[])[.. TagPrefix, .. tag.Span]);
 
     public static byte[] Head(Key id) => [HeadArea, .. id.Span];
+
+    /// <summary>The head that a purge leaves, under a key that does not contain the id.</summary>
+    public static byte[] Tombstone(Key id) => [(byte)'x', .. HashOf(id.Span)];
+
+    public static byte[] HashOf(ReadOnlySpan<byte> name) => SHA256.HashData(name)[..16];
 
     public static byte[] Event(Key id, long sequenceNr) => Numbered(EventArea, id, (ulong)sequenceNr);
 

@@ -8,7 +8,7 @@ namespace KvStore.Core.Journals;
 
 /// <summary>
 /// Stores one part of a snapshot. The parts are sent in order, and the first abandons any other upload of the id. The reply tells
-/// whether the part is stored; it is not if this upload has been abandoned.
+/// whether the part is stored; it is not if this upload has been abandoned, or has the state from before a purge.
 /// </summary>
 internal sealed record PutSnapshotPart(
     BucketKey PartitionKey, Key Id, SnapshotHeader Header, int Part, ReadOnlyMemory<byte> Bytes)
@@ -29,6 +29,7 @@ internal sealed record PutSnapshotPart(
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
+        if (Header.SequenceNr < PurgeEntity.NumberOf(batch, bucket, PartitionKey.Key, Id)) return Reply(isStored: false);
         var rows = new SnapshotRows(batch, bucket, PartitionKey.Key, Id);
         var (upload, stored) = (rows.Upload, rows.At(Header.SequenceNr));
         var parts = stored?.Upload == Header.Upload ? Header.Parts : upload?.Upload == Header.Upload ? upload.Parts : 0;
@@ -97,8 +98,6 @@ internal sealed record FindSnapshot(BucketKey PartitionKey, Key Id, SnapshotCrit
 /// </summary>
 internal sealed record RemoveSnapshots(BucketKey PartitionKey, Key Id, SnapshotCriteria Criteria) : SortedRequest(PartitionKey)
 {
-    private const int PageParts = 1024;
-
     public override bool IsRead => false;
 
     public override bool MayStoreValue => false;
@@ -112,15 +111,8 @@ internal sealed record RemoveSnapshots(BucketKey PartitionKey, Key Id, SnapshotC
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
-        var (rows, parts) = (new SnapshotRows(batch, bucket, PartitionKey.Key, Id), 0);
-        foreach (var header in rows.Matching(Criteria).TakeWhile(header => (parts += header.Parts) - header.Parts < PageParts)
-            .ToList())
-        {
-            rows.Delete(header);
-            if (batch.HasReadEnough) break;
-        }
-        if (rows.Upload is { } upload && Criteria.Matches(upload)) rows.Abandon(upload);
-        return Reply(new[] { (byte)(parts >= PageParts || batch.HasReadEnough ? 1 : 0) }) with { Version = 1 };
+        var hasMore = new SnapshotRows(batch, bucket, PartitionKey.Key, Id).DeletePage(Criteria);
+        return Reply(new[] { (byte)(hasMore ? 1 : 0) }) with { Version = 1 };
     }
 
     protected override void Write(FieldBuffer fields)

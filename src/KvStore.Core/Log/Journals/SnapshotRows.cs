@@ -12,6 +12,8 @@ namespace KvStore.Core.Journals;
 /// </summary>
 internal sealed class SnapshotRows(BatchContext batch, BucketRows bucket, Key slice, Key id)
 {
+    private const int PageParts = 1024;
+
     /// <summary>The unfinished upload, with the number of parts that it has so far.</summary>
     public SnapshotHeader? Upload => Read(KeyOf(JournalKeys.Upload(id)));
 
@@ -42,6 +44,19 @@ internal sealed class SnapshotRows(BatchContext batch, BucketRows bucket, Key sl
         if (part > 0) batch.Rows.Delete(KeyOf(JournalKeys.Upload(id)));
         if (At(header.SequenceNr) is { } replaced) DeleteParts(replaced);
         Change(RowWrite.Put(KeyOf(JournalKeys.Snapshot(id, (ulong)header.SequenceNr)), header.Encode()));
+    }
+
+    /// <summary>Deletes a page of the snapshots that match, and an upload that does. Returns whether more may match.</summary>
+    public bool DeletePage(SnapshotCriteria criteria)
+    {
+        var parts = 0;
+        foreach (var header in Matching(criteria).TakeWhile(one => (parts += one.Parts) - one.Parts < PageParts).ToList())
+        {
+            Delete(header);
+            if (batch.HasReadEnough) break;
+        }
+        if (Upload is { } upload && criteria.Matches(upload)) Abandon(upload);
+        return parts >= PageParts || batch.HasReadEnough;
     }
 
     public void Delete(SnapshotHeader header)
@@ -113,6 +128,8 @@ internal sealed record SnapshotHeader(long SequenceNr, long Timestamp, UniqueId 
 /// <summary>Selects snapshots. All bounds are inclusive, and none is negative.</summary>
 internal readonly record struct SnapshotCriteria(long MinSequenceNr, long MaxSequenceNr, long MinTimestamp, long MaxTimestamp)
 {
+    public static readonly SnapshotCriteria All = new(0, long.MaxValue, 0, long.MaxValue);
+
     public static SnapshotCriteria Read(ref FieldReader reader) =>
         new(reader.Count(long.MaxValue), reader.Count(long.MaxValue), reader.Time(), reader.Time());
 

@@ -30,6 +30,9 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
 
     public LogOptions Options => options;
 
+    /// <summary>The last slot whose batch the leader has deleted, and the last that it has applied.</summary>
+    public (ulong Trimmed, ulong Applied) Slots { get; init; }
+
     public LogAgenda Agenda { get; set; } = agenda;
 
     /// <summary>

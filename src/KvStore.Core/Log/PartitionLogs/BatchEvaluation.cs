@@ -87,7 +87,11 @@ internal sealed class BatchEvaluation
     {
         Results.Clear();
         Batch = null;
-        var context = new BatchContext(new RowDraft(rows), _view, _state.Agenda, _options) { ClosesSlot = NeedsBatch };
+        var context = new BatchContext(new RowDraft(rows), _view, _state.Agenda, _options)
+        {
+            ClosesSlot = NeedsBatch,
+            Slots = (_state.Trimmed.Slot, _state.Applied.Slot),
+        };
         if (!IsReadOnly && LogResumption.IsDue(_view.Ring, _state.Agenda)) LogResumption.Run(context);
         foreach (var (function, identity) in _calls.AsSpan(0, maxCalls))
         {

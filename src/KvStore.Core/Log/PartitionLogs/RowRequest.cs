@@ -52,6 +52,9 @@ internal abstract record RowRequest : IRowFunction
             RequestKind.CountJournal => new CountJournal(reader.Bucket()),
             RequestKind.Decide => Decide.Read(ref reader),
             RequestKind.ForgetDecisions => new ForgetDecisions(reader.Time()),
+            RequestKind.PurgeEntity => PurgeEntity.Read(ref reader),
+            RequestKind.ListTags => ListTags.Read(ref reader),
+            RequestKind.TrimLog => new TrimLog(reader.Number()),
             _ => null,
         };
         if (request is SortedRequest sorted && reader.Flag()) request = sorted with { BucketEpoch = reader.Epoch() };
@@ -82,6 +85,9 @@ internal abstract record RowRequest : IRowFunction
             CountJournal => RequestKind.CountJournal,
             Decide => RequestKind.Decide,
             ForgetDecisions => RequestKind.ForgetDecisions,
+            PurgeEntity => RequestKind.PurgeEntity,
+            ListTags => RequestKind.ListTags,
+            TrimLog => RequestKind.TrimLog,
             _ => throw new UnreachableException(),
         };
         fields.Count((int)kind);
@@ -120,5 +126,8 @@ internal abstract record RowRequest : IRowFunction
         CountJournal = 16,
         Decide = 17,
         ForgetDecisions = 18,
+        PurgeEntity = 19,
+        ListTags = 20,
+        TrimLog = 21,
     }
 }

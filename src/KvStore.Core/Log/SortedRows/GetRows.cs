@@ -1,6 +1,7 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
 
@@ -33,7 +34,7 @@ internal sealed record GetRows(BucketKey PartitionKey, IReadOnlyList<byte[]> Sor
         reply.Count(SortKeys.Count);
         foreach (var sortKey in SortKeys)
         {
-            var exists = batch.Rows.TryGet(bucket.Sorted(PartitionKey.Key, sortKey), out var value);
+            var exists = IndexCounter.TryGet(batch.Rows, bucket.Sorted(PartitionKey.Key, sortKey), out var value);
             reply.Flag(exists);
             if (exists) reply.Bytes(value.Span);
             if (reply.Written.Length > BatchLimits.MaxWrittenBytes) return LogResult.NotDone(CommandFailure.OverBudget);

@@ -1,5 +1,6 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
 
@@ -58,7 +59,7 @@ internal sealed record ReadRange(BucketKey PartitionKey, byte[] From, byte[]? To
         reply.Flag(false);
         reply.Flag(hasMore);
         var counterKey = Counter is null ? null : bucket.Sorted(key, Counter);
-        reply.Bytes(counterKey is not null && batch.Rows.TryGet(counterKey, out var counter) ? counter.Span : default);
+        reply.Bytes(counterKey is not null && IndexCounter.TryGet(batch.Rows, counterKey, out var value) ? value.Span : default);
         batch.Charge(reply.Written.Length);
         return Reply(reply.Written) with
         {

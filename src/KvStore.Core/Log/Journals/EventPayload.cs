@@ -1,0 +1,70 @@
+using System.Text;
+using KvStore.Core.Binary;
+
+namespace KvStore.Core.Journals;
+
+/// <summary>The content of <see cref="JournalEvent.Payload"/>.</summary>
+/// <param name="Value">The serialized event.</param>
+/// <param name="Timestamp">The time at which it was persisted, in .NET ticks.</param>
+/// <param name="AdapterManifest">The manifest that its event adapter gave it.</param>
+/// <param name="WriterGuid">Identifies the incarnation of the actor.</param>
+internal readonly record struct EventPayload(SerializedValue Value, long Timestamp, string AdapterManifest, string WriterGuid)
+{
+    /// <summary>Returns null if the bytes are malformed.</summary>
+    public static EventPayload? Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new FieldReader(bytes);
+        var payload = new EventPayload(
+            SerializedValue.Read(ref reader), reader.Time(), Encoding.UTF8.GetString(reader.Bytes().Span),
+            Encoding.UTF8.GetString(reader.Bytes().Span));
+        return reader.IsValid ? payload : null;
+    }
+
+    public ReadOnlyMemory<byte> Encode()
+    {
+        var fields = Value.ToFields();
+        fields.Count(Timestamp);
+        fields.Bytes(Encoding.UTF8.GetBytes(AdapterManifest));
+        fields.Bytes(Encoding.UTF8.GetBytes(WriterGuid));
+        return fields.Written;
+    }
+}
+
+/// <summary>The output of an Akka.NET serializer. The parts of a snapshot, concatenated, encode one.</summary>
+internal readonly record struct SerializedValue(int SerializerId, string Manifest, ReadOnlyMemory<byte> Bytes)
+{
+    public static SerializedValue Read(ref FieldReader reader) =>
+        new((int)reader.Number(), Encoding.UTF8.GetString(reader.Bytes().Span), reader.Bytes());
+
+    /// <summary>Returns null if the bytes are malformed.</summary>
+    public static SerializedValue? Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new FieldReader(bytes);
+        var value = Read(ref reader);
+        return reader.IsValid ? value : null;
+    }
+
+    /// <summary>Parses a snapshot's first part into the beginning of its value and the whole size; null if malformed.</summary>
+    public static (SerializedValue Beginning, long Size)? DecodeBeginning(ReadOnlyMemory<byte> part)
+    {
+        var (reader, header) = (new FieldReader(part), new FieldBuffer());
+        var (serializer, manifest, size) = (reader.Number(), reader.Bytes(), reader.Count());
+        if (!reader.IsValid) return null;
+        header.Number(serializer);
+        header.Bytes(manifest.Span);
+        header.Count(size);
+        return (new((int)serializer, Encoding.UTF8.GetString(manifest.Span), part[header.Written.Length..]), size);
+    }
+
+    public ReadOnlyMemory<byte> Encode() => ToFields().Written;
+
+    /// <summary>The buffer has room for the other fields of an event.</summary>
+    public FieldBuffer ToFields()
+    {
+        var fields = new FieldBuffer(Bytes.Length + Manifest.Length + 80);
+        fields.Number((uint)SerializerId);
+        fields.Bytes(Encoding.UTF8.GetBytes(Manifest));
+        fields.Bytes(Bytes.Span);
+        return fields;
+    }
+}
