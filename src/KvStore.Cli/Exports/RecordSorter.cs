@@ -21,10 +21,11 @@ internal sealed class RecordSorter(int runBytes) : IDisposable
         _used += key.Length + value.Length;
     }
 
-    /// <summary>Returns the values, once, after the last record was added.</summary>
+    /// <summary>Returns the values, after the last record was added. Only one enumeration may run at a time.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Sorted()
     {
-        EndRun();
+        if (_records.Count > 0) EndRun();
+        _runs.ForEach(run => run.Position = 0);
         var heads = new PriorityQueue<Head, Head>();
         foreach (var run in _runs) Advance(run, heads);
         while (heads.TryDequeue(out var head, out _))
@@ -56,7 +57,6 @@ internal sealed class RecordSorter(int runBytes) : IDisposable
             run.Write(MemoryMarshal.AsBytes(lengths));
             run.Write(_buffer, start, length);
         }
-        run.Position = 0;
         _records.Clear();
         _used = 0;
     }

@@ -169,6 +169,9 @@ internal sealed class JournalStore
             { Restoring: var (_, backup) } => throw new KvException(
                 $"The journal in bucket '{Bucket}' is being restored from backup {backup}. Nothing was done. "
                 + "Wait for kv restore, or run it again if it was interrupted."),
+            { Importing: not null } => throw new KvException(
+                $"The import into the journal in bucket '{Bucket}' is not finished. Nothing was done. "
+                + "Stop the application that uses SQL, and run kv journal import with --finish."),
             var layout => new OpenJournal(this, layout, definition?.CreatedAt ?? RingEpoch.None),
         };
     }

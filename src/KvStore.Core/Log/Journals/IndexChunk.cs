@@ -7,18 +7,23 @@ namespace KvStore.Core.Journals;
 /// The entries that one index has for a chunk: the events that a slice stored together. They share a row, because a row for each
 /// event would cost more than the event itself.
 /// </summary>
-/// <param name="Slice">The slice that has the events.</param>
+/// <param name="Slice">The slice that has the events, or <see cref="AnySlice"/>.</param>
 /// <param name="Number">The chunk's number in that slice.</param>
 /// <param name="Entries">The entries, in the order of their offsets.</param>
 internal sealed record IndexChunk(int Slice, long Number, List<IndexEntry> Entries)
 {
     public const int MaxEvents = 256;
 
+    /// <summary>Marks a row of imported entries. Each of their events is a chunk of its own, numbered by its offset.</summary>
+    public const int AnySlice = JournalLayout.Shards;
+
+    public bool IsImported => Slice == AnySlice;
+
     /// <param name="reader">The source.</param>
     /// <param name="lastOffset">The offset that the entries are relative to.</param>
     public static IndexChunk Read(ref FieldReader reader, long lastOffset)
     {
-        var (slice, number, count) = (reader.Count(JournalLayout.Shards - 1), reader.Count(), reader.Items());
+        var (slice, number, count) = (reader.Count(AnySlice), reader.Count(), reader.Items());
         var (entries, id) = (new List<IndexEntry>(count), default(Key));
         for (var i = 0; i < count; i++)
         {
@@ -37,6 +42,11 @@ internal sealed record IndexChunk(int Slice, long Number, List<IndexEntry> Entri
         var reader = new FieldReader(value);
         return Read(ref reader, lastOffset);
     }
+
+    public int SliceOf(IndexEntry entry, JournalLayout layout) => IsImported ? layout.SliceOf(entry.Id.Span) : Slice;
+
+    /// <summary>Returns the chunk number that the entry's event has in its row.</summary>
+    public long NumberOf(IndexEntry entry) => IsImported ? entry.Offset : Number;
 
     public ReadOnlyMemory<byte> Encode(long lastOffset)
     {

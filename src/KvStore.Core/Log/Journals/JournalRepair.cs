@@ -37,8 +37,8 @@ internal sealed class JournalRepair
             return row.Key switch
             {
                 [JournalKeys.ChunkOffsetArea, var source, ..] => JournalKeys.NumberOf(row.Key) <= _lastChunks[source],
-                [JournalKeys.ChunkArea, ..] =>
-                    IndexChunk.Decode(row.Value, lastOffset: 0) is var chunk && chunk.Number <= _lastChunks[chunk.Slice],
+                [JournalKeys.ChunkArea, ..] => IndexChunk.Decode(row.Value, lastOffset: 0) is var chunk
+                    && (chunk.IsImported || chunk.Number <= _lastChunks[chunk.Slice]),
                 _ => false,
             };
         }
@@ -50,10 +50,11 @@ internal sealed class JournalRepair
         else if (row.Key[0] == JournalKeys.EventArea)
         {
             var stored = JournalEvent.Decode(JournalKeys.NumberOf(row.Key), row.Value, out var chunk);
+            if (layout.IsImported(chunk)) return true;
             foreach (var index in IndexUpdates.IndexesOf(stored, layout.IndexesAll))
                 Require(index, slice, chunk, new IndexEntry(JournalKeys.IdOf(row.Key), stored.SequenceNr, row.Value.Length));
         }
-        return !row.Key.AsSpan().SequenceEqual(JournalKeys.OffsetFloor);
+        return !row.Key.AsSpan().SequenceEqual(JournalKeys.OffsetFloor) && row.Key is not [ImportEvents.RunArea];
     }
 
     /// <summary>
