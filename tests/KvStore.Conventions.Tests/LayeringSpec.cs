@@ -26,7 +26,8 @@ public sealed partial class LayeringSpec
         ["KvStore.Server"] = ["KvStore.Listeners"],
         ["KvStore.Persistence"] = ["KvStore.Client"],
         ["KvStore.Coordination"] = ["KvStore.Client"],
-        ["KvStore.Hosting"] = ["KvStore.Coordination", "KvStore.Listeners", "KvStore.Persistence"],
+        ["KvStore.Client.Hosting"] = ["KvStore.Coordination", "KvStore.Persistence"],
+        ["KvStore.Hosting"] = ["KvStore.Client.Hosting", "KvStore.Listeners"],
         ["KvStore.Testing"] = ["KvStore.Node"],
         ["KvStore.Cli"] =
             ["KvStore.Backups.S3", "KvStore.Client", "KvStore.Commands", "KvStore.Storage", "KvStore.Data", "KvStore.Tables"],

@@ -11,7 +11,7 @@ public sealed class DescriptionSpec(PackedPackages packages)
     public async Task Each_package_has_a_description_a_commit_and_a_license()
     {
         var commit = await packages.FreshUser.Does(FreshUser.Repository, "git rev-parse HEAD");
-        Assert.Equal(20, packages.Files.Count);
+        Assert.Equal(22, packages.Files.Count);
         foreach (var file in packages.Files)
         {
             using var package = ZipFile.OpenRead(file);
@@ -23,7 +23,8 @@ public sealed class DescriptionSpec(PackedPackages packages)
             Assert.Equal(commit, metadata.Element(metadata.Name.Namespace + "repository")?.Attribute("commit")?.Value);
             using var readme = new StreamReader(package.GetEntry(Field("readme"))!.Open());
             // The tool's packages for each runtime share its readme.
-            Assert.Equal($"# {string.Join('.', Field("id").Split('.')[..2])}", await readme.ReadLineAsync());
+            var title = Field("id").StartsWith("KvStore.Tool.", StringComparison.Ordinal) ? "KvStore.Tool" : Field("id");
+            Assert.Equal($"# {title}", await readme.ReadLineAsync());
         }
     }
 

@@ -1,0 +1,17 @@
+namespace KvStore.Hosting.Tests;
+
+/// <summary>A program that was compiled against release 0.3.0 looks for these names in the assembly KvStore.Hosting.</summary>
+public sealed class EarlierBinariesSpec
+{
+    [Theory]
+    [InlineData("KvStoreClientOptions", "ContactPoints")]
+    [InlineData("KvStoreClusterOptions", "ContactPoints")]
+    [InlineData("KvStoreLeaseOptions", "Cluster")]
+    [InlineData("KvStorePersistenceOptions", "Cluster")]
+    [InlineData("KvStoreServiceExtensions", "AddKvStoreClient")]
+    [InlineData("KvStoreHostingExtensions", "WithKvStorePersistence")]
+    [InlineData("KvStoreHostingExtensions", "WithKvStoreLease")]
+    [InlineData("KvStoreHostingExtensions", "WithKvStoreShardRegion")]
+    public void A_member_that_has_moved_is_found_at_its_former_place(string type, string member) =>
+        Assert.Single(Type.GetType($"KvStore.Hosting.{type}, KvStore.Hosting", throwOnError: true)!.GetMember(member));
+}
