@@ -55,7 +55,6 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
             { IsCompletedSuccessfully: true, Result: var node } =>
                 node.Readiness.WhyNotReady() is { } fault
                     ? HealthCheckResult.Unhealthy(fault)
-                    : node.Settings.Storage.MemoryWarning is { } warning ? HealthCheckResult.Degraded(warning)
                     : HealthCheckResult.Healthy($"Node {node.Settings.Id} is a member of ring {node.Ring.Epoch}."),
             { Exception.InnerException: { } problem } => HealthCheckResult.Unhealthy(problem.Message, problem),
             _ when MustLetOthersStart(context.ActorSystem) => HealthCheckResult.Degraded(Waiting),

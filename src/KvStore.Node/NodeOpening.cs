@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Event;
 using Akka.Remote;
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
@@ -111,8 +110,6 @@ internal static class NodeOpening
 
     private static NodeStartup Completed(ActorSystem system, NodeSettings settings, NodeStartup startup)
     {
-        if (settings.Storage.MemoryWarning is { } warning && startup.FileSystem is RealFileSystem)
-            Logging.GetLogger(system, typeof(Kv)).Warning(warning);
         // In memory, every start is a first start. A caller that supplies its own file system controls what persists.
         if (settings.Storage.InMemory && startup.FileSystem is RealFileSystem)
             startup = startup with { FileSystem = new MemoryFileSystem(), Init = true };

@@ -45,7 +45,7 @@ internal static class NodeReports
     {
         try
         {
-            var drive = new DriveInfo(directory);
+            var drive = new DriveInfo(Path.GetFullPath(directory));
             return (drive.AvailableFreeSpace, drive.TotalSize);
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or ArgumentException)

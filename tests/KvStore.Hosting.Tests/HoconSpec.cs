@@ -3,7 +3,6 @@ using Akka.Hosting;
 using KvStore.Client;
 using KvStore.Coordination;
 using KvStore.Node;
-using KvStore.Node.Settings;
 using KvStore.Persistence;
 using KvStore.Persistence.Storage;
 using Microsoft.Extensions.Configuration;
@@ -74,31 +73,6 @@ public sealed class HoconSpec
         var data = group[0].Options!.DataDirectory;
         Assert.Throws<ConfigurationException>(() => NodeOptionSettings.RequireNoHiddenData(group.Folder, data));
         NodeOptionSettings.RequireNoHiddenData(data, data);
-    }
-
-    [Fact]
-    public async Task A_node_that_its_platform_keeps_in_memory_says_so_in_its_log_and_its_health_checks()
-    {
-        const string warning = "keeps its data only in memory";
-        var port = FreePorts.Next();
-        await using var group = new HostGroup(1);
-        group.Application = (akka, _) =>
-        {
-            akka.AddHocon($"kv-store.listeners.http.port = {port}", HoconAddMode.Prepend);
-            var settings = NodeSettings.Read(akka.Current());
-            Assert.Null((settings.Storage with { InMemory = true }).OnPlatform(isLinux: false).MemoryWarning);
-            akka.AddSetup(new KvSetup { Settings = settings with { Storage = settings.Storage.OnPlatform(isLinux: false) } });
-        };
-        await group[0].Start();
-        await HangGuard.Until(
-            async () => !(await group[0].Health("kvstore-node")).Description!.Contains("is waiting", StringComparison.Ordinal),
-            "the node has started");
-
-        await group[0].UntilHealth("kvstore-node", HealthStatus.Degraded);
-        Assert.Contains(warning, (await group[0].Health("kvstore-node")).Description, StringComparison.Ordinal);
-        await group.UntilLogged(warning);
-        using var http = new HttpClient();
-        Assert.Contains(warning, await http.GetStringAsync($"http://127.0.0.1:{port}/health/ready"), StringComparison.Ordinal);
     }
 
     private static T Bound<T>(T options, string key, string value)

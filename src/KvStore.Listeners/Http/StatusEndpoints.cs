@@ -21,7 +21,7 @@ internal static class StatusEndpoints
     {
         routes.MapRead("/health/live", () => "ok").Needs(RouteRule.Open);
         routes.MapRead("/health/ready", () => Ready(node)).Needs(RouteRule.Open);
-        routes.MapRead("/health/safe", () => Health(node, node.Readiness.WhyNotSafe())).Needs(RouteRule.Open);
+        routes.MapRead("/health/safe", () => Health(node.Readiness.WhyNotSafe())).Needs(RouteRule.Open);
         // The default path of load balancers' health checks. HAProxy uses OPTIONS.
         routes.MapMethods("/", [HttpMethods.Get, HttpMethods.Head, HttpMethods.Options], () => Ready(node))
             .Needs(RouteRule.Open);
@@ -32,12 +32,10 @@ internal static class StatusEndpoints
         routes.MapRead("/v1/status", () => Status(node, address)).Needs(RouteRule.Read);
     }
 
-    private static IResult Ready(KvNode node) => Health(node, node.Readiness.WhyNotReady());
+    private static IResult Ready(KvNode node) => Health(node.Readiness.WhyNotReady());
 
-    private static IResult Health(KvNode node, string? why) =>
-        why is not null
-            ? Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable)
-            : Results.Text(node.Settings.Storage.MemoryWarning is { } warning ? $"ok\n{warning}" : "ok");
+    private static IResult Health(string? why) =>
+        why is null ? Results.Text("ok") : Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable);
 
     internal static IResult Status(KvNode node, Address address) => Status(node, address, node.Safety);
 

@@ -18,13 +18,8 @@ public sealed record StorageSettings(
 
     private const string Section = "kv-store.storage";
 
-    /// <summary>
-    /// Whether data is kept only in memory: because it is configured, or because the engine's file access requires Linux.
-    /// </summary>
+    /// <summary>Whether data is kept only in memory.</summary>
     public bool InMemory { get; init; }
-
-    /// <summary>The warning of a node that is in memory without having been asked to; otherwise null.</summary>
-    internal string? MemoryWarning { get; private init; }
 
     /// <summary>The compression of new tables, once the cluster version allows it.</summary>
     internal (Compression Level0, Compression Deeper) Compressions { get; init; }
@@ -58,15 +53,8 @@ public sealed record StorageSettings(
             Compressions = ReadCompressions(reader),
             CacheIncludesIndexes = cacheBytes is null,
             ScrubInterval = reader.Duration($"{Section}.scrub-interval", TimeSpan.Zero, TimeSpan.FromDays(365)),
-        }.OnPlatform(OperatingSystem.IsLinux());
+        };
     }
-
-    internal StorageSettings OnPlatform(bool isLinux) => isLinux || InMemory ? this : this with
-    {
-        InMemory = true,
-        MemoryWarning = "This node keeps its data only in memory, and loses it when it stops, because the storage engine "
-            + $"requires Linux. Run it on Linux, or accept that with {Section}.in-memory = on (KvStoreOptions.InMemory).",
-    };
 
     internal EngineOptions EngineOptions(NodeStartup startup) => new()
     {
