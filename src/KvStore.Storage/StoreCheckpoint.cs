@@ -12,7 +12,7 @@ internal static class StoreCheckpoint
     internal static void Write(StoreContext context, TableCatalog catalog, string directory)
     {
         IFileSystem files = context.Files;
-        directory = directory.TrimEnd('/');
+        directory = StorePaths.Trimmed(directory);
         if (files.Exists(directory) || files.DirectoryExists(directory))
             throw new ArgumentException(
                 $"{directory} exists already. Nothing was changed; give a new directory.", nameof(directory));
@@ -30,8 +30,7 @@ internal static class StoreCheckpoint
             }
 
             ManifestWriter.Begin(files, directory, whole.NextFile!.Value, whole).Dispose();
-            string parent = directory[..Math.Max(0, directory.LastIndexOf('/'))];
-            files.SyncDirectory(parent.Length == 0 ? "/" : parent);
+            StorePaths.SyncParent(files, directory);
         }
         finally
         {

@@ -14,7 +14,7 @@ internal static class StoreDirectory
         IFileSystem files = options.FileSystem;
         if (files is RealFileSystem)
             directory = Path.GetFullPath(directory);
-        directory = directory.TrimEnd('/');
+        directory = StorePaths.Trimmed(directory);
         if (files.Exists(directory))
             throw new NotADirectoryException(directory);
         if (!files.DirectoryExists(directory))
@@ -22,8 +22,7 @@ internal static class StoreDirectory
             if (!options.CreateIfMissing)
                 throw new StoreMissingException(directory);
             files.CreateDirectory(directory);
-            string parent = directory[..Math.Max(0, directory.LastIndexOf('/'))];
-            files.SyncDirectory(parent.Length == 0 ? "/" : parent);
+            StorePaths.SyncParent(files, directory);
         }
 
         if (files is RealFileSystem && Interlocked.Exchange(ref _tested, 1) == 0)

@@ -46,7 +46,7 @@ public class StorageIOException(string operation, string path, int errno, string
 
     public string Path { get; } = path;
 
-    /// <summary>The C library's error number.</summary>
+    /// <summary>The C library's error number, or the system error code on Windows.</summary>
     public int Errno { get; } = errno;
 }
 

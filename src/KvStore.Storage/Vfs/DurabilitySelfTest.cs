@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace KvStore.Storage.Vfs;
 
 /// <summary>
@@ -11,9 +9,7 @@ public static class DurabilitySelfTest
     /// <exception cref="StorageException">Sync errors are hidden here, or directories cannot be synced.</exception>
     public static void Run(string directory)
     {
-        const int neverOpen = -1;
-        if (PosixCalls.SyncData(neverOpen) != -1 || Marshal.GetLastPInvokeError() != PosixCalls.BadDescriptor
-            || PosixCalls.SyncAll(neverOpen) != -1 || Marshal.GetLastPInvokeError() != PosixCalls.BadDescriptor)
+        if (!RealFileSystem.Instance.Native.ReportsFailedSync())
         {
             throw new StorageException(
                 "The durability self-test failed: a sync of a bad descriptor reported success, " +

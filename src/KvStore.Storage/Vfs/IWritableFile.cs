@@ -19,7 +19,7 @@ public interface IWritableFile : IDisposable
     void WriteAt(long offset, ReadOnlySpan<byte> bytes);
 
     /// <summary>
-    /// Makes all bytes written so far durable (fdatasync). After a failure their state is unknown: never retry.
+    /// Makes all bytes written so far durable. After a failure their state is unknown: never retry.
     /// </summary>
     void Sync();
 

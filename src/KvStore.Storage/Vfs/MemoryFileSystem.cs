@@ -16,9 +16,20 @@ public sealed class MemoryFileSystem : IFileSystem
     private readonly List<string> _sharedLocks = [];
     private readonly Dictionary<string, Dictionary<string, MemoryFile>> _durableNames = [];
     private readonly Dictionary<string, List<NameChange>> _pending = [];
+    private readonly OpenNames? _windows;
 
     /// <summary>The maximum total size of all files.</summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
+
+    /// <summary>
+    /// Whether the rules of Windows apply too: an open file cannot be replaced, a deleted file keeps its name until it is closed,
+    /// and names have no reserved characters.
+    /// </summary>
+    public bool HasWindowsRules
+    {
+        get => _windows is not null;
+        init => _windows = value ? new OpenNames() : null;
+    }
 
     public IWritableFile Create(string path)
     {
@@ -27,6 +38,7 @@ public sealed class MemoryFileSystem : IFileSystem
             if (_names.ContainsKey(path))
                 throw Error("open", path, Exists17, "File exists");
             RequireDirectory(DirectoryOf(path));
+            _windows?.RequireFree("open", path);
             var file = new MemoryFile();
             Change(path, file);
             return new Handle(this, path, file);
@@ -63,7 +75,8 @@ public sealed class MemoryFileSystem : IFileSystem
         lock (_lock)
         {
             RequireDirectory(directory);
-            return [.. _names.Keys.Where(path => DirectoryOf(path) == directory).Select(path => path[(directory.Length + 1)..])];
+            IEnumerable<string> paths = _names.Keys.Concat(_windows?.Deleted ?? []);
+            return [.. paths.Where(path => DirectoryOf(path) == directory).Select(path => path[(directory.Length + 1)..])];
         }
     }
 
@@ -72,6 +85,7 @@ public sealed class MemoryFileSystem : IFileSystem
         lock (_lock)
         {
             _ = Find("unlink", path);
+            _windows?.Delete(path);
             Change(path, null);
         }
     }
@@ -82,6 +96,7 @@ public sealed class MemoryFileSystem : IFileSystem
         {
             MemoryFile file = Find("rename", from);
             RequireDirectory(DirectoryOf(to));
+            _windows?.Rename(from, to);
             _names.Remove(from);
             _names[to] = file;
             Pending(DirectoryOf(to)).Add(new NameChange(to, file, from));
@@ -96,6 +111,7 @@ public sealed class MemoryFileSystem : IFileSystem
             if (_names.ContainsKey(to))
                 throw Error("link", to, Exists17, "File exists");
             RequireDirectory(DirectoryOf(to));
+            _windows?.RequireFree("link", to);
             Change(to, file);
         }
     }
@@ -146,7 +162,7 @@ public sealed class MemoryFileSystem : IFileSystem
     {
         lock (_lock)
         {
-            var after = new MemoryFileSystem { CapacityBytes = CapacityBytes };
+            var after = new MemoryFileSystem { CapacityBytes = CapacityBytes, HasWindowsRules = HasWindowsRules };
             after._directories.UnionWith(_directories);
             var names = new Dictionary<string, Dictionary<string, MemoryFile>>();
             foreach ((string directory, Dictionary<string, MemoryFile> durable) in _durableNames)
@@ -178,7 +194,7 @@ public sealed class MemoryFileSystem : IFileSystem
     {
         lock (_lock)
         {
-            var clone = new MemoryFileSystem { CapacityBytes = CapacityBytes };
+            var clone = new MemoryFileSystem { CapacityBytes = CapacityBytes, HasWindowsRules = HasWindowsRules };
             clone._directories.UnionWith(_directories);
             foreach ((string path, MemoryFile file) in _names)
                 clone.Change(path, MemoryFile.Holding(file.Live));
@@ -211,7 +227,7 @@ public sealed class MemoryFileSystem : IFileSystem
             return Find("stat", path).Length;
     }
 
-    private static string DirectoryOf(string path) => path[..Math.Max(0, path.LastIndexOf('/'))];
+    private static string DirectoryOf(string path) => StorePaths.DirectoryOf(path);
 
     private static StorageIOException Error(string operation, string path, int errno, string detail) =>
         errno == NoSpace
@@ -240,6 +256,16 @@ public sealed class MemoryFileSystem : IFileSystem
     {
         lock (_lock)
             return new Handle(this, path, Find("open", path));
+    }
+
+    private void Close(ref OpenNames.Name? name)
+    {
+        lock (_lock)
+        {
+            if (name is not null)
+                _windows!.Close(name);
+            name = null;
+        }
     }
 
     private MemoryFile Find(string operation, string path) =>
@@ -280,6 +306,7 @@ public sealed class MemoryFileSystem : IFileSystem
 
     private sealed class HeldLock(MemoryFileSystem owner, ICollection<string> held, string path) : IDisposable
     {
+        private OpenNames.Name? _name = owner._windows?.Open(path);
         private int _released;
 
         public void Dispose()
@@ -289,11 +316,14 @@ public sealed class MemoryFileSystem : IFileSystem
 
             lock (owner._lock)
                 held.Remove(path);
+            owner.Close(ref _name);
         }
     }
 
     private sealed class Handle(MemoryFileSystem owner, string path, MemoryFile file) : IWritableFile, IRandomAccessFile
     {
+        private OpenNames.Name? _name = owner._windows?.Open(path);
+
         public string Path => path;
 
         public long Position { get; private set; }
@@ -357,8 +387,6 @@ public sealed class MemoryFileSystem : IFileSystem
         {
         }
 
-        public void Dispose()
-        {
-        }
+        public void Dispose() => owner.Close(ref _name);
     }
 }

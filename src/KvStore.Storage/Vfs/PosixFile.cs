@@ -119,7 +119,7 @@ internal sealed class PosixFile : IWritableFile, IRandomAccessFile
             error = PosixCalls.Allocate(_descriptor, 0, length);
         while (error == PosixCalls.Interrupted);
         if (error != 0)
-            throw PosixErrors.ToException("posix_fallocate", Path, error);
+            throw FileErrors.ToException("posix_fallocate", Path, error);
     }
 
     public void AdviseSequential(bool sequential) => _ = PosixCalls.Advise(
@@ -134,19 +134,17 @@ internal sealed class PosixFile : IWritableFile, IRandomAccessFile
     internal static int OpenDescriptor(string path, int flags)
     {
         const uint ownerOnly = 0b110_000_000;
-        if (!OperatingSystem.IsLinux())
-            throw PosixErrors.NotLinux();
         while (true)
         {
             int descriptor = PosixCalls.Open(path, flags, ownerOnly);
             if (descriptor >= 0)
                 return descriptor;
             if (Marshal.GetLastPInvokeError() != PosixCalls.Interrupted)
-                throw PosixErrors.LastError("open", path);
+                throw FileErrors.LastError("open", path);
         }
     }
 
-    private StorageIOException Failed(string operation) => PosixErrors.LastError(operation, Path);
+    private StorageIOException Failed(string operation) => FileErrors.LastError(operation, Path);
 
     private void CloseOnce()
     {

@@ -11,14 +11,16 @@ public sealed class KilledWriterSpec : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
-    [InlineData(Durability.Group)]
-    [InlineData(Durability.None)]
-    public void Every_acknowledged_write_of_a_killed_process_is_there(Durability durability)
+    [InlineData(Durability.Group, false)]
+    [InlineData(Durability.None, false)]
+    [InlineData(Durability.Group, true)]
+    [InlineData(Durability.None, true)]
+    public void Every_acknowledged_write_of_a_killed_process_is_there(Durability durability, bool isPortable)
     {
         var random = new Random(1);
         for (int round = 0; round < TestLength.Of(usual: 10, full: 300); round++)
         {
-            long acknowledged = WriteUntilKilled(durability, lines: 1 + random.Next(3000));
+            long acknowledged = WriteUntilKilled(durability, isPortable, lines: 1 + random.Next(3000));
             using LsmStore store = LsmStore.Open(_directory, WriterProgram.Options(durability));
             long held = (long)store.LastSequence.Value;
             Assert.InRange(held, acknowledged, acknowledged + 100_000);
@@ -33,12 +35,13 @@ public sealed class KilledWriterSpec : IDisposable
     }
 
     /// <returns>The last write that the process reported as acknowledged.</returns>
-    private long WriteUntilKilled(Durability durability, int lines)
+    private long WriteUntilKilled(Durability durability, bool isPortable, int lines)
     {
         using Process writer = Process.Start(new ProcessStartInfo("dotnet")
         {
             ArgumentList = { "exec", typeof(WriterProgram).Assembly.Location, "write", _directory, durability.ToString() },
             RedirectStandardOutput = true,
+            Environment = { ["KV_PORTABLE"] = isPortable ? "1" : "" },
         })!;
         long last = 0;
         while (lines-- > 0 && writer.StandardOutput.ReadLine() is { } line)

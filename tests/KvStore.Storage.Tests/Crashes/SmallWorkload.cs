@@ -45,7 +45,7 @@ public sealed class SmallWorkload : IDisposable
         Store = LsmStore.Open(Home, Options(Faulty, _scheduler));
     }
 
-    public MemoryFileSystem Files { get; } = new();
+    public MemoryFileSystem Files { get; } = new() { HasWindowsRules = true };
 
     public FaultyFileSystem Faulty { get; }
 

@@ -3,6 +3,7 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Storage.Tests.Engine;
 
 /// <summary>Tests the lookups that must not block, on the real file system.</summary>
+[Trait("System", "Linux")]
 public sealed class PageCacheSpec : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("kv-pages-").FullName;

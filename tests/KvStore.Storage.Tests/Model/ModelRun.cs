@@ -17,7 +17,7 @@ public sealed class ModelRun : IDisposable
     private readonly EngineOptions _options;
     private readonly StoreModel _model = new();
     private readonly List<(StoreSnapshot Snapshot, List<KeyValuePair<byte[], byte[]>> Entries)> _snapshots = [];
-    private MemoryFileSystem _files = new();
+    private MemoryFileSystem _files = new() { HasWindowsRules = true };
     private ManualScheduler _scheduler = new();
     private LsmStore _store;
 

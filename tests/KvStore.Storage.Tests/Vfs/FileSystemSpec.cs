@@ -9,13 +9,13 @@ public sealed class FileSystemSpec : IDisposable
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    public static TheoryData<bool> Both => [true, false];
+    public static TheoryData<string> Kinds => ["real", "portable", "memory", "windows rules"];
 
     [Theory]
-    [MemberData(nameof(Both))]
-    public void Written_bytes_are_read_back(bool real)
+    [MemberData(nameof(Kinds))]
+    public void Written_bytes_are_read_back(string kind)
     {
-        IFileSystem files = Files(real);
+        IFileSystem files = Files(kind);
         string path = $"{_directory}/a";
         using (IWritableFile file = files.Create(path))
         {
@@ -39,10 +39,10 @@ public sealed class FileSystemSpec : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Both))]
-    public void Names_can_be_renamed_linked_listed_and_deleted(bool real)
+    [MemberData(nameof(Kinds))]
+    public void Names_can_be_renamed_linked_listed_and_deleted(string kind)
     {
-        IFileSystem files = Files(real);
+        IFileSystem files = Files(kind);
         files.Create($"{_directory}/a").Dispose();
         files.Link($"{_directory}/a", $"{_directory}/b");
         files.Rename($"{_directory}/a", $"{_directory}/c");
@@ -53,13 +53,15 @@ public sealed class FileSystemSpec : IDisposable
     }
 
     [Theory]
+    [Trait("System", "Linux")]
     [InlineData(28)]
     [InlineData(122)]
     [InlineData(27)]
     public void No_space_a_used_up_quota_and_the_largest_size_of_a_file_are_all_a_full_disk(int errno) =>
-        Assert.IsType<DiskFullException>(PosixErrors.ToException("pwrite", "a", errno));
+        Assert.IsType<DiskFullException>(FileErrors.ToException("pwrite", "a", errno));
 
     [Fact]
+    [Trait("System", "Linux")]
     public void Errors_of_directories_have_the_errno_of_the_system_call()
     {
         const int notPermitted = 1, noEntry = 2, accessDenied = 13, exists = 17, notADirectory = 20, readOnly = 30,
@@ -79,10 +81,10 @@ public sealed class FileSystemSpec : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Both))]
-    public void An_impossible_call_fails_with_an_error(bool real)
+    [MemberData(nameof(Kinds))]
+    public void An_impossible_call_fails_with_an_error(string kind)
     {
-        IFileSystem files = Files(real);
+        IFileSystem files = Files(kind);
         files.Create($"{_directory}/a").Dispose();
         Assert.Throws<StorageIOException>(() => files.Create($"{_directory}/a"));
         Assert.Equal(2, Assert.Throws<StorageIOException>(() => files.OpenRead($"{_directory}/none")).Errno);
@@ -91,6 +93,7 @@ public sealed class FileSystemSpec : IDisposable
     }
 
     [Fact]
+    [Trait("System", "Linux")]
     public void A_file_that_could_not_be_opened_closes_nothing_when_it_is_collected()
     {
         string? before = new FileInfo("/proc/self/fd/0").LinkTarget;
@@ -104,17 +107,66 @@ public sealed class FileSystemSpec : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Both))]
-    public void A_lock_has_only_one_holder(bool real)
+    [MemberData(nameof(Kinds))]
+    public void A_lock_has_only_one_holder(string kind)
     {
-        IFileSystem files = Files(real);
+        IFileSystem files = Files(kind);
         using (files.Lock($"{_directory}/LOCK"))
             Assert.Throws<StoreLockedException>(() => files.Lock($"{_directory}/LOCK"));
         files.Lock($"{_directory}/LOCK").Dispose();
     }
 
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void Shared_locks_exclude_only_the_exclusive_one_and_no_lock_excludes_a_reader(string kind)
+    {
+        (IFileSystem files, string path) = (Files(kind), $"{_directory}/a");
+        using (IWritableFile file = files.Create(path))
+            file.Append("a"u8);
+        using IRandomAccessFile reader = files.OpenRead(path);
+        using (files.LockShared(path))
+        using (files.LockShared(path))
+            Assert.Throws<StoreLockedException>(() => files.Lock(path));
+        using IDisposable held = files.Lock(path);
+        Assert.Throws<StoreLockedException>(() => files.LockShared(path));
+        Assert.Equal(1, reader.Read(0, new byte[2]));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void An_open_file_stays_readable_while_it_grows_and_is_renamed_and_deleted(string kind)
+    {
+        IFileSystem files = Files(kind);
+        using IWritableFile writer = files.Create($"{_directory}/a");
+        using IRandomAccessFile reader = files.OpenRead($"{_directory}/a");
+        Assert.Equal(0, reader.Length);
+        files.Create($"{_directory}/b").Dispose();
+        files.Rename($"{_directory}/a", $"{_directory}/b");
+        writer.Append([7]);
+        writer.Allocate(300_000);
+        writer.Allocate(10);
+        files.Delete($"{_directory}/b");
+
+        var bytes = new byte[400_000];
+        Assert.Equal((300_000L, 300_000), (reader.Length, reader.Read(0, bytes)));
+        Assert.Equal(0, bytes.AsSpan().LastIndexOfAnyExcept((byte)0));
+    }
+
     [Fact]
-    public void The_self_test_of_durability_passes_here() => DurabilitySelfTest.Run(_directory);
+    public void The_self_test_of_durability_passes_here()
+    {
+        DurabilitySelfTest.Run(_directory);
+        Assert.True(RealFileSystem.Portable.Native.ReportsFailedSync());
+    }
+
+    [Fact]
+    [Trait("System", "Linux")]
+    public void The_portable_files_report_a_full_disk_and_a_failed_sync()
+    {
+        using IWritableFile full = RealFileSystem.Portable.OpenWrite("/dev/full");
+        Assert.Throws<DiskFullException>(() => full.Append("a"u8));
+        Assert.Throws<StorageIOException>(full.Sync);
+    }
 
     [Fact]
     public void A_crash_keeps_what_was_synced_and_may_lose_the_rest()
@@ -134,11 +186,11 @@ public sealed class FileSystemSpec : IDisposable
         Assert.True(kept.Exists("/d/b"));
     }
 
-    private IFileSystem Files(bool real)
+    private IFileSystem Files(string kind)
     {
-        if (real)
-            return RealFileSystem.Instance;
-        var files = new MemoryFileSystem();
+        if (kind is "real" or "portable")
+            return kind == "real" ? RealFileSystem.Instance : RealFileSystem.Portable;
+        var files = new MemoryFileSystem { HasWindowsRules = kind != "memory" };
         files.CreateDirectory(_directory);
         return files;
     }
