@@ -15,7 +15,7 @@ internal static class Installation
     /// The command that invokes kv here, for use in messages: the typed path of the script, "dotnet kv" or "kv".
     /// </summary>
     public static string Kv { get; } = Environment.GetEnvironmentVariable("KV_COMMAND")
-        ?? (Path.GetFileName(Environment.ProcessPath) == "dotnet" ? "dotnet kv" : "kv");
+        ?? (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet" ? "dotnet kv" : "kv");
 
     /// <summary>The release, and the commit that it was built from: 0.2.0+4116f7012.</summary>
     public static string Version { get; } = VersionOf(

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using KvStore.Cli.Commands;
+using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Output;
 using KvStore.Cli.ShellCompletion;
 
@@ -11,6 +12,8 @@ internal static class Program
 {
     public static async Task<int> Main(string[] args)
     {
+        if (args is [Slowdowns.HelperArgument, var pid, var started]) return Slowdowns.Stall(pid, started);
+        using var console = OperatingSystem.IsWindows() ? new WindowsConsole() : null;
         var root = AllCommands.Create();
         if (Suggestions.AreAsked(args))
         {

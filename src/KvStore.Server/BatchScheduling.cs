@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Server;
 
@@ -17,7 +18,7 @@ internal static partial class BatchScheduling
     /// <returns>The reason for a failure, or null.</returns>
     public static string? Begin()
     {
-        if (!OperatingSystem.IsLinux() || !Directory.Exists(Threads)) return null;
+        if (!Platform.UsesLinuxCalls || !Directory.Exists(Threads)) return null;
         var none = default(Parameters);
         foreach (var thread in Directory.EnumerateDirectories(Threads))
         {

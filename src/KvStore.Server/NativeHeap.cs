@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Server;
 
@@ -15,7 +16,7 @@ internal static partial class NativeHeap
 
     public static void LimitRetention()
     {
-        if (!OperatingSystem.IsLinux()) return;
+        if (!Platform.UsesLinuxCalls) return;
         try
         {
             _ = SetOption(MmapThreshold, LargeBytes);

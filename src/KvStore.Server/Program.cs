@@ -25,7 +25,8 @@ internal static class Program
         }
         if (!arguments.Recover) Console.SetOut(new LossyOutput(Console.Out));
         // Ring recovery is brief and not interactive, so it keeps the default signal handling.
-        using var stop = arguments.Recover ? null : new StopRequest();
+        using var stop = arguments.Recover ? null : new StopRequest(hasTerminal: !arguments.IsDetached && Terminal.IsThere());
+        using var detached = arguments.IsDetached ? DetachedNode.Begin(FolderOf(arguments.ConfigFile), stop!) : null;
         while (true)
         {
             if (await Run(arguments, stop) is { } code) return code;

@@ -18,11 +18,15 @@ internal sealed record ServerArguments(string? ConfigFile, bool Init, IReadOnlyL
     /// <summary>Whether strong data may continue without its latest writes.</summary>
     public bool AcceptsRisk { get; init; }
 
+    /// <summary>Whether the node runs as a <see cref="DetachedNode"/>.</summary>
+    public bool IsDetached { get; init; }
+
     public const string Usage = """
         usage: KvStore.Server [--config FILE] [--set PATH=VALUE]... [--init]    runs one node in the foreground
           --config FILE      the settings file. hocon/reference.conf has all settings
           --set PATH=VALUE   a setting. It overrides the file and the environment: --set kv-store.quorum.r=1
           --init             only at the first start of a new cluster: the empty data directory is correct
+          --detached         used by kv up on Windows and macOS: the log is written beside the settings file
           --recover [--lost ID]... [--accept-risk] [--confirmed]    used by kv recover. It does not start a node
         """;
 
@@ -30,7 +34,7 @@ internal sealed record ServerArguments(string? ConfigFile, bool Init, IReadOnlyL
     public static ServerArguments? Parse(IReadOnlyList<string> args)
     {
         var (file, init, given, lost) = ((string?)null, false, new List<string>(), new List<string>());
-        var (recover, confirmed, risk) = (false, false, false);
+        var (recover, confirmed, risk, detached) = (false, false, false, false);
         // --config=FILE is --config FILE.
         args = [.. args.SelectMany(arg =>
             arg.StartsWith("--config=", StringComparison.Ordinal) || arg.StartsWith("--set=", StringComparison.Ordinal)
@@ -65,14 +69,17 @@ internal sealed record ServerArguments(string? ConfigFile, bool Init, IReadOnlyL
                 case "--accept-risk" when !risk:
                     risk = true;
                     break;
+                case "--detached" when !detached:
+                    detached = true;
+                    break;
                 default:
                     return null;
             }
         }
-        if ((lost.Count > 0 || confirmed || risk) && !recover) return null;
+        if (recover ? detached : lost.Count > 0 || confirmed || risk) return null;
         return new ServerArguments(file, init, given)
         {
-            Recover = recover, Lost = lost, IsConfirmed = confirmed, AcceptsRisk = risk,
+            Recover = recover, Lost = lost, IsConfirmed = confirmed, AcceptsRisk = risk, IsDetached = detached,
         };
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Server;
 
@@ -13,28 +14,24 @@ namespace KvStore.Server;
 /// </summary>
 internal sealed class StopRequest : IDisposable
 {
-    /// <summary>Linux signal numbers.</summary>
-    private const int User1 = 10, User2 = 12, Alarm = 14, FileSize = 25, Power = 30;
-
     private readonly TaskCompletionSource _made = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<PosixSignalRegistration> _signals = [];
 
-    public StopRequest() : this(Terminal.IsThere())
-    {
-    }
-
     /// <param name="hasTerminal">Whether SIGHUP means that the process has lost its terminal.</param>
-    internal StopRequest(bool hasTerminal)
+    public StopRequest(bool hasTerminal)
     {
         foreach (var signal in (PosixSignal[])[PosixSignal.SIGTERM, PosixSignal.SIGINT, PosixSignal.SIGQUIT]) On(signal, Hear);
         On(PosixSignal.SIGHUP, hasTerminal ? Hear : GoOn);
-        if (!OperatingSystem.IsLinux()) return;
-        foreach (var number in (int[])[User1, User2, Alarm, FileSize]) On((PosixSignal)number, GoOn);
-        On((PosixSignal)Power, Hear);
+        if (OperatingSystem.IsWindows()) return;
+        foreach (var number in (int[])[.. UnixSignals.User, UnixSignals.Alarm, UnixSignals.FileSize])
+            On((PosixSignal)number, GoOn);
+        foreach (var number in UnixSignals.Power) On((PosixSignal)number, Hear);
     }
 
     /// <summary>Completes when a stop is requested.</summary>
     public Task Made => _made.Task;
+
+    public void Make() => _made.TrySetResult();
 
     public void Dispose() => _signals.ForEach(signal => signal.Dispose());
 
@@ -44,7 +41,7 @@ internal sealed class StopRequest : IDisposable
     private void Hear(PosixSignalContext signal)
     {
         signal.Cancel = true;
-        _made.TrySetResult();
+        Make();
     }
 
     private static void GoOn(PosixSignalContext signal) => signal.Cancel = true;

@@ -1,3 +1,5 @@
+using KvStore.Transport.Processes;
+
 namespace KvStore.Server;
 
 /// <summary>The process's controlling terminal, regardless of where its output goes.</summary>
@@ -9,7 +11,7 @@ internal static class Terminal
     /// <summary>Whether the process has a controlling terminal. Service managers and kv up start it without one.</summary>
     public static bool IsThere()
     {
-        if (!OperatingSystem.IsLinux()) return true;
+        if (!Platform.UsesLinuxCalls) return true;
         var stat = File.ReadAllText("/proc/self/stat");
         return stat[(stat.LastIndexOf(')') + 2)..].Split(' ')[Number] != "0";
     }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using KvStore.Cli.LocalCluster;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Cli.Commands;
 
@@ -38,7 +39,7 @@ internal static class NodeCommand
             // The node shares the terminal and receives Ctrl-C directly, but SIGTERM must be forwarded. Windows has no SIGTERM.
             await using var handOn = cancelled.Register(() =>
             {
-                if (!OperatingSystem.IsWindows()) NodeProcess.Signal(process.Id, NodeProcess.SigTerm);
+                if (!OperatingSystem.IsWindows()) UnixSignals.Send(process.Id, UnixSignals.Terminate);
             });
             using var others = new SignalForwarder(process.Id);
             await process.WaitForExitAsync(CancellationToken.None);

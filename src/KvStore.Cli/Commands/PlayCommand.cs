@@ -45,12 +45,12 @@ internal static class PlayCommand
             {
                 "start" => Start(directory, cluster, node),
                 "join" => await Join(directory, cluster, node, cancelled),
-                "freeze" => Signal(directory, node, NodeProcess.SigStop, "is frozen"),
-                "thaw" => Signal(directory, node, NodeProcess.SigCont, "runs again"),
+                "freeze" => Apply(directory, node, Slowdowns.Freeze, "is frozen"),
+                "thaw" => Apply(directory, node, Slowdowns.Thaw, "runs again"),
                 "slow" => Apply(directory, node, Slowdowns.BeginStalls, "is suspended for 0.3 s of every 0.5 s"),
                 "slow-disk" => Apply(directory, node, Slowdowns.BeginSlowDisk, "has a slow disk; writes will reveal it"),
                 "speed-up" => Apply(directory, node, Slowdowns.EndAll, "is no longer slowed down"),
-                _ => Stop(directory, node),
+                _ => Apply(directory, node, Kill, "was killed; its data stays"),
             };
             if (parsed.GetValue(json)) Json.Write(new { schema = 1, outcome = "done", message });
             else Console.WriteLine(message);
@@ -68,19 +68,11 @@ internal static class PlayCommand
         return $"node {node.Index} is starting; its log is {node.Index}/log";
     }
 
-    private static string Stop(ClusterDirectory directory, LocalNode node)
+    private static void Kill(ClusterDirectory directory, LocalNode node)
     {
-        var message = Signal(directory, node, NodeProcess.SigKill, "was killed; its data stays");
-        SpinWait.SpinUntil(() => !NodeProcess.IsRunning(node), EndsWithin);
-        return message;
-    }
-
-    private static string Signal(ClusterDirectory directory, LocalNode node, int signal, string result)
-    {
-        RequireRunning(directory, node);
         Slowdowns.EndStalls(directory, node);
-        NodeProcess.Signal(node.Pid, signal);
-        return $"node {node.Index} {result}";
+        ProcessControl.Kill(node.Pid);
+        SpinWait.SpinUntil(() => !NodeProcess.IsRunning(node), EndsWithin);
     }
 
     private static string Apply(

@@ -118,8 +118,9 @@ internal sealed class WorkFolder : IDisposable
         {
             if (!Directory.Exists(_path) || Files.List(_path) is not [Lock]) return;
             File.Delete(PathOf(Lock));
-            Directory.Delete(_path);
         }
+        // On Windows, the lock may keep its name until it is closed.
+        Directory.Delete(_path);
     }
 }
 

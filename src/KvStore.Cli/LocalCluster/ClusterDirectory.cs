@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using KvStore.Cli.Certificates;
 using KvStore.Cli.Nodes;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Cli.LocalCluster;
 
@@ -34,7 +35,7 @@ internal sealed class ClusterDirectory
         if (!File.Exists(LayoutFile)) return null;
         try
         {
-            return JsonSerializer.Deserialize<ClusterLayout>(File.ReadAllText(LayoutFile));
+            return JsonSerializer.Deserialize<ClusterLayout>(SharedFile.ReadAllText(LayoutFile));
         }
         catch (JsonException problem)
         {
@@ -51,7 +52,7 @@ internal sealed class ClusterDirectory
         try
         {
             File.WriteAllText(next, JsonSerializer.Serialize(cluster, Indented));
-            File.Move(next, LayoutFile, overwrite: true);
+            SharedFile.Replace(next, LayoutFile);
         }
         catch
         {
@@ -66,6 +67,8 @@ internal sealed class ClusterDirectory
     public string NodeFolder(LocalNode node) => System.IO.Path.Combine(Path, $"{node.Index}");
 
     public string LogFile(LocalNode node) => System.IO.Path.Combine(NodeFolder(node), "log");
+
+    public string StopFile(LocalNode node) => System.IO.Path.Combine(NodeFolder(node), "stop");
 
     public string ConfigFile(LocalNode node) => System.IO.Path.Combine(NodeFolder(node), "node.conf");
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Cli.LocalCluster;
 
@@ -18,6 +19,13 @@ internal sealed record LocalNode(int Index, string Id, int RemotingPort, int Res
 
     /// <summary>Whether the process was started with its DynamoDB port, which another program may have had.</summary>
     public bool ServesDynamoDb { get; init; }
+
+    [JsonIgnore]
+    public ProcessIdentity Process => new(Pid, ProcessStarted);
+
+    /// <summary>The file whose creation stops the process. Null on Linux, which uses a signal.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? StopFile { get; init; }
 
     /// <summary>The remoting HOST:PORT of the node through which it joins. Empty for a founder.</summary>
     public string Seed { get; init; } = "";

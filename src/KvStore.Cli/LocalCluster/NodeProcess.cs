@@ -2,17 +2,16 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Health;
 using KvStore.Core.Placement;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Cli.LocalCluster;
 
 /// <summary>Starts, watches and stops the process of one local node.</summary>
-internal static partial class NodeProcess
+internal static class NodeProcess
 {
-    public const int SigKill = 9, SigTerm = 15, SigCont = 18, SigStop = 19;
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(60);
 
     /// <summary>The processes started by this command. Only the parent process can read an exit code.</summary>
@@ -22,45 +21,36 @@ internal static partial class NodeProcess
     /// <param name="init">Whether the cluster is new, so that an empty data directory counts as complete.</param>
     public static LocalNode Start(ClusterDirectory directory, LocalNode node, bool init)
     {
-        if (!OperatingSystem.IsLinux())
-            throw new CliException(ExitCode.Failed,
-                "kv up works only on Linux; nothing was started. On this system, kv node runs one node in memory.");
         Slowdowns.EndAll(directory, node);
+        Slowdowns.ForgetFreeze(directory, node);
+        if (File.Exists(directory.StopFile(node))) File.Delete(directory.StopFile(node));
         node = node with { ServesDynamoDb = IsFree(node.DynamoDbPort) };
         if (!node.ServesDynamoDb)
             Console.Error.WriteLine(
                 $"kv: node {node.Index} starts without its DynamoDB port, because another program uses port {node.DynamoDbPort}. "
                 + "To open it, stop that program and restart the node.");
-        var options = $"{(init ? "--init" : "")} {(node.ServesDynamoDb ? "" : "--set kv-store.listeners.dynamodb.enabled=off")}";
-        // sh and setsid both exec, so the process id is the node's.
-        var start = new ProcessStartInfo("/bin/sh",
-        [
-            "-c", "exec setsid \"$0\" \"$1\" --config \"$2\" $4 >>\"$3\" 2>&1 </dev/null",
-            ServerProgram.Host, ServerProgram.Path, directory.ConfigFile(node), directory.LogFile(node), options,
-        ])
-        {
-            // The web UI's playground runs this program.
-            Environment = { ["KV_UP_PROGRAM"] = typeof(NodeProcess).Assembly.Location },
-        };
-        SharedMachine.ShortenWarmUp(start.Environment);
-        var process = Process.Start(start)!;
+        List<string> arguments = [ServerProgram.Path, "--config", directory.ConfigFile(node)];
+        if (init) arguments.Add("--init");
+        if (!node.ServesDynamoDb) arguments.AddRange(["--set", "kv-store.listeners.dynamodb.enabled=off"]);
+        node = node with { StopFile = Platform.UsesLinuxCalls ? null : directory.StopFile(node) };
+        if (node.StopFile is not null) arguments.Add("--detached");
+        var process = ProcessControl.StartDetached(arguments, directory.LogFile(node));
         Started[process.Id] = process;
-        var stat = ProcessStat.Of(process.Id)
+        var identity = ProcessIdentity.Of(process.Id)
             ?? throw new CliException(
                 ExitCode.Failed, $"node {node.Index} stopped at once. Its log:\n{LogTail(directory, node)}");
-        return node with { Pid = process.Id, ProcessStarted = stat.Started };
+        return node with { Pid = process.Id, ProcessStarted = identity.Started };
     }
 
-    public static bool IsRunning(LocalNode node) =>
-        node.Pid != 0 && ProcessStat.Of(node.Pid) is { IsZombie: false } stat && stat.Started == node.ProcessStarted;
+    public static bool IsRunning(LocalNode node) => node.Process.IsRunning;
 
     /// <summary>
     /// Returns whether the node runs from this directory. A copied directory refers to the original's processes.
     /// </summary>
     public static bool RunsFrom(ClusterDirectory directory, LocalNode node) =>
-        IsRunning(node)
-        && File.ReadAllText($"/proc/{node.Pid}/cmdline")
-            .Contains($"\0--config\0{directory.ConfigFile(node)}\0", StringComparison.Ordinal);
+        IsRunning(node) && (node.StopFile is { } file
+            ? Path.GetRelativePath(file, directory.StopFile(node)) == "." // ignores case where the system does
+            : ProcessControl.HasOption(node.Pid, "--config", directory.ConfigFile(node)));
 
     /// <summary>
     /// Returns whether a node started by this command exited with code 0: it was stopped or is no longer a member. Its main
@@ -113,8 +103,17 @@ internal static partial class NodeProcess
 
     public static void AskToStop(LocalNode node)
     {
-        Signal(node.Pid, SigTerm);
-        Signal(node.Pid, SigCont); // a suspended process would not handle SIGTERM
+        if (!IsRunning(node)) return;
+        try
+        {
+            if (node.StopFile is { } file) File.WriteAllText(file, "");
+            else UnixSignals.Send(node.Pid, UnixSignals.Terminate);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            // Its folder was moved, or its disk is full. Stop kills the node in the end.
+        }
+        ProcessControl.Resume(node.Pid); // a suspended process would not notice
     }
 
     /// <summary>Stops the node. Returns false if it had to be killed.</summary>
@@ -124,12 +123,9 @@ internal static partial class NodeProcess
         var waited = Stopwatch.StartNew();
         while (IsRunning(node) && waited.Elapsed < maxWait) Thread.Sleep(20);
         if (!IsRunning(node)) return true;
-        Signal(node.Pid, SigKill);
+        ProcessControl.Kill(node.Pid);
         return false;
     }
-
-    /// <summary>Sends a signal. The result is ignored, because the process may already have exited.</summary>
-    public static void Signal(int pid, int signal) => _ = Kill(pid, signal);
 
     private static bool IsFree(int port)
     {
@@ -165,9 +161,6 @@ internal static partial class NodeProcess
 
     public static string LogTail(ClusterDirectory directory, LocalNode node) =>
         File.Exists(directory.LogFile(node))
-            ? string.Join('\n', File.ReadLines(directory.LogFile(node)).TakeLast(15))
+            ? string.Join('\n', SharedFile.ReadLines(directory.LogFile(node)).TakeLast(15))
             : "(no log)";
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int pid, int signal);
 }

@@ -19,10 +19,11 @@ internal static class ServerProgram
 
     private static string FindHost()
     {
+        var name = OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet";
         // DOTNET/shared/Microsoft.NETCore.App/VERSION/
         var beside = System.IO.Path.GetFullPath(
-            System.IO.Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "dotnet"));
-        return File.Exists(beside) ? beside : "dotnet";
+            System.IO.Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", name));
+        return File.Exists(beside) ? beside : name;
     }
 
     private static string Find()

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Cli.LocalCluster;
 
@@ -8,17 +9,17 @@ namespace KvStore.Cli.LocalCluster;
 /// </summary>
 internal sealed class SignalForwarder : IDisposable
 {
-    private const int Disconnect = 1, Quit = 3, User1 = 10, User2 = 12, Alarm = 14, Power = 30;
     private readonly List<PosixSignalRegistration> _signals = [];
 
     public SignalForwarder(int process)
     {
-        if (!OperatingSystem.IsLinux()) return;
-        foreach (var number in (int[])[Disconnect, Quit, User1, User2, Alarm, Power])
+        if (OperatingSystem.IsWindows()) return;
+        int[] numbers = [UnixSignals.HangUp, UnixSignals.Quit, UnixSignals.Alarm, .. UnixSignals.User, .. UnixSignals.Power];
+        foreach (var number in numbers)
             _signals.Add(PosixSignalRegistration.Create((PosixSignal)number, signal =>
             {
                 signal.Cancel = true;
-                NodeProcess.Signal(process, number);
+                UnixSignals.Send(process, number);
             }));
     }
 

@@ -1,20 +1,18 @@
-using System.Diagnostics;
 using System.Globalization;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Cli.LocalCluster;
 
 /// <summary>
 /// Slows down a local node or its disk for the playground. Each slowdown has a file in the cluster's directory, which the nodes
 /// read: ID.slow identifies a helper process that keeps suspending the node, and ID.slow-disk makes the node delay its syncs.
+/// ID.frozen marks a suspended node, because only Linux reports that.
 /// <para>Invariant: the helper ends when the node's process does.</para>
 /// </summary>
 internal static class Slowdowns
 {
-    /// <summary>
-    /// The working directory belongs to this one process, even if its id is reused. A process that has exited has no exe.
-    /// </summary>
-    private const string StallLoop =
-        "cd /proc/$0 && while [ -e exe ] && kill -STOP $0; do sleep 0.3; [ -e exe ] && kill -CONT $0; sleep 0.2; done";
+    /// <summary>The first argument with which kv runs as the helper.</summary>
+    public const string HelperArgument = "__stall";
 
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
 
@@ -22,18 +20,34 @@ internal static class Slowdowns
     public static void BeginStalls(ClusterDirectory directory, LocalNode node)
     {
         EndStalls(directory, node);
-        // sh and setsid both exec, so the process id is the helper's.
-        using var helper = Process.Start(
-            "/bin/sh", ["-c", "exec setsid /bin/sh -c \"$0\" \"$1\" >/dev/null 2>&1 </dev/null", StallLoop, $"{node.Pid}"]);
+        ForgetFreeze(directory, node);
+        using var helper = ProcessControl.StartDetached(
+            [typeof(Slowdowns).Assembly.Location, HelperArgument, $"{node.Pid}", $"{node.ProcessStarted}"], log: null);
+        if (ProcessIdentity.Of(helper.Id) is not { } identity) return;
         try
         {
-            File.WriteAllText(StallFile(directory, node), $"{helper.Id} {ProcessStat.Of(helper.Id)?.Started}");
+            File.WriteAllText(StallFile(directory, node), $"{identity.Pid} {identity.Started}");
         }
         catch
         {
-            End(helper.Id, node);
+            End(identity, node);
             throw;
         }
+    }
+
+    /// <summary>Runs as the helper, until the node has ended.</summary>
+    public static int Stall(string pid, string started)
+    {
+        UnixSignals.LeaveTerminal();
+        var node = Parse(pid, started);
+        while (node.IsRunning)
+        {
+            ProcessControl.Suspend(node.Pid);
+            Thread.Sleep(300);
+            if (node.IsRunning) ProcessControl.Resume(node.Pid);
+            Thread.Sleep(200);
+        }
+        return ExitCode.Done;
     }
 
     /// <summary>Ends the stalls, if there are any, and resumes the node.</summary>
@@ -43,11 +57,26 @@ internal static class Slowdowns
         if (!File.Exists(file)) return;
         // A copied directory refers to the original's processes.
         if (NodeProcess.RunsFrom(directory, node) && File.ReadAllText(file).Split(' ') is [var id, var started]
-            && int.TryParse(id, CultureInfo.InvariantCulture, out var pid)
-            && ProcessStat.Of(pid) is { } stat && $"{stat.Started}" == started)
-            End(pid, node);
+            && Parse(id, started) is { IsRunning: true } helper)
+            End(helper, node);
         File.Delete(file);
     }
+
+    public static void Freeze(ClusterDirectory directory, LocalNode node)
+    {
+        EndStalls(directory, node);
+        File.WriteAllText(FrozenFile(directory, node), "");
+        ProcessControl.Suspend(node.Pid);
+    }
+
+    public static void Thaw(ClusterDirectory directory, LocalNode node)
+    {
+        EndStalls(directory, node);
+        ProcessControl.Resume(node.Pid);
+        ForgetFreeze(directory, node);
+    }
+
+    public static void ForgetFreeze(ClusterDirectory directory, LocalNode node) => File.Delete(FrozenFile(directory, node));
 
     public static void BeginSlowDisk(ClusterDirectory directory, LocalNode node) =>
         File.WriteAllText(DiskFile(directory, node), "");
@@ -58,12 +87,19 @@ internal static class Slowdowns
         File.Delete(DiskFile(directory, node));
     }
 
-    private static void End(int helper, LocalNode node)
+    private static void End(ProcessIdentity helper, LocalNode node)
     {
-        NodeProcess.Signal(helper, NodeProcess.SigKill);
-        SpinWait.SpinUntil(() => ProcessStat.Of(helper) is not { IsZombie: false }, EndsWithin);
-        NodeProcess.Signal(node.Pid, NodeProcess.SigCont);
+        ProcessControl.Kill(helper.Pid);
+        SpinWait.SpinUntil(() => !helper.IsRunning, EndsWithin);
+        ProcessControl.Resume(node.Pid);
     }
+
+    private static ProcessIdentity Parse(string pid, string started) =>
+        int.TryParse(pid, CultureInfo.InvariantCulture, out var id)
+        && long.TryParse(started, CultureInfo.InvariantCulture, out var ticks) ? new ProcessIdentity(id, ticks) : default;
+
+    private static string FrozenFile(ClusterDirectory directory, LocalNode node) =>
+        Path.Combine(directory.Path, $"{node.Id}.frozen");
 
     private static string StallFile(ClusterDirectory directory, LocalNode node) =>
         Path.Combine(directory.Path, $"{node.Id}.slow");

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using KvStore.Transport.Tls;
 
 namespace KvStore.Cli.Nodes;
 
@@ -77,7 +78,8 @@ internal sealed record ClientCredentials
 
     private void Secure(SslClientAuthenticationOptions options)
     {
-        if (Certificate is not null) options.ClientCertificates = [X509Certificate2.CreateFromPemFile(Certificate, Key)];
+        if (Certificate is not null)
+            options.ClientCertificates = [SystemTls.Usable(X509Certificate2.CreateFromPemFile(Certificate, Key))];
         if (Ca is null) return;
         var roots = new X509Certificate2Collection();
         roots.ImportFromPemFile(Ca);

@@ -29,9 +29,6 @@ internal sealed class FailureOutput(bool wantsJson)
     {
         CliException known => known,
         Client.KvException { IsDenial: true } => new CliException(ExitCode.Failed, problem.Message),
-        PlatformNotSupportedException => new CliException(
-            ExitCode.Failed,
-            "this command uses file operations that require Linux; nothing was done. Run it there, or in KvStore's container."),
         OperationCanceledException => new CliException(
             ExitCode.Unknown,
             "stopped before the reply. The request may or may not have been applied. Check before you try again."),

@@ -3,13 +3,13 @@ using System.Runtime.InteropServices;
 namespace KvStore.Cli.Output;
 
 /// <summary>
-/// Detects with poll(2) that the reader of stdout has closed it. .NET silently ignores a broken pipe, so a streaming command
+/// Detects that the reader of stdout has closed it. .NET silently ignores a broken pipe, so a streaming command
 /// would otherwise run forever.
 /// </summary>
 internal static partial class OutputReader
 {
     private const int StandardOutput = 1;
-    private const short Error = 0x8, HungUp = 0x10;
+    private const short Writable = 0x4, Error = 0x8, HungUp = 0x10;
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Whether the reading end of stdout is closed.</summary>
@@ -17,8 +17,9 @@ internal static partial class OutputReader
     {
         get
         {
-            if (!OperatingSystem.IsLinux()) return false;
-            var output = new Watched { File = StandardOutput };
+            if (OperatingSystem.IsWindows()) return WindowsConsole.IsOutputClosed;
+            // macOS reports nothing unless an event is wanted.
+            var output = new Watched { File = StandardOutput, Wanted = Writable };
             return Poll(ref output, 1, 0) > 0 && (output.Found & (Error | HungUp)) != 0;
         }
     }

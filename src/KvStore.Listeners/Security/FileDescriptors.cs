@@ -14,15 +14,16 @@ namespace KvStore.Listeners.Security;
 /// <param name="Taken">The number in use before the first client connects.</param>
 internal sealed partial record FileDescriptors(long Most, long Taken)
 {
-    private const int SmallestReserve = 32, LargestReserve = 1024, NumberOfFilesOnLinux = 7;
+    private const int SmallestReserve = 32, LargestReserve = 1024, NumberOfFilesOnLinux = 7, NumberOfFilesOnMac = 8;
 
     /// <summary>The lowest descriptor that no client may use.</summary>
     public long FirstReserved => Most - Math.Clamp((Most - Taken) / 4, SmallestReserve, LargestReserve);
 
-    /// <summary>Returns this process's limits. No limit is known on systems other than Linux.</summary>
+    /// <summary>Returns this process's limits. Windows has none.</summary>
     public static FileDescriptors OfThisProcess()
     {
-        if (!OperatingSystem.IsLinux() || GetLimit(NumberOfFilesOnLinux, out var limit) != 0 || limit.Now > int.MaxValue)
+        var resource = OperatingSystem.IsMacOS() ? NumberOfFilesOnMac : NumberOfFilesOnLinux;
+        if (OperatingSystem.IsWindows() || GetLimit(resource, out var limit) != 0 || limit.Now > int.MaxValue)
             return new FileDescriptors(long.MaxValue, 0);
         using var next = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         return new FileDescriptors((long)limit.Now, next.Handle);

@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Event;
 using KvStore.Listeners.Settings;
@@ -72,7 +71,7 @@ internal sealed class ListenerTls : IDisposable
         return new SslServerAuthenticationOptions
         {
             ServerCertificateContext = keys.Presented,
-            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+            EnabledSslProtocols = SystemTls.Versions,
             ClientCertificateRequired = asks,
             // A resumed session would not present the client's chain again.
             AllowTlsResume = !asks,

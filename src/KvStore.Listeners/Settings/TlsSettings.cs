@@ -123,7 +123,8 @@ internal sealed record TlsSettings(
     {
         try
         {
-            return X509Certificate2.CreateFromPem(certificate.ExportCertificatePem(), File.ReadAllText(keyFile));
+            return SystemTls.Usable(
+                X509Certificate2.CreateFromPem(certificate.ExportCertificatePem(), File.ReadAllText(keyFile)));
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
+using KvStore.Transport.Processes;
 using Microsoft.Win32.SafeHandles;
 
 namespace KvStore.Transport.Loop;
@@ -27,7 +28,7 @@ internal sealed partial class Poller : IDisposable
     public Poller() => Register(_interrupt, In, id: 0);
 
     public static bool IsSupported =>
-        OperatingSystem.IsLinux() && RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.Arm64;
+        Platform.UsesLinuxCalls && RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.Arm64;
 
     /// <summary>Registers a stream's socket. Returns an id that is never reused, unlike the descriptor.</summary>
     /// <exception cref="IOException">The kernel has refused.</exception>

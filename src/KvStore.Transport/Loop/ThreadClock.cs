@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Transport.Loop;
 
@@ -8,7 +9,7 @@ internal static partial class ThreadClock
     /// <summary>CLOCK_THREAD_CPUTIME_ID.</summary>
     private const int LinuxId = 3, MacId = 16;
 
-    public static bool IsSupported => OperatingSystem.IsLinux() || OperatingSystem.IsMacOS();
+    public static bool IsSupported => Platform.UsesLinuxCalls || OperatingSystem.IsMacOS();
 
     public static long Nanoseconds
     {

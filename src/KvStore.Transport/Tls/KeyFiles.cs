@@ -65,9 +65,7 @@ internal sealed class KeyFiles(Config ssl)
         try
         {
             var own = X509Certificate2.CreateFromPem(chain[0].ExportCertificatePem(), File.ReadAllText(PathOf(keySetting)));
-            // Windows cannot use a key that exists only in memory for TLS.
-            if (OperatingSystem.IsWindows()) own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
-            return new TlsKeys(own, [.. chain.Skip(1)], authorities, clientAuthorities);
+            return new TlsKeys(SystemTls.Usable(own), [.. chain.Skip(1)], authorities, clientAuthorities);
         }
         catch (Exception problem) when (IsUnusable(problem))
         {

@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 using Akka.Event;
@@ -12,8 +11,6 @@ namespace KvStore.Transport.Tls;
 /// </summary>
 internal sealed class TlsHandshake : IDisposable
 {
-    private const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
-
     private readonly KeyFiles _files;
     private readonly ILoggingAdapter _log;
     private readonly CancellationTokenSource _stopping = new();
@@ -77,7 +74,7 @@ internal sealed class TlsHandshake : IDisposable
         {
             ServerCertificateContext = certificate,
             ClientCertificateRequired = rules.IsMutual,
-            EnabledSslProtocols = Versions,
+            EnabledSslProtocols = SystemTls.Versions,
             AllowTlsResume = false,
             CertificateChainPolicy = PolicyOf(rules),
             RemoteCertificateValidationCallback = rules.IsMutual ? trust.IsTrusted : null,
@@ -94,7 +91,7 @@ internal sealed class TlsHandshake : IDisposable
         {
             TargetHost = host,
             ClientCertificateContext = rules.IsMutual ? rules.Keys.Presented : null,
-            EnabledSslProtocols = Versions,
+            EnabledSslProtocols = SystemTls.Versions,
             AllowTlsResume = false,
             CertificateChainPolicy = PolicyOf(rules),
             RemoteCertificateValidationCallback = trust.IsTrusted,

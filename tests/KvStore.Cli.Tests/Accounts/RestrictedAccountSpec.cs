@@ -1,6 +1,7 @@
 using KvStore.Cli.LocalCluster;
 using KvStore.Core.Accounts;
 using KvStore.TestSupport.Redis;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Cli.Accounts;
 
@@ -64,7 +65,7 @@ public sealed class RestrictedAccountSpec(AccountsFixture node) : IClassFixture<
     public async Task Kv_up_needs_no_login()
     {
         var (directory, layout) = (ClusterDirectory.At(_file), ClusterLayout.New(1, portOffset: 0, hasTls: false));
-        var started = ProcessStat.Of(Environment.ProcessId)!.Started;
+        var started = ProcessIdentity.Of(Environment.ProcessId)!.Value.Started;
         directory.Save(
             layout.With(
                 layout.Nodes[0] with { HttpPort = node.HttpPort, Pid = Environment.ProcessId, ProcessStarted = started }));

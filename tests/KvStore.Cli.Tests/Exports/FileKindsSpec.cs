@@ -1,15 +1,25 @@
-using System.Runtime.InteropServices;
 using KvStore.Cli.Exports;
-using KvStore.Cli.Output;
 
 namespace KvStore.Cli.Tests.Exports;
 
-public sealed class FileKindsSpec
+public sealed class FileKindsSpec : IDisposable
 {
+    private readonly string _folder = Directory.CreateTempSubdirectory("kv kinds ").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
     [Fact]
-    public void Another_system_gets_a_refusal_instead_of_a_system_call()
+    public void The_portable_checks_refuse_links_and_devices_as_the_system_call_does()
     {
-        var problem = Record.Exception(() => FileKinds.StatxNumber(isLinux: false, Architecture.Arm64));
-        Assert.Contains("require Linux; nothing was done", FailureOutput.Of(problem)?.Message, StringComparison.Ordinal);
+        var file = Path.Combine(_folder, "file");
+        File.WriteAllText(file, "");
+        string[] paths =
+        [
+            file, _folder, "/dev/null", $"{file}.absent", File.CreateSymbolicLink($"{file}.link", file).FullName,
+            Directory.CreateSymbolicLink($"{file}.folder", _folder).FullName,
+        ];
+
+        Assert.Equal([file, file], paths.Where(FileKinds.IsPortableFile).Concat(paths.Where(FileKinds.IsRegularFile)));
+        Assert.Equal([_folder, _folder], paths.Where(FileKinds.IsPortableOwnFolder).Concat(paths.Where(FileKinds.IsOwnFolder)));
     }
 }

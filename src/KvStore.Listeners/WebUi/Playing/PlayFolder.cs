@@ -1,12 +1,13 @@
 using System.Text.Json;
 using KvStore.Core.Identity;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Listeners.WebUi.Playing;
 
 /// <summary>
 /// The folder of a cluster started by kv up. It contains cluster.json, which only kv writes, and split.json, which lists the
 /// numbers of the nodes that are partitioned from the rest. kv also writes ID.slow and ID.slow-disk while it slows down a node or
-/// its disk. Thread-safe.
+/// its disk, and ID.frozen while it suspends one. Thread-safe.
 /// </summary>
 /// <param name="Location">The folder.</param>
 /// <param name="Kv">The path of the kv program.</param>
@@ -35,6 +36,8 @@ internal sealed record PlayFolder(string Location, string Kv)
 
     public bool IsStalling(NodeId node) => File.Exists(Path.Combine(Location, $"{node}.slow"));
 
+    public bool IsFrozen(NodeId node) => File.Exists(Path.Combine(Location, $"{node}.frozen"));
+
     public bool HasSlowDisk(NodeId node) => File.Exists(Path.Combine(Location, $"{node}.slow-disk"));
 
     public int[] ReadNetworkPartition() => Read<int[]>(NetworkPartitionFile) ?? [];
@@ -43,7 +46,7 @@ internal sealed record PlayFolder(string Location, string Kv)
     {
         var next = $"{NetworkPartitionFile}.{Environment.ProcessId}";
         File.WriteAllText(next, JsonSerializer.Serialize(apart));
-        File.Move(next, NetworkPartitionFile, overwrite: true);
+        SharedFile.Replace(next, NetworkPartitionFile);
     }
 
     public void HealNetworkPartition() => File.Delete(NetworkPartitionFile);
@@ -53,7 +56,7 @@ internal sealed record PlayFolder(string Location, string Kv)
     {
         try
         {
-            return File.Exists(file) ? JsonSerializer.Deserialize<T>(File.ReadAllBytes(file)) : null;
+            return File.Exists(file) ? JsonSerializer.Deserialize<T>(SharedFile.ReadAllText(file)) : null;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or JsonException)
         {

@@ -1,5 +1,5 @@
-using System.Globalization;
 using KvStore.Core.Identity;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Listeners.WebUi.Playing;
 
@@ -10,21 +10,10 @@ internal sealed record PlayNode(int Index, string Id, int HttpPort, int Pid, lon
 
     public NodeId Member() => NodeId.TryParse(Id, out var id) ? id : NodeId.None;
 
-    /// <summary>Reads the process state from proc(5). A different start time means that the process ID has been reused.</summary>
-    public string State()
+    public string State(PlayFolder folder)
     {
-        var file = $"/proc/{Pid}/stat";
-        if (!File.Exists(file)) return Stopped;
-        try
-        {
-            var stat = File.ReadAllText(file);
-            var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-            if (fields[0] is "Z" or "X" || fields[19] != ProcessStarted.ToString(CultureInfo.InvariantCulture)) return Stopped;
-            return fields[0] == "T" ? Frozen : Running;
-        }
-        catch (IOException)
-        {
-            return Stopped;
-        }
+        var process = new ProcessIdentity(Pid, ProcessStarted);
+        if (!process.IsRunning) return Stopped;
+        return (process.IsSuspended ?? folder.IsFrozen(Member())) ? Frozen : Running;
     }
 }

@@ -159,7 +159,9 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
 
     /// <summary>A node that keeps stalling counts as running, even at a moment when it is suspended.</summary>
     private string StateOf(PlayNode other) =>
-        other.State() is var state && state == PlayNode.Frozen && folder.IsStalling(other.Member()) ? PlayNode.Running : state;
+        other.State(folder) is var state && state == PlayNode.Frozen && folder.IsStalling(other.Member())
+            ? PlayNode.Running
+            : state;
 
     private static PlayNode? Find(IReadOnlyList<PlayNode> nodes, string? number) =>
         nodes.FirstOrDefault(other => $"{other.Index}" == number);

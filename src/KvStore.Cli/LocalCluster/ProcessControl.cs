@@ -1,0 +1,90 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using KvStore.Transport.Processes;
+using Microsoft.Win32.SafeHandles;
+
+namespace KvStore.Cli.LocalCluster;
+
+/// <summary>Starts, suspends and kills background processes on each system. A process that has exited is ignored.</summary>
+internal static partial class ProcessControl
+{
+    /// <summary>
+    /// Starts a .NET program that holds none of this process's streams, and outlives its terminal. macOS has no setsid program,
+    /// so the new process must call <see cref="UnixSignals.LeaveTerminal"/>.
+    /// </summary>
+    /// <param name="arguments">The assembly and its arguments.</param>
+    /// <param name="log">The file to which its output is appended, except on Windows; null for none.</param>
+    public static Process StartDetached(IEnumerable<string> arguments, string? log)
+    {
+        // sh and setsid both exec, so the process id is the program's.
+        var script = $"exec {(Platform.UsesLinuxCalls ? "setsid " : "")}\"$@\" >>\"$0\" 2>&1 </dev/null";
+        var start = new ProcessStartInfo("/bin/sh", ["-c", script, log ?? "/dev/null", ServerProgram.Host, .. arguments])
+        {
+            // The web UI's playground runs this program.
+            Environment = { ["KV_UP_PROGRAM"] = typeof(ProcessControl).Assembly.Location },
+        };
+        SharedMachine.ShortenWarmUp(start.Environment);
+        return OperatingSystem.IsWindows() ? StartHidden(arguments, start.Environment) : Process.Start(start)!;
+    }
+
+    public static void Kill(int pid)
+    {
+        if (OperatingSystem.IsWindows()) With(pid, process => process.Kill());
+        else UnixSignals.Send(pid, UnixSignals.Kill);
+    }
+
+    public static void Suspend(int pid)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            Resume(pid); // Windows counts suspensions
+            With(pid, process => _ = NtSuspendProcess(process.SafeHandle));
+        }
+        else UnixSignals.Send(pid, UnixSignals.Stop);
+    }
+
+    public static void Resume(int pid)
+    {
+        if (OperatingSystem.IsWindows()) With(pid, process => _ = NtResumeProcess(process.SafeHandle));
+        else UnixSignals.Send(pid, UnixSignals.Continue);
+    }
+
+    /// <summary>Reads the arguments of a running process on Linux.</summary>
+    public static bool HasOption(int pid, string name, string value) =>
+        File.ReadAllText($"/proc/{pid}/cmdline").Contains($"\0{name}\0{value}\0", StringComparison.Ordinal);
+
+    /// <summary>
+    /// Uses the Windows shell, which gives the process its own console. A direct start would pass on this process's pipes, and
+    /// their reader would wait until the node ends. The shell passes on only this process's own environment.
+    /// </summary>
+    private static Process StartHidden(IEnumerable<string> arguments, IDictionary<string, string?> environment)
+    {
+        foreach (var (name, value) in environment)
+            if (Environment.GetEnvironmentVariable(name) != value) Environment.SetEnvironmentVariable(name, value);
+        return Process.Start(new ProcessStartInfo(ServerProgram.Host, arguments)
+        {
+            UseShellExecute = true,
+            WindowStyle = ProcessWindowStyle.Hidden,
+        })!;
+    }
+
+    private static void With(int pid, Action<Process> act)
+    {
+        try
+        {
+            using var process = Process.GetProcessById(pid);
+            act(process);
+        }
+        catch (Exception gone) when (gone is ArgumentException or InvalidOperationException or Win32Exception)
+        {
+            // It has exited, or is exiting.
+        }
+    }
+
+    [LibraryImport("ntdll.dll")]
+    private static partial int NtSuspendProcess(SafeProcessHandle process);
+
+    [LibraryImport("ntdll.dll")]
+    private static partial int NtResumeProcess(SafeProcessHandle process);
+}
