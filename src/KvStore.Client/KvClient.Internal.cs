@@ -1,3 +1,4 @@
+using KvStore.Client.Diagnostics;
 using KvStore.Client.Requests;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
@@ -35,7 +36,7 @@ public sealed partial class KvClient
         {
             IsRead = request.IsRead,
             IsRaw = true,
-            Name = request.GetType().Name,
+            Name = JournalOperations.NameOf(request),
         },
         cancelled);
 

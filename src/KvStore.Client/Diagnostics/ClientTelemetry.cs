@@ -16,6 +16,7 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock)
     public const string Name = "KvStore.Client";
 
     private static readonly ActivitySource Source = new(Name);
+    private static readonly AsyncLocal<bool> Polling = new();
 
     private static readonly Histogram<double> Duration = new Meter(Name).CreateHistogram(
         "db.client.operation.duration", "s", "From the start of a request to its result, including retries",
@@ -23,6 +24,9 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock)
         {
             HistogramBucketBoundaries = [0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10],
         });
+
+    /// <summary>Suppresses spans until the async method that sets it returns.</summary>
+    public static bool IsPolling { get => Polling.Value; set => Polling.Value = value; }
 
     public bool IsEnabled => Duration.Enabled || Source.HasListeners() || logger.IsEnabled(LogLevel.Warning);
 
@@ -33,7 +37,7 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock)
         {
             { "db.system.name", "kvstore" }, { "db.namespace", bucket }, { "db.operation.name", operation },
         };
-        using var activity = Source.HasListeners()
+        using var activity = Source.HasListeners() && !IsPolling && !JournalOperations.IsPoll(operation)
             ? Source.StartActivity($"{operation} {bucket}", ActivityKind.Client, parentContext: default, tags)
             : null;
         var (began, error) = (clock.HighResMonotonicClock, default(string));
