@@ -20,5 +20,5 @@ internal sealed record Deposited(string Id, long Amount)
 /// <summary>The snapshot.</summary>
 internal sealed record AccountState(long Balance, string[] Deposits);
 
-/// <summary>The projection's result, with the position of the last event that it includes.</summary>
-internal sealed record Totals(long Offset = 0, long Deposits = 0, long Amount = 0, int Part = 0);
+/// <summary>The projection's result, with the offset of the last event that it includes.</summary>
+internal sealed record Totals(long Offset = 0, long Deposits = 0, long Amount = 0);

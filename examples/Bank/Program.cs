@@ -6,13 +6,13 @@ using Akka.Persistence.Query;
 using Akka.Remote.Hosting;
 using Akka.Streams.Dsl;
 using Bank;
-using KvStore.Client;
 using KvStore.Hosting;
 using KvStore.Persistence;
 using KvStore.Persistence.Query;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
+builder.AddTelemetry();
 
 // The defaults put three nodes on one machine. Configuration overrides them, for example --KvStore:DataDirectory=/var/bank.
 var node = builder.Configuration.GetValue("node", 1);
@@ -26,14 +26,13 @@ builder.Configuration.Bind("Remoting", remoting);
 builder.Configuration.Bind("KvStore", store);
 builder.Configuration["urls"] ??= $"http://127.0.0.1:{5000 + node}";
 
-var lease = new KvStoreLeaseOptions();
 builder.Services.AddKvStoreClient();
 builder.Services.AddAkka("bank", akka =>
 {
     akka.WithRemoting(remoting)
         .WithClustering(new ClusterOptions { SeedNodes = [.. seeds.Select(seed => $"akka.tcp://bank@{seed}")] })
         // The accounts of a crashed node wait for both periods, which default to 20 s. The first suits about five nodes. The
-        // second can be short, because the journal fences an account's earlier instance, and the projection holds a lease.
+        // second can be short, because the store fences the earlier instances of an account and of the projection.
         .AddHocon("akka.cluster { split-brain-resolver.stable-after = 7s, down-removal-margin = 1s }", HoconAddMode.Prepend)
         // The shard coordinator's writes wait for a crashed node too, and are repeated after this time.
         .AddHocon("akka.cluster.sharding.updating-state-timeout = 1s", HoconAddMode.Prepend)
@@ -43,13 +42,10 @@ builder.Services.AddAkka("bank", akka =>
     if (builder.Configuration.GetValue<bool>("store-only")) return;
 
     akka.WithKvStorePersistence()
-        .WithKvStoreLease(lease)
         .WithKvStoreShardRegion<Account>(
             "account", (_, _, _) => id => Props.Create(() => new Account(id)),
             KvSharding.Extractor(message => (message as IAccountCommand)?.Account, Account.PersistenceIdOf))
-        .WithSingleton<TotalsProjection>(
-            "totals", (_, _, services) => services.Props<TotalsProjection>(),
-            new ClusterSingletonOptions { LeaseImplementation = lease }, createProxyToo: false);
+        .WithKvStoreProjection(TotalsProjection.Name, TotalsProjection.Handle, new() { Tag = Deposited.Tag });
 });
 
 var app = builder.Build();
@@ -64,7 +60,9 @@ app.MapGet("/accounts/{account}/deposits", (string account, ActorSystem system) 
     .CurrentEventsByPersistenceId(Account.PersistenceIdOf(account), 0, long.MaxValue)
     .Select(envelope => (Deposited)envelope.Event)
     .RunWith(Sink.Seq<Deposited>(), system));
-app.MapGet("/totals", (IKvClient client) => TotalsProjection.Read(client));
+app.MapGet("/totals", TotalsProjection.Read);
+app.MapGet("/totals/status", (ActorSystem system) => TotalsProjection.Of(system).GetStatusAsync());
+app.MapPost("/totals/rebuild", (ActorSystem system) => TotalsProjection.Of(system).RebuildAsync());
 await app.RunAsync();
 
 // Cluster Sharding may drop a message while its account moves to another node. Every command is safe to repeat.

@@ -25,11 +25,6 @@ internal sealed class HostedJournal(AkkaConfigurationBuilder builder, KvStorePer
 
     private Config Section => builder.Current().GetConfig(_id);
 
-    /// <summary>Returns the first of KvStore's journals among the preferred, the default and the standard one, or null.</summary>
-    public static string? Choose(Config config, string? preferred) => Array.Find(
-        [preferred, config.GetString(DefaultPlugin), KvPersistence.JournalId],
-        id => !string.IsNullOrEmpty(id) && IsKvJournal(config, id));
-
     public AkkaConfigurationBuilder Add()
     {
         AddDefaults();
@@ -47,14 +42,11 @@ internal sealed class HostedJournal(AkkaConfigurationBuilder builder, KvStorePer
         });
     }
 
-    private static bool IsKvJournal(Config config, string id) =>
-        config.GetString($"{id}.class")?.StartsWith(typeof(KvJournal).FullName!, StringComparison.Ordinal) == true;
-
     private void AddDefaults()
     {
         if (options.PluginIdentifier is null or "" or "kv" or "inmem" or "local" or "proxy" or "plugin"
             || !options.PluginIdentifier.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_')
-            || (builder.Current().HasPath($"{_id}.class") && !IsKvJournal(builder.Current(), _id)))
+            || (builder.Current().HasPath($"{_id}.class") && !KvPersistence.IsJournal(builder.Current(), _id)))
             throw new ArgumentException(
                 $"The PluginIdentifier '{options.PluginIdentifier}' is invalid, or belongs to another plugin. "
                 + "Choose another, of letters, digits, hyphens and underscores.");

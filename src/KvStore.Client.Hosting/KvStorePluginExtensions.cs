@@ -5,7 +5,9 @@ using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.DistributedData;
 using Akka.Hosting;
+using Akka.Persistence.Query;
 using KvStore.Persistence;
+using KvStore.Persistence.Projections;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace KvStore.Hosting;
@@ -20,6 +22,8 @@ public static class KvStorePluginExtensions
     /// </summary>
     private const string ShardStores = "state-store-mode = ddata, remember-entities-store = eventsourced";
 
+    private static Config ShardingDefaults => ClusterSharding.DefaultConfig().WithFallback(DistributedData.DefaultConfig());
+
     /// <summary>
     /// Stores the events and snapshots of persistent actors in KvStore, and adds the read journal and the health check
     /// <c>kvstore-journal</c>. For another journal, call it again with another
@@ -30,6 +34,22 @@ public static class KvStorePluginExtensions
     public static AkkaConfigurationBuilder WithKvStorePersistence(
         this AkkaConfigurationBuilder builder, KvStorePersistenceOptions? options = null) =>
         new HostedJournal(builder, options ?? new KvStorePersistenceOptions()).Add();
+
+    /// <summary>
+    /// Runs a handler of events once in the cluster, and commits its writes together with its offset. Adds the health check
+    /// <c>kvstore-projection-NAME</c>. <see cref="KvProjection.Get"/> gives access to the results.
+    /// </summary>
+    /// <param name="builder">The builder, which also needs <see cref="WithKvStorePersistence"/>.</param>
+    /// <param name="name">1 to 53 lower-case letters, digits, dots, hyphens and underscores.</param>
+    /// <param name="handler">Receives the events in order, one at a time. It receives one again if its commit fails.</param>
+    /// <param name="options">The options; null for all events of the default journal.</param>
+    public static AkkaConfigurationBuilder WithKvStoreProjection(
+        this AkkaConfigurationBuilder builder, string name, Func<EventEnvelope, IProjectionTransaction, Task> handler,
+        KvProjectionOptions? options = null) => builder
+        .AddHocon(ShardingDefaults, HoconAddMode.Append)
+        .WithHealthCheck(new AkkaHealthCheckRegistration(
+            $"kvstore-projection-{name}", new ProjectionHealthCheck(name), HealthStatus.Degraded, ["akka", "kvstore"]))
+        .StartActors((ActorSystem system, IActorRegistry _) => { KvProjection.Start(system, name, handler, options); });
 
     /// <summary>Makes the lease available to singletons, shard regions and the split-brain resolver.</summary>
     /// <param name="builder">The builder.</param>
@@ -57,7 +77,7 @@ public static class KvStorePluginExtensions
         this AkkaConfigurationBuilder builder, string typeName,
         Func<ActorSystem, IActorRegistry, IDependencyResolver, Func<string, Props>> entityProps, IMessageExtractor extractor,
         ShardOptions? options = null) => builder
-        .AddHocon(ClusterSharding.DefaultConfig().WithFallback(DistributedData.DefaultConfig()), HoconAddMode.Append)
+        .AddHocon(ShardingDefaults, HoconAddMode.Append)
         .WithHealthCheck(new AkkaHealthCheckRegistration(
             $"kvstore-region-{typeName}", new RegionHealthCheck<TKey>(), HealthStatus.Unhealthy, ["akka", "kvstore", "ready"]))
         .StartActors(async (ActorSystem system, IActorRegistry registry, IDependencyResolver resolver) =>
@@ -68,7 +88,7 @@ public static class KvStorePluginExtensions
                 .WithFallback(system.Settings.Config.GetConfig("akka.cluster.sharding"));
             var settings = ClusterShardingSettings.Create(
                 config, system.Settings.Config.GetConfig(config.GetString("coordinator-singleton")));
-            var journal = HostedJournal.Choose(system.Settings.Config, settings.JournalPluginId)
+            var journal = KvPersistence.ChooseJournal(system.Settings.Config, settings.JournalPluginId)
                 ?? throw new ConfigurationException(
                     $"Shard region '{typeName}' needs a journal. Call WithKvStorePersistence, and set "
                     + "ShardOptions.JournalPluginId unless that journal is the default.");

@@ -16,4 +16,12 @@ public static class KvPersistence
 
     /// <summary>Returns the fallback configuration, which also makes these the actor system's default plugins.</summary>
     public static Config DefaultConfig() => Defaults;
+
+    /// <summary>Returns the first of KvStore's journals among the preferred, the default and the standard one, or null.</summary>
+    internal static string? ChooseJournal(Config config, string? preferred) => Array.Find(
+        [preferred, config.GetString("akka.persistence.journal.plugin"), JournalId],
+        id => !string.IsNullOrEmpty(id) && IsJournal(config, id));
+
+    internal static bool IsJournal(Config config, string id) =>
+        config.GetString($"{id}.class")?.StartsWith(typeof(KvJournal).FullName!, StringComparison.Ordinal) == true;
 }

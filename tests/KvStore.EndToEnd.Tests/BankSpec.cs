@@ -91,7 +91,7 @@ public sealed class BankSpec(ITestOutputHelper output)
         var export = await Programs.Kv("export", "-", "--bucket", "journal", "--node", bank.StoreOf(1));
         Assert.Contains("has an event journal, which an export does not include", export.Errors, StringComparison.Ordinal);
         var totals = await Succeeds(
-            Programs.Kv("console", $"127.0.0.1:{bank.ConsolePort(3)}", "kv", "get", "-k", "totals", "-b", "projections"));
+            Programs.Kv("console", $"127.0.0.1:{bank.ConsolePort(3)}", "kv", "get", "-k", "totals", "-b", "projection-totals"));
         Assert.StartsWith("{\"offset\":", totals, StringComparison.Ordinal);
     }
 

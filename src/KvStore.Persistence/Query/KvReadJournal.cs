@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -94,13 +95,24 @@ public sealed class KvReadJournal :
         .TakeWhile(page => !page.IsLast, inclusive: true)
         .SelectMany(page => page.Events);
 
-    private IEnumerable<EventEnvelope> EnvelopesOf(FoundEvent found)
+    /// <summary>Returns the events that the adapters make of a stored one.</summary>
+    internal List<EventEnvelope> EnvelopesOf(FoundEvent found)
     {
-        var (stored, tags) =
-            (_store.Serializer.ToEvent(TextOf(found.Id), found.Event), Array.ConvertAll(found.Event.Tags, TextOf));
-        return _adapters.Get(stored.Payload.GetType()).FromJournal(stored.Payload, stored.Manifest).Events.Select(adapted =>
-            new EventEnvelope(
-                new Sequence(found.Offset), stored.PersistenceId, stored.SequenceNr, adapted, stored.Timestamp, tags));
+        var (id, tags) = (TextOf(found.Id), Array.ConvertAll(found.Event.Tags, TextOf));
+        try
+        {
+            var stored = _store.Serializer.ToEvent(id, found.Event);
+            return _adapters.Get(stored.Payload.GetType()).FromJournal(stored.Payload, stored.Manifest).Events
+                .Select(one => new EventEnvelope(new Sequence(found.Offset), id, stored.SequenceNr, one, stored.Timestamp, tags))
+                .ToList();
+        }
+        catch (Exception problem) when (problem is not OutOfMemoryException)
+        {
+            throw new SerializationException(
+                $"Event {found.Event.SequenceNr} of persistence id '{id}', at offset {found.Offset}, cannot be read. Check the "
+                + $"serializers and event adapters; kv journal events shows what is stored. {problem.Message}",
+                problem);
+        }
     }
 }
 

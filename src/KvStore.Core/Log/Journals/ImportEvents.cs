@@ -25,7 +25,9 @@ internal sealed record ImportEvents(
 
     public override bool IsRead => false;
 
-    /// <summary>A request without entities also counts the partition's rows, so that later requests maintain the totals.</summary>
+    /// <summary>
+    /// A request without entities also counts the partition's rows, so that later requests maintain the totals.
+    /// </summary>
     public override bool Scans => Entities.Count == 0;
 
     public static ImportEvents Read(ref FieldReader reader)

@@ -1,0 +1,146 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Persistence.Query;
+using KvStore.Client;
+using KvStore.Client.Diagnostics;
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
+using KvStore.Persistence.Storage;
+using KvStore.Transport;
+
+namespace KvStore.Persistence.Projections;
+
+/// <summary>
+/// A handler that turns a journal's events into the keys of a strong bucket, where each event takes effect exactly once. The
+/// methods work in any process of the application, and throw <see cref="KvException"/> if the store fails. Thread-safe.
+/// </summary>
+public sealed class KvProjection
+{
+    internal const string TelemetryName = "KvStore.Persistence";
+
+    private const int MaxLag = 10_000;
+
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(2);
+
+    private readonly ActorSystem _system;
+    private readonly Func<EventEnvelope, IProjectionTransaction, Task> _handler;
+
+    internal KvProjection(
+        ActorSystem system, string name, Func<EventEnvelope, IProjectionTransaction, Task> handler, KvProjectionOptions options)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(handler);
+        if (!BucketName.TryCreate($"projection-{name}", out var bucket, out var problem))
+            throw new ArgumentException($"The projection's bucket would be 'projection-{name}'. {problem}", nameof(name));
+        if (options.StartAfter is < 0 or long.MaxValue)
+            throw new ArgumentException("StartAfter must be 0, or the offset of an event.", nameof(options));
+        var journal = KvPersistence.ChooseJournal(system.Settings.Config, options.JournalPluginId);
+        if (journal is null || journal != (options.JournalPluginId ?? journal))
+            throw new ConfigurationException(
+                $"Projection '{name}' needs a journal of KvStore. Add one, and set JournalPluginId unless it is the default.");
+        (_system, Name, _handler, Options, JournalId) = (system, name, handler, options, journal);
+        Index = options.Tag is null ? JournalKeys.AllEvents : JournalKeys.Tag(JournalStore.NameOf(options.Tag, "tag"));
+        Journal = JournalStore.Of(system, journal);
+        Store = new ProjectionStore(Journal.Client, bucket, options);
+    }
+
+    /// <summary>The projection's name.</summary>
+    public string Name { get; }
+
+    /// <summary>The strong bucket that holds its keys, in the journal's cluster: <c>projection-NAME</c>.</summary>
+    public string Bucket => Store.Bucket.Value;
+
+    internal KvProjectionOptions Options { get; }
+
+    internal string JournalId { get; }
+
+    internal JournalStore Journal { get; }
+
+    internal Key Index { get; }
+
+    internal ProjectionStore Store { get; }
+
+    /// <summary>
+    /// Starts a projection. Call it on every member, and Cluster Sharding runs the handler on one. Without Akka.Cluster, the
+    /// handler runs in this actor system.
+    /// </summary>
+    /// <param name="system">The actor system.</param>
+    /// <param name="name">1 to 53 lower-case letters, digits, dots, hyphens and underscores.</param>
+    /// <param name="handler">Receives the events in order, one at a time. It receives one again if its commit fails.</param>
+    /// <param name="options">The options; null for all events of the default journal.</param>
+    public static KvProjection Start(
+        ActorSystem system, string name, Func<EventEnvelope, IProjectionTransaction, Task> handler,
+        KvProjectionOptions? options = null)
+    {
+        var projection = new KvProjection(system, name, handler, options ?? new KvProjectionOptions());
+        if (!system.WithExtension<Registry, Provider>().ByName.TryAdd(name, projection))
+            throw new ArgumentException($"There is already a projection '{name}'. Give each its own name.", nameof(name));
+        var props = Props.Create(() => new ProjectionActor(projection)).WithDeploy(Deploy.Local);
+        if (system.Settings.HasCluster) projection.StartSharded(props);
+        else system.ActorOf(props, projection.Bucket);
+        return projection;
+    }
+
+    /// <summary>Returns a projection that was started in this actor system, wherever its handler runs.</summary>
+    /// <exception cref="ArgumentException">There is none with this name.</exception>
+    public static KvProjection Get(ActorSystem system, string name) =>
+        system.WithExtension<Registry, Provider>().ByName.TryGetValue(name, out var projection)
+            ? projection
+            : throw new ArgumentException($"No projection '{name}' has been started in this actor system.", nameof(name));
+
+    /// <summary>Returns a value that the handler has committed, or the default of <typeparamref name="T"/>.</summary>
+    public Task<T?> GetAsync<T>(
+        string key, IValueSerializer<T>? serializer = null, CancellationToken cancellationToken = default) =>
+        CallerContext.Without(() => Store.Get(key, serializer, cancellationToken));
+
+    /// <summary>Returns the progress. With a lag of 0, the keys include every event that was confirmed before the call.</summary>
+    public Task<ProjectionStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
+        CallerContext.Without(() => ReadStatus(cancellationToken).WaitAsync(cancellationToken));
+
+    /// <summary>
+    /// Makes the projection delete all keys of its bucket, and handle all stored events again. It returns once the request is
+    /// stored, and the rebuild then survives restarts.
+    /// </summary>
+    public Task RebuildAsync(CancellationToken cancellationToken = default) =>
+        CallerContext.Without(() => Store.BeginRebuild(cancellationToken));
+
+    internal ProjectionRunner NewRunner() => new(_system, this, _handler);
+
+    private void StartSharded(Props props)
+    {
+        // The extension adds its default settings, so it comes first.
+        var sharding = ClusterSharding.Get(_system).Settings;
+        var settings = ShardedDaemonProcessSettings.Create(_system)
+            .WithShardingSettings(sharding).WithKeepAliveInterval(KeepAliveInterval);
+        if (Options.Role is { } role) settings = settings.WithRole(role);
+        ShardedDaemonProcess.Get(_system).Init(Bucket, numberOfInstances: 1, _ => props, settings, PoisonPill.Instance);
+    }
+
+    /// <summary>Deletions, imports and restores leave gaps between offsets, so the lag is counted in the index.</summary>
+    private async Task<ProjectionStatus> ReadStatus(CancellationToken cancelled)
+    {
+        ClientTelemetry.IsPolling = true;
+        var reader = (await Journal.Open()).Reader;
+        await reader.AwaitIndex(Index);
+        var (offset, problem) = ((await Store.Position(cancelled)).Offset, await Store.Problem(cancelled));
+        var (after, last, lag) = (offset, long.MaxValue, 0);
+        while (after < last && lag < MaxLag)
+        {
+            var page = await reader.Entries(Index, after);
+            (after, last, lag) = (page.Reached, page.LastOffset, lag + page.Entries.Count);
+        }
+        return new ProjectionStatus { Offset = offset, LastOffset = last, Lag = Math.Min(lag, MaxLag), Problem = problem };
+    }
+
+    internal sealed class Registry : IExtension
+    {
+        public ConcurrentDictionary<string, KvProjection> ByName { get; } = [];
+    }
+
+    internal sealed class Provider : ExtensionIdProvider<Registry>
+    {
+        public override Registry CreateExtension(ExtendedActorSystem system) => new();
+    }
+}

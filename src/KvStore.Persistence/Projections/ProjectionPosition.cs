@@ -1,0 +1,19 @@
+namespace KvStore.Persistence.Projections;
+
+/// <summary>A projection's stored progress. Each commit replaces it. The names of the properties are stored, as JSON.</summary>
+/// <param name="Tag">The tag that the offset belongs to; null for all events.</param>
+/// <param name="Offset">The offset of the last handled event.</param>
+internal sealed record ProjectionPosition(string? Tag, long Offset)
+{
+    /// <summary>Distinguishes the same offset before and after a rebuild.</summary>
+    public int Rebuilds { get; init; }
+
+    /// <summary>Whether a rebuild has yet to delete the earlier keys.</summary>
+    public bool IsClearing { get; init; }
+
+    /// <summary>One key from each partition in which the last commit may have created keys.</summary>
+    public IReadOnlyList<string> NewKeys { get; init; } = [];
+
+    public bool IsSameAs(ProjectionPosition other) =>
+        (Tag, Offset, Rebuilds, IsClearing) == (other.Tag, other.Offset, other.Rebuilds, other.IsClearing);
+}

@@ -1,0 +1,139 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Persistence.Query;
+using KvStore.Client;
+using KvStore.Client.Diagnostics;
+using KvStore.Persistence.Query;
+
+namespace KvStore.Persistence.Projections;
+
+/// <summary>
+/// Advances a projection by one batch at a time. Several runners of one projection may exist at once. Not thread-safe.
+/// <para>Invariants: (1) Each step starts from the stored position, so a commit with an unknown outcome needs no special
+/// treatment. (2) A batch ends between stored events, never between the parts into which an adapter splits one.</para>
+/// </summary>
+internal sealed class ProjectionRunner(
+    ActorSystem system, KvProjection projection, Func<EventEnvelope, IProjectionTransaction, Task> handler)
+{
+    private const int DeletesPerCommit = 256;
+
+    private static readonly TimeSpan BatchTime = TimeSpan.FromSeconds(1);
+    private static readonly ActivitySource Spans = new(KvProjection.TelemetryName);
+
+    private readonly KvReadJournal _queries = new(system, projection.JournalId);
+    private readonly ProjectionStore _store = projection.Store;
+    private readonly Queue<FoundEvent> _page = new();
+    private IndexCursor? _cursor;
+
+    /// <summary>The position that the page and the cursor follow; null after a failure or a conflict.</summary>
+    private ProjectionPosition? _position;
+
+    /// <summary>The offset of the last event of a failed batch. It is tried alone, so that those before it commit.</summary>
+    private long _suspect;
+
+    /// <summary>Returns false if another runner or a rebuild came first. Without new events, it waits a short time.</summary>
+    public async Task<bool> Step(CancellationToken stopping)
+    {
+        ClientTelemetry.IsPolling = true;
+        try
+        {
+            var isDone = await Advance(stopping);
+            await _store.Report(problem: null, stopping);
+            return isDone;
+        }
+        catch (Exception problem) when (!stopping.IsCancellationRequested)
+        {
+            _position = null;
+            await TryReport(problem, stopping);
+            throw;
+        }
+    }
+
+    private static string Describe(string? tag) => tag is null ? "all events" : $"the tag '{tag}'";
+
+    private async Task<bool> Advance(CancellationToken stopping)
+    {
+        var journal = await projection.Journal.Open();
+        if (_position is null) await _store.Create(stopping);
+        var position = await _store.Position(stopping);
+        if (position.Tag != projection.Options.Tag)
+            throw new KvException(
+                $"The projection's offset belongs to {Describe(position.Tag)}, not to {Describe(projection.Options.Tag)}. "
+                + "Nothing was changed. Rebuild it, or give it another name.");
+        if (position.IsClearing) return await Clear(position, stopping);
+        if (_cursor is null || _position?.IsSameAs(position) != true)
+        {
+            _cursor = new IndexCursor(journal, projection.Index, Offset.Sequence(position.Offset), isLive: true);
+            _position = position;
+            _page.Clear();
+        }
+        if (_page.Count == 0) (await _cursor.Next()).ForEach(_page.Enqueue);
+        if (_page.Count == 0) return true;
+        await _store.AwaitNewKeys(position, stopping);
+        _position = await CommitBatch(position, stopping);
+        return _position is not null;
+    }
+
+    private async Task<ProjectionPosition?> CommitBatch(ProjectionPosition position, CancellationToken stopping)
+    {
+        ClientTelemetry.IsPolling = false;
+        using var span = Spans.StartActivity($"project {projection.Name}", ActivityKind.Consumer);
+        var (client, last) = (projection.Journal.Client, _page.Peek());
+        try
+        {
+            return await _store.Commit(position, Handle, stopping);
+        }
+        catch (Exception problem) when (!stopping.IsCancellationRequested)
+        {
+            _suspect = last.Offset;
+            span?.SetStatus(ActivityStatusCode.Error, problem.Message);
+            throw new KvException(
+                $"Event {last.Event.SequenceNr} of {last.Id}, at offset {last.Offset}, failed: {problem.Message}", problem);
+        }
+
+        async Task<ProjectionPosition> Handle(ProjectionTransaction keys)
+        {
+            var until = client.Now + BatchTime;
+            do
+            {
+                stopping.ThrowIfCancellationRequested();
+                last = _page.Dequeue();
+                foreach (var envelope in _queries.EnvelopesOf(last)) await handler(envelope, keys);
+            }
+            while (_page.TryPeek(out var next) && next.Offset != _suspect && last.Offset != _suspect
+                && !keys.IsFull && client.Now < until);
+            return position with { Offset = last.Offset };
+        }
+    }
+
+    private async Task<bool> Clear(ProjectionPosition position, CancellationToken stopping)
+    {
+        await _store.AwaitNewKeys(position, stopping);
+        await foreach (var names in _store.List(stopping).Chunk(DeletesPerCommit))
+        {
+            if (await Delete(names, position) is null) return false;
+        }
+        return await Delete([], position with { IsClearing = false }) is not null;
+
+        Task<ProjectionPosition?> Delete(string[] doomed, ProjectionPosition next) => _store.Commit(
+            position,
+            keys =>
+            {
+                Array.ForEach(doomed, keys.Delete);
+                return Task.FromResult(next);
+            },
+            stopping);
+    }
+
+    private async Task TryReport(Exception problem, CancellationToken stopping)
+    {
+        try
+        {
+            await _store.Report(problem.Message, stopping);
+        }
+        catch (KvException)
+        {
+            // The store itself is the problem, which the actor logs.
+        }
+    }
+}

@@ -1,0 +1,17 @@
+namespace KvStore.Persistence.Projections;
+
+/// <summary>A projection's progress. Immutable.</summary>
+public sealed class ProjectionStatus
+{
+    /// <summary>The offset of the last event whose writes are committed.</summary>
+    public long Offset { get; init; }
+
+    /// <summary>The last offset of the tag, or of all events. Offsets may have gaps.</summary>
+    public long LastOffset { get; init; }
+
+    /// <summary>The number of stored events after <see cref="Offset"/>, counted up to 10,000.</summary>
+    public int Lag { get; init; }
+
+    /// <summary>Why the projection's last attempt failed; null if it succeeded.</summary>
+    public string? Problem { get; init; }
+}

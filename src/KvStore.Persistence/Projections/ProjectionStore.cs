@@ -1,0 +1,108 @@
+using KvStore.Client;
+using KvStore.Client.Typed;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+
+namespace KvStore.Persistence.Projections;
+
+/// <summary>
+/// A projection's bucket, with the handler's keys and the position. Thread-safe.
+/// <para>Invariants: (1) The handler's keys change only in a transaction that checks and replaces the position. (2) After
+/// <see cref="AwaitNewKeys"/>, a listing has all keys that were committed up to that position.</para>
+/// </summary>
+internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProjectionOptions options)
+{
+    public const string Prefix = "$projection/";
+
+    private const string PositionKey = Prefix + "position", ProblemKey = Prefix + "problem", ProbeKey = Prefix + "probe";
+    private const int MaxProblemLength = 2000;
+
+    private readonly ProjectionPosition _initial = new(options.Tag, options.StartAfter);
+    private readonly Bucket<byte[]> _bytes = client.Bucket<byte[]>(bucket.Value);
+    private int _largestAccepted;
+
+    public BucketName Bucket => bucket;
+
+    public static bool IsReserved(string key) => key.StartsWith(Prefix, StringComparison.Ordinal);
+
+    public TypedKeys<T> KeysOf<T>(IValueSerializer<T>? serializer) => new(client, bucket, new() { Serializer = serializer });
+
+    public async Task Create(CancellationToken cancelled)
+    {
+        await client.EnsureBucketAsync(bucket.Value, BucketPolicy.Strong, cancelled);
+        if (await client.FindBucket(bucket, cancelled) is { DefaultTtl: not null })
+            throw new KvException(
+                $"Bucket '{bucket}' has a time to live, so the projection's offset would expire. Nothing was changed. "
+                + "Remove the time to live.");
+    }
+
+    public async Task<T?> Get<T>(string key, IValueSerializer<T>? serializer, CancellationToken cancelled) =>
+        await client.FindBucket(bucket, cancelled) is null
+            ? default
+            : (await KeysOf(serializer).Read(Key.Of(key), repairs: false, cancelled)).Value;
+
+    public async Task<ProjectionPosition> Position(CancellationToken cancelled) =>
+        await Get<ProjectionPosition>(PositionKey, serializer: null, cancelled) ?? _initial;
+
+    /// <summary>A commit may not have reached all its partitions. A read waits for that, unlike a listing.</summary>
+    public Task AwaitNewKeys(ProjectionPosition position, CancellationToken cancelled) =>
+        Task.WhenAll(position.NewKeys.Select(key => _bytes.GetAsync(key, cancelled)));
+
+    public IAsyncEnumerable<string> List(CancellationToken cancelled) =>
+        _bytes.ListKeysAsync("", cancelled).Where(key => !IsReserved(key));
+
+    /// <summary>Commits a body's writes with the position that it returns. Returns null after a conflict.</summary>
+    public async Task<ProjectionPosition?> Commit(
+        ProjectionPosition expected, Func<ProjectionTransaction, Task<ProjectionPosition>> body, CancellationToken cancelled)
+    {
+        var (positions, next) = (KeysOf<ProjectionPosition>(serializer: null), default(ProjectionPosition));
+        var transaction = new BucketTransaction<byte[]>(KeysOf<byte[]>(serializer: null), repairs: false, cancelled);
+        return await transaction.Run(Run) ? next : null;
+
+        async Task Run(IBucketTransaction<byte[]> keys)
+        {
+            var stored = await keys.GetAsync(PositionKey);
+            if (!expected.IsSameAs(stored is null ? _initial : positions.Deserialize(Key.Of(PositionKey), stored))) return;
+            var typed = new ProjectionTransaction(this, keys, cancelled);
+            var reached = await body(typed);
+            var ring = await client.RequireRing(isFresh: false, cancelled);
+            var newKeys = typed.NewKeys.DistinctBy(key => ring.PartitionOf(new BucketKey(bucket, Key.Of(key))));
+            next = reached with { NewKeys = [.. newKeys] };
+            var bytes = positions.Serialize(next).ToArray();
+            await RequireAccepted(Math.Max(typed.LargestValue, bytes.Length), cancelled);
+            keys.Put(PositionKey, bytes);
+        }
+    }
+
+    public async Task BeginRebuild(CancellationToken cancelled)
+    {
+        await Create(cancelled);
+        await client.Bucket<ProjectionPosition>(bucket.Value).UpdateAsync(PositionKey, at => Cleared(at ?? _initial), cancelled);
+
+        ProjectionPosition Cleared(ProjectionPosition at) =>
+            at with { Tag = options.Tag, Offset = 0, Rebuilds = at.Rebuilds + 1, IsClearing = true };
+    }
+
+    public Task<string?> Problem(CancellationToken cancelled) => Get<string>(ProblemKey, serializer: null, cancelled);
+
+    /// <summary>Stores the last failure, or null after a success, for the application's other processes.</summary>
+    public async Task Report(string? problem, CancellationToken cancelled)
+    {
+        problem = problem?[..Math.Min(problem.Length, MaxProblemLength)];
+        if (problem == await Problem(cancelled)) return;
+        if (problem is null) await _bytes.DeleteAsync(ProblemKey, cancelled);
+        else await client.Bucket<string>(bucket.Value).SetAsync(ProblemKey, problem, cancelled);
+    }
+
+    /// <summary>
+    /// As in Redis, a value above the nodes' limit fails alone, and the rest of its transaction commits. The client does not know
+    /// that limit, so it tries each new maximum first.
+    /// </summary>
+    private async Task RequireAccepted(int valueBytes, CancellationToken cancelled)
+    {
+        if (valueBytes <= _largestAccepted) return;
+        await _bytes.SetAsync(ProbeKey, new byte[valueBytes], cancelled);
+        await _bytes.DeleteAsync(ProbeKey, cancelled);
+        _largestAccepted = valueBytes;
+    }
+}
