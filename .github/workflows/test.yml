@@ -15,3 +15,5 @@ concurrency:
 jobs:
   test:
     uses: ./.github/workflows/suite.yml
+  systems:
+    uses: ./.github/workflows/systems.yml

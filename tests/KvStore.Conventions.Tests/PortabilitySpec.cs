@@ -29,7 +29,7 @@ public sealed partial class PortabilitySpec
 
     [GeneratedRegex(@"(Library|Dll)Import|NativeLibrary\.|IsLinux\(|OSPlatform\.Linux|UsesLinuxCalls|\(PosixSignal\)"
         + @"|UnixSignals\.Send|UnixDomainSocket|RawSocketOption|PosixCalls\.|\.Errno (==|!=|is)"
-        + @"|""/(proc|sys|dev|bin|usr|etc|tmp|var)[/""]|Start(Info)?\(""")]
+        + @"|""/(proc|sys|dev|bin|usr|etc|tmp|var)[/""]|Process(\.Start|StartInfo)\(""")]
     private static partial Regex SystemSpecific();
 
     [GeneratedRegex(@"[<>:|?*]|[. ](/|$)|(^|/)(con|prn|aux|nul|com\d|lpt\d)([./]|$)", RegexOptions.IgnoreCase)]

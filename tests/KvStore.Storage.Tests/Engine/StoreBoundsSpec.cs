@@ -11,6 +11,7 @@ public sealed class StoreBoundsSpec : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
+    [Trait("System", "Linux")]
     public void Opening_and_closing_many_times_leaks_no_file()
     {
         EngineOptions options = Small();
@@ -45,6 +46,7 @@ public sealed class StoreBoundsSpec : IDisposable
     }
 
     [Fact]
+    [Trait("System", "Linux")]
     public void Memtables_cache_and_open_files_stay_within_their_bounds_under_a_stream_of_writes()
     {
         EngineOptions options = Small() with { MaxOpenTables = 20 };
