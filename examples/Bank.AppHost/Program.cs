@@ -3,10 +3,11 @@
 var builder = DistributedApplication.CreateBuilder(args);
 for (var node = 1; node <= 3; node++)
 {
+    var webUi = $"http://localhost:{8079 + node}/page/";
     builder.AddProject<Projects.Bank>($"bank-{node}")
         .WithArgs($"--node={node}")
         .WithHttpEndpoint(5000 + node, isProxied: false)
         .WithHttpHealthCheck("/health")
-        .WithUrl($"http://localhost:{8079 + node}/page/", "KvStore");
+        .WithUrl(webUi, "KvStore");
 }
 await builder.Build().RunAsync();

@@ -12,7 +12,6 @@ using KvStore.Persistence.Query;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
-builder.AddTelemetry();
 
 // The defaults put three nodes on one machine. Configuration overrides them, for example --KvStore:DataDirectory=/var/bank.
 var node = builder.Configuration.GetValue("node", 1);
