@@ -15,15 +15,7 @@ internal static class DetachedNode
     public static IDisposable Begin(string folder, StopRequest stop)
     {
         UnixSignals.LeaveTerminal();
-        var file = new FileStream(
-            Path.Combine(folder, "log"), FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete,
-            bufferSize: 0);
-        var log = TextWriter.Synchronized(new LossyOutput(new StreamWriter(file, new UTF8Encoding(false)) { AutoFlush = true }));
-        Console.SetOut(log);
-        Console.SetError(log);
-        // The runtime reports a crash to the original standard error, which on Windows is a hidden console.
-        if (OperatingSystem.IsWindows())
-            AppDomain.CurrentDomain.UnhandledException += (_, crash) => log.WriteLine($"{crash.ExceptionObject}");
+        if (OperatingSystem.IsWindows()) OpenLog(folder);
         var request = Path.Combine(folder, "stop");
         return new Timer(Look, null, TimeSpan.Zero, LooksEvery);
 
@@ -31,5 +23,18 @@ internal static class DetachedNode
         {
             if (File.Exists(request)) stop.Make();
         }
+    }
+
+    /// <summary>On other systems, kv has redirected the output.</summary>
+    private static void OpenLog(string folder)
+    {
+        var file = new FileStream(
+            Path.Combine(folder, "log"), FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete,
+            bufferSize: 0);
+        var log = TextWriter.Synchronized(new LossyOutput(new StreamWriter(file, new UTF8Encoding(false)) { AutoFlush = true }));
+        Console.SetOut(log);
+        Console.SetError(log);
+        // The runtime reports a crash to the original standard error, which is a hidden console.
+        AppDomain.CurrentDomain.UnhandledException += (_, crash) => log.WriteLine($"{crash.ExceptionObject}");
     }
 }

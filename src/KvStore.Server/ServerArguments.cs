@@ -26,7 +26,7 @@ internal sealed record ServerArguments(string? ConfigFile, bool Init, IReadOnlyL
           --config FILE      the settings file. hocon/reference.conf has all settings
           --set PATH=VALUE   a setting. It overrides the file and the environment: --set kv-store.quorum.r=1
           --init             only at the first start of a new cluster: the empty data directory is correct
-          --detached         used by kv up on Windows and macOS: the log is written beside the settings file
+          --detached         used by kv up on Windows and macOS
           --recover [--lost ID]... [--accept-risk] [--confirmed]    used by kv recover. It does not start a node
         """;
 

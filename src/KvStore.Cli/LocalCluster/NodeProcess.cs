@@ -111,7 +111,8 @@ internal static class NodeProcess
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            // Its folder was moved, or its disk is full. Stop kills the node in the end.
+            // Its folder was moved, or its disk is full. On Windows, Stop kills the node in the end.
+            if (!OperatingSystem.IsWindows()) UnixSignals.Send(node.Pid, UnixSignals.Terminate);
         }
         ProcessControl.Resume(node.Pid); // a suspended process would not notice
     }

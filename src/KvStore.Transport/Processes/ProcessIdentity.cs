@@ -29,6 +29,8 @@ internal readonly record struct ProcessIdentity(int Pid, long Started)
 
     private static long? StartDateOf(int pid)
     {
+        // On Linux, .NET counts a process as running until it is reaped.
+        if (OperatingSystem.IsLinux() && StatOf(pid) is ("Z" or "X", _)) return null;
         try
         {
             using var process = Process.GetProcessById(pid);
