@@ -127,7 +127,7 @@ internal static class NodeOpening
     /// Checked before opening the data: a directory initialized with an id that is not in the member list would be unusable.
     /// </summary>
     private static bool IsEmpty(string directory, IFileSystem files) =>
-        !files.DirectoryExists(directory) || files.List(directory).All(name => name == "lost+found");
+        !files.DirectoryExists(directory) || files.List(directory).All(StorePaths.IsOfTheSystem);
 
     /// <summary>Builds the ring member for a node that is not in the member list, from its remoting address.</summary>
     private static RingMember JoiningMember(Address address, NodeSettings settings) =>
