@@ -20,7 +20,7 @@ public sealed class InvocationKindSpec
 
     [Fact]
     public void Clients_may_send_only_these_row_requests() => Assert.Equal(
-        [5, 6, 8, 9, 10, 11, 12, 13],
+        [5, 6, 8, 9, 10, 11, 12, 13, 24, 25],
         Enumerable.Range(0, 256).Where(kind => RowRequest.IsOpenToClients(new byte[] { 0x54, (byte)kind })));
 
     [Fact]

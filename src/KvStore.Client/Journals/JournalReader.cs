@@ -146,10 +146,10 @@ internal sealed class JournalReader(BucketName bucket, JournalLayout layout, Fun
         return [.. fetched.SelectMany(events => events).OrderBy(found => found.Entry.Offset)];
     }
 
-    private static List<ListedEvent> EntriesOf(Row row)
+    private List<ListedEvent> EntriesOf(Row row)
     {
         var chunk = IndexChunk.Decode(row.Value, JournalKeys.NumberOf(row.Key));
-        return chunk.Entries.ConvertAll(entry => new ListedEvent(chunk.Slice, chunk.Number, entry));
+        return chunk.Entries.ConvertAll(entry => new ListedEvent(chunk.SliceOf(entry, layout), chunk.NumberOf(entry), entry));
     }
 
     /// <summary>

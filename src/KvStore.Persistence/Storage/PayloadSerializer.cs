@@ -41,6 +41,13 @@ internal sealed class PayloadSerializer(ActorSystem system, string? fallback)
         return new SerializedValue(serializer.Identifier, Serialization.ManifestFor(serializer, payload) ?? "", bytes);
     }
 
-    private object Read(SerializedValue value) =>
-        system.Serialization.Deserialize(value.Bytes.ToArray(), value.SerializerId, value.Manifest);
+    private object Read(SerializedValue value)
+    {
+        if (value.SerializerId != SerializedValue.NoSerializer)
+            return system.Serialization.Deserialize(value.Bytes.ToArray(), value.SerializerId, value.Manifest);
+        var type = Type.GetType(value.Manifest, throwOnError: true)!;
+        return Serialization.WithTransport(
+            (ExtendedActorSystem)system, (Serializer: system.Serialization.FindSerializerForType(type, fallback), value, type),
+            static state => state.Serializer.FromBinary(state.value.Bytes.ToArray(), state.type));
+    }
 }

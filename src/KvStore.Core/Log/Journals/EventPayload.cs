@@ -33,6 +33,9 @@ internal readonly record struct EventPayload(SerializedValue Value, long Timesta
 /// <summary>The output of an Akka.NET serializer. The parts of a snapshot, concatenated, encode one.</summary>
 internal readonly record struct SerializedValue(int SerializerId, string Manifest, ReadOnlyMemory<byte> Bytes)
 {
+    /// <summary>The id in a value from an SQL row without one. Its manifest names a type, which selects the serializer.</summary>
+    public const int NoSerializer = int.MinValue;
+
     public static SerializedValue Read(ref FieldReader reader) =>
         new((int)reader.Number(), Encoding.UTF8.GetString(reader.Bytes().Span), reader.Bytes());
 

@@ -26,7 +26,7 @@ internal sealed record ImportEvents(
     public override bool IsRead => false;
 
     /// <summary>
-    /// A request without entities also counts the partition's rows, so that later requests maintain the totals.
+    /// A request without entities also counts the partition's rows, so that later ones maintain the totals.
     /// </summary>
     public override bool Scans => Entities.Count == 0;
 
@@ -62,12 +62,14 @@ internal sealed record ImportEvents(
         {
             var key = bucket.Sorted(PartitionKey.Key, JournalKeys.Head(entity.Id));
             var exists = batch.Rows.TryGet(key, out var stored);
+            var head = exists ? JournalHead.Decode(stored) : default;
+            if (exists ? head.IsPurged : PurgeEntity.NumberOf(batch, bucket, PartitionKey.Key, entity.Id) > 0) continue;
             if (!exists)
             {
                 if (newIds++ % IndexChunk.MaxEvents == 0) chunk++;
                 updates.Add(JournalKeys.PersistenceIds, chunk, new IndexEntry(entity.Id, SequenceNr: 0, Bytes: 0));
+                head = head with { FirstChunk = chunk, Generation = 1 };
             }
-            var head = exists ? JournalHead.Decode(stored) : default(JournalHead) with { FirstChunk = chunk, Generation = 1 };
             batch.Rows.Put(key, Store(batch, bucket, totals, entity, head).Encode());
         }
         Raise(batch, bucket, JournalKeys.Counter, Math.Max(chunk, LastOrdering));

@@ -46,6 +46,7 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
         offset = Math.Max(offset, Math.Max(Floor, batch.RewindFloor));
         foreach (var chunk in Chunks)
         {
+            if (MayRepeat && ImportedIndexRow.Read(batch, Prefix, chunk.Number)?.Lists(chunk) == true) continue;
             var offsetKey = KeyOf(JournalKeys.ChunkOffset(chunk.Slice, chunk.Number));
             var earlier = MayRepeat && rows.TryGet(offsetKey, out var stored) ? stored : default;
             var entries = earlier.IsEmpty ? chunk.Entries : Missing(batch, chunk, earlier);
@@ -75,7 +76,11 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
     private void Remove(BatchContext batch, IndexChunk removed)
     {
         var (rows, offsetKey) = (batch.Rows, KeyOf(JournalKeys.ChunkOffset(removed.Slice, removed.Number)));
-        if (!rows.TryGet(offsetKey, out var offsets)) return;
+        if (!rows.TryGet(offsetKey, out var offsets))
+        {
+            ImportedIndexRow.Read(batch, Prefix, removed.Number)?.Remove(removed);
+            return;
+        }
         var (events, left) = (removed.Entries.Select(EventOf).ToHashSet(), new List<byte>());
         foreach (var (lastOffset, chunk) in PiecesAt(batch, offsets))
         {

@@ -25,7 +25,8 @@ internal abstract record RowRequest : IRowFunction
     /// <summary>Whether the bytes are a request that a client may send: one on sorted rows, except an arbitrary write.</summary>
     public static bool IsOpenToClients(ReadOnlyMemory<byte> bytes) =>
         KindOf(bytes) is RequestKind.GetRows or RequestKind.ReadRange or RequestKind.AwaitOutbox or RequestKind.AppendEvents
-            or RequestKind.DeleteEvents or RequestKind.PutSnapshotPart or RequestKind.FindSnapshot or RequestKind.RemoveSnapshots;
+            or RequestKind.DeleteEvents or RequestKind.PutSnapshotPart or RequestKind.FindSnapshot or RequestKind.RemoveSnapshots
+            or RequestKind.ImportEvents or RequestKind.ImportEntries;
 
     /// <summary>Returns null if the bytes are malformed or exceed the request's limits.</summary>
     public static RowRequest? Decode(ReadOnlyMemory<byte> bytes, ILogExtension? extension = null)
@@ -55,6 +56,8 @@ internal abstract record RowRequest : IRowFunction
             RequestKind.PurgeEntity => PurgeEntity.Read(ref reader),
             RequestKind.ListTags => ListTags.Read(ref reader),
             RequestKind.TrimLog => new TrimLog(reader.Number()),
+            RequestKind.ImportEvents => ImportEvents.Read(ref reader),
+            RequestKind.ImportEntries => ImportEntries.Read(ref reader),
             _ => null,
         };
         if (request is SortedRequest sorted && reader.Flag()) request = sorted with { BucketEpoch = reader.Epoch() };
@@ -88,6 +91,8 @@ internal abstract record RowRequest : IRowFunction
             PurgeEntity => RequestKind.PurgeEntity,
             ListTags => RequestKind.ListTags,
             TrimLog => RequestKind.TrimLog,
+            ImportEvents => RequestKind.ImportEvents,
+            ImportEntries => RequestKind.ImportEntries,
             _ => throw new UnreachableException(),
         };
         fields.Count((int)kind);
@@ -129,5 +134,7 @@ internal abstract record RowRequest : IRowFunction
         PurgeEntity = 19,
         ListTags = 20,
         TrimLog = 21,
+        ImportEvents = 24,
+        ImportEntries = 25,
     }
 }
