@@ -3,6 +3,7 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Routing;
 using KvStore.Core.SortedRows;
@@ -124,13 +125,17 @@ internal sealed class KeyValueGateway(
     internal Task<IWireMessage?> RunInternal(BucketKey key, Invocation invocation, CancellationToken cancelled) =>
         _internal.Run(key, InvocationCodec.Encode(invocation), MaxBudget, cancelled);
 
+    /// <summary>Runs a request on the rows of a key's partition. The caller has checked the rights.</summary>
+    internal Task<IWireMessage?> RunOnRows(BucketKey key, RowRequest request, CancellationToken cancelled) =>
+        _internal.Run(key, request.Encode(), MaxBudget, cancelled);
+
     /// <summary>Writes keys from a backup on their common leader. The reply is the same as for a command.</summary>
     internal Task<IWireMessage?> Restore(BucketName bucket, RestoreBatch batch, CancellationToken cancelled) =>
         _internal.Run(new BucketKey(bucket, batch.Keys[0].Key), RestoreCodec.Encode(batch), MaxBudget, cancelled);
 
     /// <summary>Reads or writes sorted rows for a restore. The reply is the same as for a command.</summary>
     internal Task<IWireMessage?> Restore(SortedRequest rows, CancellationToken cancelled) =>
-        _internal.Run(rows.PartitionKey, rows.Encode(), MaxBudget, cancelled);
+        RunOnRows(rows.PartitionKey, rows, cancelled);
 
     /// <summary>Returns the coordinator's reply, or null on a timeout. <see cref="RequestAttempts"/> retries writes.</summary>
     public Task<IWireMessage?> Ask(ClientProtocol.IClientRequest request, CancellationToken cancelled) =>

@@ -77,7 +77,8 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         }
         Announce(new Queue<string>(app.Urls));
         if (listeners.OpensResp) _ = app.Services.GetRequiredService<ClientFailover>().Run(app.Lifetime.ApplicationStopping);
-        if (listeners.Console is not null) ConsoleListener.Open(ActorSystem, node, Address);
+        if (listeners.Console is not null)
+            ConsoleListener.Open(ActorSystem, node, Address, app.Services.GetRequiredService<KeySpaces>());
         var certificates = app.Services.GetService<ListenerTls>();
         ActorSystem.ActorOf(SecurityWatchActor.Props(listeners, () => certificates?.Settings), "kv-security");
         return app;
@@ -156,6 +157,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         AccountEndpoints.Map(app, node);
         RestoreEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>(), node.OpenTableRestore());
         TableEndpoints.Map(app, node, node.OpenTables(waitsForIndexes: false), node.OpenTableImport());
+        JournalEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         RingEndpoints.Map(app, node);
         BucketEndpoints.Map(app, node);
         CheckpointEndpoints.Map(app, app.Services.GetService<NodeCheckpoints>(), node.Disk.Pace);

@@ -31,7 +31,20 @@ internal static class HelpExamples
         ["audit"] = ["audit --since 12h", "audit --action login --account shop --json"],
     };
 
-    private static readonly Dictionary<string, string[]> Lines = new(OfAccounts)
+    private static readonly Dictionary<string, string[]> OfJournals = new()
+    {
+        ["journal"] = ["journal list", "journal events account-1"],
+        ["journal list"] = ["journal list"],
+        ["journal ids"] = ["journal ids --prefix account-"],
+        ["journal tags"] = ["journal tags --bucket journal-audit"],
+        ["journal events"] = ["journal events account-1", "journal events account-1 --after 100 --json"],
+        ["journal tag"] = ["journal tag deposit --last 10 --follow"],
+        ["journal all"] = ["journal all --last 10"],
+        ["journal snapshots"] = ["journal snapshots account-1"],
+        ["journal purge"] = ["journal purge account-1"],
+    };
+
+    private static readonly Dictionary<string, string[]> Lines = new(OfAccounts.Concat(OfJournals))
     {
         ["kv"] = ["up --detach", "put fruit apple", "get fruit", "down"],
         ["up"] = ["up --detach", "up --nodes 5 --port-offset 100 --data other   # a second cluster beside the first"],

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using KvStore.Listeners.Keys;
 using KvStore.Listeners.Settings;
 using KvStore.Node;
 using Petabridge.Cmd.Cluster;
@@ -39,10 +40,11 @@ internal static class ConsoleListener
     /// <summary>
     /// Starts the console. If its port is unavailable, the console host logs that and the node runs without it.
     /// </summary>
-    public static void Open(ActorSystem system, KvNode node, Address address)
+    public static void Open(ActorSystem system, KvNode node, Address address, KeySpaces spaces)
     {
         var console = PetabridgeCmd.Get(system);
         console.RegisterCommandPalette(new KvPalette(node, address));
+        console.RegisterCommandPalette(new JournalPalette(spaces));
         ConsoleAccounts.Install(console, node.Accounts, PasswordIn(system.Settings.Config));
         console.Start();
     }

@@ -19,6 +19,7 @@ internal sealed record ConsoleRule(Role Role, bool IsChange = false)
         (Write, "kv", "put delete"),
         (Admin, "kv", "explain plan"),
         (Change, "kv", "repair leave remove replace commit cancel clear"),
+        (Read, "journal", "list ids tags events tail snapshots"),
         (Read, "cluster", "show status leader"),
         (Change, "cluster", "join leave down down-unreachable"),
         (Read, "cluster-sharding", "list-regions region-stats"),

@@ -44,7 +44,7 @@ internal sealed class ConsoleSession(AuditLog audit, Caller caller, Login login)
     {
         var name = $"{palette.Palette.ModuleName} {command.Name}";
         // By type, because an application can register a palette under the name of a built-in one.
-        var isBuiltIn = palette is KvPalette || palette.GetType().Assembly == typeof(PetabridgeCmd).Assembly;
+        var isBuiltIn = palette is KvPalette or JournalPalette || palette.GetType().Assembly == typeof(PetabridgeCmd).Assembly;
         if ((isBuiltIn ? ConsoleRule.Of(name) : ConsoleRule.OfApplication) is not { } rule)
             return $"'{name}' has no access rule, so no account may use it. Nothing was done. Report this as a bug.";
         // The values in an application's command may be secrets.

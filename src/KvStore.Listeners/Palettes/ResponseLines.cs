@@ -97,7 +97,7 @@ internal static class ResponseLines
         || (value.ValueKind == JsonValueKind.String && value.GetString()!.Length == 0);
 
     /// <summary>Escapes control characters, so that a terminal does not interpret the content of a key or value.</summary>
-    private static string OneLine(string text) =>
+    public static string OneLine(string text) =>
         text.Any(char.IsControl)
             ? string.Concat(text.Select(letter => char.IsControl(letter) ? $"\\x{(int)letter:x2}" : $"{letter}"))
             : text;

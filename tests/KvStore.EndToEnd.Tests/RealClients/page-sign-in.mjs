@@ -31,7 +31,7 @@ await step('a read account sees its name, its buckets and its keys, and is offer
   await context.setHTTPCredentials({ username: 'anna', password: 'her password' });
   await page.goto(site.replace('127.0.0.1', 'localhost'));
   await sees('Account anna (read)');
-  assert.deepEqual(await page.getByRole('navigation').getByRole('link').allInnerTexts(), ['Overview', 'Ring', 'Keys', 'Buckets', 'Tables']);
+  assert.deepEqual(await page.getByRole('navigation').getByRole('link').allInnerTexts(), ['Overview', 'Ring', 'Keys', 'Buckets', 'Tables', 'Journals']);
   await view('Buckets');
   await page.getByRole('row', { name: /^carts siblings/ }).waitFor();
   assert.deepEqual([await page.getByRole('row').count(), await buttons()], [2, ['Count again']]);

@@ -12,7 +12,7 @@ public sealed partial class EveryRightSpec
     [
         "kv status", "kv ring", "kv transfers", "kv hints", "kv anti-entropy", "kv links", "kv buckets", "cluster show",
         "cluster status", "cluster leader", "cluster-sharding list-regions", "cluster-sharding region-stats -r none",
-        "actor system", "uptime show",
+        "actor system", "uptime show", "journal list",
     ];
 
     private static readonly string[] ConsoleInspections =
@@ -33,7 +33,11 @@ public sealed partial class EveryRightSpec
         var commands = PetabridgeCmd.Get(Fixture.Node.Disk.ActorSystem).Palettes
             .SelectMany(one => one.Palette.Commands.Select(command => $"{one.Palette.ModuleName} {command.Name}")).ToList();
         Assert.All(commands, command => Assert.NotNull(ConsoleRule.Of(command)));
-        string[] lines = [.. ConsoleReads, .. ConsoleInspections, .. ConsoleChanges, .. ConsoleOnKeys];
+        string[] lines =
+        [
+            .. ConsoleReads, .. ConsoleInspections, .. ConsoleChanges, .. ConsoleOnKeys,
+            .. JournalLists.Append("tail").Select(list => $"journal {list}"),
+        ];
         Assert.Equal(
             lines.Select(line => string.Join(' ', line.Split(' ')[..2])).Order(StringComparer.Ordinal),
             commands.Order(StringComparer.Ordinal));

@@ -47,6 +47,7 @@ public sealed partial class EveryRightSpec
         "POST /v1/accounts/{account}/access-keys", "DELETE /v1/accounts/{account}/access-keys/{id}",
         "DELETE /v1/accounts/{account}", "POST /v1/revoked-certificates ?issuer=CN%3Dspec&serial=1",
         "DELETE /v1/revoked-certificates ?issuer=CN%3Dspec&serial=1", "PUT /v1/tables/{table}",
+        "POST /v1/journals/{bucket}/purge ?id=a",
     ];
 
     /// <summary>For each kind of key, its methods with their queries. The first creates the key.</summary>
@@ -75,6 +76,7 @@ public sealed partial class EveryRightSpec
         [
             .. OpenRoutes, .. RoutesOfEveryAccount, "GET /v1/locate", "GET /page/api/keys",
             "GET /v1/tables/{table}", "GET /v1/tables/{table}/items", "POST /v1/tables/{table}/items",
+            "GET /v1/journals", .. JournalLists.Select(list => "GET /v1/journals/{bucket}/" + list),
             .. AdminRoutes.Concat(ChangeRoutes).Select(route => string.Join(' ', route.Split(' ')[..2])),
             .. from kind in KeyRoutes
                from request in kind.Value

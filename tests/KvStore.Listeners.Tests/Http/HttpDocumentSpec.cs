@@ -32,6 +32,7 @@ public sealed partial class HttpDocumentSpec
         AccountEndpoints.Map(app, null!);
         RestoreEndpoints.Map(app, null!, null!);
         TableEndpoints.Map(app, null!, null!, null!);
+        JournalEndpoints.Map(app, null!);
         RingEndpoints.Map(app, null!);
         BucketEndpoints.Map(app, null!);
         CheckpointEndpoints.Map(app, null);

@@ -50,9 +50,10 @@ internal readonly record struct SerializedValue(int SerializerId, string Manifes
     /// <summary>Parses a snapshot's first part into the beginning of its value and the whole size; null if malformed.</summary>
     public static (SerializedValue Beginning, long Size)? DecodeBeginning(ReadOnlyMemory<byte> part)
     {
-        var (reader, header) = (new FieldReader(part), new FieldBuffer());
+        var reader = new FieldReader(part);
         var (serializer, manifest, size) = (reader.Number(), reader.Bytes(), reader.Count());
         if (!reader.IsValid) return null;
+        var header = new FieldBuffer();
         header.Number(serializer);
         header.Bytes(manifest.Span);
         header.Count(size);

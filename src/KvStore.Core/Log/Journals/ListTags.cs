@@ -23,7 +23,8 @@ internal sealed record ListTags(BucketName Bucket, Key After, int Limit) : RowRe
 
     public static List<(Key Tag, long LastOffset)> ReadReply(ReadOnlyMemory<byte> reply)
     {
-        var (reader, tags) = (new FieldReader(reply), new List<(Key, long)>());
+        var reader = new FieldReader(reply);
+        var tags = new List<(Key, long)>();
         while (reader.IsValid && !reader.IsDone) tags.Add((reader.Key(), reader.Count(long.MaxValue)));
         return tags;
     }

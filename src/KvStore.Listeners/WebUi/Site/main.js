@@ -7,6 +7,7 @@ import { buckets } from './buckets.js';
 import { readCluster } from './cluster.js';
 import { h, mount, redraw } from './dom.js';
 import { record } from './history.js';
+import { journals } from './journals.js';
 import { keys } from './keys.js';
 import { operations } from './operations.js';
 import { overview } from './overview.js';
@@ -18,7 +19,7 @@ import { tables } from './tables.js';
 import { capital, timeOfDay } from './words.js';
 
 const BEAT = 1000;
-const views = new Map(Object.entries({ overview, ring, keys, buckets, tables, operations, playground }));
+const views = new Map(Object.entries({ overview, ring, keys, buckets, tables, journals, operations, playground }));
 
 /** @type {Cluster | null} */
 let cluster = null;

@@ -67,6 +67,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
 
         if (call.Function is not (RowRequest or StrongPart or StrongFinish))
             context.Requests.OnRegister(result.Status, (result.Answer as StrongCommand.Decided)?.Outcome, clock() - since);
+        else if (call.Function is SortedRequest rows) JournalMetrics.OnReplied(rows, result, clock() - since);
         var reply = ReplyTo(request, result);
         if (call.Function.IsRead) reply = ReplyShortage.Limit(request, reply, context.Memory);
         Messages.Tell(PacedCommand.RecipientOf(client), reply, sender: null);

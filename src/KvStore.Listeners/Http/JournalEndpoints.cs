@@ -1,0 +1,59 @@
+using System.Text.Json;
+using KvStore.Listeners.Journals;
+using KvStore.Listeners.Keys;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+
+namespace KvStore.Listeners.Http;
+
+/// <summary>HTTP routes on event journals, for <c>kv journal</c> and the web UI. A 503 can be retried. Thread-safe.</summary>
+internal static class JournalEndpoints
+{
+    private const string Journal = "/v1/journals/{bucket}";
+
+    public static void Map(IEndpointRouteBuilder routes, KeySpaces spaces)
+    {
+        MapList("/v1/journals", views => views.List());
+        MapList($"{Journal}/ids", views => views.Ids());
+        MapList($"{Journal}/tags", views => views.Tags());
+        MapList($"{Journal}/events", views => views.Events());
+        MapList($"{Journal}/snapshots", views => views.Snapshots());
+        // The audit log must not keep the id that is being erased.
+        routes.MapChange(
+            HttpMethods.Post, $"{Journal}/purge", RouteRule.Change("journal purge", "bucket"),
+            request => Answer(
+                request, spaces, (session, query) => new JournalPurge(session).Run(query.Bucket, query.RequiredId)));
+
+        void MapList(string path, Func<JournalViews, Task<JournalPage>> list) => routes.MapRead(
+            path, RouteRule.Read, request => Answer(request, spaces, (session, query) => list(new JournalViews(session, query))));
+    }
+
+    private static async Task<IResult> Answer<T>(
+        HttpRequest request, KeySpaces spaces, Func<JournalSession, JournalQuery, Task<T>> run)
+    {
+        var response = request.HttpContext.Response;
+        ValueResponses.Guard(response);
+        try
+        {
+            var result = await run(
+                new JournalSession(spaces, RequestAccess.Of(request).Login, request.HttpContext.RequestAborted),
+                new JournalQuery(name => request.RouteValues[name] as string ?? (string?)request.Query[name]));
+            if (result is not JournalPage) return Results.Json(result);
+            var body = JsonSerializer.SerializeToUtf8Bytes(result, JsonSerializerOptions.Web);
+            var share = spaces.Gateway.Memory.Open();
+            response.RegisterForDispose(share);
+            return share.TryTake(body.Length) ? Results.Bytes(body, ValueResponses.Json) : ValueResponses.Of(ValueBody.Busy);
+        }
+        catch (JournalException failure)
+        {
+            return failure.Problem.Code switch
+            {
+                JournalException.Missing => ValueResponses.NotFound(failure.Message),
+                "UNKNOWN" => Results.Json(
+                    new { schema = 1, outcome = "unknown", message = failure.Message },
+                    statusCode: StatusCodes.Status503ServiceUnavailable),
+                _ => ValueResponses.Of(failure.Problem),
+            };
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using Akka.Actor;
+using KvStore.Listeners.Journals;
+using KvStore.Listeners.Keys;
+using Microsoft.AspNetCore.Http;
+using Petabridge.Cmd;
+using Petabridge.Cmd.Host;
+
+namespace KvStore.Listeners.Palettes;
+
+/// <summary>
+/// Handles the palette <c>journal</c> for one console client. <c>tail</c> reads until the host stops this actor, and each of its
+/// reads checks the account's rights again.
+/// </summary>
+internal sealed class JournalHandler : CommandHandlerActor
+{
+    /// <summary>The host disconnects a client that has much unread output.</summary>
+    private const string PageRows = "50", PayloadBytes = "2048";
+
+    private readonly KeySpaces _spaces;
+
+    public JournalHandler(KeySpaces spaces) : base(JournalPalette.Commands)
+    {
+        _spaces = spaces;
+        Serve("list", views => views.List());
+        Serve("ids", views => views.Ids());
+        Serve("tags", views => views.Tags());
+        Serve("events", views => views.Events());
+        Serve("snapshots", views => views.Snapshots());
+        Process("tail", (command, given) =>
+        {
+            var query = QueryOf(given.ArgumentValues);
+            query["wait"] = "true";
+            if (query["after"] is null) query["last"] ??= "0";
+            Follow(command, query, Sender);
+        });
+        Receive<Followed>(read =>
+        {
+            read.Client.Tell(read.Page.Items.Cast<ShownRecord>().Select(LineOf).ToList());
+            (read.Query["after"], read.Query["last"]) = ($"{read.Page.Position}", null);
+            Follow(read.Command, read.Query, read.Client);
+        });
+        Receive<ErroredCommandResponse>(error => Sender.Tell(error));
+    }
+
+    private static Dictionary<string, string?> QueryOf(Func<string, IEnumerable<string>> given)
+    {
+        var query = JournalPalette.Arguments.ToDictionary(name => name, name => given(name).LastOrDefault());
+        (query["limit"], query["max_bytes"]) = (PageRows, PayloadBytes);
+        return query;
+    }
+
+    private static CommandResponse LineOf(ShownRecord shown)
+    {
+        string[] cells =
+        [
+            $"{shown.Offset}", $"{shown.Id} #{shown.Sequence}", shown.Time,
+            shown.Tags is [] ? "" : $"[{string.Join(", ", shown.Tags)}]", shown.Manifest,
+            (shown.Format == "base64" ? "base64:" : "") + shown.Payload + (shown.Cut ? $"... ({shown.Bytes} bytes)" : ""),
+        ];
+        return new CommandResponse(ResponseLines.OneLine(string.Join("  ", cells.Where(cell => cell.Length > 0))), final: false);
+    }
+
+    private static List<CommandResponse> LinesOf(JournalPage page)
+    {
+        var more = page.Next is null ? "" : $"more with -a {page.Next}";
+        return page.Items is [ShownRecord, ..]
+            ? [.. page.Items.Cast<ShownRecord>().Select(LineOf), new CommandResponse(more)]
+            : ResponseLines.Of(Results.Json(new { found = page.Items }), last: more);
+    }
+
+    private static ErroredCommandResponse ErrorOf(Exception problem) =>
+        new(ResponseLines.OneLine(problem.GetBaseException().Message));
+
+    private void Serve(string name, Func<JournalViews, Task<JournalPage>> list) => Process(name, (command, given) =>
+        list(ViewsFor(command, QueryOf(given.ArgumentValues))).PipeTo(Sender, success: LinesOf, failure: ErrorOf));
+
+    private void Follow(Command command, Dictionary<string, string?> query, IActorRef client) => ViewsFor(command, query).Events()
+        .PipeTo(Self, client, success: page => new Followed(command, query, client, page), failure: ErrorOf);
+
+    private JournalViews ViewsFor(Command command, Dictionary<string, string?> query) => new(
+        new JournalSession(_spaces, ConsoleAccounts.LoginOf(command), CancellationToken.None),
+        new JournalQuery(name => query.GetValueOrDefault(name)));
+
+    private sealed record Followed(Command Command, Dictionary<string, string?> Query, IActorRef Client, JournalPage Page)
+        : INoSerializationVerificationNeeded, Akka.Event.IDeadLetterSuppression;
+}
