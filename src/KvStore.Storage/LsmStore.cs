@@ -357,6 +357,7 @@ public sealed class LsmStore : IDisposable
     /// <summary>
     /// Like <see cref="Compact"/> for the whole store, but runs in the background and yields to other compactions. It ends early
     /// if a table is corrupt or the disk fills. <see cref="StoreStatistics.CompactionRemainingBytes"/> reports its progress.
+    /// At its end, deleted data is also gone from the commit log and the manifest.
     /// </summary>
     public void StartCompaction()
     {
@@ -364,7 +365,7 @@ public sealed class LsmStore : IDisposable
         {
             _context.Health.ThrowIfFailed();
             ObjectDisposedException.ThrowIf(_context.Closing, this);
-            _background.RequestFull();
+            _background.RequestFull(erases: true);
         }
     }
 

@@ -117,7 +117,8 @@ internal sealed class LogSegments : IDisposable
         foreach (FileNumber number in _recovered.FindAll(number => number.Value < firstNeeded.Value))
             _retired.Enqueue(number);
         _recovered.RemoveAll(number => number.Value < firstNeeded.Value);
-        while (!syncing && _older.Count > 0 && _older[0].Number.Value < firstNeeded.Value)
+        // No sync uses a segment that is already durable.
+        while ((!syncing || _durableOlder > 0) && _older.Count > 0 && _older[0].Number.Value < firstNeeded.Value)
         {
             _older[0].Dispose();
             _retired.Enqueue(_older[0].Number);
@@ -135,6 +136,19 @@ internal sealed class LogSegments : IDisposable
             return;
         _preparing = true;
         _context.Scheduler.Enqueue(JobLane.Flush, Prepare);
+    }
+
+    /// <summary>Removes the retired segments, and what recycled ones have kept of them. Runs in the flush lane.</summary>
+    internal void EraseOldRecords()
+    {
+        Prepare();
+        lock (_context.Gate)
+        {
+            if (_context.Closing || _context.Health.Failure is not null)
+                return;
+            foreach (SegmentWriter? segment in (SegmentWriter?[])[.. _older, Current, _spare])
+                segment?.ZeroTail(SegmentBytes);
+        }
     }
 
     public void Dispose()

@@ -103,6 +103,20 @@ internal sealed class SegmentWriter : IDisposable
     /// <summary>Truncates the file after the last record. Use it only for a segment that will not be recycled.</summary>
     internal void Trim() => _file.SetLength(End);
 
+    /// <summary>Replaces what follows the last record with zeros, up to a length, or drops it if the disk is full.</summary>
+    internal void ZeroTail(long length)
+    {
+        _file.SetLength(End);
+        try
+        {
+            _file.Allocate(length);
+        }
+        catch (DiskFullException)
+        {
+            _file.SetLength(End);
+        }
+    }
+
     public void Dispose() => _file.Dispose();
 
     private static void WriteBatchHeader(Span<byte> record, SequenceNumber first, int count)

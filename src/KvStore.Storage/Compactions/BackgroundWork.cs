@@ -33,14 +33,17 @@ internal sealed class BackgroundWork(
     private readonly WriteBurst _burst = new(context.Options);
     private bool _flushing;
     private bool _manual;
+    private bool _erasesAfterFull;
+    private bool _erasing;
 
     /// <summary>The number of running compactions. Read under the gate.</summary>
     internal int Running { get; private set; }
 
-    internal bool IsIdle => !_flushing && Running == 0 && views.ImmutableCount == 0;
+    internal bool IsIdle => !_flushing && !_erasing && Running == 0 && views.ImmutableCount == 0;
 
     /// <summary>The bytes that the full compaction has yet to rewrite, or null if there is none. Read under the gate.</summary>
-    internal long? FullRemainingBytes => context.Health.Failure is null ? _full.RemainingBytes(catalog.Current) : null;
+    internal long? FullRemainingBytes =>
+        context.Health.Failure is null ? _full.RemainingBytes(catalog.Current) ?? (_erasing ? 0L : null) : null;
 
     /// <summary>Whether the last full compaction ended early. Read under the gate.</summary>
     internal bool IsFullAbandoned =>
@@ -84,8 +87,10 @@ internal sealed class BackgroundWork(
     /// Starts a flush and a full compaction in the background, as soon as possible. It supersedes one that is running. REQUIRES:
     /// the gate is held.
     /// </summary>
-    internal void RequestFull()
+    /// <param name="erases">Whether it ends with <see cref="EraseRemnants"/>.</param>
+    internal void RequestFull(bool erases = false)
     {
+        _erasesAfterFull |= erases;
         _full.Request();
         Schedule();
     }
@@ -261,7 +266,30 @@ internal sealed class BackgroundWork(
         // A quarantined table would block it forever.
         if (Quarantined.Count > 0)
             _full.Abandon();
-        return _full.NextStep(catalog.Current);
+        Compaction? step = _full.NextStep(catalog.Current);
+        if (step is null && _erasesAfterFull && !_full.IsAbandoned)
+        {
+            (_erasesAfterFull, _erasing) = (false, true);
+            context.Scheduler.Enqueue(JobLane.Flush, EraseRemnants);
+        }
+
+        return step;
+    }
+
+    /// <summary>Recycled log segments still hold old records, and the manifest holds the bounds of deleted tables.</summary>
+    private void EraseRemnants()
+    {
+        Guarded([], () =>
+        {
+            log.EraseOldRecords();
+            catalog.RenewManifest();
+        });
+        lock (context.Gate)
+        {
+            _erasing = false;
+            context.Scheduler.Wake(context.Gate);
+            Schedule();
+        }
     }
 
     private void Begin(Compaction compaction)
@@ -411,7 +439,7 @@ internal sealed class BackgroundWork(
             work();
             return true;
         }
-        catch (OperationCanceledException) when (context.Closing)
+        catch (Exception e) when (context.Closing && e is OperationCanceledException or ObjectDisposedException)
         {
             return false;
         }

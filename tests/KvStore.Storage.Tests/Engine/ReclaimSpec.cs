@@ -83,6 +83,26 @@ public sealed class ReclaimSpec : IDisposable
     }
 
     [Fact]
+    public void A_requested_compaction_leaves_a_deleted_key_in_no_file()
+    {
+        _store.Put(Key(1), new byte[1000]);
+        _store.Put("secret"u8, "x"u8);
+        _store.Flush();
+        _scheduler.RunAll();
+        _store.Delete("secret"u8);
+        _store.StartCompaction();
+        while (_store.Statistics().CompactionRemainingBytes is not null)
+            Assert.True(_scheduler.RunOne());
+
+        Assert.All(_files.List("/store"), name =>
+        {
+            using IRandomAccessFile file = _files.OpenRead($"/store/{name}");
+            var bytes = new byte[file.Length];
+            Assert.Equal(-1, bytes.AsSpan(0, file.Read(0, bytes)).IndexOf("secret"u8));
+        });
+    }
+
+    [Fact]
     public void A_requested_compaction_ends_at_a_corrupt_table()
     {
         string table = _files.List("/store").First(name => name.EndsWith(".sst", StringComparison.Ordinal));
