@@ -18,11 +18,13 @@ internal static class RestoreCodec
     /// </summary>
     private const ulong MaxVersion = long.MaxValue / 2;
 
+    private const ulong Keep = 0, Replace = 1, RaiseFloor = 2;
+
     public static byte[] Encode(RestoreBatch batch)
     {
         var writer = new WireWriter();
         writer.Byte(batch.HasObjects ? InvocationFormat.RestoreWithObjects : InvocationFormat.Restore);
-        writer.Flag(batch.Replaces);
+        writer.Number(batch.RaisesFloor ? RaiseFloor : batch.Replaces ? Replace : Keep);
         writer.List(batch.Keys, Write);
         if (batch.HasObjects)
         {
@@ -40,7 +42,7 @@ internal static class RestoreCodec
         try
         {
             var reader = new WireReader(bytes[1..]);
-            var (replaces, room) = (reader.Flag(), RestoreBatch.MaxValues);
+            var (mode, room) = (reader.Number(RaiseFloor), RestoreBatch.MaxValues);
             var keys = reader.List(RestoreBatch.MaxValues, itemSize: 4, (ref WireReader source) => Read(ref source, ref room));
             var run = 0u;
             if (bytes.Span[0] == InvocationFormat.RestoreWithObjects)
@@ -55,7 +57,7 @@ internal static class RestoreCodec
             }
             reader.End();
             if (!keys.IsEmpty && keys.DistinctBy(key => key.Key).Count() == keys.Length)
-                batch = new RestoreBatch(keys, replaces) { RunId = run };
+                batch = new RestoreBatch(keys, mode == Replace) { RunId = run, RaisesFloor = mode == RaiseFloor };
             return batch is not null;
         }
         catch (WireFormatException)

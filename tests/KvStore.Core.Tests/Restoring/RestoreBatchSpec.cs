@@ -70,6 +70,19 @@ public sealed class RestoreBatchSpec
     }
 
     [Fact]
+    public void Restored_keys_keep_their_versions_and_later_writes_continue_above_the_floor()
+    {
+        var rows = new StrongRows();
+        foreach (var floor in (ulong[])[1000, 500])
+        {
+            var batch = new RestoreBatch([new RestoredKey(Origin.Key, [], floor)], Replaces: false) { RaisesFloor = true };
+            rows.Run(new StrongRestore(LogWorld.Bucket.Name, batch));
+        }
+        Assert.True(Restore(rows, Origin) is (1, 7));
+        Assert.Equal((1001UL, 1002UL, 1001UL), (rows.Put("k", 2), rows.Put("k", 3), rows.Put("new", 1)));
+    }
+
+    [Fact]
     public void A_bucket_refuses_keys_of_another_policy_and_values_above_its_limit()
     {
         var bucket = BucketDefinition.Default(3);

@@ -20,18 +20,22 @@ internal readonly record struct LogAgenda(
     /// <summary>A time that has passed on every clock.</summary>
     public const long AtOnce = 1;
 
-    private const int OutboxBit = 1, ReservationsBit = 2;
+    private const int OutboxBit = 1, ReservationsBit = 2, FloorsBit = 4;
 
     /// <summary>Whether transactions may have reserved strong keys. If not, no call looks. From cluster version 5.</summary>
     public bool HasReservations { get; init; }
 
+    /// <summary>Whether a restore may have given a bucket a version floor. If not, no call looks. From version 5.</summary>
+    public bool HasRestoreFloors { get; init; }
+
     public static LogAgenda Read(ref FieldReader reader)
     {
         var (epoch, seal, sweptAt) = (reader.Epoch(), reader.Number(), reader.Epoch());
-        var (dueAt, verifyAt, bits) = (reader.Time(), reader.Time(), reader.Count(OutboxBit | ReservationsBit));
+        var (dueAt, verifyAt, bits) = (reader.Time(), reader.Time(), reader.Count(OutboxBit | ReservationsBit | FloorsBit));
         return new LogAgenda(epoch, seal, sweptAt, dueAt, verifyAt, (bits & OutboxBit) != 0)
         {
             HasReservations = (bits & ReservationsBit) != 0,
+            HasRestoreFloors = (bits & FloorsBit) != 0,
         };
     }
 
@@ -42,6 +46,6 @@ internal readonly record struct LogAgenda(
         fields.Epoch(SweptAt);
         fields.Count(DueAt);
         fields.Count(VerifyAt);
-        fields.Count((HasOutbox ? OutboxBit : 0) | (HasReservations ? ReservationsBit : 0));
+        fields.Count((HasOutbox ? OutboxBit : 0) | (HasReservations ? ReservationsBit : 0) | (HasRestoreFloors ? FloorsBit : 0));
     }
 }

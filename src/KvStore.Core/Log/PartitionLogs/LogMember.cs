@@ -149,7 +149,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         SkipTo(State.Applied with { Slot = State.Applied.Slot + 1 });
         var origin = State.History.ContinuedBy(Ballot.None with { Node = output.Self }, State.Applied.Slot);
         var assumed = State.Agenda with { DueAt = LogAgenda.AtOnce, HasOutbox = true, HasReservations = true };
-        var batch = LogBatch.Of([], assumed, origin: origin);
+        var batch = LogBatch.Of([], assumed with { HasRestoreFloors = true }, origin: origin);
         Apply(batch);
         State = State with { CopyFrom = null };
         Renew(batch);

@@ -20,6 +20,7 @@ internal sealed class BucketRows
     private const byte PageArea = 0x03;
     private const byte DueArea = 0x04;
     private const byte SortedRepliesArea = 0x06;
+    private const byte RestoreFloorArea = 0x0F;
     private const int EpochSize = sizeof(uint) + sizeof(ulong);
 
     private readonly byte[] _prefix;
@@ -43,6 +44,9 @@ internal sealed class BucketRows
 
     /// <summary>The number and size of the events and snapshots of the bucket's journal.</summary>
     public byte[] JournalTotals => [.. _prefix, JournalTotalsArea];
+
+    /// <summary>The number above which the versions of the bucket's keys continue after a restore.</summary>
+    public byte[] RestoreFloor => [.. _prefix, RestoreFloorArea];
 
     /// <summary>The progress of the migration from registers.</summary>
     public byte[] ImportCursor => [.. _prefix, ImportArea];

@@ -117,7 +117,11 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
     protected virtual LogAnswer AnswerOf(RecordedReply recorded) => new LogAnswer.Encoded(recorded.Reply);
 
     /// <summary>Returns the version below which a key's next one must not be.</summary>
-    protected static ulong FloorOf(BatchContext batch, in StrongValue value) =>
+    protected ulong FloorOf(BatchContext batch, in StrongValue value) =>
+        Math.Max(PartitionFloorOf(batch, value), batch.Keys.RestoreFloorOf(bucket));
+
+    /// <summary>Like <see cref="FloorOf"/>, but only for the versions that this partition may have issued.</summary>
+    protected static ulong PartitionFloorOf(BatchContext batch, in StrongValue value) =>
         Math.Max(value.Version == 0 ? batch.Keys.Floor : 0, (ulong)batch.RewindFloor);
 
     private static Postponed? Postponement(BatchContext batch, StrongBucketKeys stored, StrongKey[] keys)

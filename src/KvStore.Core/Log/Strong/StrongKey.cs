@@ -85,8 +85,11 @@ internal sealed class StrongKey
         (Value, Replies, HasRecord, IsChanged) = (value, replies ?? Replies, true, true);
 
     /// <summary>Replaces the value with a tombstone.</summary>
-    public void Expire(BatchContext batch) =>
-        Set(new StrongValue(Math.Max(Value.Version, (ulong)batch.RewindFloor) + 1, Exists: false));
+    public void Expire(BatchContext batch)
+    {
+        var floor = Math.Max((ulong)batch.RewindFloor, batch.Keys.RestoreFloorOf(_bucket.Bucket.Name));
+        Set(new StrongValue(Math.Max(Value.Version, floor) + 1, Exists: false));
+    }
 
     /// <summary>Removes the tombstone.</summary>
     public void Forget() => (Value, Replies, HasRecord, IsChanged) = (default, new RecentReplies(), false, true);

@@ -30,6 +30,10 @@ internal sealed class StrongKeySet(BatchContext batch)
         return _buckets[^1];
     }
 
+    /// <summary>Returns the floor that a restore has given the versions of a bucket, or 0.</summary>
+    public ulong RestoreFloorOf(BucketName name) =>
+        batch.Agenda.HasRestoreFloors && In(name) is { } keys ? keys.RestoreFloor : 0;
+
     public void RaiseFloor(ulong version)
     {
         if (version <= Floor) return;
@@ -51,10 +55,14 @@ internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
     private StrongKey? _first;
 
     private Dictionary<Key, StrongKey>? _others;
+    private ulong? _restoreFloor;
 
     public BucketRows Rows => rows;
 
     public RowPages Pages { get; } = new(batch.Rows, rows);
+
+    public ulong RestoreFloor => _restoreFloor ??=
+        batch.Rows.TryGet(rows.RestoreFloor, out var stored) ? RowKeys.ReadNumber(stored.ToArray(), 0) : 0;
 
     /// <summary>How far the bucket's registers have been imported into this partition.</summary>
     public ImportCursor Imported =>
@@ -70,6 +78,13 @@ internal sealed class StrongBucketKeys(BucketRows rows, BatchContext batch)
             _others ??= [];
             return _others.TryGetValue(name, out var known) ? known : _others[name] = new StrongKey(name, rows, batch, Pages);
         }
+    }
+
+    public void RaiseRestoreFloor(ulong version)
+    {
+        _restoreFloor = Math.Max(RestoreFloor, version);
+        batch.Rows.Put(rows.RestoreFloor, RowKeys.BigEndian(RestoreFloor));
+        batch.Agenda = batch.Agenda with { HasRestoreFloors = true };
     }
 
     public bool IsReserved(Key name) =>

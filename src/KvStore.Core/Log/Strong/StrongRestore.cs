@@ -19,10 +19,15 @@ internal sealed class StrongRestore(BucketName bucket, RestoreBatch restore)
         BatchContext batch, IReadOnlyList<StrongKey> keys, StrongValue?[] changes, int evaluation)
     {
         var outcomes = new byte[keys.Count];
+        if (restore.RaisesFloor)
+        {
+            batch.Keys.In(Bucket)!.RaiseRestoreFloor(restore.Keys[0].Version);
+            return StrongDecision.Of(outcomes);
+        }
         for (var i = 0; i < outcomes.Length; i++)
         {
             var found = keys[i].Value;
-            var next = Math.Max(found.Version, FloorOf(batch, found)) + 1;
+            var next = Math.Max(found.Version, PartitionFloorOf(batch, found)) + 1;
             outcomes[i] = (byte)Restore(restore.Keys[i], found, next, batch.Time.ExpiryTime, ref changes[i]);
         }
         return StrongDecision.Of(outcomes);

@@ -38,6 +38,12 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
     /// </summary>
     public uint RunId { get; init; }
 
+    /// <summary>
+    /// Whether the keys are not written, and only name partitions of a strong bucket. Clients' writes there continue above the
+    /// keys' version, so that no fencing token that was issued after the backup is issued again. From cluster version 5.
+    /// </summary>
+    public bool RaisesFloor { get; init; }
+
     public bool MayRunBeforeRead => true;
 
     public bool HasObjects => Keys.Any(static key => key.Part is not null);
@@ -49,6 +55,7 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
     /// <param name="maxValueBytes">The limit for a string or a member.</param>
     public string? ProblemIn(BucketDefinition bucket, int maxValueBytes)
     {
+        if (RaisesFloor && !bucket.IsStrong) return $"The keys of bucket '{bucket.Name}' have no versions.";
         foreach (var key in Keys)
         {
             if ((key.Version > 0) != bucket.IsStrong || (key.Values.Length > 1 && bucket.Policy != BucketPolicy.Siblings))

@@ -14,6 +14,7 @@ internal static class ReceivedRestoreBatch
     private static string? Problem(RestoreBatch batch, ClientProtocol.RunCommand request, Ring ring)
     {
         if (ring.Buckets.Find(request.Key.Bucket) is not { } bucket) return $"There is no bucket '{request.Key.Bucket}'.";
+        if (batch.RaisesFloor && ring.Level < ClusterVersion.V5) return "A version floor needs cluster version 5.";
         var partition = ring.PartitionOf(request.Key);
         return batch.Keys.All(key => ring.PartitionOf(bucket.TokenOf(key.Key)) == partition)
             ? batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes)
