@@ -8,6 +8,24 @@ namespace KvStore.Cli.Backups;
 /// <summary>Tests when a backup is reported as sure, that is, certain to contain every acknowledged write.</summary>
 public sealed class CopyCoverageSpec
 {
+    [Fact]
+    public void Strong_keys_and_decisions_need_a_majority_of_the_logs_members_whatever_the_buckets_quorum()
+    {
+        var nodes = Enumerable.Range(1, 3).Select(number => new NodeId((ulong)number, 1)).ToArray();
+        var first = RingPlanner.Create(
+            new ClusterId(1, 1), nodes.Select(node => RingMember.Of(node, $"{node}:1")), Ring.MinPartitions, 3,
+            BucketCatalogue.New(Quorum.Create(3, 1, 3)));
+        var create = new BucketChange.Create(BucketName.Create("locks"), BucketPolicy.Strong, Quorum.OfMajorities(1, false));
+        Assert.Null(RingSteps.ChangeBucket(RingSteps.Raise(first, _ => ClusterVersion.V5)!, create, out var ring));
+        Assert.All(Of(copies: 2), bucket => Assert.Equal((0, 0), (bucket.Missing.Count, bucket.Unsure.Count)));
+        Assert.All(Of(copies: 1), bucket => Assert.Equal(Ring.MinPartitions, bucket.Unsure.Count));
+
+        IReadOnlyList<CopyCoverage> Of(int copies) => CopyCoverage.Of(
+            ring!,
+            nodes.Take(copies)
+                .ToDictionary(node => node, IReadOnlySet<int> (_) => Enumerable.Range(0, Ring.MinPartitions).ToHashSet()));
+    }
+
     [Theory]
     [InlineData(3, 2, 0, true)]
     [InlineData(3, 2, 0, false)]

@@ -1,4 +1,5 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Placement;
@@ -26,19 +27,27 @@ internal sealed record CopyCoverage(BucketName Bucket, IReadOnlyList<PartitionId
     private static CopyCoverage Of(Ring ring, BucketDefinition bucket, IReadOnlyDictionary<NodeId, IReadOnlySet<int>> copies)
     {
         List<PartitionId> missing = [], unsure = [];
+        var isInLog = bucket.IsStrong && ring.LogsSince is not null && !ring.IsMigratingBucket(bucket);
+        var written = isInLog ? Quorum.OfMajorities(ring.Replicas, sloppy: false) : bucket.Quorum;
         foreach (var partition in PartitionsOf(ring, bucket))
         {
-            var list = ring.PreferenceList(partition, bucket.Quorum.N);
-            var quorum = bucket.Quorum.Among(list.Primaries.Length);
-            var missingPrimaries = list.Primaries.Count(
-                node => !copies.TryGetValue(node, out var complete) || !complete.Contains(partition.Value));
+            var list = ring.PreferenceList(partition, written.N);
+            var quorum = written.Among(list.Primaries.Length);
+            var missingPrimaries = list.Primaries.Count(node => Lacks(node, partition));
             var fallbacks = quorum.Sloppy
                 ? ring.Members.Count(member => !copies.ContainsKey(member.Id) && !list.Primaries.Contains(member.Id))
                 : 0;
             if (missingPrimaries == list.Primaries.Length) missing.Add(partition);
             else if (missingPrimaries + fallbacks >= quorum.W && missingPrimaries >= quorum.PW) unsure.Add(partition);
+            // The logs decide the transactions of every bucket.
+            else if (ring.Level >= ClusterVersion.V5 && ring.PreferenceList(partition, ring.Replicas).Primaries is var members
+                && members.Count(node => Lacks(node, partition)) > members.Length / 2)
+                unsure.Add(partition);
         }
         return new CopyCoverage(bucket.Name, missing, unsure);
+
+        bool Lacks(NodeId node, PartitionId partition) =>
+            !copies.TryGetValue(node, out var complete) || !complete.Contains(partition.Value);
     }
 
     private static IEnumerable<PartitionId> PartitionsOf(Ring ring, BucketDefinition bucket) =>
