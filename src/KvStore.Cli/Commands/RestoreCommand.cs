@@ -1,20 +1,46 @@
 using System.CommandLine;
 using System.Text;
+using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
 using KvStore.Cli.Restoring;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
+using KvStore.Storage.Vfs;
 
 namespace KvStore.Cli.Commands;
 
 /// <summary>kv restore: restores a full backup into an empty cluster, or selected buckets and keys into any cluster.</summary>
 internal sealed class RestoreCommand
 {
-    private readonly Argument<string> _folder = new("folder") { Description = "the directory that kv backup wrote" };
+    private readonly Argument<string> _folder = new("folder") { Description = "the directory or s3:// URL of kv backup" };
     private readonly Option<string?> _backup = new("--backup")
     {
-        Description = "the name of a backup in the directory (default: the newest)",
+        Description = "the name of a backup (default: the latest state)",
+    };
+    private readonly Option<string?> _at = new("--at")
+    {
+        Description = "a time of a continuous backup, such as 14:32:05, 2026-01-31T13:32:05Z or '10m ago'",
+    };
+    private readonly Option<bool> _list = new("--list")
+    {
+        Description = "show the backups, the restorable times, and when data was flushed or dropped",
+    };
+    private readonly Option<string[]> _tables = new("--table")
+    {
+        Description = "only this DynamoDB table. Can be given several times",
+    };
+    private readonly Option<string?> _as = new("--as") { Description = "a new name for the one --bucket or --table" };
+    private readonly Option<bool> _merge = new("--merge")
+    {
+        Description = "with --at or --as: add to a bucket that has keys, or to a table that exists",
+    };
+    private readonly Option<string?> _scratch = new("--scratch")
+    {
+        Description = "the directory for temporary files (default: the system's)",
     };
     private readonly Option<string[]> _buckets = new("--bucket") { Description = "only this bucket. Can be given several times" };
     private readonly Option<string[]> _keys = new("--key")
@@ -34,14 +60,18 @@ internal sealed class RestoreCommand
     private readonly Option<bool> _yes = new("--yes") { Description = "restore the selection without confirmation" };
     private readonly Option<bool> _risk = new("--accept-risk")
     {
-        Description = "restore the readable part of a damaged backup, even if keys are missing",
+        Description = "restore the readable part of a damaged or incomplete backup, even if keys are missing",
     };
     private readonly Option<bool> _accounts = new("--accounts")
     {
         Description = "restore the accounts and revoked certificates, and no keys",
     };
 
-    private Symbol[] Symbols => [_folder, _backup, _buckets, _keys, _hex, _match, _accounts, _replace, _dryRun, _yes, _risk];
+    private Symbol[] Symbols =>
+    [
+        _folder, _list, _backup, _at, _buckets, _tables, _keys, _hex, _match, _as, _accounts, _merge, _replace, _scratch, _dryRun,
+        _yes, _risk,
+    ];
 
     public static Command Create()
     {
@@ -53,21 +83,24 @@ internal sealed class RestoreCommand
     private async Task<int> Run(VerbContext context)
     {
         var parsed = context.Parsed;
-        var request = new RestoreRequest(
-            Chosen(parsed), parsed.GetValue(_replace), parsed.GetValue(_dryRun), parsed.GetValue(_yes), parsed.GetValue(_risk));
-        if (parsed.GetValue(_accounts) && request is not { Replaces: false, AcceptsRisk: false, Selection.IsWhole: true })
-            throw Usage("--accounts restores no keys, so it takes no option that refers to them.");
-        if (request is { Replaces: true, Selection.IsWhole: true }) throw Usage("--replace needs --bucket, --key or --match.");
+        var request = RequestOf(parsed);
+        DateTimeOffset? at =
+            parsed.GetValue(_at) is { } text ? TimeText.Parse(text, DateTimeOffset.UtcNow, TimeZoneInfo.Local) : null;
         try
         {
-            var folder = BackupFolder.Open(parsed.GetValue(_folder)!);
-            using var lease = BackupLease.Take(folder, parsed.GetValue(_backup));
-            var manifest = folder.Read(lease.Name);
-            if (lease.Problem is { } why)
-                HttpVerb.Remark($"warning: the backup cannot be locked ({why}). Do not run kv backup --keep meanwhile.");
-            if (parsed.GetValue(_accounts)) return await AccountsRestore.Run(manifest, request, context);
+            var folder = Destinations.Open(parsed.GetValue(_folder)!, context.Cancelled);
+            if (parsed.GetValue(_list)) return BackupReport.List(folder, context.WantsJson);
+            var cut = CutOf(folder, parsed.GetValue(_backup), at, request.AcceptsRisk);
+            if (parsed.GetValue(_accounts) && cut.At is null)
+                return await AccountsRestore.Run(cut.Plan.Manifest, request, context);
             using var target = await TargetCluster.Open(context.Cluster, context.Cancelled);
-            return await new RestoreRun(folder, manifest, target, request, context).Run();
+            using var scratch = new ScratchDirectory(parsed.GetValue(_scratch) ?? Path.GetTempPath());
+            using var saved = await Replay(folder, cut, scratch, context.Cancelled);
+            if (saved.Leases.Select(lease => lease.Problem).OfType<string>().FirstOrDefault() is { } why)
+                HttpVerb.Remark($"warning: the backup cannot be locked ({why}). Do not run kv backup --keep meanwhile.");
+            return parsed.GetValue(_accounts)
+                ? await AccountsRestore.Run(saved.Manifest, request, context)
+                : await new RestoreRun(saved, target, request, context).Run();
         }
         catch (BackupException problem)
         {
@@ -77,12 +110,63 @@ internal sealed class RestoreCommand
         {
             throw new CliException(
                 ExitCode.Failed,
-                $"{problem.Message.TrimEnd('.')}. Nothing was changed. Check that this user can read the folder.");
+                $"{problem.Message.TrimEnd('.')}. Nothing was changed. Check that this user can read the folder, "
+                + "and that the directory for temporary files (--scratch DIR) has room.");
         }
         catch (OperationCanceledException)
         {
             throw new CliException(ExitCode.Failed, "stopped before the restore began; nothing was changed.");
         }
+    }
+
+    private static ChosenCut CutOf(BackupFolder folder, string? backup, DateTimeOffset? at, bool acceptsRisk)
+    {
+        if (backup is not null) return ChosenCut.Of(folder.Read(backup));
+        var catalog = folder.ReadCatalog();
+        if ((at ?? LatestInLogs(folder, catalog)) is not { } time) return ChosenCut.Of(folder.Read());
+        HttpVerb.Remark($"restoring the state at {TimeText.Describe(time, DateTimeOffset.UtcNow)}");
+        return ChosenCut.Of(folder, catalog, time, acceptsRisk);
+    }
+
+    /// <summary>Returns the last restorable time, unless a single backup was made after it.</summary>
+    private static DateTimeOffset? LatestInLogs(BackupFolder folder, Catalog catalog)
+    {
+        if (catalog.LastRestorable is not { } last) return null;
+        var isSuperseded = folder.TryRead(folder.Find(null), out var newest, out _)
+            && catalog.Bases.All(one => one.Backup != newest.Name) && (newest.Cut?.Time ?? newest.BegunAt) > last.Time;
+        return isSuperseded ? null : last.Time.ToLocalTime();
+    }
+
+    private static async Task<SavedCluster> Replay(
+        BackupFolder folder, ChosenCut cut, ScratchDirectory scratch, CancellationToken cancelled)
+    {
+        using var progress = new ProgressLine();
+        var options = new ReplayOptions(RealFileSystem.Instance, scratch.Location)
+        {
+            Progress = (read, total) =>
+            {
+                if (progress.IsDue) progress.Show($"replaying: {ByteSize.Text(read)} of {ByteSize.Text(total)}");
+            },
+        };
+        return await CutReplay.Run(folder, cut, options, cancelled);
+    }
+
+    private RestoreRequest RequestOf(ParseResult parsed)
+    {
+        var (selection, hasTime, merges) = (Chosen(parsed), parsed.GetValue(_at) is not null, parsed.GetValue(_merge));
+        var request = new RestoreRequest(
+            selection, parsed.GetValue(_replace), parsed.GetValue(_dryRun), parsed.GetValue(_yes), parsed.GetValue(_risk))
+        {
+            NeedsEmptyTarget = (hasTime || selection.As is not null) && !merges,
+        };
+        if (parsed.GetValue(_list) && Symbols.OfType<Option>().Count(one => parsed.GetResult(one) is { Implicit: false }) > 1)
+            throw Usage("--list restores nothing, so it takes no option of a restore.");
+        if (hasTime && parsed.GetValue(_backup) is not null) throw Usage("Give either --at or --backup.");
+        if (parsed.GetValue(_accounts) && request is not { Replaces: false, AcceptsRisk: false, Selection.IsWhole: true })
+            throw Usage("--accounts restores no keys, so it takes no option that refers to them.");
+        if (selection.IsWhole && (request.Replaces || merges))
+            throw Usage($"{(merges ? "--merge" : "--replace")} needs --bucket, --table, --key or --match.");
+        return selection.RenamingProblem() is { } problem ? throw Usage(problem) : request;
     }
 
     private RestoreSelection Chosen(ParseResult parsed)
@@ -96,7 +180,13 @@ internal sealed class RestoreCommand
         var patterns = Array.ConvertAll(parsed.GetValue(_match)!, Encoding.UTF8.GetBytes);
         if (patterns.Any(pattern => pattern.Length > GlobPattern.MaxBytes))
             throw Usage($"A pattern has at most {GlobPattern.MaxBytes} bytes.");
-        var selection = new RestoreSelection([.. buckets], keys.ToHashSet(), patterns);
+        var selection = new RestoreSelection([.. buckets], keys.ToHashSet(), patterns) { As = parsed.GetValue(_as) };
+        if (parsed.GetValue(_tables) is [_, ..] tables)
+        {
+            if (!selection.IsWhole || !selection.TakesEveryKey) throw Usage("--table takes no --bucket, --key or --match.");
+            if (!tables.All(RestoreSelection.IsTableName)) throw Usage(RestoreSelection.TableNameRule);
+            return selection with { Buckets = [TableBucket.Name], Keys = tables.Select(table => Key.Of(table)).ToHashSet() };
+        }
         return selection is { IsWhole: true, TakesEveryKey: false }
             ? selection with { Buckets = [BucketName.Default] }
             : selection;

@@ -20,6 +20,12 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
     /// <summary>The number of keys that have a value, and of the items of tables.</summary>
     public long Keys => _sizes.Values.Sum(size => size.Keys);
 
+    /// <inheritdoc cref="MergedBackup.Expired"/>
+    public long Expired { get; private set; }
+
+    /// <summary>Whether damage has left a partition with too few copies to have every acknowledged write.</summary>
+    public bool HasDoubts => _doubtful.Count > 0;
+
     public long LargestValue { get; private set; }
 
     /// <summary>A description of the data that cannot be restored, or null if there is none.</summary>
@@ -52,6 +58,7 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
         {
             try
             {
+                var expiredBefore = backup.Expired;
                 var (merge, keys) = backup.Read(part);
                 Count(part.Bucket.Name, keys, cancelled);
                 foreach (var (partitionKey, row) in backup.SortedRows(part))
@@ -60,6 +67,7 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
                     JournalOf(part.Bucket.Name).Survey(partitionKey, row);
                 }
                 if (part.Bucket.Name == TableBucket.Name) CountTables(part, cancelled);
+                Expired += backup.Expired - expiredBefore;
                 if (merge.CompletePrimaries == 0) _lost.Add(part.Partition);
                 else if (isDamaged && !merge.OverlapsEveryWrite) _doubtful.Add(part.Partition);
                 if (!part.Bucket.IsStrong && merge.Sufficient is { } node) backup.ReadOnlyFrom(node, part);
@@ -74,7 +82,9 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
     }
 
     private SavedJournal JournalOf(BucketName bucket) =>
-        Journals.TryGetValue(bucket, out var journal) ? journal : Journals[bucket] = new SavedJournal(bucket);
+        Journals.TryGetValue(bucket, out var journal)
+            ? journal
+            : Journals[bucket] = new SavedJournal(selection.TargetOf(bucket));
 
     private void CountTables(BackupPart part, CancellationToken cancelled)
     {

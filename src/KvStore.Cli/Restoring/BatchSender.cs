@@ -5,7 +5,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Cli.Restoring;
 
 /// <summary>Sends the keys of a backup, several batches at a time.</summary>
-internal sealed class BatchSender(MergedBackup backup, TargetCluster target, bool replaces)
+internal sealed class BatchSender(MergedBackup backup, TargetCluster target, RestoreSelection selection, bool replaces)
 {
     /// <summary>Too few for a table, because client commands wait while a replica stores a restore batch.</summary>
     private const int BatchValues = 250, BatchBytes = 1024 * 1024;
@@ -16,9 +16,6 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, boo
     private Task<OutcomeCounts> _last = Task.FromResult(default(OutcomeCounts));
 
     public Dictionary<BucketName, OutcomeCounts> Done { get; } = [];
-
-    /// <summary>Whether the cluster had no keys. Batches are then as large as possible, because each becomes a table.</summary>
-    public bool IsTargetEmpty { get; init; }
 
     /// <summary>Groups keys into batches, in order. An oversized key, or a part of a large object, gets its own batch.</summary>
     public static IEnumerable<RestoreBatch> Batches(IEnumerable<RestoredKey> keys, bool replaces, bool areTables = false)
@@ -48,11 +45,13 @@ internal sealed class BatchSender(MergedBackup backup, TargetCluster target, boo
         foreach (var part in parts)
         {
             var keys = backup.Read(part).Keys.Where(key => SavedJournal.LayoutIn(key) is null);
-            foreach (var batch in Batches(keys, replaces, IsTargetEmpty && !part.Bucket.IsStrong))
+            var bucket = selection.TargetOf(part.Bucket.Name);
+            // In an empty cluster, batches are as large as possible, because each becomes a table.
+            foreach (var batch in Batches(keys, replaces, selection.IsWhole && !part.Bucket.IsStrong))
             {
                 while (_sent.Count == InFlight || _sent.Sum(sent => sent.Keys) + batch.Keys.Length > KeysInFlight)
                     await reached(await EndOldest());
-                _sent.Enqueue((part, batch.Keys.Length, Write(part.Bucket.Name, batch with { RunId = _run }, cancelled)));
+                _sent.Enqueue((part, batch.Keys.Length, Write(bucket, batch with { RunId = _run }, cancelled)));
             }
         }
         while (_sent.Count > 0) await reached(await EndOldest());

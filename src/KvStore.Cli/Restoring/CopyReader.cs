@@ -11,8 +11,6 @@ using KvStore.Core.StrongCalls;
 using KvStore.Data;
 using KvStore.Data.Backups;
 using KvStore.Storage;
-using KvStore.Storage.Format;
-using KvStore.Storage.Vfs;
 using KvStore.Wire;
 
 namespace KvStore.Cli.Restoring;
@@ -20,12 +18,12 @@ namespace KvStore.Cli.Restoring;
 /// <summary>
 /// Reads the records of one node's copy in a backup. Unreadable data throws <see cref="DamagedCopyException"/>. Not thread-safe.
 /// </summary>
-internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch epoch) : IDisposable
+internal sealed class CopyReader(SavedCluster saved, NodeCopy copy) : IDisposable
 {
     private const int ChunkBytes = 128 << 10;
 
     /// <summary>The lazily opened store. A failure to open it is cached too.</summary>
-    private readonly Lazy<LsmStore> _store = new(() => Open(folder, copy));
+    private readonly Lazy<LsmStore> _store = new(() => saved.Open(copy));
 
     /// <summary>The last range that was found to have no states. Most of the 16 databases are empty, and lie in one.</summary>
     private (byte[] Begin, byte[] End) _gap = ([], []);
@@ -42,7 +40,7 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
     private PartitionCopy ReadDescription(PartitionId partition) => Guarded(() =>
     {
         // As on a node, a partition without metadata is a fallback replica under the current ring.
-        var meta = ReplicaMeta.StandIn with { Fence = epoch };
+        var meta = ReplicaMeta.StandIn with { Fence = saved.Manifest.Ring.Epoch };
         if (_store.Value.Get(DataKeys.Meta(partition)) is { } bytes && !ReplicaMetaCodec.TryRead(bytes, out meta))
             throw Unreadable();
         var floor = _store.Value.Get(DataKeys.Floor(partition)) is { } stored
@@ -87,21 +85,6 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
         if (_store.IsValueCreated) _store.Value.Dispose();
     }
 
-    /// <summary>
-    /// Verifies all files except tables, which are checked as they are read, and opens the store. A truncated manifest would
-    /// otherwise look like that of a crashed store.
-    /// </summary>
-    private static LsmStore Open(BackupFolder folder, NodeCopy copy)
-    {
-        foreach (var file in copy.Files.Where(
-            file => FileNames.TryParse(file.Name, out var kind, out _) && kind != StoreFileKind.Table))
-        {
-            if (Checksum.Of(RealFileSystem.Instance, folder.PathOf(file)) != file.Sha256)
-                throw new StorageException($"{folder.PathOf(file)} has changed");
-        }
-        return folder.OpenCopy(copy);
-    }
-
     private bool HasStates(BackupPart part)
     {
         var prefix = DataKeys.States(part.Partition, part.Bucket.Name);
@@ -119,7 +102,7 @@ internal sealed class CopyReader(BackupFolder folder, NodeCopy copy, RingEpoch e
     {
         using var records = Guarded(() => _store.Value.NewIterator(new IterateOptions { Prefix = prefix, FillCache = false }));
         var isBegun = false;
-        foreach (var record in ReadAhead.Of(() => Guarded(NextChunk))) yield return record;
+        foreach (var record in ReadAhead.Of(() => Guarded(NextChunk), saved.IsSingleThreaded)) yield return record;
 
         List<(Key, T)> NextChunk()
         {

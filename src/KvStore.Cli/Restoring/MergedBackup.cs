@@ -8,7 +8,6 @@ using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
 using KvStore.Core.Rows;
 using KvStore.Core.Transactions;
-using KvStore.Data.Backups;
 using KvStore.Tables.Restoring;
 
 namespace KvStore.Cli.Restoring;
@@ -17,13 +16,15 @@ namespace KvStore.Cli.Restoring;
 /// Merges the copies in a backup into one key sequence per part. It holds only a few records and pages of each copy in memory.
 /// Not thread-safe.
 /// </summary>
-internal sealed class MergedBackup(
-    BackupFolder folder, BackupManifest manifest, RestoreSelection selection, long wallMilliseconds) : IDisposable
+internal sealed class MergedBackup(SavedCluster saved, RestoreSelection selection, long wallMilliseconds) : IDisposable
 {
-    private readonly CopyReader[] _copies =
-        [.. manifest.Copies.Select(copy => new CopyReader(folder, copy, manifest.Ring.Epoch))];
+    private readonly CopyReader[] _copies = [.. saved.Manifest.Copies.Select(copy => new CopyReader(saved, copy))];
+    private readonly Ring _ring = saved.Manifest.Ring;
     private readonly HashSet<(CopyReader, BackupPart)> _passedOver = [];
     private readonly Dictionary<BackupPart, NodeId> _sufficient = [];
+
+    /// <summary>The number of keys read so far that had a value at the backup's time, and have expired since.</summary>
+    public long Expired { get; private set; }
 
     /// <summary>The reserved buckets of which keys were left out. Clients of release 0.2.0 could write such keys.</summary>
     public SortedSet<BucketName> WithForeignKeys { get; } = [];
@@ -39,7 +40,10 @@ internal sealed class MergedBackup(
     {
         var copies = CopiesOf(part);
         var described = Array.ConvertAll(copies, copy => copy.Describe(part.Partition));
-        var merge = new CopyMerge(part.Bucket, PreferenceListOf(part, part.Bucket.Quorum.N), described, wallMilliseconds);
+        var merge = new CopyMerge(part.Bucket, PreferenceListOf(part, part.Bucket.Quorum.N), described, wallMilliseconds)
+        {
+            OnExpired = CountExpired,
+        };
         if (part.Bucket.IsStrong) return ReadStrong(part, copies, described, merge);
         var committed = ReadableCopiesOf(part).SelectMany(copy => copy.Describe(part.Partition).Parts)
             .Where(held => held.Bucket == part.Bucket.Name && held.IsValidIn(part.Bucket)).DistinctBy(held => held.Stamp)
@@ -96,6 +100,11 @@ internal sealed class MergedBackup(
         return (copies[best], copies[best].RowsOf(part, batch));
     }
 
+    private void CountExpired(long expiresAt)
+    {
+        if (expiresAt > saved.Manifest.BegunAt.ToUnixTimeMilliseconds()) Expired++;
+    }
+
     private CopyReader[] CopiesOf(BackupPart part) =>
         Array.FindAll(ReadableCopiesOf(part), copy => _sufficient.GetValueOrDefault(part, copy.Node) == copy.Node);
 
@@ -110,7 +119,7 @@ internal sealed class MergedBackup(
             && source.Guarded(() => DecisionLedger.Find(log.Rows, transaction))?.Commits(stamp) == true;
     }
 
-    private PreferenceList PreferenceListOf(BackupPart part, int copies) => manifest.Ring.PreferenceList(part.Partition, copies);
+    private PreferenceList PreferenceListOf(BackupPart part, int copies) => _ring.PreferenceList(part.Partition, copies);
 
     /// <summary>
     /// Reads a strong bucket from its log, and the keys that the log has not imported from their registers. The copies decide
@@ -125,20 +134,20 @@ internal sealed class MergedBackup(
 
         var states = Array.ConvertAll(copies, copy => copy.LogStateOf(part.Partition));
         var merge = new CopyMerge(
-            part.Bucket, PreferenceListOf(part, manifest.Ring.CopiesOf(part.Bucket)),
+            part.Bucket, PreferenceListOf(part, _ring.CopiesOf(part.Bucket)),
             [.. described.Zip(states, (copy, log) => log?.IsComplete == false
                 ? copy with { Meta = copy.Meta with { IsWhole = false } }
                 : copy)],
             wallMilliseconds);
         // Registers may be on fewer nodes than the log.
         var whileImporting =
-            manifest.Ring.IsMigratingBucket(part.Bucket) && registers.CompletePrimaries < merge.CompletePrimaries
+            _ring.IsMigratingBucket(part.Bucket) && registers.CompletePrimaries < merge.CompletePrimaries
                 ? registers
                 : merge;
         if (LogOf(part, copies, states) is not var (source, log)) return (whileImporting, Registers(_ => true));
         foreach (var reserved in source.Guarded(log.Reservations).Where(one => Commits(part, one.Transaction, one.Stamp)))
             log.Commit(source.Guarded(() => reserved.ResultIn(log.Rows)));
-        var rows = source.Guarded(log.Keys(selection.Takes, wallMilliseconds));
+        var rows = source.Guarded(log.Keys(selection.Takes, wallMilliseconds, CountExpired));
         return log.HasImportedAll
             ? (merge, rows)
             : (whileImporting, rows.Concat(Registers(key => !source.Guarded(() => log.HasImported(key)))));

@@ -4,11 +4,12 @@ namespace KvStore.Cli.Restoring;
 internal static class ReadAhead
 {
     /// <param name="nextChunk">Returns an empty list at the end. No call overlaps another, or outlives the sequence.</param>
-    public static IEnumerable<T> Of<T>(Func<List<T>> nextChunk)
+    /// <param name="isInline">Whether to read on the caller's thread instead.</param>
+    public static IEnumerable<T> Of<T>(Func<List<T>> nextChunk, bool isInline = false)
     {
         for (var chunk = nextChunk(); chunk.Count > 0;)
         {
-            var next = Task.Run(nextChunk);
+            var next = isInline ? Task.FromResult(nextChunk()) : Task.Run(nextChunk);
             try
             {
                 foreach (var item in chunk) yield return item;

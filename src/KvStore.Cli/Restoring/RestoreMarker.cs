@@ -7,7 +7,7 @@ namespace KvStore.Cli.Restoring;
 
 /// <summary>The progress of a full restore, stored as JSON in the cluster's <see cref="RestoreBucket"/>.</summary>
 /// <param name="Cluster">The id of the cluster that was backed up.</param>
-/// <param name="Backup">The backup's name.</param>
+/// <param name="Backup">The backup's name, or the restored time.</param>
 /// <param name="Epoch">The ring epoch when the keys were written. If it has changed, a bucket may have been emptied.</param>
 /// <param name="Next">The first partition of the backup that is not yet fully restored.</param>
 internal sealed record RestoreMarker(string Cluster, string Backup, string Epoch, int Next)
@@ -29,6 +29,9 @@ internal sealed record RestoreMarker(string Cluster, string Backup, string Epoch
     }
 
     public bool IsOf(BackupManifest manifest) => Cluster == manifest.Ring.Cluster.ToString() && Backup == manifest.Name;
+
+    /// <summary>Returns the option of kv restore that chooses the same backup or time.</summary>
+    public string ToOption() => BackupName.IsValid(Backup) ? $"--backup {Backup}" : $"--at {Backup}";
 
     public RestoreBatch ToBatch() =>
         new(

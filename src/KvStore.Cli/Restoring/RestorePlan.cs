@@ -24,7 +24,8 @@ internal sealed record RestorePlan(
         var from = selection.IsWhole && hasKeys ? TakeUp(manifest, target, syncsEveryWrite) : 0;
         if (from == manifest.Ring.PartitionCount) return new RestorePlan([], [], from, []);
 
-        var plans = buckets.Where(bucket => !saved.IsImplicit(bucket.Name) || !existing.IsImplicit(bucket.Name))
+        var plans = buckets.Where(bucket => !saved.IsImplicit(bucket.Name) || !existing.IsImplicit(selection.TargetOf(bucket.Name)))
+            .Select(bucket => bucket with { Name = selection.TargetOf(bucket.Name) })
             .Select(bucket => BucketPlan.Of(bucket, target.Ring, isEmpty: selection.IsWhole && !hasKeys)).ToList();
         if (plans.Find(plan => plan.Refusal is not null) is { } refused)
             throw new CliException(
@@ -41,7 +42,7 @@ internal sealed record RestorePlan(
     }
 
     /// <summary>Returns the action on a bucket's settings: keep, create or change.</summary>
-    public string ActionOn(BucketDefinition bucket) => Changes.FirstOrDefault(change => change.Name == bucket.Name) switch
+    public string ActionOn(BucketName bucket) => Changes.FirstOrDefault(change => change.Name == bucket) switch
     {
         null => "keep",
         BucketChange.Create => "create",
@@ -59,7 +60,7 @@ internal sealed record RestorePlan(
             $"the cluster has keys, in bucket '{target.BucketWithKeys}'; nothing was changed. "
             + "A full restore requires an empty cluster. --bucket, --key or --match restore part of the backup into this one."
             + (target.Note is { } other
-                ? $" To resume the earlier restore into this cluster, add --backup {other.Backup}."
+                ? $" To resume the earlier restore into this cluster, use {other.ToOption()}."
                 : ""));
     }
 }

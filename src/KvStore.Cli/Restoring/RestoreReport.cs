@@ -8,8 +8,11 @@ namespace KvStore.Cli.Restoring;
 /// <summary>
 /// Prints the plan and the result of kv restore. With --json, the plan goes to stderr and one object to stdout.
 /// </summary>
-internal sealed class RestoreReport(BackupManifest manifest, RestorePlan plan, BackupSurvey survey, bool wantsJson)
+internal sealed class RestoreReport(
+    SavedCluster saved, RestoreSelection selection, RestorePlan plan, BackupSurvey survey, bool wantsJson)
 {
+    private BackupManifest Manifest => saved.Manifest;
+
     private IEnumerable<string> Warnings => plan.Warnings.Concat(survey.Warnings());
 
     public void Warn()
@@ -20,23 +23,28 @@ internal sealed class RestoreReport(BackupManifest manifest, RestorePlan plan, B
     public void ShowPlan(ClusterId into, RestoreRequest request)
     {
         var output = wantsJson ? Console.Error : Console.Out;
-        output.WriteLine($"backup {manifest.Name} of cluster {manifest.Ring.Cluster} goes into "
-            + (into == manifest.Ring.Cluster ? "the same cluster" : $"cluster {into}"));
+        output.WriteLine($"backup {Manifest.Name} of cluster {Manifest.Ring.Cluster} goes into "
+            + (into == Manifest.Ring.Cluster ? "the same cluster" : $"cluster {into}"));
         if (plan.From > 0)
             output.WriteLine(
-                $"an earlier run has restored {plan.From} of {manifest.Ring.PartitionCount} partitions. This is left:");
+                $"an earlier run has restored {plan.From} of {Manifest.Ring.PartitionCount} partitions. This is left:");
         var table = new TextTable("bucket", "settings", "keys", "bytes");
         foreach (var bucket in plan.Buckets)
             table.Add(
-                bucket.Name.Value, plan.ActionOn(bucket), $"{survey.SizeOf(bucket.Name).Keys}",
-                $"{survey.SizeOf(bucket.Name).Bytes}");
+                bucket.Name.Value, plan.ActionOn(selection.TargetOf(bucket.Name)),
+                $"{survey.SizeOf(bucket.Name).Keys}", $"{survey.SizeOf(bucket.Name).Bytes}");
         table.Write(output);
-        foreach (var (bucket, journal) in survey.Journals) output.WriteLine($"bucket {bucket} {journal.Action}");
+        if (selection.As is { } name)
+            output.WriteLine($"the {(selection.Buckets[0] == TableBucket.Name ? "table" : "bucket")} is restored as {name}");
+        if (survey.Expired > 0) output.WriteLine($"left out, because expired since: {ProgressLine.Count(survey.Expired, "key")}");
+        foreach (var (bucket, journal) in survey.Journals)
+            output.WriteLine($"bucket {selection.TargetOf(bucket)} {journal.Action}");
         if (survey.Tables.Definitions.Count is > 0 and var tables)
             output.WriteLine($"DynamoDB tables: {tables}. Their items are counted as the keys of bucket {TableBucket.Name}");
-        if (request.Selection.IsWhole && !manifest.Ring.Accounts.IsEmpty)
+        if (request.Selection.IsWhole && !Manifest.Ring.Accounts.IsEmpty)
             output.WriteLine("the backup's accounts and revoked certificates are left out. --accounts restores them");
-        if (request.Selection.IsWhole) return;
+        if (selection.IsWhole || (request.NeedsEmptyTarget && (selection.TakesEveryKey || survey.Tables.Definitions.Count > 0)))
+            return;
         output.WriteLine(request.Replaces
             ? "existing values are replaced with those in the backup"
             : "existing values are kept. --replace overwrites them with those in the backup");
@@ -46,7 +54,7 @@ internal sealed class RestoreReport(BackupManifest manifest, RestorePlan plan, B
 
     public int DoneBefore() => End(
         "done", [],
-        $"this cluster was restored from backup {manifest.Name} already; nothing was changed. "
+        $"this cluster was restored from backup {Manifest.Name} already; nothing was changed. "
         + "--bucket, --key or --match restore keys again");
 
     public int Done(Dictionary<BucketName, OutcomeCounts> outcomes, TimeSpan took)
@@ -73,8 +81,11 @@ internal sealed class RestoreReport(BackupManifest manifest, RestorePlan plan, B
         schema = 1,
         outcome,
         message,
-        backup = manifest.Name,
-        partitions = manifest.Ring.PartitionCount,
+        backup = Manifest.Name,
+        at = saved.At is { } time ? TimeText.Exact(time) : null,
+        restored_as = selection.As,
+        expired = survey.Expired,
+        partitions = Manifest.Ring.PartitionCount,
         partitions_done_before = plan.From,
         keys = survey.Keys,
         tables = survey.Tables.Definitions.Count,
@@ -84,7 +95,7 @@ internal sealed class RestoreReport(BackupManifest manifest, RestorePlan plan, B
         buckets = plan.Buckets.Select(bucket => new
         {
             name = bucket.Name.Value,
-            settings = plan.ActionOn(bucket),
+            settings = plan.ActionOn(selection.TargetOf(bucket.Name)),
             keys = survey.SizeOf(bucket.Name).Keys,
             bytes = survey.SizeOf(bucket.Name).Bytes,
             restored = outcomes.GetValueOrDefault(bucket.Name).Restored,

@@ -3,21 +3,25 @@ using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Restoring;
 
 /// <summary>The command-line options of a restore.</summary>
 internal sealed record RestoreRequest(
-    RestoreSelection Selection, bool Replaces, bool IsDryRun, bool IsConfirmed, bool AcceptsRisk);
+    RestoreSelection Selection, bool Replaces, bool IsDryRun, bool IsConfirmed, bool AcceptsRisk)
+{
+    /// <summary>Whether a bucket or table that is restored as a whole must not be mixed with what the cluster has.</summary>
+    public bool NeedsEmptyTarget { get; init; }
+}
 
 /// <summary>
 /// One run of kv restore. It plans, reads the whole selection once, and only then creates the buckets and sends the keys.
 /// <para>Invariants: (1) a rejected restore has changed nothing; (2) a full restore writes its marker before its first key, and
 /// the marker records only acknowledged progress.</para>
 /// </summary>
-internal sealed class RestoreRun(
-    BackupFolder folder, BackupManifest manifest, TargetCluster target, RestoreRequest request, VerbContext context)
+internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, RestoreRequest request, VerbContext context)
 {
     /// <summary>
     /// The keys arrive in the engine's order, and a marker among them makes a compaction rewrite all tables in between. It is
@@ -27,28 +31,33 @@ internal sealed class RestoreRun(
 
     private RestoreSelection Selection => request.Selection;
 
+    private BackupManifest Manifest => saved.Manifest;
+
     public async Task<int> Run()
     {
         var (state, plan) = await Plan(survey: null);
-        using var backup = new MergedBackup(folder, manifest, Selection, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        using var backup = new MergedBackup(saved, Selection, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         var survey = new BackupSurvey(backup, Selection);
-        if (plan.From == manifest.Ring.PartitionCount)
-            return new RestoreReport(manifest, plan, survey, context.WantsJson).DoneBefore();
+        if (plan.From == Manifest.Ring.PartitionCount)
+            return new RestoreReport(saved, Selection, plan, survey, context.WantsJson).DoneBefore();
 
-        var parts = Selection.PartsOf(manifest.Ring).Where(part => part.Partition.Value >= plan.From).ToList();
+        var parts = Selection.PartsOf(Manifest.Ring).Where(part => part.Partition.Value >= plan.From).ToList();
         Read(parts, survey);
-        plan = RestorePlan.Of(manifest, Selection, state, target.SyncsEveryWrite, survey);
+        plan = RestorePlan.Of(Manifest, Selection, state, target.SyncsEveryWrite, survey);
         parts.RemoveAll(part => !plan.Buckets.Contains(part.Bucket));
         // A resumed run that has restored keys has finished its journals and tables. It does not read the catalogue.
         if (plan.From > 0) survey.Journals.Clear();
-        var report = new RestoreReport(manifest, plan, survey, context.WantsJson);
+        var report = new RestoreReport(saved, Selection, plan, survey, context.WantsJson);
         report.Warn();
         Check(survey, state);
-        foreach (var journal in survey.Journals.Values) await journal.Plan(target, manifest, request, context.Cancelled);
+        await CheckEmpty(survey, state.Ring);
+        foreach (var journal in survey.Journals.Values) await journal.Plan(target, Manifest, request, context.Cancelled);
         await survey.Tables.Plan(target, state, context.Cancelled);
         report.ShowPlan(state.Ring.Cluster, request);
         if (request.IsDryRun) return report.Planned();
         if (!Selection.IsWhole && !request.IsConfirmed) await Confirmation.Require(context.Cancelled);
+        // Clients may have written while the user read the plan.
+        if (!request.IsConfirmed) await CheckEmpty(survey, state.Ring);
         // Plan again: reading may have taken long, and changing a bucket's placement empties it.
         if (plan.Changes.Count > 0 && !(await Plan(survey)).Plan.Changes.SequenceEqual(plan.Changes))
             throw new CliException(
@@ -63,9 +72,13 @@ internal sealed class RestoreRun(
         catch (Exception problem) when (problem is CliException or DamagedCopyException or OperationCanceledException)
         {
             var why = problem is OperationCanceledException ? "" : $"\nIts last step ended with: {problem.Message}";
+            // A relative time, or the latest one, would be another by then.
+            var options = (saved.At is { } at ? $" --at {TimeText.Exact(at)}" : "")
+                + (!Selection.IsWhole && (saved.At is not null || request.NeedsEmptyTarget) ? " --merge" : "");
+            var again = options.Length == 0 ? "again" : $"with{options}";
             throw new CliException(
                 ExitCode.Unknown,
-                $"the restore was interrupted, and is incomplete. Run the same command again to finish it.{why}");
+                $"the restore was interrupted, and is incomplete. Run the same command {again} to finish it.{why}");
         }
     }
 
@@ -74,7 +87,7 @@ internal sealed class RestoreRun(
         try
         {
             var state = await target.Describe(Selection.IsWhole, context.Cancelled);
-            return (state, RestorePlan.Of(manifest, Selection, state, target.SyncsEveryWrite, survey));
+            return (state, RestorePlan.Of(Manifest, Selection, state, target.SyncsEveryWrite, survey));
         }
         catch (CliException problem) when (problem.ExitCode == ExitCode.Unknown)
         {
@@ -92,7 +105,7 @@ internal sealed class RestoreRun(
         {
             survey.Add(part, context.Cancelled);
             if (progress.IsDue)
-                progress.Show($"reading the backup: {part.Partition.Value + 1} of {manifest.Ring.PartitionCount} partitions");
+                progress.Show($"reading the backup: {part.Partition.Value + 1} of {Manifest.Ring.PartitionCount} partitions");
         }
     }
 
@@ -101,8 +114,17 @@ internal sealed class RestoreRun(
         if (survey.Loss is { } loss && !request.AcceptsRisk)
             throw new CliException(
                 ExitCode.Failed,
-                $"{loss}; nothing was changed. Choose another backup by --backup NAME, "
+                $"{loss}; nothing was changed. Choose another backup with --at or --backup, "
                 + "or add --accept-risk to restore the rest.");
+        if (saved.At is not null && (Manifest.Doubts.Count > 0 || survey.HasDoubts) && !request.AcceptsRisk)
+            throw new CliException(
+                ExitCode.Failed,
+                "too few nodes' copies of that time can be read; nothing was changed. Choose another time, "
+                + "or add --accept-risk: writes may then be missing, and transactions incomplete.");
+        if (survey.Tables.Definitions.Count == 0 && !Selection.TakesEveryKey && Selection.Buckets.All(TableBucket.Name.Equals))
+            throw new CliException(
+                ExitCode.Absent,
+                $"backup {Manifest.Name} has no such table; nothing was changed. --at or --backup chooses an earlier time.");
         if (survey.LargestValue > state.MaxValueBytes)
             throw new CliException(
                 ExitCode.Failed,
@@ -111,8 +133,33 @@ internal sealed class RestoreRun(
         if (survey.Keys + survey.Tables.Definitions.Count == 0 && !Selection.TakesEveryKey)
             throw new CliException(
                 ExitCode.Absent,
-                $"backup {manifest.Name} has no such key in bucket {string.Join(", ", Selection.Buckets)}; nothing was changed. "
-                + "--bucket NAME looks in another bucket, --backup NAME in an older backup.");
+                $"backup {Manifest.Name} has no such key in bucket {string.Join(", ", Selection.Buckets)}; nothing was changed. "
+                + "--bucket NAME looks in another bucket, --at or --backup in an older backup.");
+    }
+
+    /// <summary>A restore deletes nothing, so what was written after the backup's time would be mixed with it.</summary>
+    private async Task CheckEmpty(BackupSurvey survey, Ring ring)
+    {
+        if (!request.NeedsEmptyTarget) return;
+        foreach (var bucket in Selection.Buckets.Select(Selection.TargetOf).Where(name => ring.Buckets.Find(name) is not null))
+        {
+            if (bucket != TableBucket.Name && !Selection.TakesEveryKey) continue;
+            if (ring.Level < ClusterVersion.V5)
+                throw Occupied($"bucket '{bucket}' exists, and cannot be checked before cluster version 5", "finish the upgrade");
+            if (bucket == TableBucket.Name)
+            {
+                foreach (var name in survey.Tables.Definitions.Select(table => Selection.As ?? table.Name))
+                {
+                    if (await target.HasTable(name, context.Cancelled)) throw Occupied($"table '{name}' exists", "delete it");
+                }
+            }
+            else if (await target.HasKeys(bucket, context.Cancelled)) throw Occupied($"bucket '{bucket}' has keys", "empty it");
+        }
+
+        static CliException Occupied(string what, string remedy) => new(
+            ExitCode.Failed,
+            $"{what}; nothing was changed. Restore beside it with --as NAME, or {remedy} first. "
+            + "--merge adds only what is missing, and so also finishes an interrupted restore.");
     }
 
     private async Task<Dictionary<BucketName, OutcomeCounts>> Write(
@@ -120,13 +167,18 @@ internal sealed class RestoreRun(
     {
         foreach (var change in plan.Changes) await target.Change(change, context.Cancelled);
         var ring = (await target.Describe(whole: false, context.Cancelled)).Ring;
-        var note = new RestoreMarker($"{manifest.Ring.Cluster}", manifest.Name, $"{ring.Epoch}", plan.From);
+        var note = new RestoreMarker($"{Manifest.Ring.Cluster}", Manifest.Name, $"{ring.Epoch}", plan.From);
         await Save(note);
+        foreach (var name in plan.Buckets.Where(_ => Selection.TakesEveryKey).Select(one => Selection.TargetOf(one.Name)))
+        {
+            foreach (var batch in VersionFloors.Batches(ring, name, DateTimeOffset.UtcNow))
+                await target.Write(name, batch, context.Cancelled);
+        }
         using var progress = new ProgressLine();
         foreach (var (bucket, journal) in survey.Journals)
         {
             var rows = parts.Where(part => part.Bucket.Name == bucket).SelectMany(backup.SortedRows);
-            await journal.Write(target, manifest, rows, written =>
+            await journal.Write(target, Manifest, rows, written =>
             {
                 if (progress.IsDue) progress.Show($"restoring the journal in bucket {bucket}: {written} of {journal.Rows} rows");
             }, context.Cancelled);
@@ -135,7 +187,7 @@ internal sealed class RestoreRun(
         {
             if (progress.IsDue) progress.Show($"restoring tables: {written} of {survey.SizeOf(TableBucket.Name).Keys} items");
         }, context.Cancelled);
-        var sender = new BatchSender(backup, target, request.Replaces) { IsTargetEmpty = Selection.IsWhole };
+        var sender = new BatchSender(backup, target, Selection, request.Replaces);
         if (items.All > 0) sender.Done[TableBucket.Name] = items;
         var sinceSaved = Stopwatch.StartNew();
         await sender.Send(parts, async reached =>
@@ -148,7 +200,7 @@ internal sealed class RestoreRun(
             if (progress.IsDue)
                 progress.Show($"restoring: {sender.Done.Values.Sum(outcomes => outcomes.All)} of {survey.Keys} keys");
         }, context.Cancelled);
-        await Save(note with { Next = manifest.Ring.PartitionCount });
+        await Save(note with { Next = Manifest.Ring.PartitionCount });
         return sender.Done;
     }
 

@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Tables.Validation;
 
 namespace KvStore.Cli.Restoring;
 
@@ -11,12 +12,33 @@ namespace KvStore.Cli.Restoring;
 /// <param name="Patterns">Glob patterns that select further keys.</param>
 internal sealed record RestoreSelection(IReadOnlyList<BucketName> Buckets, IReadOnlySet<Key> Keys, IReadOnlyList<byte[]> Patterns)
 {
+    public const string TableNameRule = "A table's name has 3 to 255 letters, digits, '_', '-' and '.'.";
+
+    /// <summary>The new name of the one selected bucket or table; null to keep the names.</summary>
+    public string? As { get; init; }
+
     public bool IsWhole => Buckets.Count == 0;
 
     public bool TakesEveryKey => Keys.Count == 0 && Patterns.Count == 0;
 
+    public static bool IsTableName(string name) => name.Length is >= 3 and <= 255 && ConstraintCheck.IsName(name);
+
+    /// <summary>Returns a sentence that says why the selection cannot have its new name, or null if it can.</summary>
+    public string? RenamingProblem()
+    {
+        if (As is null) return null;
+        if (Buckets is not [var bucket] || (bucket == TableBucket.Name && (Keys.Count != 1 || Patterns.Count > 0)))
+            return "--as needs exactly one --bucket or --table.";
+        if (bucket == TableBucket.Name) return IsTableName(As) ? null : TableNameRule;
+        if (!BucketName.TryCreate(As, out var name, out var wrong)) return wrong;
+        return name.IsReserved || bucket.IsReserved ? "--as cannot rename from or to a name that begins with 'kv.'." : null;
+    }
+
     public bool Takes(Key key) =>
         TakesEveryKey || Keys.Contains(key) || Patterns.Any(pattern => GlobPattern.Matches(pattern, key.Span));
+
+    /// <summary>Returns the bucket of the cluster that receives a bucket of the backup.</summary>
+    public BucketName TargetOf(BucketName saved) => As is null || saved == TableBucket.Name ? saved : BucketName.Create(As);
 
     public IReadOnlyList<BucketDefinition> BucketsOf(Ring ring)
     {
@@ -28,7 +50,7 @@ internal sealed record RestoreSelection(IReadOnlyList<BucketName> Buckets, IRead
             ?? throw new CliException(
                 ExitCode.Failed,
                 $"the backup has no bucket '{name}'; nothing was changed. "
-                + $"It has {string.Join(", ", all.Select(bucket => bucket.Name))}. --backup NAME chooses an older one.");
+                + $"It has {string.Join(", ", all.Select(bucket => bucket.Name))}. --at or --backup chooses an older one.");
     }
 
     /// <summary>Returns the parts that can contain selected keys, ordered by partition.</summary>

@@ -46,14 +46,14 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
     public async Task Plan(TargetCluster target, TargetState state, CancellationToken cancelled)
     {
         if (state.Ring.Buckets.Find(TableBucket.Name) is null) return;
-        foreach (var table in Definitions) await target.Write(new ItemBatch(table, ItemBatchMode.Check, []), cancelled);
+        foreach (var table in Definitions) await target.Write(BatchOf(table, ItemBatchMode.Check, []), cancelled);
     }
 
     public async Task<OutcomeCounts> Write(
         TargetCluster target, IEnumerable<BackupPart> parts, bool replaces, Action<long> progress, CancellationToken cancelled)
     {
         var mode = replaces ? ItemBatchMode.Replace : ItemBatchMode.Keep;
-        foreach (var table in Definitions) await target.Write(new ItemBatch(table, mode, []), cancelled);
+        foreach (var table in Definitions) await target.Write(BatchOf(table, mode, []), cancelled);
         var (sent, done) = (new Queue<Task<OutcomeCounts>>(), default(OutcomeCounts));
         foreach (var batch in Batches(parts.Where(part => part.Bucket.Name == TableBucket.Name).SelectMany(ItemsOf), mode))
         {
@@ -64,8 +64,11 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
         return (await Task.WhenAll(sent)).Aggregate(done, (sum, more) => sum.Plus(more));
     }
 
-    private IEnumerable<(ulong Table, Item Item)> ItemsOf(BackupPart part) =>
+    public IEnumerable<(ulong Table, Item Item)> ItemsOf(BackupPart part) =>
         backup.TableRows(part, rows => rows.Items(_tables.ContainsKey, _commits));
+
+    private ItemBatch BatchOf(TableDefinition table, ItemBatchMode mode, List<Item> items) =>
+        new(table with { Name = selection.As ?? table.Name }, mode, items);
 
     private IEnumerable<ItemBatch> Batches(IEnumerable<(ulong Table, Item Item)> items, ItemBatchMode mode)
     {
@@ -74,12 +77,12 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
         {
             if (batch.Count > 0 && (next != table || batch.Count == ItemBatch.MaxItems || bytes >= ItemBatch.FullBytes))
             {
-                yield return new ItemBatch(_tables[table], mode, batch);
+                yield return BatchOf(_tables[table], mode, batch);
                 (batch, bytes) = ([], 0);
             }
             batch.Add(item);
             (table, bytes) = (next, bytes + item.Bytes.Length);
         }
-        if (batch.Count > 0) yield return new ItemBatch(_tables[table], mode, batch);
+        if (batch.Count > 0) yield return BatchOf(_tables[table], mode, batch);
     }
 }

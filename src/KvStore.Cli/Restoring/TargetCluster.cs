@@ -79,7 +79,19 @@ internal sealed class TargetCluster : IDisposable
             reply.GetProperty("marker").GetBytesFromBase64(), reply.Is("unused"), reply.Text("restored_from"));
     }
 
+    /// <summary>Whether a bucket, which must exist, has a key other than a journal's marker. From cluster version 5.</summary>
+    public Task<bool> HasKeys(BucketName bucket, CancellationToken cancelled) => IsOccupied("bucket", bucket.Value, cancelled);
+
+    /// <summary>From cluster version 5.</summary>
+    public Task<bool> HasTable(string name, CancellationToken cancelled) => IsOccupied("table", name, cancelled);
+
     public void Dispose() => _nodes.Dispose();
+
+    private async Task<bool> IsOccupied(string kind, string name, CancellationToken cancelled)
+    {
+        var path = $"/v1/restore/occupied?{kind}={Uri.EscapeDataString(name)}";
+        return (await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled)).Is("occupied");
+    }
 
     private static Task<JsonElement> Post(NodeHttpClient endpoint, string path, byte[] body, CancellationToken cancelled) =>
         endpoint.Send(HttpMethod.Post, path, new ByteArrayContent(body), cancelled);

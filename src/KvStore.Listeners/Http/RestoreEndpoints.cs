@@ -1,6 +1,7 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.SortedRows;
 using KvStore.DynamoDb.Administration;
@@ -33,6 +34,10 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
     {
         var restore = new RestoreEndpoints(spaces, tables);
         routes.MapRead("/v1/restore", (bool? whole, CancellationToken cancelled) => restore.Describe(whole ?? false, cancelled))
+            .Needs(RouteRule.Admin);
+        routes.MapRead(
+            "/v1/restore/occupied",
+            (string? bucket, string? table, CancellationToken cancelled) => restore.Occupied(bucket, table, cancelled))
             .Needs(RouteRule.Admin);
         routes.MapPost("/v1/restore/buckets", (HttpRequest request) => restore.Change(request))
             .Needs(RouteRule.Change("restore bucket")).WithMetadata(RawBodyMetadata.Instance);
@@ -82,6 +87,28 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
         const int limit = RestoreBatch.MaxValueBytes;
         return Results.Json(
             new { schema = 1, ring = WireCodec.EncodeClientRing(ring), value_bytes = limit, bucket_with_keys = inUse, note });
+    }
+
+    /// <summary>Tells whether a table exists, or whether a bucket has a key other than a journal's marker.</summary>
+    private async Task<IResult> Occupied(string? bucket, string? table, CancellationToken cancelled)
+    {
+        var occupied = false;
+        if (table is not null)
+        {
+            try
+            {
+                occupied = spaces.Ring.Buckets.Find(TableBucket.Name) is not null && await tables.Has(table);
+            }
+            catch (TableException failure)
+            {
+                return Answer(failure);
+            }
+        }
+        else if (!BucketName.TryCreate(bucket ?? "", out var name, out var wrong)) return Answer(Problem.Wrong(wrong));
+        else if (await new KeyListing(spaces)
+            .Each(name, keys => !(occupied = keys.Any(key => key != JournalLayout.MarkerKey)), cancelled) is { } failed)
+            return Answer(failed);
+        return Results.Json(new { schema = 1, occupied });
     }
 
     private async Task<IResult> Change(HttpRequest request)

@@ -102,6 +102,9 @@ internal sealed class TableRowKeys(BucketRows bucket)
     /// <summary>Whether a key, without the prefix of all tables, is a fragment's <see cref="State"/>.</summary>
     public static bool IsState(ReadOnlySpan<byte> key) => key is [FragmentArea, .., StatePart] && key.Length == 2 + sizeof(ulong);
 
+    /// <summary>Whether a key, without the prefix of all tables, is an <see cref="Entry"/>.</summary>
+    public static bool IsEntry(ReadOnlySpan<byte> key) => key is [EntryArea, ..];
+
     public byte[] Schema(ulong table) => Numbered(FragmentArea, table, [SchemaPart]);
 
     public byte[] State(ulong table) => Numbered(FragmentArea, table, [StatePart]);

@@ -18,6 +18,13 @@ internal sealed class SavedRows(IRowReader rows, BucketRows bucket)
 {
     private readonly TableRowKeys _keys = new(bucket);
 
+    /// <summary>Returns the table that a write to the catalogue marks as deleted, or null.</summary>
+    public static TableDefinition? DeletedBy(RowWrite write) =>
+        write.Kind == RowWriteKind.Put && BucketRows.WithinBucket(write.Key) is [BucketRows.TablesArea, .. var key]
+        && TableRowKeys.IsEntry(key) && Decode(new Row(write.Key, write.Value)) is { Status: TableStatus.Deleting } table
+            ? table
+            : null;
+
     /// <summary>Enumerates the tables that are not being deleted, as they will be once their last change is complete.</summary>
     public IEnumerable<TableDefinition> Definitions() => rows.Scan(_keys.Entries).Select(Decode)
         .Where(table => table.Status != TableStatus.Deleting)

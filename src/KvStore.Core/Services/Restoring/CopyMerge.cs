@@ -21,6 +21,9 @@ internal sealed class CopyMerge(
 {
     private bool _differs;
 
+    /// <summary>Is called with the expiry of each key that is left out because it has expired.</summary>
+    public Action<long>? OnExpired { get; init; }
+
     /// <summary>A node whose copy alone gives the same result for all states merged so far, or null.</summary>
     public NodeId? Sufficient =>
         _differs ? null : copies.FirstOrDefault(copy => IsOfBucket(copy) && IsCompletePrimary(copy))?.Node;
@@ -39,7 +42,7 @@ internal sealed class CopyMerge(
     /// <param name="held">The key's state in each copy, or null.</param>
     public IEnumerable<RestoredKey> Merge(Key key, SiblingSet?[] held) => AgreedString(held) is not { } value
         ? MergeAll(key, held)
-        : value.IsPast(wallMilliseconds) ? [] : [new RestoredKey(key, [value])];
+        : value.IsPast(wallMilliseconds) ? Gone(value.ExpiresAt) : [new RestoredKey(key, [value])];
 
     /// <summary>Returns the single value of a key whose state is the same in all copies that count, as it usually is.</summary>
     private RestoredValue? AgreedString(SiblingSet?[] held)
@@ -74,7 +77,7 @@ internal sealed class CopyMerge(
             : CellMap.Of(type => [.. Living(type).Concat(CellsOf(key, held, type)).Take(1)]);
         return SiblingView.Shown(all.With(firsts), bucket.Conflicts, wallMilliseconds) switch
         {
-            [] => [],
+            [] => Gone(all.Siblings.ToArray().Select(one => one.IsTombstone ? 0 : one.ExpiresAt).DefaultIfEmpty().Max()),
             [{ Type: not ObjectType.Bytes } head] =>
                 RestoredPart.Split(new RestoredKey(key, [ValueOf(head)]), head.Type, all.Hash, Living(head.Type)),
             [var only] => [new RestoredKey(key, [ValueOf(only)])],
@@ -152,6 +155,12 @@ internal sealed class CopyMerge(
     {
         var kept = Array.FindAll(all.Siblings.ToArray(), sibling => held.Contains(sibling.Dot) || !primary.HasSeen(sibling.Dot));
         return kept.Length == 0 ? SiblingSet.Empty : SiblingSet.Of(all.Context, kept);
+    }
+
+    private RestoredKey[] Gone(long expiresAt)
+    {
+        if (expiresAt != 0 && expiresAt <= wallMilliseconds) OnExpired?.Invoke(expiresAt);
+        return [];
     }
 
     private static RestoredValue ValueOf(Sibling sibling) => new(sibling.Value, sibling.ExpiresAt);

@@ -64,14 +64,18 @@ internal sealed class LogCopies
     }
 
     /// <summary>Enumerates the selected keys, including deleted ones for their versions. Large objects come in parts.</summary>
-    public IEnumerable<RestoredKey> Keys(Func<Key, bool> takes, long wallMilliseconds)
+    public IEnumerable<RestoredKey> Keys(Func<Key, bool> takes, long wallMilliseconds, Action<long>? onExpired = null)
     {
         foreach (var (name, (value, replies)) in Records(takes))
         {
             if (value.Version == 0) continue;
             var key = new RestoredKey(name, [new RestoredValue(value.Bytes, value.ExpiresAt)], value.Version);
             if (!value.Exists) yield return key with { Values = [] };
-            else if (value.IsExpiredAt(wallMilliseconds)) yield return key with { Values = [], Version = value.Version + 1 };
+            else if (value.IsExpiredAt(wallMilliseconds))
+            {
+                onExpired?.Invoke(value.EndsAt);
+                yield return key with { Values = [], Version = value.Version + 1 };
+            }
             else if (value.Members is not { } members) yield return key;
             else
             {

@@ -1,0 +1,106 @@
+using KvStore.Data.Archives;
+using KvStore.Data.Backups;
+
+namespace KvStore.Cli.Restoring;
+
+/// <summary>The stamp to restore, and the bases and logs that lead to it.</summary>
+/// <param name="Plan">What must be read.</param>
+/// <param name="Stamp">Between the plan's seals; 0 for a backup without a cut.</param>
+/// <param name="At">The time that it stands for; null for a named backup.</param>
+internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
+{
+    /// <summary>In microseconds, like stamps. Marks round their stamps and times down to the first.</summary>
+    private const long Precision = 1_000, MaxClockError = 1_000_000;
+
+    /// <summary>A mark that is this much later than the next seal is from a wrong clock.</summary>
+    private static readonly TimeSpan MaxSealDelay = TimeSpan.FromSeconds(5);
+
+    public static ChosenCut Of(BackupManifest backup) => backup.Cut is { } cut
+        ? new(CutPlan.Of(backup), cut.Stamp, At: null)
+        : new(new(backup, default, default, [.. backup.Copies.Select(copy => new NodeHistory(backup.Name, copy, []))]), 0, null);
+
+    /// <summary>Chooses the cut for a time. With <c>acceptsRisk</c>, any node's log suffices.</summary>
+    /// <exception cref="BackupException">The time cannot be restored, or the archive is damaged.</exception>
+    public static ChosenCut Of(BackupFolder folder, Catalog catalog, DateTimeOffset time, bool acceptsRisk = false)
+    {
+        var listed = ListedStamp(catalog, time);
+        var plan = listed is { } stamp ? CutPlan.AtStamp(folder, catalog, stamp) : CutPlan.At(folder, catalog, time);
+        var isCovered = catalog.Intervals.Any(interval => listed is null
+            ? interval.From.Time <= time && time <= interval.To.Time
+            : interval.From.Stamp <= listed && listed <= interval.To.Stamp);
+        if (plan is null || !(isCovered || acceptsRisk))
+            throw isCovered
+                ? new BackupException($"The base for that time is damaged. Nothing was changed. Run kv verify {folder.Path}")
+                : NotRestorable(folder, catalog, time, hasSomeLogs: plan is not null);
+        var logs = plan.Nodes.Select(node => MarksOf(folder, node, plan.Earliest));
+        return new ChosenCut(plan, listed ?? StampAt(time, plan.Earliest, plan.Latest, logs), time);
+    }
+
+    /// <summary>
+    /// Returns the median of the stamps that the nodes had when their clocks showed a time between two seals. Stamps follow the
+    /// fastest clock, so they are not times, but they advance at the same rate.
+    /// </summary>
+    public static long StampAt(DateTimeOffset time, Moment earliest, Moment latest, IEnumerable<IEnumerable<CutMark>> logs)
+    {
+        if (earliest.Stamp == latest.Stamp) return latest.Stamp;
+        var expected = earliest.Stamp + (long)(time - earliest.Time).TotalMicroseconds;
+        var stamps = logs.Select(marks => StampIn(marks, time, earliest, latest)).OfType<long>().DefaultIfEmpty(expected)
+            .Order().ToList();
+        var (low, high) = (stamps[(stamps.Count - 1) / 2], stamps[stamps.Count / 2]);
+        return Math.Clamp(expected - low <= high - expected ? low : high, earliest.Stamp, latest.Stamp);
+    }
+
+    /// <summary>Returns null if the node's clock did not pass the time between the seals, or its log is damaged.</summary>
+    private static long? StampIn(IEnumerable<CutMark> marks, DateTimeOffset time, Moment earliest, Moment latest)
+    {
+        var before = 0L;
+        try
+        {
+            foreach (var mark in marks)
+            {
+                // An idle node writes no marks, so the next one may be much later.
+                var stamp = mark.Stamp - 1 - Math.Max(0, (long)(mark.Time - time).TotalMicroseconds - Precision);
+                if (mark.Time < time) before = mark.Stamp;
+                else if (mark.Time <= latest.Time + MaxSealDelay && stamp >= earliest.Stamp - MaxClockError)
+                    return Math.Max(before, stamp);
+            }
+        }
+        catch (BackupException damage) when (damage is not ArchiveUnavailableException)
+        {
+            // The replay reports it, if it needs that chunk.
+        }
+        return null;
+    }
+
+    /// <summary>Begins with the chunk that a seal has ended, which has the first marks above that seal.</summary>
+    private static IEnumerable<CutMark> MarksOf(BackupFolder folder, NodeHistory node, Moment seal) =>
+        node.Read(folder, node.Chunks.Index().LastOrDefault(chunk => chunk.Item.Sealed?.Stamp <= seal.Stamp).Index)
+            .SelectMany(entries => LogEntries.In(entries)).Select(entry => entry.Mark).OfType<CutMark>();
+
+    /// <summary>A time that --list shows needs no clock: it stands for an interval's end, or what precedes an event.</summary>
+    private static long? ListedStamp(Catalog catalog, DateTimeOffset time) =>
+        catalog.Events.Select(one => new Moment(one.Stamp - 1, one.Time))
+            .Concat(catalog.Intervals.SelectMany(interval => (Moment[])[interval.From, interval.To]))
+            .Where(moment => moment.Time.ToUnixTimeMilliseconds() == time.ToUnixTimeMilliseconds())
+            .Select(moment => (long?)moment.Stamp).FirstOrDefault();
+
+    private static BackupException NotRestorable(BackupFolder folder, Catalog catalog, DateTimeOffset time, bool hasSomeLogs)
+    {
+        Moment?[] ends =
+        [
+            catalog.Intervals.LastOrDefault(interval => interval.To.Time <= time)?.To,
+            catalog.Intervals.FirstOrDefault(interval => interval.From.Time >= time)?.From,
+        ];
+        var nearest = ends.OfType<Moment>().Select(end => TimeText.Exact(end.Time)).ToList();
+        return new BackupException(
+            $"{TimeText.Exact(time)} cannot be restored; nothing was changed. "
+            + nearest switch
+            {
+                [] => "--at needs a continuous backup (kv backup --follow), and --backup NAME chooses a single one. ",
+                [var only] => $"The nearest restorable time is {only}. ",
+                _ => $"The nearest restorable times are {nearest[0]} and {nearest[1]}. ",
+            }
+            + (hasSomeLogs ? "--accept-risk uses too few nodes' logs, so writes may be missing, and transactions partial. " : "")
+            + $"See kv restore {folder.Path} --list");
+    }
+}

@@ -1,0 +1,139 @@
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Core.Rows;
+using KvStore.Data;
+using KvStore.Data.Backups;
+using KvStore.Storage;
+using KvStore.Wire;
+
+namespace KvStore.Cli.Restoring;
+
+/// <summary>
+/// Rebuilds the disks of all nodes as of one cut, and describes them like a backup of that moment.
+/// <para>Invariants: (1) the ring and the coverage come from those disks, not from a base; (2) afterwards, pruning can remove
+/// nothing that the result needs.</para>
+/// </summary>
+internal static class CutReplay
+{
+    private const int NodesAtOnce = 2;
+
+    /// <exception cref="BackupException">The archive is unavailable, or a base is being pruned.</exception>
+    /// <exception cref="StorageException">The scratch directory cannot be written.</exception>
+    public static async Task<SavedCluster> Run(
+        BackupFolder folder, ChosenCut cut, ReplayOptions options, CancellationToken cancelled)
+    {
+        List<BackupLease> leases = [];
+        try
+        {
+            foreach (var name in cut.Plan.Nodes.Select(node => node.Backup).Distinct())
+                leases.Add(BackupLease.Take(folder, name));
+            var nodes = cut.Plan.Nodes.Select((node, i) => new NodeReplay(folder, node, $"{options.Directory}/{i}", options))
+                .ToList();
+            await Replay(nodes, cut.Stamp, options, cancelled);
+            var manifest = cut.Stamp == 0 ? cut.Plan.Manifest : Describe(cut, nodes);
+            return new SavedCluster(manifest, copy => nodes.First(node => node.Copy == copy).Open())
+            {
+                At = cut.At,
+                IsSingleThreaded = options.IsSingleThreaded,
+                Leases = leases,
+            };
+        }
+        catch
+        {
+            leases.ForEach(lease => lease.Dispose());
+            throw;
+        }
+    }
+
+    private static async Task Replay(List<NodeReplay> nodes, long stamp, ReplayOptions options, CancellationToken cancelled)
+    {
+        var (read, total) = (0L, nodes.Sum(node => node.Bytes));
+        if (options.IsSingleThreaded)
+        {
+            foreach (var node in nodes) await node.Run(stamp, OnRead, cancelled);
+        }
+        else
+        {
+            var limits = new ParallelOptions { MaxDegreeOfParallelism = NodesAtOnce, CancellationToken = cancelled };
+            await Parallel.ForEachAsync(nodes, limits, async (node, stopped) => await node.Run(stamp, OnRead, stopped));
+        }
+
+        void OnRead(long bytes)
+        {
+            lock (nodes) options.Progress?.Invoke(read += bytes, total);
+        }
+    }
+
+    private static BackupManifest Describe(ChosenCut cut, List<NodeReplay> nodes)
+    {
+        var backup = cut.Plan.Manifest;
+        var disks = nodes.Select(node => Inspect(node, backup.Ring.Partitions)).ToList();
+        var ring = disks.Select(disk => disk.Ring).OfType<Ring>().MaxBy(one => one.Epoch) ?? backup.Ring;
+        disks.RemoveAll(disk => !ring.Contains(disk.Copy.Node));
+        var coverage = BackupCoverage.Of(ring, disks.Select(disk => (disk.Copy.Node, Covered(disk))));
+        return backup with
+        {
+            Name = cut.At is { } time ? TimeText.Exact(time) : backup.Name,
+            BegunAt = cut.At ?? backup.BegunAt,
+            Ring = ring,
+            Copies = [.. disks.Select(disk => disk.Copy)],
+            Doubts = [.. coverage.Gaps, .. coverage.Doubts],
+        };
+
+        // A log that was still copying its rows may have acknowledged batches that no complete copy here has.
+        IReadOnlyList<int> Covered(Disk disk) =>
+        [
+            .. from whole in disk.Whole
+               where whole.Value is not { IsComplete: false } log || disks.Exists(other =>
+                   other.Whole.GetValueOrDefault(whole.Key) is { IsComplete: true } best && best.Applied.Slot >= log.Applied.Slot)
+               select whole.Key,
+        ];
+    }
+
+    private static Disk Inspect(NodeReplay node, IEnumerable<PartitionId> partitions)
+    {
+        var disk = new Disk(node.Copy);
+        SkipDamage(() =>
+        {
+            using var store = node.Open();
+            SkipDamage(() => disk.Ring = StoredRings.NewestIn(store));
+            foreach (var partition in partitions) SkipDamage(() => disk.Read(store, partition));
+        });
+        return disk;
+    }
+
+    private static void SkipDamage(Action read)
+    {
+        try
+        {
+            read();
+        }
+        catch (Exception problem) when (problem is StorageException or RowsUnavailableException)
+        {
+            // It does not count toward the coverage, and the survey reports it.
+        }
+        catch (WireFormatException)
+        {
+            throw new BackupException("A newer release wrote the ring of that time. Nothing was changed. Use its kv.");
+        }
+    }
+
+    private sealed class Disk(NodeCopy copy)
+    {
+        public NodeCopy Copy => copy;
+
+        public Ring? Ring { get; set; }
+
+        /// <summary>The partitions of which the node is a complete primary, with the states of their logs.</summary>
+        public Dictionary<int, LogState?> Whole { get; } = [];
+
+        public void Read(LsmStore store, PartitionId partition)
+        {
+            if (store.Get(DataKeys.Meta(partition)) is { } bytes && ReplicaMetaCodec.TryRead(bytes, out var meta)
+                && meta is { Role: ReplicaRole.Primary, IsWhole: true })
+                Whole[partition.Value] = new StoredLog(store, new LogKeys(partition)).ReadState();
+        }
+    }
+}
