@@ -51,10 +51,10 @@ public sealed class DynamoDbPortsSpec
         Assert.Contains(Item, await Send(cluster, "Scan"), StringComparison.Ordinal);
     }
 
-    private static async Task<string> Send(RealCluster cluster, string operation, string members = "")
+    internal static async Task<string> Send(RealCluster cluster, string operation, string members = "", string table = "orders")
     {
         using var http = new HttpClient();
-        using var body = new StringContent($"{{\"TableName\":\"orders\"{members}}}", null, "application/x-amz-json-1.0");
+        using var body = new StringContent($"{{\"TableName\":\"{table}\"{members}}}", null, "application/x-amz-json-1.0");
         http.DefaultRequestHeaders.Add("X-Amz-Target", $"DynamoDB_20120810.{operation}");
         http.DefaultRequestHeaders.Add("X-Amz-Date", "20250101T000000Z");
         http.DefaultRequestHeaders.TryAddWithoutValidation(

@@ -75,6 +75,22 @@ public sealed class JournalRestoreSpec : IAsyncLifetime
         Assert.Equal("saved", await Host.AskDiary(Diary.Read));
     }
 
+    [Fact]
+    public async Task A_journal_is_restored_under_another_name_beside_the_live_one()
+    {
+        await Group.Start();
+        await Host.AskDiary("saved");
+        await Kv("backup saved", 0, "");
+        await Kv($"{Selected} --as copy", 0, "bucket copy also gets an event journal");
+        await Kv("backup both", 0, "");
+        await StartAfresh(Diary.Read);
+
+        await Kv("restore both --bucket copy --as journal --replace --yes", 0, "in place of an unused one");
+
+        await Reopen();
+        Assert.Equal("saved", await Host.AskDiary(Diary.Read));
+    }
+
     private async Task StartAfresh(string command)
     {
         var store = JournalStore.Of(Host.System, KvPersistence.JournalId);

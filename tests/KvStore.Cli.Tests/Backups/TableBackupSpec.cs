@@ -64,6 +64,12 @@ public sealed class TableBackupSpec : IAsyncLifetime
             StringComparison.Ordinal);
         Assert.Equal(Sorted(items), Sorted(await table.Scan()));
         Assert.Null(await On(_source, "empty").Find());
+
+        var beside = $"restore {Folder} --table {Things} --as copy --yes";
+        await Kv(_source, beside);
+        Assert.Equal(Sorted(items), Sorted(await On(_source, "copy").Scan()));
+        Assert.Contains("table 'copy' exists", await Kv(_source, beside, ExitCode.Failed), StringComparison.Ordinal);
+        await Kv(_source, $"restore {Folder} --table deleted --yes", ExitCode.Absent);
     }
 
     private static TableRequests On(AccountCommandsSpec.OpenNode node, string table = Things) =>
