@@ -166,7 +166,9 @@ public sealed class UnfinishedTransactionsSpec : IDisposable
         var folder = BackupFolder.Open(_folder, RealFileSystem.Instance);
         var (manifest, selection) = (folder.Read(null), new RestoreSelection([], new HashSet<Key>(), []));
         var part = new BackupPart(Partition, manifest.Ring.Buckets.Find(bucket)!);
-        using var backup = new MergedBackup(folder, manifest, selection, wallMilliseconds: 1);
+        using var saved = await CutReplay.Run(
+            folder, ChosenCut.Of(manifest), new ReplayOptions(new MemoryFileSystem(), "/scratch"), CancellationToken.None);
+        using var backup = new MergedBackup(saved, selection, wallMilliseconds: 1);
         new BackupSurvey(backup, selection).Add(part, CancellationToken.None);
         return string.Join(' ', backup.Read(part).Keys.OrderBy(key => key.Key)
             .Select(key => $"{key.Key}={Encoding.UTF8.GetString(Assert.Single(key.Values).Bytes.Span)}"));

@@ -29,7 +29,7 @@ public sealed partial class EveryRightSpec
         "GET /v1/checkpoints", "POST /v1/checkpoints/{id}/renew", "GET /v1/checkpoints/{id}/files/{name}",
         "GET /v1/checkpoints/{id}/checksums/{name}", "GET /v1/restore", "GET /v1/restore/journal ?bucket=own",
         "POST /v1/restore/accounts/plan", "GET /v1/accounts", "GET /v1/accounts/{account}", "GET /v1/revoked-certificates",
-        "GET /v1/audit",
+        "GET /v1/audit", "GET /v1/restore/occupied ?bucket=own",
     ];
 
     /// <summary>Administrative changes, each with its query or its body.</summary>

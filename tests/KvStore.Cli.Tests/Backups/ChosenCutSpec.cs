@@ -1,0 +1,40 @@
+using KvStore.Cli.Restoring;
+using KvStore.Data.Archives;
+using KvStore.Data.Backups;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>Maps the time 2.5 s to a stamp, between seals at 0 s and 5 s. At 1 s, the stamps jump an hour ahead.</summary>
+public sealed class ChosenCutSpec
+{
+    private const int Hour = 3_600_000;
+
+    [Theory]
+    [InlineData(0, 0, 0)]
+    [InlineData(Hour, 0, -Hour)]
+    [InlineData(Hour, Hour, 0)]
+    [InlineData(700, 0, -700)]
+    [InlineData(Hour, 0)]
+    [InlineData(-Hour, 0)]
+    public void Wrong_clocks_do_not_move_the_cut(params int[] errors) =>
+        AssertIsAtTheTime([.. errors.Select(error => Marks(every: 100, _ => error))]);
+
+    [Fact]
+    public void An_idle_majority_does_not_move_the_cut_to_its_next_mark() =>
+        AssertIsAtTheTime(Marks(every: 5000, _ => 0), Marks(every: 5000, _ => 0), Marks(every: 100, _ => 0));
+
+    [Fact]
+    public void A_clock_counts_from_when_it_is_corrected() =>
+        AssertIsAtTheTime(Marks(every: 100, time => time < 2000 ? 2 * Hour : 0));
+
+    private static void AssertIsAtTheTime(params IEnumerable<CutMark>[] logs) => Assert.InRange(
+        ChosenCut.StampAt(TimeAt(2500), new Moment(StampAt(0), TimeAt(0)), new Moment(StampAt(5000), TimeAt(5000)), logs),
+        StampAt(2499), StampAt(2501));
+
+    private static IEnumerable<CutMark> Marks(int every, Func<int, int> errorAt) => Enumerable.Range(0, (5000 / every) + 1)
+        .Select(i => new CutMark(StampAt(i * every), TimeAt((i * every) + errorAt(i * every))));
+
+    private static DateTimeOffset TimeAt(int milliseconds) => DateTimeOffset.UnixEpoch.AddDays(1).AddMilliseconds(milliseconds);
+
+    private static long StampAt(int time) => TimeAt(time < 1000 ? time : time + Hour).ToUnixTimeMilliseconds() * 1000;
+}

@@ -1,0 +1,165 @@
+using System.Text;
+using KvStore.Cli.Restoring;
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Data;
+using KvStore.Data.Archives;
+using KvStore.Data.Backups;
+using KvStore.Storage;
+using KvStore.Storage.Vfs;
+using KvStore.Wire;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>Follows three disks into an archive in memory, and reads what a restore to each time would send.</summary>
+public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
+{
+    private static readonly RestoreSelection All = new([], new HashSet<Key>(), []);
+
+    private readonly DiskCluster _cluster = new(3);
+    private readonly BackupWriter _writer;
+    private readonly LogFollower _follower;
+    private uint _writes;
+
+    public CutReplaySpec()
+    {
+        foreach (var node in _cluster.Nodes)
+        {
+            node.Data.Marks.UseClock(_cluster.Time.GetUtcNow);
+            node.Data.Marks.Begin();
+        }
+        Decide(RingSteps.Raise(_cluster.Ring, _ => ClusterVersion.V5)!, _cluster.Nodes);
+        var source = new LocalSource(
+            () => [.. _cluster.Nodes.Where(node => !node.IsAway).Select(node => node.Id)],
+            id => Task.FromResult(_cluster.Nodes.First(node => node.Id == id).Checkpoints), _ => RealFileSystem.Instance);
+        _writer = BackupWriter.Open(DiskCluster.FolderPath, _cluster.Ring.Cluster, _cluster.Disk);
+        _follower = new LogFollower(
+            source, _writer, new FollowOptions(new BackupOptions(_cluster.Time)) { EventsIn = LogEvents.In });
+    }
+
+    public async Task InitializeAsync()
+    {
+        Put("a", "base");
+        await Round();
+        await Round();
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose()
+    {
+        _writer.Dispose();
+        _cluster.Dispose();
+    }
+
+    [Fact]
+    public async Task A_time_has_the_writes_and_the_ring_before_it_even_if_a_later_base_exists()
+    {
+        var first = Put("a", "log");
+        var second = Put("b", "log");
+        Assert.Null(RingSteps.ChangeBucket(_cluster.Ring, new BucketChange.Empty(BucketName.Default), out var emptied));
+        Decide(emptied!, _cluster.Nodes[2]);
+        _cluster.Time.Advance(TimeSpan.FromDays(1));
+        await Round();
+        await Round();
+
+        Assert.Equal(2, _writer.Folder.Names().Count);
+        var flush = Assert.Single(_writer.Catalog.Events);
+        Assert.Equal(("flush", "default"), (flush.Kind, flush.Name));
+        Assert.Equal("a=base", Read(await Replay(first)).Keys);
+        Assert.Equal("a=log", Read(await Replay(second)).Keys);
+        Assert.Equal("a=log b=log", Read(await Replay(flush.Time)).Keys);
+        Assert.Equal("", Read(await Replay(flush.Time.AddSeconds(1))).Keys);
+    }
+
+    [Fact]
+    public async Task A_log_larger_than_memory_is_replayed_to_files_and_may_then_be_pruned()
+    {
+        for (var i = 0; i < 8; i++) Put("a", new string('x', 70_000));
+        Put("a", "last");
+        var now = _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        Put("expired before", "", expiresAt: now);
+        Put("expired since", "", expiresAt: now + 60_000);
+        var scratch = new MemoryFileSystem();
+        var saved = await Replay(await Round(), scratch);
+        Assert.InRange(scratch.List("/scratch/0").Count(CheckpointStore.IsTable), 8, 10);
+        Assert.Throws<StoreLockedException>(() => _cluster.Disk.Lock(_writer.Folder.ManifestPath(saved.Leases[0].Name)));
+        foreach (var chunk in _writer.Catalog.Chunks) Delete(chunk);
+        _cluster.Time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal(("a=last", 1L, true), Read(saved));
+    }
+
+    [Fact]
+    public async Task A_node_that_is_damaged_or_incomplete_at_the_cut_does_not_count()
+    {
+        Put("a", "log");
+        var complete = await Round();
+        Delete(_writer.Catalog.Chunks.First(chunk => chunk.Run == _writer.Catalog.OpenRunOf(_cluster.Nodes[0].Id)!.Id));
+        _cluster.Nodes[1].Data.Store.Put(
+            DataKeys.Meta(DiskCluster.Partition), ReplicaMetaCodec.Write(ReplicaMeta.New with { IsWhole = false }));
+        var incomplete = await Round();
+        Assert.Equal(("a=log", 0L, true), Read(await Replay(complete)));
+        Assert.Equal(("a=log", 0L, false), Read(await Replay(incomplete)));
+
+        _cluster.Nodes[0].IsAway = _cluster.Nodes[1].IsAway = true;
+        var alone = await Round();
+        var refusal = await Assert.ThrowsAsync<BackupException>(() => Replay(alone));
+        Assert.Contains($"time is {TimeText.Exact(incomplete)}. --accept-risk", refusal.Message, StringComparison.Ordinal);
+        Assert.Single(ChosenCut.Of(_writer.Folder, _writer.Catalog, alone, acceptsRisk: true).Plan.Nodes);
+    }
+
+    private void Delete(LogChunk chunk) => _cluster.Disk.Delete($"{_writer.Folder.Path}/{chunk.Name}");
+
+    private DateTimeOffset Tick()
+    {
+        _cluster.Time.Advance(TimeSpan.FromSeconds(1));
+        return _cluster.Time.GetUtcNow();
+    }
+
+    private async Task<DateTimeOffset> Round()
+    {
+        var time = Tick();
+        await _follower.Step(CancellationToken.None);
+        await _follower.Background;
+        return time;
+    }
+
+    private DateTimeOffset Put(string key, string value, long expiresAt = 0)
+    {
+        var (time, dot) = (Tick(), new Dot(new Incarnation(_cluster.Nodes[0].Id, 1), ++_writes));
+        var state = SiblingSet.Empty.Update(
+            VersionVector.Empty, Sibling.OfValue(dot, Encoding.UTF8.GetBytes(value), expiresAt: expiresAt));
+        var name = DataKeys.State(DiskCluster.Partition, new BucketKey(BucketName.Default, Key.Of(key)));
+        var bytes = new byte[SiblingSetCodec.MaxSize(state)];
+        foreach (var node in _cluster.Nodes) node.Data.Store.Put(name, bytes.AsSpan(0, SiblingSetCodec.Write(bytes, state)));
+        return time;
+    }
+
+    /// <summary>Stores a ring as a node's journal does.</summary>
+    private void Decide(Ring ring, params DiskCluster.Node[] nodes)
+    {
+        Tick();
+        _cluster.Ring = ring;
+        byte[] key = [.. DataKeys.Journal(), 1, 0, 4, .. "ring"u8, .. new byte[7], (byte)ring.Epoch.Number];
+        byte[] record = [1, .. new byte[14], 4, .. "ring"u8, .. WireCodec.EncodeRing(ring)];
+        foreach (var node in nodes) node.Data.Store.Put(key, record);
+    }
+
+    private Task<SavedCluster> Replay(DateTimeOffset time, MemoryFileSystem? scratch = null) => CutReplay.Run(
+        _writer.Folder, ChosenCut.Of(_writer.Folder, _writer.Catalog, time),
+        new ReplayOptions(scratch ?? new MemoryFileSystem(), "/scratch") { MaxMemtableBytes = 64 << 10 }, CancellationToken.None);
+
+    private (string Keys, long Expired, bool IsSure) Read(SavedCluster replayed)
+    {
+        using var saved = replayed;
+        using var backup = new MergedBackup(saved, All, _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var part = new BackupPart(DiskCluster.Partition, saved.Manifest.Ring.Buckets.Find(BucketName.Default)!);
+        var survey = new BackupSurvey(backup, All);
+        survey.Add(part, CancellationToken.None);
+        var keys = backup.Read(part).Keys.Select(key => $"{key.Key}={Encoding.UTF8.GetString(key.Values[0].Bytes.Span)}");
+        return (string.Join(' ', keys), survey.Expired, saved.Manifest.Doubts.Count == 0);
+    }
+}
