@@ -42,7 +42,8 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
     {
         foreach (var damage in _damage.Values) yield return $"{damage}. Its unreadable parts are skipped.";
         if (_doubtful.Count > 0)
-            yield return $"{_doubtful.Count} partitions have so few copies left that their latest changes may be missing.";
+            yield return $"{_doubtful.Count} partitions have so few copies left that their latest changes may be missing, "
+                + "and their transactions partial.";
         if (_lost.Count > 0) yield return $"the keys of {_lost.Count} partitions are missing, or out of date.";
         if (_oversized is not null) yield return $"{_oversized}. Such keys are left out.";
         foreach (var bucket in backup.WithForeignKeys)

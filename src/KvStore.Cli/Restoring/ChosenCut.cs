@@ -1,5 +1,6 @@
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
+using KvStore.Storage;
 
 namespace KvStore.Cli.Restoring;
 
@@ -12,7 +13,7 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
     /// <summary>In microseconds, like stamps. Marks round their stamps and times down to the first.</summary>
     private const long Precision = 1_000, MaxClockError = 1_000_000;
 
-    /// <summary>A mark that is this much later than the next seal is from a wrong clock.</summary>
+    /// <summary>A mark that is this far outside the two seals is from a wrong clock.</summary>
     private static readonly TimeSpan MaxSealDelay = TimeSpan.FromSeconds(5);
 
     public static ChosenCut Of(BackupManifest backup) => backup.Cut is { } cut
@@ -44,28 +45,33 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
     {
         if (earliest.Stamp == latest.Stamp) return latest.Stamp;
         var expected = earliest.Stamp + (long)(time - earliest.Time).TotalMicroseconds;
-        var stamps = logs.Select(marks => StampIn(marks, time, earliest, latest)).OfType<long>().DefaultIfEmpty(expected)
-            .Order().ToList();
+        var found = logs.Select(marks => StampIn(marks, time, earliest, latest)).OfType<Reading>().ToList();
+        var stamps = found.Where(one => !one.WasStopped).Select(one => one.Stamp)
+            .DefaultIfEmpty(found.Count == 0 ? expected : earliest.Stamp).Order().ToList();
         var (low, high) = (stamps[(stamps.Count - 1) / 2], stamps[stamps.Count / 2]);
-        return Math.Clamp(expected - low <= high - expected ? low : high, earliest.Stamp, latest.Stamp);
+        var median = expected - low <= high - expected ? low : high;
+        return Math.Clamp(
+            found.Where(one => one.WasStopped).Select(one => one.Stamp).Append(median).Max(), earliest.Stamp, latest.Stamp);
     }
 
     /// <summary>Returns null if the node's clock did not pass the time between the seals, or its log is damaged.</summary>
-    private static long? StampIn(IEnumerable<CutMark> marks, DateTimeOffset time, Moment earliest, Moment latest)
+    private static Reading? StampIn(IEnumerable<CutMark> marks, DateTimeOffset time, Moment earliest, Moment latest)
     {
-        var before = 0L;
+        var before = default(CutMark);
         try
         {
             foreach (var mark in marks)
             {
                 // An idle node writes no marks, so the next one may be much later.
                 var stamp = mark.Stamp - 1 - Math.Max(0, (long)(mark.Time - time).TotalMicroseconds - Precision);
-                if (mark.Time < time) before = mark.Stamp;
-                else if (mark.Time <= latest.Time + MaxSealDelay && stamp >= earliest.Stamp - MaxClockError)
-                    return Math.Max(before, stamp);
+                if (mark.Time < time) before = mark;
+                else if (mark.Time > latest.Time + MaxSealDelay) continue;
+                else if (stamp >= Math.Max(before.Stamp, earliest.Stamp) - MaxClockError)
+                    return new Reading(Math.Max(before.Stamp, stamp), WasStopped: false);
+                else if (before.Time >= earliest.Time - MaxSealDelay) return new Reading(before.Stamp, WasStopped: true);
             }
         }
-        catch (BackupException damage) when (damage is not ArchiveUnavailableException)
+        catch (Exception damage) when (damage is StorageException or (BackupException and not ArchiveUnavailableException))
         {
             // The replay reports it, if it needs that chunk.
         }
@@ -103,4 +109,7 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
             + (hasSomeLogs ? "--accept-risk uses too few nodes' logs, so writes may be missing, and transactions partial. " : "")
             + $"See kv restore {folder.Path} --list");
     }
+
+    /// <summary>Stamps that lead the clock stand still while a node is down, so its last one is only a lower bound.</summary>
+    private sealed record Reading(long Stamp, bool WasStopped);
 }

@@ -53,7 +53,7 @@ internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string d
             foreach (var name in _files.List(directory).Where(one => !CheckpointStore.IsFileName(one)))
                 _files.Delete($"{directory}/{name}");
         }
-        catch (Exception problem) when (problem is CorruptionException or (BackupException and not ArchiveUnavailableException))
+        catch (Exception problem) when (IsDamage(problem))
         {
             _damage = problem.Message.Split(". Nothing was changed")[0];
         }
@@ -64,6 +64,11 @@ internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string d
 
     private static bool IsIndexEntry(ReadOnlySpan<byte> key) =>
         key is [var space, _, _, var area, ..] && space == Names[0] && (area == Names[3] || area == Due[3]);
+
+    private bool IsDamage(Exception problem) => problem is StorageIOException failed
+        ? failed.Path.StartsWith(folder.Path, StringComparison.Ordinal)
+            && !failed.Path.StartsWith(directory, StringComparison.Ordinal)
+        : problem is CorruptionException or (BackupException and not ArchiveUnavailableException);
 
     private bool IsDownloaded(BackupFile file) => !folder.IsLocal || !CheckpointStore.IsTable(file.Name);
 

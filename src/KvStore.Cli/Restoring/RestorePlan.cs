@@ -24,7 +24,8 @@ internal sealed record RestorePlan(
         var from = selection.IsWhole && hasKeys ? TakeUp(manifest, target, syncsEveryWrite) : 0;
         if (from == manifest.Ring.PartitionCount) return new RestorePlan([], [], from, []);
 
-        var plans = buckets.Where(bucket => !saved.IsImplicit(bucket.Name) || !existing.IsImplicit(selection.TargetOf(bucket.Name)))
+        var plans = buckets
+            .Where(bucket => !saved.IsImplicit(bucket.Name) || !existing.IsImplicit(selection.TargetOf(bucket.Name)))
             .Select(bucket => bucket with { Name = selection.TargetOf(bucket.Name) })
             .Select(bucket => BucketPlan.Of(bucket, target.Ring, isEmpty: selection.IsWhole && !hasKeys)).ToList();
         if (plans.Find(plan => plan.Refusal is not null) is { } refused)

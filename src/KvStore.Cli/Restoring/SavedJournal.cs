@@ -39,7 +39,12 @@ internal sealed class SavedJournal(BucketName bucket)
     /// <summary>Returns the layout if a key is a journal's marker.</summary>
     public static JournalLayout? LayoutIn(RestoredKey key) =>
         key is { Version: > 0, Values: [var value] } && key.Key == JournalLayout.MarkerKey
-            ? JournalLayout.Parse(value.Bytes.Span)
+            ? JournalLayout.Parse(value.Bytes.Span) switch
+            {
+                // An import that is resumed after the restore must send its index rows again.
+                { Importing: > 0 } layout => layout with { Importing = 0 },
+                var other => other,
+            }
             : null;
 
     public void Survey(Key partitionKey, Row row)

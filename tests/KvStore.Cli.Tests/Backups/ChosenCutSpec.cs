@@ -27,6 +27,15 @@ public sealed class ChosenCutSpec
     public void A_clock_counts_from_when_it_is_corrected() =>
         AssertIsAtTheTime(Marks(every: 100, time => time < 2000 ? 2 * Hour : 0));
 
+    [Fact]
+    public void A_time_at_which_all_nodes_were_down_has_their_last_writes_and_none_after_the_restart()
+    {
+        var logs = Enumerable.Range(1, 3).Select(node =>
+            (CutMark[])[new(StampAt(node * 100), TimeAt(node * 100)), new(StampAt(400), TimeAt(600_000))]);
+        var (earliest, latest) = (new Moment(StampAt(0), TimeAt(0)), new Moment(StampAt(900), TimeAt(600_500)));
+        Assert.Equal(StampAt(300), ChosenCut.StampAt(TimeAt(60_000), earliest, latest, logs));
+    }
+
     private static void AssertIsAtTheTime(params IEnumerable<CutMark>[] logs) => Assert.InRange(
         ChosenCut.StampAt(TimeAt(2500), new Moment(StampAt(0), TimeAt(0)), new Moment(StampAt(5000), TimeAt(5000)), logs),
         StampAt(2499), StampAt(2501));

@@ -131,7 +131,7 @@ public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
     {
         var (time, dot) = (Tick(), new Dot(new Incarnation(_cluster.Nodes[0].Id, 1), ++_writes));
         var state = SiblingSet.Empty.Update(
-            VersionVector.Empty, Sibling.OfValue(dot, Encoding.UTF8.GetBytes(value), expiresAt: expiresAt));
+            VersionVector.Empty, Sibling.OfValue(dot, Encoding.UTF8.GetBytes(value)).With(default, default, expiresAt));
         var name = DataKeys.State(DiskCluster.Partition, new BucketKey(BucketName.Default, Key.Of(key)));
         var bytes = new byte[SiblingSetCodec.MaxSize(state)];
         foreach (var node in _cluster.Nodes) node.Data.Store.Put(name, bytes.AsSpan(0, SiblingSetCodec.Write(bytes, state)));
