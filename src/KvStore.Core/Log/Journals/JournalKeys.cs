@@ -19,7 +19,7 @@ internal static class JournalKeys
 
     public const byte HeadArea = (byte)'h', EventArea = (byte)'e', ChunkArea = (byte)'o', ChunkOffsetArea = (byte)'r';
 
-    public const byte CounterArea = (byte)'c', SnapshotArea = (byte)'s', PartArea = (byte)'p';
+    public const byte CounterArea = (byte)'c', SnapshotArea = (byte)'s', PartArea = (byte)'p', TombstoneArea = (byte)'x';
 
     public static readonly Key AllEvents = Key.Of("all"), PersistenceIds = Key.Of("ids");
 
@@ -58,7 +58,7 @@ internal static class JournalKeys
     public static byte[] Head(Key id) => [HeadArea, .. id.Span];
 
     /// <summary>The head that a purge leaves, under a key that does not contain the id.</summary>
-    public static byte[] Tombstone(Key id) => [(byte)'x', .. HashOf(id.Span)];
+    public static byte[] Tombstone(Key id) => [TombstoneArea, .. HashOf(id.Span)];
 
     public static byte[] HashOf(ReadOnlySpan<byte> name) => SHA256.HashData(name)[..16];
 

@@ -1,0 +1,106 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
+using Npgsql;
+
+namespace KvStore.Cli.SqlJournals;
+
+/// <summary>Reads a journal from one snapshot of a PostgreSQL database, which it owns. It blocks no writer.</summary>
+internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource
+{
+    private const int SnapshotsPerQuery = 1024;
+
+    private const string Wanted = "unnest($1::text[], $2::bigint[]) AS wanted (id, nr)";
+
+    public SqlSchema Schema => database.Schema;
+
+    private string Journal => database.View(Schema.Journal);
+
+    public IEnumerable<(Key Id, EntitySummary Summary)> Entities(long position)
+    {
+        var parts = database.Query($"""
+            SELECT persistence_id, deleted, max(sequence_number), max(ordering), count(*), min(sequence_number),
+                coalesce(max(sequence_number) FILTER (WHERE ordering <= $1), 0)
+            FROM {Journal} j GROUP BY 1, 2
+            """, position);
+        foreach (var row in parts)
+        {
+            var (highest, ordering) = (row.GetInt64(2), row.GetInt64(3));
+            yield return (IdIn(row), row.GetBoolean(1)
+                ? new EntitySummary(highest, ordering)
+                : new EntitySummary(highest, ordering, row.GetInt64(4), row.GetInt64(5), highest, row.GetInt64(6)));
+        }
+        if (Schema.Metadata is not { } metadata) yield break;
+        foreach (var row in database.Query($"SELECT persistence_id, sequence_number FROM {database.View(metadata)} m"))
+            yield return (IdIn(row), new EntitySummary(row.GetInt64(1)));
+    }
+
+    public long FirstOrderingAbove(Dictionary<Key, long> sequenceNrs) => (long)database.Execute(
+        $"SELECT min(ordering)::bigint FROM {Journal} j JOIN {Wanted} ON persistence_id = id AND sequence_number > nr",
+        sequenceNrs.Keys.Select(SqlValues.TextOf).ToArray(), sequenceNrs.Values.ToArray())!;
+
+    public IEnumerable<ImportedEvent> Events(long after)
+    {
+        var (tag, join) = Schema.Tags is { } tags
+            ? ("tag", $"LEFT JOIN {database.View(tags)} t ON ordering_id = ordering AND ordering_id > $1")
+            : ("NULL::text", "");
+        var rows = database.Query($"""
+            SELECT j.persistence_id, sequence_number, created, identifier, manifest, message, ordering, writer_uuid, tags, {tag}
+            FROM {Journal} j {join} WHERE ordering > $1 AND NOT deleted ORDER BY ordering
+            """, after);
+        ImportedEvent? current = null;
+        foreach (var row in rows)
+        {
+            var ordering = row.GetInt64(6);
+            if (current is null || current.Ordering != ordering)
+            {
+                if (current is not null) yield return current;
+                current = SqlValues.Event(
+                    ordering, IdIn(row), row.GetInt64(1), row.GetInt64(2), ValueIn(row), TextIn(row, 7),
+                    SqlValues.Tags(TextIn(row, 8), database.Mapping.TagSeparator));
+            }
+            if (TextIn(row, 9) is { Length: > 0 } text) current = current.WithTag(SqlValues.Name(text));
+        }
+        if (current is not null) yield return current;
+    }
+
+    public IEnumerable<SnapshotKey> SnapshotKeys() => Schema.Snapshots is { } table
+        ? database.Query($"SELECT persistence_id, sequence_number, created FROM {database.View(table)} s").Select(KeyIn)
+        : [];
+
+    public IEnumerable<(SnapshotKey Key, ReadOnlyMemory<byte> Value)> Snapshots(IEnumerable<SnapshotKey> keys) => keys
+        .Chunk(SnapshotsPerQuery)
+        .SelectMany(page => database.Query(
+            $"""
+            SELECT persistence_id, sequence_number, created, serializer_id, manifest, snapshot
+            FROM {database.View(Schema.Snapshots!)} s JOIN {Wanted} ON persistence_id = id AND sequence_number = nr
+            """,
+            Array.ConvertAll(page, key => SqlValues.TextOf(key.Id)), Array.ConvertAll(page, key => key.SequenceNr)))
+        .Select(row => (KeyIn(row), ValueIn(row).Encode()));
+
+    /// <summary>A writer is found by its lock before it commits, and by its rows afterwards.</summary>
+    public string? WhyNotFinal()
+    {
+        var digest = $"SELECT (SELECT concat(count(*), '/', max(ordering)) FROM {Journal} j WHERE NOT deleted)"
+            + (Schema.Snapshots is { } table ? $" || (SELECT concat('/', sum(created)) FROM {database.View(table)} s)" : "");
+        var before = database.Execute(digest);
+        database.Execute("COMMIT; BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY; SET LOCAL statement_timeout = 0");
+        var writers = (long)database.Execute("""
+            SELECT count(*) FROM pg_locks JOIN pg_database d ON d.oid = database
+            WHERE datname = current_database() AND relation = $1::regclass AND mode = 'RowExclusiveLock'
+            """, database.NameOf(Schema.Journal))!;
+        return writers == 0 && Equals(before, database.Execute(digest))
+            ? null
+            : "An application still writes to the database. Stop it first.";
+    }
+
+    public void Dispose() => database.Dispose();
+
+    private static Key IdIn(NpgsqlDataReader row) => SqlValues.Name(row.GetString(0));
+
+    private static string TextIn(NpgsqlDataReader row, int column) => row.IsDBNull(column) ? "" : row.GetString(column);
+
+    private static SnapshotKey KeyIn(NpgsqlDataReader row) => SqlValues.Snapshot(IdIn(row), row.GetInt64(1), row.GetInt64(2));
+
+    private static SerializedValue ValueIn(NpgsqlDataReader row) =>
+        new(row.IsDBNull(3) ? SerializedValue.NoSerializer : row.GetInt32(3), TextIn(row, 4), row.GetFieldValue<byte[]>(5));
+}
