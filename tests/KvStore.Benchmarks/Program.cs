@@ -38,6 +38,9 @@ internal static class Program
             "journal", "the Akka.Persistence plugins beside Akka.Persistence.Sql on PostgreSQL: writes, recovery, live queries",
             Journals.JournalBenchmark.Run),
         new(
+            "migration", "kv journal import of a million events from PostgreSQL, beside 100 actors that persist them",
+            Journals.MigrationBenchmark.Run),
+        new(
             "overload", "40,000 writes in flight in each policy: rate, errors, elections, and the latency of another client",
             Overload.OverloadBenchmark.Run),
         new("bulk", "loading, listing, moving and restoring a million keys, beside 0.3.0", Bulk.BulkBenchmark.Run),

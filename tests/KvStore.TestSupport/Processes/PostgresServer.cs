@@ -1,6 +1,8 @@
-namespace KvStore.Benchmarks.Journals;
+using System.Runtime.CompilerServices;
 
-/// <summary>A new PostgreSQL server at its default settings, which sync each commit. Its programs must be on the PATH.</summary>
+namespace KvStore.TestSupport.Processes;
+
+/// <summary>A new PostgreSQL server at its default settings, which sync each commit.</summary>
 internal sealed class PostgresServer : IDisposable
 {
     private readonly string _directory;
@@ -8,7 +10,7 @@ internal sealed class PostgresServer : IDisposable
     public PostgresServer(int port)
     {
         _directory = Execute("mktemp", "-d").Trim();
-        Execute("initdb", "--auth=trust", "--username=bench", "--encoding=UTF8", $"{_directory}/data");
+        Execute("initdb", "--no-sync", "--auth=trust", "--username=bench", "--encoding=UTF8", $"{_directory}/data");
         Execute(
             "pg_ctl", "start", "--wait", "-D", $"{_directory}/data", "-l", $"{_directory}/log", "-o",
             $"-p {port} -h 127.0.0.1 -k {_directory}");
@@ -28,8 +30,14 @@ internal sealed class PostgresServer : IDisposable
 
     /// <summary>PostgreSQL refuses to run as root.</summary>
     private static string Execute(string program, params string[] arguments) => Environment.IsPrivilegedProcess
-        ? Programs.Execute("setpriv", ["--reuid=65534", "--regid=65534", "--clear-groups", program, .. arguments]).Output
-        : Programs.Execute(program, arguments).Output;
+        ? Programs.Execute("setpriv", ["--reuid=65534", "--regid=65534", "--clear-groups", PathOf(program), .. arguments]).Output
+        : Programs.Execute(PathOf(program), arguments).Output;
+
+    /// <summary>Prefers what eng/install-test-tools has installed to the PATH.</summary>
+    private static string PathOf(string program, [CallerFilePath] string here = "") =>
+        Path.GetFullPath($"{here}/../../../../artifacts/postgresql/bin/{program}") is var installed && File.Exists(installed)
+            ? installed
+            : program;
 
     private void Stop(object? sender, EventArgs arguments)
     {

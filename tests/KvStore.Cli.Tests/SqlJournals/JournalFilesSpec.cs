@@ -1,0 +1,57 @@
+using System.Text;
+using KvStore.Cli.Exports;
+using KvStore.Core.Journals;
+
+namespace KvStore.Cli.SqlJournals;
+
+public sealed class JournalFilesSpec : IDisposable
+{
+    private const string Header = "ordering,deleted,persistence_id,sequence_number,created,message,identifier,manifest,tags\n";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("kv-sql-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("journal.csv", "utf-8", Header + "7,f,zoë,2,99,\\x7b00,1,\"A, B\",;a;b;\n3,t,zoë,1,98,\\x,1,,\n(2 rows)\n")]
+    [InlineData("journal.csv", "utf-8", "Saved on Monday\n\n" + Header + "\n,,,\n7,FALSE,zoë,2,99,X'7B00',1,\"A, B\",a;b")]
+    [InlineData(
+        "EventJournal.txt", "utf-16",
+        "Ordering|PersistenceId  |SequenceNr|Timestamp|IsDeleted|Manifest|Payload|Tags|SerializerId\r\n--|--|-|-|-|-|-|-|-\r\n"
+        + "       7|zoë            |         2|99|0|A, B    |0x7B00 |;a;b;|1\r\n\r\n(1 rows affected)\r\n")]
+    [InlineData(
+        "event_journal.tsv", "latin1",
+        "ordering\tis_deleted\tpersistence_id\tsequence_nr\tcreated_at\tpayload\tserializer_id\tmanifest\ttags\twriter_uuid\n"
+        + "7\t0\tzoë\t2\t99\t7B00\t1\tA, B\t;a;b;\tNULL\n")]
+    public void The_files_of_different_tools_give_the_same_event(string name, string encoding, string text)
+    {
+        var (id, ordering, stored) = Assert.Single(Read(name, text, encoding));
+        var (value, time, _, writer) = EventPayload.Decode(stored.Payload)!.Value;
+
+        Assert.Equal(
+            "zoë 7 2 99 7B00 1 A, B a+b ",
+            $"{SqlValues.TextOf(id)} {ordering} {stored.SequenceNr} {time} {Convert.ToHexString(value.Bytes.Span)} "
+            + $"{value.SerializerId} {value.Manifest} {string.Join('+', stored.Tags)} {writer}");
+    }
+
+    [Theory]
+    [InlineData("1,0,a,1,99,7B,1,,", "has no header")]
+    [InlineData(Header + "1,0,a,1,6.39E+17,7B,1,,", "line 2: Column created has '6.39E+17'")]
+    [InlineData(Header + "\n1,0,a,1,99,0x7B0,1,,", "line 3: Column message")]
+    [InlineData(Header + "1,0,a,1,99,ew==,1,,", "--base64")]
+    [InlineData(Header + "1,0,a,1,99,7B,1,A, B,", "10 cells")]
+    [InlineData(Header + "1,0,a,1,99,7B", "6 cells")]
+    [InlineData(Header + "1,0,,1,99,7B,1,,", "1 to 1024 bytes")]
+    [InlineData(Header + "1,0,a,1,99,7B,1,,\n1,0,b,1,99,7B,1,,", "two events with ordering 1")]
+    public void A_damaged_file_is_refused_with_the_cause(string text, string words) => Assert.Contains(
+        words, Assert.Throws<TransferAbortedException>(() => Read("journal.csv", text)).Message, StringComparison.Ordinal);
+
+    private List<ImportedEvent> Read(string name, string text, string encoding = "utf-8")
+    {
+        File.WriteAllText(Path.Combine(_folder, name), text, Encoding.GetEncoding(encoding));
+        var mapping = new SqlMapping(new Dictionary<string, string> { ["snapshot"] = "", ["journal_metadata"] = "" });
+        using var source = new FileSource(_folder, mapping, encoding: null);
+        source.Load(isBase64: false, (_, _) => { });
+        return [.. source.Events(after: 0)];
+    }
+}
