@@ -51,6 +51,6 @@ public sealed partial class CommandDocumentSpec
     [GeneratedRegex(@"^\| `(?<name>[a-z][a-z -]*[a-z])(?: [A-Z]+)*` \|(?<options>[^|]*)\|[^|]+\|$")]
     private static partial Regex Row();
 
-    [GeneratedRegex("--[a-z-]+")]
+    [GeneratedRegex("--[a-z0-9-]+")]
     private static partial Regex Option();
 }

@@ -143,6 +143,7 @@ public sealed class JournalSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
 
     [Theory]
     [InlineData("format=1 slices=4 all-events=on restoring=1/monday", "is being restored from backup monday")]
+    [InlineData("format=1 slices=4 all-events=on importing=0", "kv journal import with --finish")]
     [InlineData("format=2", "does not describe a journal of this release")]
     public async Task A_journal_that_is_not_ready_is_refused(string marker, string message)
     {

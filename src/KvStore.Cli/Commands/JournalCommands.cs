@@ -83,6 +83,8 @@ internal sealed class JournalCommands
                     "sequence", "time", "serializer", "manifest", "bytes", "payload"),
                 _id, _after, _count, _bucket),
             HttpVerb.Create("purge", "Erase a persistence id with its events, snapshots and tags.", Purge, _id, _yes, _bucket),
+            JournalImportCommand.Create(),
+            JournalExportCommand.Create(),
         };
     }
 

@@ -41,6 +41,8 @@ internal static class HelpExamples
         ["journal tag"] = ["journal tag deposit --last 10 --follow"],
         ["journal all"] = ["journal all --last 10"],
         ["journal snapshots"] = ["journal snapshots account-1"],
+        ["journal import"] = ["journal import --postgres \"Host=db;Database=shop\"", "journal import --files tables --finish"],
+        ["journal export"] = ["journal export --postgres \"Host=db;Database=shop\" --offset deposit=1920"],
         ["journal purge"] = ["journal purge account-1"],
     };
 

@@ -32,7 +32,8 @@ internal sealed class ClusterJournal(KvClient client, BucketName bucket, TimeSpa
 
     public IEnumerable<BucketKey> Slices => Enumerable.Range(0, Layout.Slices).Select(Reader.Slice);
 
-    public static TransferAbortedException Superseded() => new("Another import has taken over this journal.");
+    public static TransferAbortedException Superseded() =>
+        new("Another import has changed this journal. Run only one at a time.");
 
     /// <summary>Reads the marker. Returns null if the bucket has no journal.</summary>
     public async Task<JournalLayout?> Open(bool forImport)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using KvStore.Cli.Exports;
+using KvStore.Cli.Rows;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 
@@ -22,6 +23,10 @@ internal sealed class JournalExport(ClusterJournal journal, ISqlTarget target, s
     {
         if (await journal.Open(forImport: false) is not { Importing: null })
             throw new TransferAbortedException($"Bucket '{journal.Bucket}' has no journal, or its import is not finished.");
+        var hasSnapshots = await journal.Rows(JournalKeys.SnapshotArea).AnyAsync();
+        if (!hasSnapshots && !await journal.Rows(JournalKeys.HeadArea).AnyAsync())
+            throw new TransferAbortedException($"The journal in bucket '{journal.Bucket}' is empty. Check --bucket.");
+        if (hasSnapshots && target.Schema.Snapshots is null) throw NoPlaceFor("snapshots");
         target.Prepare();
         var before = await Digest();
         using var scan = new JournalScan(journal, offsets, progress);
@@ -48,6 +53,9 @@ internal sealed class JournalExport(ClusterJournal journal, ISqlTarget target, s
     }
 
     private static TransferAbortedException Changed() => new("An application still writes to the journal. Stop it first.");
+
+    private static TransferAbortedException NoPlaceFor(string things) =>
+        new($"The journal has {things}, which would be lost. Name their table with --map.");
 
     private static int? SerializerOf(SerializedValue value) =>
         value.SerializerId == SerializedValue.NoSerializer ? null : value.SerializerId;
@@ -87,11 +95,13 @@ internal sealed class JournalExport(ClusterJournal journal, ISqlTarget target, s
 
     private string TagList(Key[] tags)
     {
-        if (tags.Length == 0 || !_table.Has(SqlTable.TagList)) return "";
+        if (tags.Length == 0) return "";
+        if (!_table.Has(SqlTable.TagList)) return target.Schema.Tags is null ? throw NoPlaceFor("tags") : "";
         var texts = Array.ConvertAll(tags, SqlValues.TextOf);
         return Array.Find(texts, text => text.Contains(tagSeparator, StringComparison.Ordinal)) is { } tag
             ? throw new TransferAbortedException(
-                $"The tag '{tag}' contains the separator. Set --tag-separator, or add --map journal.tags= to use only the table.")
+                $"The tag {ReadDiagnostics.Quote(tag)} contains the separator. "
+                + "Set --tag-separator, or add --map journal.tags= to use only the table.")
             : $"{tagSeparator}{string.Join(tagSeparator, texts)}{tagSeparator}";
     }
 

@@ -62,7 +62,8 @@ internal sealed class JournalScan(ClusterJournal journal, IReadOnlyList<Projecti
         return projection.Offset <= (last == 0 ? 0 : Math.Max(last, floor))
             ? index
             : throw new TransferAbortedException(
-                $"Index {SqlValues.Quote(index)} ends at offset {last}, before {projection.Offset}. Check --offset.");
+                $"Index {SqlValues.Quote(index)} ends at offset {last}, before {projection.Offset}. Check --offset. "
+                + "A projection of a tag without events needs none.");
     }
 
     private async Task AddIndex(SortedRecords<Joined> joined, Key index, byte kind)

@@ -22,7 +22,7 @@ internal sealed class PostgresDatabase : IDisposable
             Execute(isReadOnly ? "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY" : "BEGIN ISOLATION LEVEL READ COMMITTED");
             // Without row security, a policy that would hide rows causes an error.
             Execute("SET LOCAL row_security = off; SET LOCAL statement_timeout = 0; SET LOCAL jit = off");
-            Execute("SET LOCAL idle_in_transaction_session_timeout = 0");
+            Execute("SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL cursor_tuple_fraction = 1");
             _schema = schema ?? Execute("SELECT current_schema()::text") as string ?? "public";
             var columns = Query("""
                 SELECT relname::text, attname::text FROM pg_attribute JOIN pg_class c ON c.oid = attrelid

@@ -43,6 +43,8 @@ internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource
         var (tag, join) = Schema.Tags is { } tags
             ? ("tag", $"LEFT JOIN {database.View(tags)} t ON ordering_id = ordering AND ordering_id > $1")
             : ("NULL::text", "");
+        // Only here should a plan follow the indexes. A sort would write all payloads to the server's disk.
+        database.Execute("SET LOCAL cursor_tuple_fraction = 0");
         var rows = database.Query($"""
             SELECT j.persistence_id, sequence_number, created, identifier, manifest, message, ordering, writer_uuid, tags, {tag}
             FROM {Journal} j {join} WHERE ordering > $1 AND NOT deleted ORDER BY ordering
@@ -60,6 +62,7 @@ internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource
             }
             if (TextIn(row, 9) is { Length: > 0 } text) current = current.WithTag(SqlValues.Name(text));
         }
+        database.Execute("SET LOCAL cursor_tuple_fraction = 1");
         if (current is not null) yield return current;
     }
 

@@ -53,6 +53,8 @@ internal sealed class LedgerApplication : IAsyncDisposable
         }
     }
 
+    public Task Recover(string id) => Check(id, new Ledger.Read());
+
     public Task Compact(string id, string note = "")
     {
         var (state, number) = _model.GetValueOrDefault(id, ("", 0));
@@ -85,12 +87,12 @@ internal sealed class LedgerApplication : IAsyncDisposable
         var config = ConfigurationFactory.ParseString($"akka.loglevel = OFF\n{settings}").WithFallback(defaults);
         (_system, _isOnSql) = (ActorSystem.Create("ledgers", config), isOnSql);
         _actors.Clear();
-        foreach (var id in _model.Keys) await Check(id, new Ledger.Read());
+        foreach (var id in _model.Keys) await Recover(id);
     }
 
     private async Task Check(string id, object command)
     {
         if (!_actors.TryGetValue(id, out var actor)) _actors[id] = actor = _system!.ActorOf(Props.Create(() => new Ledger(id)));
-        Assert.Equal(_model[id], await actor.Ask<(string, long)>(command, HangGuard.Timeout));
+        Assert.Equal(_model.GetValueOrDefault(id, ("", 0)), await actor.Ask<(string, long)>(command, HangGuard.Timeout));
     }
 }

@@ -28,7 +28,7 @@ public sealed class SqlMigrationSpec(AccountCommandsSpec.OpenNode node, SqlMigra
 
     private string Database => $"{server.ConnectionString};Database={_name}";
 
-    private string Contact => node.ContactPoint;
+    private string Contact => $"127.0.0.1:{node.RemotingPort}";
 
     public Task InitializeAsync() => Sql($"CREATE DATABASE {_name}", server.ConnectionString);
 
@@ -68,6 +68,8 @@ public sealed class SqlMigrationSpec(AccountCommandsSpec.OpenNode node, SqlMigra
         await Fails("import", ExitCode.Failed, "was finished");
         await Fails("export", ExitCode.Failed, "--replace");
         await Fails("export --replace --offset misspelled=3", ExitCode.Failed, "Check --offset");
+        await Fails("export --replace --map snapshot=", ExitCode.Failed, "would be lost");
+        await Fails("export --replace --map tags= --map journal.tags=", ExitCode.Failed, "would be lost");
         var exported = await Done($"export --replace --offset {Ledger.Tag}={application.Offset}");
         Assert.Equal(5, exported.Number("snapshots"));
 
@@ -96,22 +98,29 @@ public sealed class SqlMigrationSpec(AccountCommandsSpec.OpenNode node, SqlMigra
     }
 
     [Fact]
-    public async Task An_import_that_another_has_taken_over_stops_and_the_other_sends_only_the_rest()
+    public async Task An_import_resumes_where_it_was_interrupted_and_stops_if_another_takes_over()
     {
         await CreateTables();
         await Sql(Insert("large", 200, bytes: 100_000));
         await using var client = await KvClient.ConnectAsync([Contact], HangGuard.ClientOptions);
         using var source = new PostgresSource(Open(isReadOnly: true));
-        var other = default(JsonElement?);
-        var first = new JournalImport(source, JournalOf(client), (_, ordering) =>
+        var (first, second) = (new List<long>(), new List<long>());
+        var interrupted = new JournalImport(source, JournalOf(client), (_, ordering) =>
         {
-            if (ordering > 100) other ??= Wait(() => Done("import --finish"));
+            first.Add(ordering);
+            if (ordering > 100) throw new OperationCanceledException();
+        });
+        var superseded = new JournalImport(source, JournalOf(client), (step, ordering) =>
+        {
+            if (step.StartsWith("copying events", StringComparison.Ordinal)) second.Add(ordering);
+            if (step == "copying snapshots") Assert.Equal(0, Wait(() => Done("import --finish")).Number("added_events"));
         });
 
-        await Assert.ThrowsAsync<TransferAbortedException>(() => first.Run(finishes: false));
+        await Assert.ThrowsAsync<OperationCanceledException>(() => interrupted.Run(finishes: false));
+        await Assert.ThrowsAsync<TransferAbortedException>(() => superseded.Run(finishes: false));
 
         source.Dispose();
-        Assert.InRange(other!.Value.Number("added_events"), 1, 150);
+        Assert.True(second[0] > first[^1]);
         await AssertExportChangesNoRow(offset: 120);
     }
 
@@ -138,6 +147,8 @@ public sealed class SqlMigrationSpec(AccountCommandsSpec.OpenNode node, SqlMigra
         var before = await Sql(LiveRows);
         await using var application = new LedgerApplication();
         await application.StartOnKvStore(Contact, _name);
+        await application.Recover("anna");
+        await Fails("export --replace", ExitCode.Failed, "is empty");
         await application.Append("anna");
         await Fails("import", ExitCode.Failed, "cannot be merged");
         await using var client = await KvClient.ConnectAsync([Contact], HangGuard.ClientOptions);
