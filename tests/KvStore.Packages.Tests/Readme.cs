@@ -30,6 +30,10 @@ internal static partial class Readme
         return Moved(program);
     }
 
+    /// <summary>Returns the code block of a page that contains a text.</summary>
+    public static string BlockOf(string page, string part) =>
+        Block(File.ReadAllText(Path.Combine(FreshUser.Repository, page)), part);
+
     private static string Block(string text, string part) =>
         Fence().Matches(text).Select(match => match.Groups[1].Value)
             .Single(block => block.Contains(part, StringComparison.Ordinal));
