@@ -22,6 +22,8 @@ internal sealed class JournalStore
     /// <summary>The bucket that Hosting 0.3.0 used in place of the configured one. It is not a setting for users.</summary>
     public const string FormerBucketSetting = "former-bucket";
 
+    private const string Closed = "The journal is closed, because StoreOnly is set. Nothing was done. Restart without it.";
+
     public static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -49,12 +51,15 @@ internal sealed class JournalStore
         if (config.GetString(FormerBucketSetting) is { } former) _formerBucket = BucketName.Create(former);
         Client = SharedClients.Of(system).For(config);
         Serializer = new PayloadSerializer(system, config.GetString("serializer") is { Length: > 0 } name ? name : null);
+        IsClosed = system.Settings.Setup.Get<StoreOnlySetup>().HasValue;
         _source = Client.NextRandom();
     }
 
     public KvClient Client { get; }
 
     public BucketName Bucket { get; }
+
+    public bool IsClosed { get; }
 
     public TimeSpan Timeout { get; }
 
@@ -78,6 +83,7 @@ internal sealed class JournalStore
     /// <exception cref="KvException">The journal could not be opened. The next call tries again.</exception>
     public Task<OpenJournal> Open()
     {
+        if (IsClosed) return Task.FromException<OpenJournal>(new KvException(Closed));
         lock (_gate)
         {
             if (_opening is null or { IsFaulted: true } or { IsCanceled: true })
@@ -92,6 +98,7 @@ internal sealed class JournalStore
     /// </summary>
     public async Task<string?> FindProblem(CancellationToken cancelled)
     {
+        if (IsClosed) return Closed;
         try
         {
             if (_opening is not { IsCompletedSuccessfully: true } && !await ExistsIn(Bucket, cancelled))
