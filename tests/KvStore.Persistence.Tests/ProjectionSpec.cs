@@ -78,7 +78,7 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
 
         for (var step = 0; step < 3; step++) await Record.ExceptionAsync(() => runner.Step(default));
         Assert.Equal((1, 2, 1), await State(projection));
-        Assert.Matches("Event 2 of .*a.*, at offset 2, .* reserved", (await Projection(Count).GetStatusAsync()).Problem);
+        Assert.Matches("event 2 of a, offset 2: .* reserved", (await Projection(Count).GetStatusAsync()).Problem);
         isBroken = false;
         await CatchUp(projection, runner);
         Assert.Equal((3, 0, 7), await State(projection));
@@ -133,6 +133,25 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
         Assert.Equal(1, (await tagged.GetStatusAsync()).Lag);
         await CatchUp(tagged);
         Assert.Equal((2, 0, 2), await State(tagged));
+    }
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public async Task A_journal_that_is_emptied_under_a_runner_stops_it_until_a_rebuild()
+    {
+        await Write("a", 1, 1, 2);
+        var projection = Projection(Count);
+        var runner = projection.NewRunner();
+        await CatchUp(projection, runner);
+        (await projection.Journal.Client.EmptyBucketAsync(projection.Journal.Bucket)).EnsureDone();
+
+        await HangGuard.Until(
+            async () => $"{await Record.ExceptionAsync(() => runner.Step(default))}".Contains("skip", StringComparison.Ordinal),
+            "the offset is refused");
+        await projection.RebuildAsync();
+        Assert.Equal((0, 1, 3), await State(projection));
+        await CatchUp(projection, runner);
+        Assert.Equal((0, 0, 0), await State(projection));
     }
 
     [Fact]

@@ -77,6 +77,7 @@ public sealed class KvProjection
         var projection = new KvProjection(system, name, handler, options ?? new KvProjectionOptions());
         if (!system.WithExtension<Registry, Provider>().ByName.TryAdd(name, projection))
             throw new ArgumentException($"There is already a projection '{name}'. Give each its own name.", nameof(name));
+        if (projection.Journal.IsClosed) return projection;
         var props = Props.Create(() => new ProjectionActor(projection)).WithDeploy(Deploy.Local);
         if (system.Settings.HasCluster) projection.StartSharded(props);
         else system.ActorOf(props, projection.Bucket);
@@ -124,14 +125,15 @@ public sealed class KvProjection
         ClientTelemetry.IsPolling = true;
         var reader = (await Journal.Open()).Reader;
         await reader.AwaitIndex(Index);
-        var (offset, problem) = ((await Store.Position(cancelled)).Offset, await Store.Problem(cancelled));
-        var (after, last, lag) = (offset, long.MaxValue, 0);
+        var (position, problem) = (await Store.Position(cancelled), await Store.Problem(cancelled));
+        var (after, last, lag) = (position.Offset, long.MaxValue, 0);
         while (after < last && lag < MaxLag)
         {
             var page = await reader.Entries(Index, after);
             (after, last, lag) = (page.Reached, page.LastOffset, lag + page.Entries.Count);
         }
-        return new ProjectionStatus { Offset = offset, LastOffset = last, Lag = Math.Min(lag, MaxLag), Problem = problem };
+        lag = Math.Clamp(lag, position.IsClearing ? 1 : 0, MaxLag);
+        return new ProjectionStatus { Offset = position.Offset, LastOffset = last, Lag = lag, Problem = problem };
     }
 
     internal sealed class Registry : IExtension

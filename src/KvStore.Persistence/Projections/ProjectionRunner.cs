@@ -88,7 +88,8 @@ internal sealed class ProjectionRunner(
             _suspect = last.Offset;
             span?.SetStatus(ActivityStatusCode.Error, problem.Message);
             throw new KvException(
-                $"Event {last.Event.SequenceNr} of {last.Id}, at offset {last.Offset}, failed: {problem.Message}", problem);
+                $"A batch failed at event {last.Event.SequenceNr} of {last.Id}, offset {last.Offset}: {problem.Message}",
+                problem);
         }
 
         async Task<ProjectionPosition> Handle(ProjectionTransaction keys)

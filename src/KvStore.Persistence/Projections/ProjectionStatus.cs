@@ -9,7 +9,9 @@ public sealed class ProjectionStatus
     /// <summary>The last offset of the tag, or of all events. Offsets may have gaps.</summary>
     public long LastOffset { get; init; }
 
-    /// <summary>The number of stored events after <see cref="Offset"/>, counted up to 10,000.</summary>
+    /// <summary>
+    /// The number of stored events after <see cref="Offset"/>, counted up to 10,000. At least 1 while a rebuild deletes keys.
+    /// </summary>
     public int Lag { get; init; }
 
     /// <summary>Why the projection's last attempt failed; null if it succeeded.</summary>

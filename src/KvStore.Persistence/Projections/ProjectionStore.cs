@@ -101,8 +101,21 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
     private async Task RequireAccepted(int valueBytes, CancellationToken cancelled)
     {
         if (valueBytes <= _largestAccepted) return;
-        await _bytes.SetAsync(ProbeKey, new byte[valueBytes], cancelled);
-        await _bytes.DeleteAsync(ProbeKey, cancelled);
-        _largestAccepted = valueBytes;
+        try
+        {
+            // Leaves room for a value that grows with each event.
+            await Probe(Math.Min(2 * valueBytes, client.MaxValueBytes));
+        }
+        catch (KvException)
+        {
+            await Probe(valueBytes);
+        }
+
+        async Task Probe(int size)
+        {
+            await _bytes.SetAsync(ProbeKey, new byte[size], cancelled);
+            await _bytes.DeleteAsync(ProbeKey, cancelled);
+            _largestAccepted = size;
+        }
     }
 }
