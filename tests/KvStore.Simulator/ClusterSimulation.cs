@@ -6,6 +6,7 @@ using KvStore.Simulator.Atomicity;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Redis;
+using KvStore.Simulator.Restoring;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Tables;
 using KvStore.Simulator.Worlds;
@@ -39,10 +40,9 @@ internal static class ClusterSimulation
     {
         var options = SimulationOptions.Draw(seed, scenario.Name) with
         {
-            ReplayLine = "./kv sim --seed {seed} --scenario {scenario}",
-            MaxSteps = MaxSteps,
-            Trace = trace,
+            ReplayLine = "./kv sim --seed {seed} --scenario {scenario}", MaxSteps = MaxSteps, Trace = trace,
         };
+        if (scenario.Cuts > 0) return RecoverySimulation.Run(scenario, options, isSound: !hasPlantedBug);
         if (scenario.HasApplications) return ApplicationSimulation.Run(scenario, options);
         using var world = new World(scenario.HasAimedFaults ? AtomicSimulation.Adjust(options) : options);
         if (scenario.HasRedisClients) return new RedisSimulation(world, scenario).Run(longest ?? Longest);

@@ -50,7 +50,7 @@ internal static class Program
         var (failures, operations, virtualTime, real) = (0, 0L, TimeSpan.Zero, Stopwatch.StartNew());
         for (var i = 0; i < count; i++)
         {
-            if (i > 0 && i % ProgressEvery == 0)
+            if (i > 0 && (i % ProgressEvery == 0 || scenarios.Any(one => one.Cuts > 0)))
                 Console.WriteLine($"after {i} seeds and {real.Elapsed.TotalSeconds:0} s: {failures} failed");
             foreach (var scenario in scenarios)
             {

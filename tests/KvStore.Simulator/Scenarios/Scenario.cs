@@ -8,6 +8,7 @@ using KvStore.Simulator.Atomicity;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Redis;
+using KvStore.Simulator.Restoring;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Scenarios;
@@ -63,6 +64,9 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
 
     /// <summary>Whether the only clients are those of <see cref="AtomicSimulation"/>, which adds faults of its own.</summary>
     public bool HasAimedFaults { get; init; }
+
+    /// <summary>The number of moments that <see cref="RecoverySimulation"/> restores; 0 if there is no backup.</summary>
+    public int Cuts { get; init; }
 
     /// <summary>Whether clients also increment counters.</summary>
     public bool HasCommands { get; init; }
@@ -212,7 +216,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     public static IEnumerable<Scenario> Known =>
     [
         .. All, .. ObjectScenarios.All, .. TableScenarios.All, .. ApplicationScenarios.All, .. RedisScenarios.All,
-        .. DiskScenarios.All, .. MembershipScenarios.All, .. AtomicScenarios.All,
+        .. DiskScenarios.All, .. MembershipScenarios.All, .. AtomicScenarios.All, .. RecoveryScenarios.All,
     ];
 
     public static Scenario? Named(string name) => Known.FirstOrDefault(scenario => scenario.Name == name);

@@ -1,0 +1,61 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Data.Archives;
+using KvStore.Data.Backups;
+using KvStore.Simulator.Runtime;
+using KvStore.Simulator.Worlds;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Simulator.Restoring;
+
+/// <summary>Runs the follower of <c>kv backup</c> on a machine of its own. Delayed calls take the place of HTTP.</summary>
+internal sealed class SimulatedBackup(World world, SimulatedCluster cluster)
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    private readonly List<string> _remarks = [];
+    private BackupWriter _writer = null!;
+    private Task _following = Task.CompletedTask;
+
+    public BackupFolder Folder => _writer.Folder;
+
+    public string Remarks => string.Join('\n', _remarks);
+
+    private IEnumerable<int> Nodes => Enumerable.Range(0, cluster.Count);
+
+    private Ring NewestRing => Nodes.Select(cluster.Ring).OfType<Ring>().MaxBy(ring => ring.Epoch)!;
+
+    public void Start()
+    {
+        _writer = BackupWriter.Open("/archive", NewestRing.Cluster, new MemoryFileSystem { HasWindowsRules = true });
+        var source = new LocalSource(
+            () => [.. NewestRing.Members.Select(member => member.Id)], Call, node => cluster.Files(IndexOf(node)));
+        var options = new BackupOptions(new SimulatedTime(world.AddMachine("follower").Process))
+        {
+            Remark = remark => _remarks.Add($"    {world.Now.TotalSeconds,8:0.000} {remark}"),
+        };
+        _following = new LogFollower(source, _writer, new FollowOptions(options) { BaseEvery = 9 * Second })
+            .Run(CancellationToken.None);
+    }
+
+    /// <summary>Waits until a time is restorable.</summary>
+    public async Task Reach(DateTimeOffset time)
+    {
+        for (var deadline = world.Now + (10 * Second); !(_writer.Catalog.LastRestorable?.Time >= time);)
+        {
+            if (world.Now > deadline)
+                throw world.Failed($"the backup has stalled at {_writer.Catalog.LastRestorable}\n{Remarks}");
+            await await Task.WhenAny(_following, world.Delay(Second / 10));
+        }
+    }
+
+    private int IndexOf(NodeId node) => Nodes.FirstOrDefault(index => cluster.Node(index)?.Settings.Id == node, -1);
+
+    private async Task<NodeCheckpoints> Call(NodeId node)
+    {
+        await world.Delay(world.Random.Between(TimeSpan.Zero, Second / 50));
+        return IndexOf(node) is >= 0 and var index
+            ? cluster.Node(index)!.OpenCheckpoints(new SimulatedTime(cluster.Machine(index).Process), cluster.Files(index))!
+            : throw new NodeUnavailableException("It is down.");
+    }
+}
