@@ -23,6 +23,8 @@ internal sealed record Part(string Name, Action<Testbed> Print, bool UsesSharedC
         new("events", Journals.EventsPart.Print),
         new("dynamodb", DynamoDbPart.Print),
         new("transactions", DynamoDbPart.PrintTransactions),
+        new("follower", FollowerPart.Print, UsesLastRelease: true),
+        new("archive", ArchivePart.Print),
         new("idle", IdlePart.Print),
     ];
 }
