@@ -109,6 +109,8 @@ internal sealed class JournalCommands
             {
                 var page = await Read(nodes, $"{path}&{start}&limit={Math.Min(left, PageRows)}&wait={follows}", cancelled);
                 var rows = page.Items("items").ToList();
+                if (end is null && page.GetProperty("end").Deserialize<long?>() is { } highest && highest < (after ?? 1))
+                    HttpVerb.Remark($"These events end at {highest} so far. Check the name, --bucket and --after.");
                 (left, end) = (left - rows.Count, end ?? page.GetProperty("end").Deserialize<long?>());
                 var isAtEnd = page.Text("next").Length == 0 || page.GetProperty("position").Deserialize<long?>() >= end;
                 isLast = left <= 0 || (isAtEnd && !follows);

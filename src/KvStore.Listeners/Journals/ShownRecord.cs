@@ -41,7 +41,7 @@ internal sealed partial record ShownRecord(
         return ("json", Unprintable().Replace(text, found => found.Value[0] < ' ' ? "" : $"\\u{(int)found.Value[0]:x4}"));
     }
 
-    private static SerializedValue Raw(ReadOnlyMemory<byte> bytes) => new(int.MinValue, "", bytes);
+    private static SerializedValue Raw(ReadOnlyMemory<byte> bytes) => new(SerializedValue.NoSerializer, "", bytes);
 
     private static ShownRecord Of(Key id, long sequenceNr, long ticks, SerializedValue value, long size, int maxBytes)
     {
@@ -50,8 +50,8 @@ internal sealed partial record ShownRecord(
         var time = new DateTime(Math.Min(ticks, DateTime.MaxValue.Ticks), DateTimeKind.Utc);
         return new ShownRecord(
             Offset: null, TextOf(id), sequenceNr, time.ToString("O", CultureInfo.InvariantCulture), Tags: [],
-            value.SerializerId == int.MinValue ? null : value.SerializerId, value.Manifest, size, shown.Length < size, format,
-            payload);
+            value.SerializerId == SerializedValue.NoSerializer ? null : value.SerializerId, value.Manifest, size,
+            shown.Length < size, format, payload);
     }
 
     private static bool IsJson(ReadOnlySpan<byte> text)

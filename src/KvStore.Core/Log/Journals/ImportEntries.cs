@@ -38,6 +38,7 @@ internal sealed record ImportEntries(BucketKey PartitionKey, IReadOnlyList<(Key 
         foreach (var (index, entries) in Indexes)
         {
             var prefix = bucket.Sorted(index, []);
+            IndexCounter.Reveal(batch.Rows, bucket.Sorted(index, JournalKeys.Counter));
             foreach (var added in entries.GroupBy(entry => ImportedIndexRow.EndOf(entry.Offset)))
                 ImportedIndexRow.Read(batch, prefix, added.Key)?.Add(added);
             ImportedIndexRow.RaiseCounter(batch, bucket.Sorted(index, JournalKeys.Counter), entries.Max(entry => entry.Offset));

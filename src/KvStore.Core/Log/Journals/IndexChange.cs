@@ -2,7 +2,6 @@ using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
-using KvStore.Core.Rows;
 
 namespace KvStore.Core.Journals;
 
@@ -37,9 +36,7 @@ internal sealed record IndexChange(byte[] Prefix, IReadOnlyList<IndexChunk> Chun
         if (Removes)
         {
             foreach (var chunk in Chunks) Remove(batch, chunk);
-            var chunks = RowRange.WithPrefix(KeyOf([JournalKeys.ChunkArea]));
-            if (Scans && batch.Ring.Level >= ClusterVersion.V5 && !rows.Scan(chunks, descending: true).Any())
-                IndexCounter.Hide(rows, counterKey);
+            if (Scans && batch.Ring.Level >= ClusterVersion.V5) IndexCounter.HideIfEmpty(rows, Prefix);
             return;
         }
         var offset = IndexCounter.TryGet(rows, counterKey, out var counter) ? JournalKeys.ReadCounter(counter) : 0;

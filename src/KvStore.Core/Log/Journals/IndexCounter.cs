@@ -20,11 +20,27 @@ internal static class IndexCounter
         BucketRows.WithinBucket(key) is [BucketRows.SortedArea, var high, var low, .. var index, JournalKeys.CounterArea]
         && index.Length == (high << 8) + low && index.StartsWith(JournalKeys.TagPrefix);
 
-    public static void Hide(RowDraft rows, byte[] key)
+    /// <summary>
+    /// Hides the counter of a tag without entries. It looks only above the offset at which the tag was last empty, because a scan
+    /// is slowed by every deleted row that it passes.
+    /// </summary>
+    public static void HideIfEmpty(RowDraft rows, byte[] prefix)
     {
+        byte[] key = [.. prefix, .. JournalKeys.Counter];
         if (!rows.TryGet(key, out var counter)) return;
+        var emptyAt = rows.TryGet(HiddenKey(key), out var earlier) ? JournalKeys.ReadCounter(earlier) : 0;
+        var since = new RowRange([.. prefix, .. JournalKeys.Chunk(emptyAt)], [.. prefix, JournalKeys.ChunkArea + 1]);
+        if (rows.Scan(since, descending: true).Any()) return;
         rows.Put(HiddenKey(key), counter);
         rows.Delete(key);
+    }
+
+    /// <summary>Undoes <see cref="HideIfEmpty"/> for an import, whose entries may lie below the counter.</summary>
+    public static void Reveal(RowDraft rows, byte[] key)
+    {
+        if (!IsOfTag(key) || rows.TryGet(key, out _) || !rows.TryGet(HiddenKey(key), out var counter)) return;
+        rows.Put(key, counter);
+        rows.Delete(HiddenKey(key));
     }
 
     private static byte[] HiddenKey(byte[] key)
