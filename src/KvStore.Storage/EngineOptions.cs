@@ -161,6 +161,9 @@ public sealed record EngineOptions
     /// <summary>Flushes that are closer together than this form a <see cref="Compactions.WriteBurst"/>; 0 for never.</summary>
     internal TimeSpan BurstPause { get; init; }
 
+    /// <summary>The most bytes of retired segments and ingested tables that are kept for readers of the commit log.</summary>
+    internal long MaxRetainedBytes { get; init; } = 4L << 30;
+
     /// <exception cref="ArgumentException">An option is out of its range; the message names it.</exception>
     internal void Validate()
     {

@@ -8,6 +8,7 @@ using KvStore.Storage.Iterators;
 using KvStore.Storage.Manifests;
 using KvStore.Storage.Memory;
 using KvStore.Storage.Repairs;
+using KvStore.Storage.Retention;
 using KvStore.Storage.Tables;
 
 namespace KvStore.Storage;
@@ -54,6 +55,7 @@ public sealed class LsmStore : IDisposable
         _reclaimer = new SpaceReclaimer(context, _views, _commits, _admission, _background);
         Repair = new StoreRepair(context, _catalog, _views, _commits, _admission, _background);
         _installer = new TableInstaller(context, _catalog, _views, _commits, _background);
+        Feed = new LogFeed(context, _catalog, _commits, _installer);
         _admission.Schedule = _background.Schedule;
         _space.Regained = _background.Look;
     }
@@ -68,6 +70,8 @@ public sealed class LsmStore : IDisposable
     internal string? DiscardedTail { get; }
 
     internal StoreRepair Repair { get; }
+
+    internal LogFeed Feed { get; }
 
     /// <summary>Opens and recovers a store. Creates it if it does not exist and the options allow that.</summary>
     /// <exception cref="StoreLockedException">It is open elsewhere.</exception>
@@ -387,10 +391,13 @@ public sealed class LsmStore : IDisposable
     /// Creates a copy of the store in a new directory on the same file system. It uses hard links, so it takes little time and no
     /// extra space. The copy holds everything written before the call.
     /// </summary>
-    public void Checkpoint(string directory)
+    public void Checkpoint(string directory) => TakeCheckpoint(directory);
+
+    /// <summary>Like <see cref="Checkpoint"/>, but returns the sequence number after which the log continues the copy.</summary>
+    internal SequenceNumber TakeCheckpoint(string directory)
     {
         Flush();
-        StoreCheckpoint.Write(_context, _catalog, directory);
+        return StoreCheckpoint.Write(_context, _catalog, _installer, directory);
     }
 
     /// <summary>Reads every table and the manifest from disk, bypassing the block cache, and checks every block.</summary>

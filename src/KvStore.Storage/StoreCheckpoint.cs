@@ -1,4 +1,5 @@
 using KvStore.Storage.Format;
+using KvStore.Storage.Ingestion;
 using KvStore.Storage.Manifests;
 using KvStore.Storage.Vfs;
 
@@ -9,7 +10,7 @@ namespace KvStore.Storage;
 /// </summary>
 internal static class StoreCheckpoint
 {
-    internal static void Write(StoreContext context, TableCatalog catalog, string directory)
+    internal static SequenceNumber Write(StoreContext context, TableCatalog catalog, TableInstaller installer, string directory)
     {
         IFileSystem files = context.Files;
         directory = StorePaths.Trimmed(directory);
@@ -17,9 +18,11 @@ internal static class StoreCheckpoint
             throw new ArgumentException(
                 $"{directory} exists already. Nothing was changed; give a new directory.", nameof(directory));
         TableSet tables;
-        (tables, ManifestEdit whole) = catalog.Quiet(() => (catalog.PinCurrent(), catalog.Whole()));
+        (tables, ManifestEdit whole) =
+            installer.BetweenTables(() => catalog.Quiet(() => (catalog.PinCurrent(), catalog.Whole())));
+        SequenceNumber flushed = whole.LastSequence!.Value;
         // An ingested table may be newer than the last flush.
-        whole.LastSequence = tables.All.Select(table => table.LargestSequence).Append(whole.LastSequence!.Value).Max();
+        whole.LastSequence = tables.All.Select(table => table.LargestSequence).Append(flushed).Max();
         try
         {
             files.CreateDirectory(directory);
@@ -31,6 +34,7 @@ internal static class StoreCheckpoint
 
             ManifestWriter.Begin(files, directory, whole.NextFile!.Value, whole).Dispose();
             StorePaths.SyncParent(files, directory);
+            return flushed;
         }
         finally
         {

@@ -1,6 +1,7 @@
 using KvStore.Storage.Format;
 using KvStore.Storage.Memory;
 using KvStore.Storage.Repairs;
+using KvStore.Storage.Retention;
 using KvStore.Storage.Scheduling;
 using KvStore.Storage.Tables;
 using KvStore.Storage.Vfs;
@@ -27,6 +28,8 @@ internal sealed class StoreContext(string directory, EngineOptions options, IEng
     internal StoreHealth Health { get; } = new();
 
     internal DamagedTables Damage { get; } = new(options.OnDamage);
+
+    internal LogRetention Retention { get; } = new(directory, options);
 
     internal Snapshots Snapshots { get; } = new(scheduler);
 

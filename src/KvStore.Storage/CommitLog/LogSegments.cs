@@ -230,7 +230,19 @@ internal sealed class LogSegments : IDisposable
         spare.Dispose();
     }
 
+    /// <summary>Returns the next retired segment that is not kept for the log's readers.</summary>
     private bool TakeRetired(out FileNumber number)
+    {
+        while (DequeueRetired(out number))
+        {
+            if (!_context.Retention.TryKeep(number, _catalog.LastSequence))
+                return true;
+        }
+
+        return false;
+    }
+
+    private bool DequeueRetired(out FileNumber number)
     {
         lock (_context.Gate)
             return _retired.TryDequeue(out number);

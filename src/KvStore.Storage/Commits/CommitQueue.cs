@@ -39,7 +39,32 @@ internal sealed class CommitQueue(
     /// <summary>Whether a log sync is in progress outside the gate.</summary>
     internal bool Syncing { get; private set; }
 
+    /// <summary>The writes up to this number are synced.</summary>
+    internal SequenceNumber Durable
+    {
+        get
+        {
+            lock (context.Gate)
+                return _durable;
+        }
+    }
+
+    /// <summary>Set before the store is shared between threads.</summary>
+    internal ILogMarker? Marker { get; set; }
+
     internal WriteResult Write(ValueKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in WriteOptions options)
+    {
+        WriteResult result = WriteOnce(kind, key, value, options);
+        while (MustRetry(result, options))
+            result = WriteOnce(kind, key, value, options);
+        return result;
+    }
+
+    /// <summary>See <see cref="WriteAdmission.RefuseForSpace"/>.</summary>
+    private static bool MustRetry(WriteResult result, in WriteOptions options) =>
+        result.Status == WriteStatus.Busy && !options.NeverWait;
+
+    private WriteResult WriteOnce(ValueKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in WriteOptions options)
     {
         if (admission.Delay(key.Length + value.Length, options) is { Status: not WriteStatus.Done } held)
             return held;
@@ -49,9 +74,10 @@ internal sealed class CommitQueue(
             WriteResult room = admission.MakeRoom(kind != ValueKind.Put, options);
             if (!room.IsDone)
                 return room;
-            sequence = _last + 1;
             try
             {
+                LogMark();
+                sequence = _last + 1;
                 log.Current.AppendOne(sequence, kind, key, value);
                 views.Active.Add(sequence, kind, key, value);
             }
@@ -73,7 +99,12 @@ internal sealed class CommitQueue(
             return held;
         WriteResult result;
         lock (context.Gate)
+        {
             result = LogBatch(batch, options);
+            while (MustRetry(result, options))
+                result = LogBatch(batch, options);
+        }
+
         if (result.IsDone)
             AwaitVisible(result.Sequence);
         return result;
@@ -184,9 +215,10 @@ internal sealed class CommitQueue(
         WriteResult room = admission.MakeRoom(batch.OnlyDeletes, options);
         if (!room.IsDone)
             return room;
-        SequenceNumber sequence = _last + 1;
         try
         {
+            LogMark();
+            SequenceNumber sequence = _last + 1;
             log.Current.AppendBatch(sequence, batch.Count, batch.Operations);
             _insertions.Add(batch, sequence, views.Active);
         }
@@ -197,6 +229,17 @@ internal sealed class CommitQueue(
 
         Logged(_last + (ulong)batch.Count, batch.Bytes, options);
         return new WriteResult(WriteStatus.Done, _last, default);
+    }
+
+    /// <summary>Logs a mark as a batch of its own, if one is due. REQUIRES: the gate is held.</summary>
+    private void LogMark()
+    {
+        if (Marker is not { } marker || !marker.IsDue(out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value))
+            return;
+        log.Current.AppendOne(_last + 1, ValueKind.Put, key, value);
+        views.Active.Add(_last + 1, ValueKind.Put, key, value);
+        marker.OnLogged();
+        Logged(_last + 1, key.Length + value.Length, new WriteOptions { Durability = Durability.None });
     }
 
     /// <summary>

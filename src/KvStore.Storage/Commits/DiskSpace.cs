@@ -63,6 +63,7 @@ internal sealed class DiskSpace(StoreContext context)
     {
         if (context.Closing)
             return;
+        context.Retention.TryFreeSpace();
         try
         {
             if (context.Files.FreeBytes(context.Directory) >= Math.Max(2 * context.Options.ReserveBytes, 1 << 20))

@@ -62,6 +62,8 @@ internal sealed class Recovery(StoreContext context) : IDisposable
         else
             state = NewStore(names);
         CheckTables(state);
+        if (current is not null)
+            context.Retention.LoadReaders(names);
         LastSequence = state.LastSequence;
         List<LogScan> logs = ReadLogs(names, state);
         if (state.IsTorn)
@@ -76,6 +78,7 @@ internal sealed class Recovery(StoreContext context) : IDisposable
                 Catalog.Skip(used);
         }
 
+        context.Retention.Recover(names, state.Tables);
         Catalog.BeginManifest();
         DeleteOrphans(names, state);
         if (names.Contains(FileNames.Unsynced))
@@ -191,6 +194,8 @@ internal sealed class Recovery(StoreContext context) : IDisposable
             if (drop)
                 continue;
             _next = first + (ulong)count;
+            // A reader of the log also needs the batches that are in tables.
+            any |= context.Retention.HasReaders;
             if (_next <= LastSequence + 1)
                 continue;
             Apply(bytes.Span, first, count, operations, number, path, at);
@@ -297,7 +302,8 @@ internal sealed class Recovery(StoreContext context) : IDisposable
             {
                 StoreFileKind.Table => !live.Contains(number),
                 StoreFileKind.Manifest => number != Catalog.ManifestNumber,
-                StoreFileKind.CommitLog => number.Value < state.FirstLog.Value,
+                StoreFileKind.CommitLog =>
+                    number.Value < state.FirstLog.Value && !context.Retention.TryKeep(number, state.LastSequence),
                 StoreFileKind.Temporary => true,
                 _ => false,
             };

@@ -113,8 +113,11 @@ internal sealed class WriteAdmission(StoreContext context, LogSegments log, Stor
         return true;
     }
 
+    /// <summary>Returns <see cref="WriteStatus.Busy"/> if space was freed, also to a writer that waits, which retries.</summary>
     internal WriteResult RefuseForSpace()
     {
+        if (context.Retention.TryFreeSpace())
+            return Refused(WriteStatus.Busy, SparePause);
         space.NoteFull();
         return Refused(WriteStatus.DiskFull, default);
     }

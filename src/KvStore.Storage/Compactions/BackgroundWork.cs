@@ -445,7 +445,8 @@ internal sealed class BackgroundWork(
         }
         catch (DiskFullException e) when (e.Operation != "fdatasync")
         {
-            space.NoteFull();
+            if (!context.Retention.TryFreeSpace())
+                space.NoteFull();
             context.Scheduler.After(RetryPause, JobLane.Flush, Look);
         }
         catch (CorruptionException e)

@@ -53,7 +53,7 @@ internal sealed class TableIngestion(
     /// Adds the finished table to the store, durably. Returns false if its range is not vacant or the store has no room for it.
     /// The caller then writes the entries in the ordinary way.
     /// </summary>
-    /// <param name="noticeKey">Tells a reader of the commit log that the log lacks data. The table's file name is durable under
+    /// <param name="noticeKey">Gives the table its place in the commit log. The table's file name is durable under
     /// this key before the table is added, and the key is deleted afterwards. It must be outside the table's range.</param>
     /// <param name="before">Other writes that must be durable first. They may be made even if the table is not added.</param>
     internal bool TryCommit(byte[] noticeKey, WriteBatch before)

@@ -47,13 +47,25 @@ internal sealed class TableInstaller(
     internal bool TryInstall(TableInfo table, byte[] noticeKey, WriteBatch before)
     {
         Limits.Check(context.Options, before.Put(noticeKey, Encoding.ASCII.GetBytes(FileNames.Table(table.Number))));
-        if (!commits.Write(before, new WriteOptions { Durability = Durability.Group }).IsDone)
-            return false;
         bool isInstalled;
         lock (_installing)
-            isInstalled = background.TryWithoutNewCompactions(running => TryAdd(table, running));
+        {
+            WriteResult notice = commits.Write(before, new WriteOptions { Durability = Durability.Group });
+            if (!notice.IsDone)
+                return false;
+            isInstalled = background.TryWithoutNewCompactions(
+                running => context.Retention.TryInstall(table, notice.Sequence, () => TryAdd(table, running)));
+        }
+
         commits.Write(ValueKind.Delete, noticeKey, default, default);
         return isInstalled;
+    }
+
+    /// <summary>Runs an action while the table of every notice in the log has been either added or refused.</summary>
+    internal T BetweenTables<T>(Func<T> action)
+    {
+        lock (_installing)
+            return action();
     }
 
     private bool TryAdd(TableInfo table, Compaction[] running)

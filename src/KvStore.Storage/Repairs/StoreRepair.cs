@@ -58,6 +58,9 @@ internal sealed class StoreRepair(
             ManifestEdit edit = new TableRewrite(context, view, level, table, lease.Reader).Run(catalog, droppable);
             // The copy relies on newer entries to hide older ones, so they must survive a crash.
             commits.Sync();
+            // The commit log does not record the loss, so it no longer continues an earlier checkpoint.
+            if (droppable.Count > 0)
+                context.Retention.Remove(static _ => true);
             DropHistory later = _drops.Append(lease.Reader.File.Path, droppable);
             catalog.Install(edit);
             lock (context.Gate)
