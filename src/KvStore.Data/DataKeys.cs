@@ -54,6 +54,8 @@ internal static class DataKeys
     private static readonly byte[] TurnedAwayKey = [NodeSpace, 0x06];
     private static readonly byte[] FirstRingKey = [NodeSpace, 0x07];
     private static readonly byte[] ScrubKey = [NodeSpace, 0x08];
+    private static readonly byte[] MarkKey = [NodeSpace, 0x09];
+    private static readonly byte[] FollowersKey = [NodeSpace, 0x0A];
 
     /// <summary>The identity of the data set: an <see cref="IdentityRecord"/>.</summary>
     public static ReadOnlySpan<byte> Identity => IdentityKey;
@@ -66,7 +68,7 @@ internal static class DataKeys
     /// </summary>
     public static ReadOnlySpan<byte> CleanStop => CleanStopKey;
 
-    /// <summary>Rewritten when the storage actor restarts, as a barrier that shows when all earlier writes are settled.</summary>
+    /// <summary>A barrier, which a seal or a restarted storage actor writes to settle all earlier writes.</summary>
     public static ReadOnlySpan<byte> Generation => GenerationKey;
 
     /// <summary>Present if another node has permanently rejected this one. The value is the reason, in UTF-8.</summary>
@@ -77,6 +79,12 @@ internal static class DataKeys
 
     /// <summary>The time and progress of the last scrub.</summary>
     public static ReadOnlySpan<byte> Scrub => ScrubKey;
+
+    /// <summary>The last <see cref="Backups.CutMark"/>.</summary>
+    public static ReadOnlySpan<byte> Mark => MarkKey;
+
+    /// <summary>The progress of the continuous backups: a <see cref="Backups.FollowerTable"/>.</summary>
+    public static ReadOnlySpan<byte> Followers => FollowersKey;
 
     /// <summary>All <see cref="PeerStart"/> keys.</summary>
     public static byte[] PeerStarts() => [NodeSpace, PeerArea];

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
+using KvStore.Data.Backups;
 using KvStore.Storage;
 
 namespace KvStore.Data;
@@ -23,8 +24,11 @@ public sealed class DataSet : IDisposable
 
     private readonly string _directory;
 
-    private DataSet(string directory, LsmStore store, IdentityRecord identity, uint start, bool isUnbroken) =>
+    private DataSet(string directory, LsmStore store, IdentityRecord identity, uint start, bool isUnbroken)
+    {
         (_directory, Store, Identity, StartNumber, IsUnbroken) = (directory, store, identity, start, isUnbroken);
+        (Marks, Followers) = (new CutMarks(store), new FollowerTable(store));
+    }
 
     public LsmStore Store { get; }
 
@@ -38,6 +42,10 @@ public sealed class DataSet : IDisposable
 
     /// <summary>The encoded first ring of a cluster that this node has founded without a member list; otherwise null.</summary>
     internal byte[]? FirstRing => Store.Get(DataKeys.FirstRing);
+
+    internal CutMarks Marks { get; }
+
+    internal FollowerTable Followers { get; }
 
     /// <summary>Opens a node's data, or creates it if the directory has none.</summary>
     /// <param name="directory">The engine's directory.</param>

@@ -14,6 +14,15 @@ internal sealed record Checkpoint(
     string Id, NodeId Node, RingEpoch EpochBefore, Ring Ring, IReadOnlyList<int> WholePartitions,
     IReadOnlyList<CheckpointFile> Files)
 {
+    /// <summary>The id of the node's data set.</summary>
+    public ulong DataSet { get; init; }
+
+    /// <summary>The commit log continues the checkpoint after this sequence number.</summary>
+    public ulong Sequence { get; init; }
+
+    /// <summary>The lowest cut that it can serve; 0 if the node does not keep its commit log for the holder.</summary>
+    public long Stamp { get; init; }
+
     public bool WasTakenAt(RingEpoch epoch) => EpochBefore == epoch && Ring.Epoch == epoch;
 }
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using KvStore.Core.Placement;
-using KvStore.Core.Replication;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
@@ -21,7 +20,7 @@ internal sealed class NodeCheckpoints : IDisposable
     private static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(15);
 
     private readonly DataSet _data;
-    private readonly string _folder;
+    private readonly CheckpointFolder _folder;
     private readonly Func<Ring> _ring;
     private readonly TimeProvider _time;
     private readonly ITimer _sweeps;
@@ -29,12 +28,17 @@ internal sealed class NodeCheckpoints : IDisposable
     private readonly ConcurrentDictionary<string, Held> _held = [];
     private long _taken;
 
-    public NodeCheckpoints(DataSet data, string dataDirectory, Func<Ring> ring, TimeProvider time)
+    /// <summary>Without <c>files</c>, the data set must be on the operating system's file system.</summary>
+    public NodeCheckpoints(DataSet data, string dataDirectory, Func<Ring> ring, TimeProvider time, IFileSystem? files = null)
     {
-        (_data, _folder, _ring, _time) = (data, Path.GetFullPath($"{dataDirectory}/checkpoints"), ring, time);
+        (_data, _ring, _time) = (data, ring, time);
+        _folder = new CheckpointFolder(files ?? RealFileSystem.Instance, dataDirectory);
+        Log = new NodeLog(data, ring, time);
         _sweeps = time.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Sweep();
     }
+
+    public NodeLog Log { get; }
 
     public IEnumerable<(string Holder, Checkpoint Checkpoint)> All => _held.Values.Select(held => (held.Holder, held.Checkpoint));
 
@@ -45,9 +49,10 @@ internal sealed class NodeCheckpoints : IDisposable
     /// <param name="holder">Identifies the client.</param>
     /// <param name="onlyForHints">If true, returns null unless the node holds a hinted copy that counted toward a write
     /// quorum.</param>
+    /// <param name="log">How long the node keeps the commit log that continues the checkpoint.</param>
     /// <exception cref="BackupException">There are too many checkpoints.</exception>
     /// <exception cref="StorageException">An I/O error occurred, or the data is damaged.</exception>
-    public Checkpoint? Take(string holder, bool onlyForHints)
+    public Checkpoint? Take(string holder, bool onlyForHints, LogUse log = LogUse.None)
     {
         lock (_changing)
         {
@@ -59,7 +64,7 @@ internal sealed class NodeCheckpoints : IDisposable
                     throw new BackupException(
                         $"This node has {Most} checkpoints already. Nothing was changed. "
                         + $"Wait until other backups have ended, or {Lease.TotalMinutes} minutes if they were killed.");
-                var checkpoint = Write($"{_data.StartNumber}-{++_taken}");
+                var checkpoint = Write($"{_data.StartNumber}-{++_taken}", keepsLog: Log.TryRegister(holder, log));
                 _held[checkpoint.Id] = new Held(holder, checkpoint) { AskedAt = _time.GetTimestamp() };
                 return checkpoint;
             }
@@ -80,7 +85,7 @@ internal sealed class NodeCheckpoints : IDisposable
 
     /// <summary>Returns the path of a checkpoint's file, or null for any other name. Renews the lease.</summary>
     public string? PathOf(string id, string name) =>
-        Renew(id)?.Files.Any(file => file.Name == name) == true ? $"{_folder}/{id}/{name}" : null;
+        Renew(id)?.Files.Any(file => file.Name == name) == true ? $"{_folder.PathOf(id)}/{name}" : null;
 
     public void Drop(string id)
     {
@@ -95,19 +100,22 @@ internal sealed class NodeCheckpoints : IDisposable
         _sweeps.Dispose();
     }
 
-    private Checkpoint Write(string id)
+    private Checkpoint Write(string id, bool keepsLog)
     {
-        var directory = $"{_folder}/{id}";
-        RealFileSystem.Instance.CreateDirectory(_folder);
+        var directory = _folder.Prepare(id);
         var before = _ring().Epoch;
-        _data.Store.Checkpoint(directory);
+        var sequence = _data.Store.TakeCheckpoint(directory);
+        // An ingested table may be newer than the checkpoint's last mark.
+        var stamp = keepsLog ? _data.Marks.Stamp() : 0;
         var ring = _ring();
-        using var store = CheckpointStore.Open(directory, RealFileSystem.Instance);
-        var whole = ring.Partitions.Where(partition => store.Get(DataKeys.Meta(partition)) is { } bytes
-            && ReplicaMetaCodec.TryRead(bytes, out var meta) && meta is { Role: ReplicaRole.Primary, IsWhole: true });
-        var files = new DirectoryInfo(directory).GetFiles().OrderBy(file => file.Name, StringComparer.Ordinal)
-            .Select(file => new CheckpointFile(file.Name, file.Length, file.LastWriteTimeUtc));
-        return new Checkpoint(id, _data.Identity.Node, before, ring, [.. whole.Select(partition => partition.Value)], [.. files]);
+        using var store = CheckpointStore.Open(directory, _folder.Files);
+        var whole = ring.Partitions.Where(partition => NodeLog.IsWhole(store, partition)).Select(partition => partition.Value);
+        return new Checkpoint(id, _data.Identity.Node, before, ring, [.. whole], _folder.FilesOf(id))
+        {
+            DataSet = _data.Identity.DataSet,
+            Sequence = sequence.Value,
+            Stamp = stamp,
+        };
     }
 
     private bool KeepsCountedHints()
@@ -132,24 +140,19 @@ internal sealed class NodeCheckpoints : IDisposable
         lock (_changing)
         {
             Forget(held => _time.GetElapsedTime(held.AskedAt) >= Lease);
-            if (!Directory.Exists(_folder)) return;
             try
             {
-                foreach (var directory in new DirectoryInfo(_folder).GetDirectories().Where(IsAbandoned))
-                    directory.Delete(recursive: true);
-                if (_held.IsEmpty) Directory.Delete(_folder);
+                var hasLeases = Log.ExpireLeases(_held.Values.Select(held => held.Holder));
+                _folder.DeleteAllBut(_held.Keys);
+                if (!hasLeases && _held.IsEmpty) return;
             }
-            catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+            catch (Exception problem) when (problem is StorageException or IOException or UnauthorizedAccessException)
             {
                 // The next sweep retries, and the node keeps serving.
             }
-            if (Directory.Exists(_folder)) _sweeps.Change(SweepEvery, Timeout.InfiniteTimeSpan);
+            _sweeps.Change(SweepEvery, Timeout.InfiniteTimeSpan);
         }
     }
-
-    /// <summary>A directory whose name is not a checkpoint id was not created here, and is left alone.</summary>
-    private bool IsAbandoned(DirectoryInfo directory) => !_held.ContainsKey(directory.Name)
-        && directory.Name.Split('-') is [var start, var number] && uint.TryParse(start, out _) && long.TryParse(number, out _);
 
     private sealed record Held(string Holder, Checkpoint Checkpoint)
     {

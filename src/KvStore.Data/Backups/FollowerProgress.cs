@@ -1,0 +1,9 @@
+namespace KvStore.Data.Backups;
+
+/// <summary>What a continuous backup last told a node.</summary>
+/// <param name="Name">The name under which it reads the commit log.</param>
+/// <param name="Since">When the node first heard of it.</param>
+/// <param name="RestorableFrom">The earliest restorable time, if there is one.</param>
+/// <param name="RestorableThrough">The last restorable time, if there is one.</param>
+internal sealed record FollowerProgress(
+    string Name, DateTimeOffset Since, DateTimeOffset? RestorableFrom, DateTimeOffset? RestorableThrough);

@@ -1,0 +1,4 @@
+namespace KvStore.Data.Backups;
+
+/// <summary>Consecutive <see cref="LogEntries"/>, and the last sequence number in them.</summary>
+internal sealed record LogPiece(ulong Last, ReadOnlyMemory<byte> Bytes);
