@@ -5,6 +5,7 @@ using KvStore.DynamoDb.Operations;
 using KvStore.DynamoDb.Protocol;
 using KvStore.DynamoDb.Statements;
 using KvStore.DynamoDb.Streams;
+using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Node.Memory;
 using KvStore.Node.Tables;
@@ -33,19 +34,21 @@ internal interface IRequestGuard
 /// </summary>
 internal sealed class DynamoDbApi(
     ITableService tables, Authenticator accounts, IRequestGuard guard, RequestMemory memory, DynamoDbMetrics metrics,
-    TimeProvider time)
+    TimeProvider time, Func<IEnumerable<BackupStatus>>? backups = null)
 {
     private readonly RequestLogins _logins = new(accounts, time);
 
     private readonly FrozenDictionary<string, Operation> _byTarget =
-        OperationsOf(tables, metrics, time).ToFrozenDictionary(operation => $"{operation.Service}.{operation.Name}");
+        OperationsOf(tables, metrics, time, backups).ToFrozenDictionary(operation => $"{operation.Service}.{operation.Name}");
 
-    public static IEnumerable<Operation> OperationsOf(ITableService tables, DynamoDbMetrics metrics, TimeProvider time) =>
+    public static IEnumerable<Operation> OperationsOf(
+        ITableService tables, DynamoDbMetrics metrics, TimeProvider time, Func<IEnumerable<BackupStatus>>? backups = null) =>
     [
         .. new ItemOperations(tables).All, .. new BatchOperations(tables, metrics).All, .. new TableOperations(tables).All,
         .. new TransactionOperations(tables).All, .. new StreamOperations(tables).All, .. new RecordOperations(tables, time).All,
         new SingleStatement(tables).Operation, new StatementBatch(tables).Operation, new StatementTransaction(tables).Operation,
-        .. new TagOperations(tables).All, .. new InactiveFeatures(tables).All, .. Unsupported.Operations,
+        .. new TagOperations(tables).All, .. new InactiveFeatures(tables).All, .. new ContinuousBackups(tables, backups).All,
+        .. Unsupported.Operations,
     ];
 
     public async Task Serve(HttpContext context)

@@ -1,7 +1,6 @@
 using System.Net;
 using Akka.Actor;
 using KvStore.Core.Health;
-using KvStore.Data.Backups;
 using KvStore.Listeners.DynamoDb;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Http.Accounts;
@@ -123,9 +122,6 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
             node.Settings.Id, listeners.Resp.Bucket, () => node.Ring,
             other => node.IsReachable(other) ? node.DescriptionOf(other)?.RedisCluster : null,
             other => node.SlowReasonOf(other) != SlowReason.None, ListenerRuntime.Machine.Time));
-        if (!node.Settings.Storage.InMemory)
-            builder.Services.AddSingleton(_ => new NodeCheckpoints(
-                node.Disk.Data, node.Settings.Storage.Directory, () => node.Ring, ListenerRuntime.Machine.Time));
         if (listeners.DynamoDb is { } dynamoDb) DynamoDbListener.AddTo(builder.Services, node, dynamoDb);
         builder.WebHost.UseKestrelCore();
         // Listener code waits only for the store's replies, so it can run inline on the socket event threads.
@@ -160,7 +156,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         JournalEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         RingEndpoints.Map(app, node);
         BucketEndpoints.Map(app, node);
-        CheckpointEndpoints.Map(app, app.Services.GetService<NodeCheckpoints>(), node.Disk.Pace);
+        CheckpointEndpoints.Map(app, node.OpenCheckpoints(ListenerRuntime.Machine.Time), node.Disk.Pace);
         StatusEndpoints.Map(app, node, Address);
         ValueEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         WebUiEndpoints.Map(app, node, app.Services.GetRequiredService<KeySpaces>(), Playground);

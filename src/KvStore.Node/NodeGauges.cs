@@ -57,6 +57,11 @@ internal static class NodeGauges
         meter.CreateObservableGauge<long>(
             "kv.members.slow", () => observed.TryGetTarget(out var target) ? Slow(target, tag) : Nothing, "{node}",
             "1 for each reachable member that this node considers slow, with the reason");
+        Gauge("kv.backup.retained.size", "By", "Commit log that is kept only for backups",
+            n => n.Disk.Store.Feed.Retention.Bytes);
+        meter.CreateObservableGauge<long>(
+            "kv.backup.age", () => observed.TryGetTarget(out var target) ? BackupAges(target, tag) : Nothing, "s",
+            "The age of each continuous backup's last restorable time");
         return meter;
 
         void Gauge(string name, string unit, string description, Func<NodeContext, long> value) => meter.CreateObservableGauge(
@@ -73,6 +78,9 @@ internal static class NodeGauges
         from slow in node.Peers.Health.Slow
         where node.IsReachable(slow.Key)
         select new Measurement<long>(1, tag, new("member", slow.Key.ToString()), new("reason", slow.Value.Label()));
+
+    private static IEnumerable<Measurement<long>> BackupAges(NodeContext node, KeyValuePair<string, object?> tag) =>
+        BackupStatus.Of(node).Select(backup => new Measurement<long>(backup.AgeSeconds, tag, new("backup", backup.Name)));
 
     private static long Moving(Ring? ring) =>
         ring?.Phases.Count(phase => phase is MovePhase.WriteBothReadOld or MovePhase.WriteBothReadNew) ?? 0;

@@ -55,7 +55,11 @@ internal static class NodeProtocol
     public sealed record Drain(bool IsReply) : IWireMessage;
 
     /// <summary>Messages that accumulated while the connection was busy.</summary>
-    public sealed record Batch(LinkBatch Content) : IWireMessage;
+    public sealed record Batch(LinkBatch Content) : IWireMessage
+    {
+        /// <summary>The sender's stamp, which orders writes for backups. 0 below cluster version 5.</summary>
+        public long Stamp { get; init; }
+    }
 
     /// <summary>
     /// The reply to a request that cannot be decoded, because it is damaged or from a later release. Nothing was done.
@@ -65,7 +69,11 @@ internal static class NodeProtocol
     public sealed record NotUnderstood(NodeId From, byte Number) : IWireMessage;
 
     /// <summary>A message of the ring log.</summary>
-    public sealed record RingLogEnvelope(NodeId From, RingLogMessage Message) : IWireMessage;
+    public sealed record RingLogEnvelope(NodeId From, RingLogMessage Message) : IWireMessage
+    {
+        /// <summary>Like <see cref="Batch.Stamp"/>, for a message that bypasses the links; otherwise 0.</summary>
+        public long Stamp { get; init; }
+    }
 
     /// <summary>
     /// Stages a ring change. A joining node includes the cluster that it belonged to. The reply is <see cref="ChangeAnswered"/>.

@@ -32,7 +32,7 @@ public sealed class LaterReleaseSpec
             BatchProtocol.ReadKeys reads => reads.Count,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,
             ReplicaProtocol.ReplicaRead => 2,
-            ReplicaProtocol.ListReplica => 1,
+            ReplicaProtocol.ListReplica or NodeProtocol.Batch or NodeProtocol.RingLogEnvelope => 1,
             _ => 0,
         }];
         var decoded =
@@ -41,7 +41,7 @@ public sealed class LaterReleaseSpec
     }
 
     [Fact]
-    public void The_optional_limits_on_replies_are_transmitted() => Assert.All(WireSamples.All, sample =>
+    public void The_optional_limits_on_replies_and_stamps_are_transmitted() => Assert.All(WireSamples.All, sample =>
     {
         var message = sample.Message switch
         {
@@ -50,6 +50,8 @@ public sealed class LaterReleaseSpec
             ReplicaProtocol.ReadReplica read => read with { MaxBytes = 300 },
             ReplicaProtocol.ReplicaRefused refused => refused with { Bytes = 300 },
             BatchProtocol.ReadKeys reads => reads with { Entries = [.. reads.Entries, reads.Entries[0] with { MaxBytes = 300 }] },
+            NodeProtocol.Batch batch => batch with { Stamp = 300 },
+            NodeProtocol.RingLogEnvelope envelope => envelope with { Stamp = 300 },
             _ => sample.Message,
         };
         Assert.Equal(Structure.Of(message), Structure.Of(WireCodec.DecodeNumbered(WireCodec.EncodeNumbered(message))));

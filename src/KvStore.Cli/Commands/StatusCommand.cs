@@ -75,6 +75,7 @@ internal static class StatusCommand
             HttpVerb.Remark(statuses.Find(status => status.Text("safety") == worst).Text("summary"));
         foreach (var problem in CopyProblem.In(statuses)) HttpVerb.Remark(problem.Describe(context.Cluster.NameOf(problem.Node)));
         MembershipCommands.RemarkWaits(context, statuses.MaxBy(status => status.Items("waits").Count()));
+        foreach (var backup in DescribeBackups(statuses)) HttpVerb.Remark(backup);
         RemarkCopies(statuses[0]);
         RemarkVersion(statuses[0]);
         foreach (var node in SlowNode.In(statuses)) HttpVerb.Remark(node.Describe(context.Cluster.NameOf));
@@ -82,6 +83,13 @@ internal static class StatusCommand
             HttpVerb.Remark(
                 $"node {context.Cluster.NameOf(status.Text("node_id"))} fails its readiness check: {status.Text("fault")}");
     }
+
+    /// <summary>Describes each continuous backup by the node that heard of it last.</summary>
+    internal static IEnumerable<string> DescribeBackups(IEnumerable<JsonElement> statuses) =>
+        from report in statuses.SelectMany(status => status.Items("backups"))
+        group report by report.Text("name") into reports
+        let latest = reports.MinBy(one => (one.Text("restorable_through").Length == 0, one.Number("age_seconds")))
+        select $"{latest.Text("summary")} {latest.Text("fix")}".TrimEnd();
 
     /// <summary>Prints the nodes that keep the cluster version from being raised. Older nodes do not report it.</summary>
     private static void RemarkVersion(JsonElement status)

@@ -3,7 +3,6 @@ using KvStore.Core.Accounts;
 using KvStore.DynamoDb.Administration;
 using KvStore.DynamoDb.Protocol;
 using KvStore.Node.Tables;
-using KvStore.Tables.Validation;
 
 namespace KvStore.DynamoDb.Operations;
 
@@ -13,12 +12,8 @@ namespace KvStore.DynamoDb.Operations;
 /// </summary>
 internal sealed class InactiveFeatures(ITableService tables)
 {
-    private const string Disabled = "DISABLED", Recovery = "PointInTimeRecoverySpecification";
+    private const string Disabled = "DISABLED";
     private const int EndpointCacheMinutes = 24 * 60;
-
-    private static readonly Shape UpdateBackupsInput = Shape.Structure(
-        "UpdateContinuousBackupsInput", TableShapes.TableName,
-        (Recovery, Shape.Structure(Recovery, ("PointInTimeRecoveryEnabled", Shape.Boolean.Required())).Required()));
 
     private static readonly string[] Quotas =
     [
@@ -27,8 +22,6 @@ internal sealed class InactiveFeatures(ITableService tables)
 
     public Operation[] All =>
     [
-        OfTable("DescribeContinuousBackups", _ => ContinuousBackups()),
-        new("UpdateContinuousBackups", Role.Admin, UpdateContinuousBackups),
         OfTable("DescribeContributorInsights", name => Reply.Of(("TableName", name), ("ContributorInsightsStatus", Disabled))),
         OfTable(
             "DescribeKinesisStreamingDestination",
@@ -48,18 +41,6 @@ internal sealed class InactiveFeatures(ITableService tables)
 
     private static Operation EmptyList(string name, string member) => OfNode(name, _ => Reply.Of((member, new JsonArray())));
 
-    private static Reply ContinuousBackups() => Reply.Of(("ContinuousBackupsDescription", ReplyJson.Object(
-        ("ContinuousBackupsStatus", Disabled),
-        ("PointInTimeRecoveryDescription", ReplyJson.Object(("PointInTimeRecoveryStatus", Disabled))))));
-
     private Operation OfTable(string name, Func<string, Reply> reply) =>
         new(name, Role.Read, async call => reply((await TableOperations.Find(tables, call, TableShapes.NameOnly)).Name));
-
-    private async Task<Reply> UpdateContinuousBackups(Call call)
-    {
-        await TableOperations.Find(tables, call, UpdateBackupsInput);
-        return call.Json.GetProperty(Recovery).Flag("PointInTimeRecoveryEnabled") == true
-            ? throw Unsupported.PointInTimeRecovery.Refuse("PointInTimeRecoveryEnabled")
-            : ContinuousBackups();
-    }
 }

@@ -10,8 +10,8 @@ namespace KvStore.DynamoDb.Operations;
 /// <param name="Names">Its operations, separated by spaces.</param>
 internal sealed record Unsupported(string Feature, string Advice, string Names = "")
 {
-    public static readonly Unsupported PointInTimeRecovery = new("point-in-time recovery", "Use kv backup and kv restore.",
-        "RestoreTableToPointInTime");
+    public static readonly Unsupported PointInTimeRecovery = new(
+        "point-in-time recovery through this API", "Use kv backup --follow and kv restore --at.", "RestoreTableToPointInTime");
 
     public static readonly Unsupported GlobalTables = new("global tables", "Every table is replicated within its cluster.",
         "CreateGlobalTable DescribeGlobalTable DescribeGlobalTableSettings DescribeTableReplicaAutoScaling UpdateGlobalTable "

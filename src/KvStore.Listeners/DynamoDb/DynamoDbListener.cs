@@ -41,7 +41,7 @@ internal sealed class DynamoDbListener : IRequestGuard
         (_admission, _loop) = (node.Admission, EventLoop.Of(node.Disk.ActorSystem));
         _api = new DynamoDbApi(
             node.OpenTables(settings.WaitsForIndexes), node.Accounts, this, node.RequestMemory, metrics,
-            ListenerRuntime.Machine.Time);
+            ListenerRuntime.Machine.Time, () => node.Backups);
     }
 
     public static void AddTo(IServiceCollection services, KvNode node, DynamoDbListenerSettings settings) => services

@@ -12,7 +12,7 @@ namespace KvStore.Listeners.Http;
 /// <summary>HTTP routes that <c>kv backup</c> uses to take a checkpoint, download its files and drop it.</summary>
 internal sealed class CheckpointEndpoints
 {
-    public const int MaxHolderLength = 64;
+    public const int MaxHolderLength = NodeLog.MaxNameLength;
 
     /// <summary>The maximum number of concurrent requests that access the disk. Each has its own thread.</summary>
     public const int MaxAtWork = 16;
@@ -31,15 +31,16 @@ internal sealed class CheckpointEndpoints
     public static void Map(IEndpointRouteBuilder routes, NodeCheckpoints? checkpoints, BackgroundPace? pace = null)
     {
         var listener = new CheckpointEndpoints(checkpoints);
+        LogEndpoints.Map(routes, listener);
         routes.MapRead("/v1/checkpoints", () => Results.Json(new
         {
             schema = 1,
             checkpoints = (checkpoints?.All ?? []).Select(held =>
                 new { id = held.Checkpoint.Id, holder = held.Holder, bytes = held.Checkpoint.Files.Sum(file => file.Bytes) }),
         })).Needs(RouteRule.Admin);
-        routes.MapPost("/v1/checkpoints", (string holder, bool? onlyForHints) =>
-            listener.AtDisk(all => Take(all, holder, onlyForHints ?? false)))
-            .Needs(RouteRule.Change("checkpoint create", "holder", "onlyForHints"));
+        routes.MapPost("/v1/checkpoints", (string holder, bool? onlyForHints, string? log) =>
+            listener.AtDisk(all => Take(all, holder, onlyForHints ?? false, log)))
+            .Needs(RouteRule.Change("checkpoint create", "holder", "onlyForHints", "log"));
         routes.MapPost("/v1/checkpoints/{id}/renew", (string id) => checkpoints?.Renew(id) is null ? Gone() : Done())
             .Needs(RouteRule.Admin);
         routes.MapRead("/v1/checkpoints/{id}/files/{name}", async (HttpRequest request, string id, string name) =>
@@ -48,7 +49,7 @@ internal sealed class CheckpointEndpoints
                 await ListenerRuntime.Machine.Time.Delay(
                     pace.Take(BackgroundWork.Backup, Math.Clamp(to - from, 0, int.MaxValue)));
             return await listener.AtDisk(all =>
-                all.PathOf(id, name) is { } path ? Results.File(File.OpenRead(path), enableRangeProcessing: true) : Gone());
+                all.PathOf(id, name) is { } path ? Results.File(OpenShared(path), enableRangeProcessing: true) : Gone());
         }).Needs(RouteRule.Admin);
         routes.MapRead("/v1/checkpoints/{id}/checksums/{name}", (string id, string name) => listener.AtDisk(all =>
             all.PathOf(id, name) is { } path
@@ -65,14 +66,19 @@ internal sealed class CheckpointEndpoints
 #pragma warning restore RS0030
     }
 
-    private static IResult Take(NodeCheckpoints all, string holder, bool onlyForHints) =>
-        holder.Length is > 0 and <= MaxHolderLength && holder.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '-')
-            ? Results.Json(new { schema = 1, checkpoint = all.Take(holder, onlyForHints) }, BackupJson.Options)
-            : RingEndpoints.Malformed(
+    private static IResult Take(NodeCheckpoints all, string holder, bool onlyForHints, string? log)
+    {
+        if (!NodeLog.IsName(holder))
+            return RingEndpoints.Malformed(
                 $"holder must have 1 to {MaxHolderLength} letters, digits and dashes. Nothing was changed.");
+        if (log is not (null or "none" or "once" or "follow"))
+            return RingEndpoints.Malformed("log must be none, once or follow. Nothing was changed.");
+        var use = Enum.Parse<LogUse>(log ?? "none", ignoreCase: true);
+        return Results.Json(new { schema = 1, checkpoint = all.Take(holder, onlyForHints, use) }, BackupJson.Options);
+    }
 
     /// <summary>Runs the work on a dedicated thread, because socket and actor threads must not block on the disk.</summary>
-    private async Task<IResult> AtDisk(Func<NodeCheckpoints, IResult> work)
+    public async Task<IResult> AtDisk(Func<NodeCheckpoints, IResult> work)
     {
         if (_checkpoints is null)
             return Refused(
@@ -103,12 +109,16 @@ internal sealed class CheckpointEndpoints
         }
     }
 
-    private static IResult Done() => Results.Json(new { schema = 1, outcome = "done" });
+    /// <summary>On Windows, the engine could not otherwise delete the table while it is downloaded.</summary>
+    private static FileStream OpenShared(string path) =>
+        new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+
+    public static IResult Done() => Results.Json(new { schema = 1, outcome = "done" });
 
     private static IResult Gone() => Refused(
         StatusCodes.Status404NotFound,
         "There is no such checkpoint or file: the node may have restarted. Nothing was changed. Begin the backup again.");
 
-    private static IResult Refused(int status, string why) =>
+    public static IResult Refused(int status, string why) =>
         Results.Json(new { schema = 1, outcome = "refused", message = why }, statusCode: status);
 }

@@ -81,6 +81,7 @@ internal static class StatusEndpoints
         }),
         problems = safety.Problems.Select(
             problem => new { kind = problem.Kind, node_id = problem.Node.ToString(), what = problem.What, fix = problem.Remedy }),
+        backups = node.Backups.Select(Describe),
         members = node.Ring.Members.Select(member => new
         {
             node_id = member.Id.ToString(),
@@ -97,6 +98,17 @@ internal static class StatusEndpoints
 
     /// <summary>Returns the default bucket's quorum.</summary>
     private static Quorum QuorumOf(Ring ring) => ring.Buckets.Find(BucketName.Default)!.Quorum;
+
+    private static object Describe(BackupStatus backup) => new
+    {
+        name = backup.Name,
+        restorable_from = backup.RestorableFrom,
+        restorable_through = backup.RestorableThrough,
+        age_seconds = backup.AgeSeconds,
+        stalled = backup.IsStalled,
+        summary = backup.Summary,
+        fix = backup.Remedy,
+    };
 
     private static object ClockOf(ClusterTime time) =>
         new { state = time.State.ToString().ToLowerInvariant(), offset_ms = time.Offset, compared = time.Clocks };

@@ -44,6 +44,7 @@ internal sealed class ClusterView
             ring = epoch == $"{ring.Cluster}/{ring.Epoch}" ? null : Shown(ring, rights),
             nodes = ring.Members.Select(member => Shown(member.Id, member.Id == looked)),
             safety = new { level = safety.Label, safety.Summary, safety.Problems },
+            backups = _node.Backups.Select(backup => new { stalled = backup.IsStalled, backup.Summary, backup.Remedy }),
             playground = rights.Allows(Access.Of(Role.Admin))
                 ? _playground?.Show(member => _node.IsReachable(member) && !_reports.Of(member).IsSilent)
                 : null,

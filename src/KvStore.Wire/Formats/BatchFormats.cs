@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Core.Clocks;
 using KvStore.Core.Links;
 
 namespace KvStore.Wire.Formats;
@@ -29,9 +30,19 @@ internal static class BatchFormats
                 writer.Count(batch.Items.Length);
                 foreach (ref readonly var item in batch.Items.AsSpan())
                     WriteItem(writer, item, batch.SentAt);
+                writer.CutStamp(message.Stamp);
             },
-            static (ref WireReader reader) => new(ReadBatch(ref reader))),
+            static (ref WireReader reader) => new(ReadBatch(ref reader)) { Stamp = reader.CutStamp() }),
     ];
+
+    /// <summary>Writes the last field of a message, which earlier cluster versions lack.</summary>
+    public static void CutStamp(this WireWriter writer, long stamp)
+    {
+        if (stamp != 0)
+            writer.Number((ulong)stamp);
+    }
+
+    public static long CutStamp(this ref WireReader reader) => reader.HasMore ? (long)reader.Number(StampClock.Max) : 0;
 
     private static LinkBatch ReadBatch(ref WireReader reader)
     {

@@ -81,8 +81,9 @@ internal static class NodeFormats
             {
                 writer.Node(message.From);
                 writer.RingLog(message.Message);
+                writer.CutStamp(message.Stamp);
             },
-            static (ref WireReader reader) => new(reader.Node(), reader.RingLog())),
+            static (ref WireReader reader) => new(reader.Node(), reader.RingLog()) { Stamp = reader.CutStamp() }),
         new MessageFormat<NodeProtocol.StageChange>(
             64,
             static (writer, message) =>

@@ -11,6 +11,7 @@ const owners = Array.from({ length: PARTITIONS }, (_, partition) => [0, 1, 2].ma
 const snapshot = (beat, focus) => ({
   self: ids[0], version: '0.0.0', account: { name: 'default', role: 'admin' }, playground: null,
   safety: { level: 'safe', summary: 'The data is safe.', problems: [] },
+  backups: [{ stalled: false, summary: 'Backup a is restorable through 2025-01-01 00:00:00 UTC, 3 s ago.', remedy: '' }],
   ring: {
     cluster: ids[7], epoch: `1.${beat}`, replicas: 3, changing: isChanging, quorum: { n: 3, r: 2, w: 2 }, databases: [], owners, moved: 37,
     buckets: [{ name: 'default', strong: false, spare: 1 }, { name: 'strict', strong: false, spare: 0 }],
@@ -43,6 +44,7 @@ export async function simulatedClusters(site) {
   await step('a hundred nodes and 4,096 partitions are drawn with few elements', async () => {
     await sees('5,000 answered');
     await sees('1.2 ms median');
+    await sees('Backup a is restorable through');
     await cost('an update of the overview', () => page.waitForResponse(/cluster/));
     assert.equal(await page.getByRole('link', { name: 'Playground' }).count(), 0);
     await view('Ring');

@@ -30,6 +30,8 @@ public sealed partial class EveryRightSpec
         "GET /v1/checkpoints/{id}/checksums/{name}", "GET /v1/restore", "GET /v1/restore/journal ?bucket=own",
         "POST /v1/restore/accounts/plan", "GET /v1/accounts", "GET /v1/accounts/{account}", "GET /v1/revoked-certificates",
         "GET /v1/audit", "GET /v1/restore/occupied ?bucket=own",
+        "GET /v1/log", "POST /v1/log/seal ?stamp=1", "GET /v1/log/readers/{name} ?after=0",
+        "POST /v1/log/readers/{name}/release ?through=0",
     ];
 
     /// <summary>Administrative changes, each with its query or its body.</summary>
@@ -47,7 +49,7 @@ public sealed partial class EveryRightSpec
         "POST /v1/accounts/{account}/access-keys", "DELETE /v1/accounts/{account}/access-keys/{id}",
         "DELETE /v1/accounts/{account}", "POST /v1/revoked-certificates ?issuer=CN%3Dspec&serial=1",
         "DELETE /v1/revoked-certificates ?issuer=CN%3Dspec&serial=1", "PUT /v1/tables/{table}",
-        "POST /v1/journals/{bucket}/purge ?id=a",
+        "POST /v1/journals/{bucket}/purge ?id=a", "DELETE /v1/log/readers/{name}",
     ];
 
     /// <summary>For each kind of key, its methods with their queries. The first creates the key.</summary>

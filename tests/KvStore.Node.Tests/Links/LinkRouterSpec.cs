@@ -16,7 +16,7 @@ namespace KvStore.Node.Tests.Links;
 /// <summary>Links use direct connections, or remoting if either side does not accept them.</summary>
 public sealed class LinkRouterSpec : IDisposable
 {
-    private const string DotNetty =
+    internal const string DotNetty =
         """akka.remote.dot-netty.tcp.transport-class = "Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote" """;
 
     private readonly TestAuthority _authority = new("nodes");

@@ -37,7 +37,7 @@ export async function readCluster(last) {
   }).sort((a, b) => a.rack.localeCompare(b.rack) || (a.play?.number ?? Infinity) - (b.play?.number ?? Infinity) || a.place - b.place);
   const self = members.find(member => member.id === snapshot.self);
   if (!self) throw new Error('This node has left the ring.');
-  return { self, ring, members, version: snapshot.version, safety: snapshot.safety, playground: snapshot.playground };
+  return { self, ring, members, version: snapshot.version, safety: snapshot.safety, backups: snapshot.backups, playground: snapshot.playground };
 }
 
 /** @param {Cluster} cluster @param {string} id A node id or a prefix of one. */

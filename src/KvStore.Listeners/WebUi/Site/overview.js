@@ -33,6 +33,7 @@ function verdict(cluster) {
       h('h1', { tabindex: -1 }, text),
       tone === 'good' && quiet('Every node is up, and every copy can be reached.'),
       h('p', {}, cluster.safety.summary),
+      cluster.backups.filter(backup => !backup.stalled).map(backup => h('p', {}, backup.summary)),
       problems.length > 0 && h('ul', {}, problems.map(problem => h(`li.${problem.tone}`, {}, h('b', {}, problem.what), ' ', problem.advice)))));
 }
 

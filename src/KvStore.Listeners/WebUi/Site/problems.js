@@ -26,7 +26,7 @@ const OF_NODES = [
 
 /** @param {Cluster} cluster @returns {Problem[]} */
 export function problemsOf(cluster) {
-  return [...ofNodes(cluster), ...ofData(cluster), ...ofCopies(cluster), ...ofRequests()]
+  return [...ofNodes(cluster), ...ofData(cluster), ...ofCopies(cluster), ...ofBackups(cluster), ...ofRequests()]
     .sort((a, b) => WORST_FIRST.indexOf(a.tone) - WORST_FIRST.indexOf(b.tone));
 }
 
@@ -92,6 +92,11 @@ function* ofCopies(cluster) {
     const advice = 'Requests continue. Keep all nodes running until it ends. If a node is lost permanently, remove it.';
     yield { tone: 'note', what, advice };
   }
+}
+
+/** @param {Cluster} cluster @returns {Problem[]} */
+function ofBackups({ backups }) {
+  return backups.filter(backup => backup.stalled).map(({ summary, remedy }) => ({ tone: 'warn', what: summary, advice: remedy }));
 }
 
 /** Checks the last five samples, so that a message stays long enough to be read. @returns {Generator<Problem>} */

@@ -51,7 +51,17 @@ interface Contact { reachable: boolean; silent: boolean; slow: string; http: str
 interface PlayNode { id: string; number: number; process: 'running' | 'frozen' | 'stopped'; apart: boolean; stalls: boolean; slowDisk: boolean }
 interface Account { name: string; role: 'read' | 'write' | 'admin' }
 interface Safety { level: string; summary: string; problems: { kind: string; node: string; what: string; remedy: string }[] }
-interface Snapshot { self: string; version: string; account: Account; ring: Ring | null; nodes: Contact[]; safety: Safety; playground: PlayNode[] | null }
+interface Backup { stalled: boolean; summary: string; remedy: string }
+interface Snapshot {
+  self: string;
+  version: string;
+  account: Account;
+  ring: Ring | null;
+  nodes: Contact[];
+  safety: Safety;
+  backups: Backup[];
+  playground: PlayNode[] | null;
+}
 
 interface Version {
   dot: string;
@@ -116,6 +126,6 @@ interface Member extends RingMember, Contact {
   owed: number;
   play?: PlayNode;
 }
-interface Cluster { self: Member; version: string; ring: Ring; members: Member[]; safety: Safety; playground: PlayNode[] | null }
+interface Cluster { self: Member; version: string; ring: Ring; members: Member[]; safety: Safety; backups: Backup[]; playground: PlayNode[] | null }
 interface Problem { tone: Tone; what: string; advice: string }
 interface KeyName { bucket: string; hex: string }

@@ -24,6 +24,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IScheduler _clock = Context.System.Scheduler;
+    private readonly NodeDisk _disk = NodeDisk.Get(Context.System);
     private readonly PeerIdentity _self;
     private readonly PeerAddress _peer;
     private readonly LinkOptions _options;
@@ -200,6 +201,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             case NodeProtocol.Batch or NodeProtocol.Hello or NodeProtocol.Welcome or NodeProtocol.IdentityRequest when _isBlocked:
                 return true;
             case NodeProtocol.Batch m:
+                _disk.Marks?.Adopt(m.Stamp);
                 // The end of a crashed process's connection must not disconnect its successor.
                 if (_messages.Receive(m.Content, Now)) _router.OnReceived(Sender);
                 return true;
@@ -242,7 +244,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             case LinkEffect<PendingRequest>.Send send:
                 _counters.OnSent(send.Batch);
                 if (!_router.CopiesOnSend) _messages.Bodies.OnShared();
-                _router.Send(new NodeProtocol.Batch(send.Batch));
+                _router.Send(new NodeProtocol.Batch(send.Batch) { Stamp = _disk.Marks?.Stamp() ?? 0 });
                 break;
             case LinkEffect<PendingRequest>.SendSoon:
                 _network.TellAfterOthers(Self, Flush.Instance);

@@ -53,7 +53,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         if (context.Plugins.Journal.Length > 0) (JournalPluginId, SnapshotPluginId) = context.Plugins;
         _rings = new RingLog(context.Self.Id, context.Cluster, context.Ballots, context.Rounds) { Highest = context.Highest };
         var (members, moves) = (new MemberView(context, _rings), new MoveCoordinator(context.Moves));
-        _sender = new RingLogSender(Me, Self, Context.System.DeadLetters, context.Routes);
+        _sender = new RingLogSender(Me, Self, Context.System.DeadLetters, context.Routes, NodeDisk.Get(Context.System));
         _publisher = new RingPublisher(Me, context.Ring, Context.System.EventStream);
         _discovery = new RingDiscovery(context, _rings, NextRandom, _log);
         _confirmations = new EpochConfirmations(members, context.Routes, Timers);
@@ -194,7 +194,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         if (IsHeldTooLow) return;
         if (envelope.From != Me)
         {
-            _sender.OnReceived(envelope.From, Sender);
+            _sender.OnReceived(envelope.From, envelope.Stamp, Sender);
             _discovery.OnReceived(envelope, Sender);
         }
         if (_abstains && envelope.Message is (RingLogMessage.Prepare or RingLogMessage.Accept)) return;

@@ -6,6 +6,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.Transactions;
 using KvStore.Data;
+using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Ingestion;
 
@@ -25,6 +26,7 @@ internal sealed class StreamedTable(LsmStore store, PartitionId partition, Bucke
     private const int MaxKeys = 60_000, MaxDueBytes = 768 << 10, MaxBytes = 64 << 20;
 
     private readonly TableIngestion _ingestion = store.BeginIngestion();
+    private readonly bool _isFollowed = store.Feed.Retention.HasReaders;
     private readonly WriteBatch _due = new();
     private readonly List<(Token Token, ulong Hash)> _hashes = [];
     private byte[] _buffer = [];
@@ -36,7 +38,9 @@ internal sealed class StreamedTable(LsmStore store, PartitionId partition, Bucke
     /// <summary>The state with the latest timestamp.</summary>
     public SiblingSet Latest { get; private set; } = SiblingSet.Empty;
 
-    public bool IsFull => _hashes.Count >= MaxKeys || _due.Bytes >= MaxDueBytes || _bytes >= MaxBytes;
+    /// <summary>A backup reads a table in one piece, so tables are smaller while one is running.</summary>
+    public bool IsFull => _hashes.Count >= MaxKeys || _due.Bytes >= MaxDueBytes
+        || _bytes >= (_isFollowed ? NodeLog.MaxReadBytes : MaxBytes);
 
     /// <summary>Adds a batch, unless the rest of the partition has local keys, or a state needs more than its record.</summary>
     public bool TryAdd(IReadOnlyList<KeyState> items)

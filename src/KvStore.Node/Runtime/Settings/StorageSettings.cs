@@ -30,6 +30,9 @@ public sealed record StorageSettings(
     /// <summary>The time between the starts of two scrubs; zero if there are none.</summary>
     internal TimeSpan ScrubInterval { get; init; }
 
+    /// <summary>The most commit log that is kept for backups that have not copied it.</summary>
+    internal long BackupLogBytes { get; init; }
+
     internal static StorageSettings Read(SettingsReader reader, MemoryBudget memory)
     {
         var directory = reader.Text($"{Section}.directory");
@@ -53,6 +56,7 @@ public sealed record StorageSettings(
             Compressions = ReadCompressions(reader),
             CacheIncludesIndexes = cacheBytes is null,
             ScrubInterval = reader.Duration($"{Section}.scrub-interval", TimeSpan.Zero, TimeSpan.FromDays(365)),
+            BackupLogBytes = reader.Bytes($"{Section}.backup-log-bytes", 64 << 10, 1L << 40),
         };
     }
 
@@ -76,6 +80,7 @@ public sealed record StorageSettings(
         CompactionThreads = CompactionThreads,
         CompactionBytesPerSecond = CompactionRate,
         BurstPause = TimeSpan.FromSeconds(5),
+        MaxRetainedBytes = BackupLogBytes,
         ReserveBytes = InMemory ? 0 : ReserveBytes,
     };
 

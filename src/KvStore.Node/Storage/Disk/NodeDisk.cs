@@ -9,6 +9,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
+using KvStore.Data.Backups;
 using KvStore.Node.Memory;
 using KvStore.Node.Settings;
 using KvStore.Storage;
@@ -27,8 +28,10 @@ public sealed class NodeDisk : IExtension
     private readonly ActorSystem _system;
     private readonly bool[] _reopened = new bool[PartitionId.MaxCount];
     private readonly Lock _rowsGate = new();
+    private readonly Lock _checkpointsGate = new();
     private RowCounts _rows;
     private DataSet? _data;
+    private NodeCheckpoints? _checkpoints;
     private IDisposable? _gauges;
     private long _lastWriterId;
     private int _incarnations;
@@ -48,6 +51,9 @@ public sealed class NodeDisk : IExtension
     public LsmStore Store => Data.Store;
 
     internal ActorSystem ActorSystem => _system;
+
+    /// <summary>Null while the data set is not open.</summary>
+    internal CutMarks? Marks => _data?.Marks;
 
     internal BackgroundPace Pace { get; }
 
@@ -150,6 +156,7 @@ public sealed class NodeDisk : IExtension
             OnDamage = Damage.WakeHealer,
         };
         _data = DataSet.Open(settings.Storage.Directory, options, settings.Id, startup.FreshId, FreshBits(startup), mayBeEmpty);
+        _data.Marks.UseClock(() => _system.Scheduler.Now);
         if (HasDiscardedTail)
             _system.Log.Warning(
                 "The end of the commit log is unreadable, and was discarded: {Place}. After a power failure this is normal. "
@@ -249,10 +256,17 @@ public sealed class NodeDisk : IExtension
         lock (_rowsGate) _rows = _rows.Plus(change);
     }
 
-    /// <summary>Starts to compress new tables once no node can go back to a release that cannot read them.</summary>
+    /// <summary>Starts to compress tables and to stamp writes once no node can go back to a release without that.</summary>
     internal void OnClusterVersion(int version)
     {
         if (version >= ClusterVersion.V4) Store.SetCompression(Settings.Compressions.Deeper, Settings.Compressions.Level0);
+        if (version >= ClusterVersion.V5) Data.Marks.Begin();
+    }
+
+    /// <summary>Returns the node's only set of checkpoints, which the first call creates.</summary>
+    internal NodeCheckpoints Checkpoints(Func<NodeCheckpoints> create)
+    {
+        lock (_checkpointsGate) return _checkpoints ??= create();
     }
 
     internal void OnStorageStarted(OperationTimer writes, DiskReaders readers) => (_writeTimer, _readers) = (writes, readers);
@@ -268,6 +282,7 @@ public sealed class NodeDisk : IExtension
     internal void Close()
     {
         _gauges?.Dispose();
+        Interlocked.Exchange(ref _checkpoints, null)?.Dispose();
         _data?.Dispose();
     }
 

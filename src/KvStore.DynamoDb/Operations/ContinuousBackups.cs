@@ -1,0 +1,56 @@
+using KvStore.Core.Accounts;
+using KvStore.DynamoDb.Administration;
+using KvStore.DynamoDb.Protocol;
+using KvStore.Node;
+using KvStore.Node.Tables;
+using KvStore.Tables.Errors;
+using KvStore.Tables.Validation;
+
+namespace KvStore.DynamoDb.Operations;
+
+/// <summary>
+/// Reports the cluster's most recent continuous backup as each table's point-in-time recovery. A request cannot start or end it,
+/// so an update succeeds only if it asks for the present state. Thread-safe.
+/// </summary>
+internal sealed class ContinuousBackups(ITableService tables, Func<IEnumerable<BackupStatus>>? backups)
+{
+    private const string Recovery = "PointInTimeRecoverySpecification";
+
+    private static readonly Shape UpdateBackupsInput = Shape.Structure(
+        "UpdateContinuousBackupsInput", TableShapes.TableName,
+        (Recovery, Shape.Structure(Recovery, ("PointInTimeRecoveryEnabled", Shape.Boolean.Required())).Required()));
+
+    public Operation[] All =>
+        [new("DescribeContinuousBackups", Role.Read, Describe), new("UpdateContinuousBackups", Role.Admin, Update)];
+
+    private BackupStatus? Latest => backups?.Invoke().MaxBy(backup => backup.RestorableThrough ?? DateTimeOffset.MinValue);
+
+    private async Task<Reply> Describe(Call call) =>
+        ReplyOf((await TableOperations.Find(tables, call, TableShapes.NameOnly)).CreatedAt, Latest);
+
+    private async Task<Reply> Update(Call call)
+    {
+        var table = await TableOperations.Find(tables, call, UpdateBackupsInput);
+        var (backup, enables) = (Latest, call.Json.GetProperty(Recovery).Flag("PointInTimeRecoveryEnabled") == true);
+        if (enables && backup is null) throw Unsupported.PointInTimeRecovery.Refuse("PointInTimeRecoveryEnabled");
+        return enables || backup is null
+            ? ReplyOf(table.CreatedAt, backup)
+            : throw TableException.Validation(
+                "A continuous backup covers all tables of this cluster. Nothing was changed. "
+                + "Set PointInTimeRecoveryEnabled to true, or end the backup with kv backup DEST --stop.");
+    }
+
+    private static Reply ReplyOf(long createdAt, BackupStatus? backup)
+    {
+        var status = backup is null ? "DISABLED" : "ENABLED";
+        var recovery = ReplyJson.Object(("PointInTimeRecoveryStatus", status));
+        if (backup?.RestorableThrough is { } last && last.ToUnixTimeMilliseconds() >= createdAt)
+        {
+            var first = (backup.RestorableFrom ?? last).ToUnixTimeMilliseconds();
+            recovery["EarliestRestorableDateTime"] = Math.Max(first, createdAt) / 1000m;
+            recovery["LatestRestorableDateTime"] = last.ToUnixTimeMilliseconds() / 1000m;
+        }
+        return Reply.Of(("ContinuousBackupsDescription",
+            ReplyJson.Object(("ContinuousBackupsStatus", status), ("PointInTimeRecoveryDescription", recovery))));
+    }
+}

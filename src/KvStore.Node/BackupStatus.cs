@@ -1,0 +1,36 @@
+using System.Globalization;
+
+namespace KvStore.Node;
+
+/// <summary>A continuous backup, as a node reports it to operators.</summary>
+/// <param name="Name">The name under which it reads the commit log.</param>
+/// <param name="RestorableFrom">The earliest restorable time, if there is one.</param>
+/// <param name="RestorableThrough">The last restorable time, if there is one.</param>
+/// <param name="AgeSeconds">The age of that time, or of the backup while it has none.</param>
+internal sealed record BackupStatus(
+    string Name, DateTimeOffset? RestorableFrom, DateTimeOffset? RestorableThrough, long AgeSeconds)
+{
+    private const int StalledSeconds = 60;
+
+    public bool IsStalled => AgeSeconds > StalledSeconds;
+
+    public string Summary => RestorableThrough is { } last
+        ? $"Backup {Name} {(IsStalled ? "has stalled, and " : "")}is restorable through "
+            + string.Create(CultureInfo.InvariantCulture, $"{last.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, {Age} ago.")
+        : $"Backup {Name} began {Age} ago, and has no restorable time yet.";
+
+    /// <summary>Empty unless it has stalled.</summary>
+    public string Remedy => IsStalled ? "Check the backup's process and its storage, or end it with kv backup DEST --stop." : "";
+
+    private string Age => AgeSeconds switch
+    {
+        < 120 => $"{AgeSeconds} s",
+        < 7200 => $"{AgeSeconds / 60} min",
+        _ => $"{AgeSeconds / 3600} h",
+    };
+
+    public static IEnumerable<BackupStatus> Of(NodeContext node) =>
+        from follower in node.Disk.Data.Followers.All
+        let age = node.Clock.Now - (follower.RestorableThrough ?? follower.Since).ToUnixTimeMilliseconds()
+        select new BackupStatus(follower.Name, follower.RestorableFrom, follower.RestorableThrough, Math.Max(0, age / 1000));
+}
