@@ -67,6 +67,12 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} has read corrupt data from its disk; run kv repair, and check the disk" }
 
+      - alert: KvBackupStalled
+        expr: min by (backup) (kv_backup_age_seconds) > 60
+        for: 4m
+        labels: { severity: warning }
+        annotations: { summary: "the last restorable time of backup {{ $labels.backup }} is {{ $value }} s old" }
+
       - alert: KvHintsWait
         expr: max by (instance) (kv_hints_waiting) > 0
         for: 1h
