@@ -49,6 +49,7 @@ public sealed class ContinuousBackupsSpec(PortNode node) : IAsyncLifetime
     public async Task Bad_requests_for_the_log_change_nothing()
     {
         await Send(HttpMethod.Get, $"{Reader}?after=0", HttpStatusCode.Gone);
+        await Send(HttpMethod.Post, $"{Reader}/release?through=0&restorableThrough=1&node=other", HttpStatusCode.Conflict);
         await Send(HttpMethod.Post, $"{Reader}/release?through=0&restorableThrough=-1", HttpStatusCode.BadRequest);
         await Send(HttpMethod.Post, $"{Reader}.x/release?through=0&restorableThrough=1", HttpStatusCode.Conflict);
         await Send(HttpMethod.Post, "/v1/checkpoints?holder=nightly&log=2", HttpStatusCode.BadRequest);

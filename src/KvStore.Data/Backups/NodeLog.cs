@@ -25,6 +25,8 @@ internal sealed class NodeLog(DataSet data, Func<Ring> ring, TimeProvider time)
     /// <summary>When each reader that is not durable was last heard of.</summary>
     private readonly Dictionary<string, long> _leases = [];
 
+    public NodeId Node => data.Identity.Node;
+
     public long RetainedBytes => Feed.Retention.Bytes;
 
     public IEnumerable<string> Readers => Feed.Retention.Readers.Select(reader => reader.Name);
@@ -50,7 +52,7 @@ internal sealed class NodeLog(DataSet data, Func<Ring> ring, TimeProvider time)
         barrier.ThrowIfRefused();
         var current = ring();
         return new LogSeal(
-            data.Identity.Node, data.Identity.DataSet, barrier.Sequence.Value, mark.Stamp, mark.Time, current,
+            Node, data.Identity.DataSet, barrier.Sequence.Value, mark.Stamp, mark.Time, current,
             [.. current.Partitions.Where(IsReadableAndWhole).Select(partition => partition.Value)]);
     }
 

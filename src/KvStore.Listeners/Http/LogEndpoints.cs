@@ -14,26 +14,34 @@ internal static class LogEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes, CheckpointEndpoints disk)
     {
-        routes.MapRead("/v1/log", () => disk.AtDisk(node => Results.Json(
-            new { schema = 1, position = node.Log.Position(), node.Log.RetainedBytes, node.Log.Readers }, BackupJson.Options)))
+        routes.MapRead("/v1/log", (string? node) => At(node, log =>
+            Results.Json(new { schema = 1, position = log.Position(), log.RetainedBytes, log.Readers }, BackupJson.Options)))
             .Needs(RouteRule.Admin);
-        routes.MapPost("/v1/log/seal", (long stamp) =>
-            disk.AtDisk(node => Results.Json(new { schema = 1, seal = node.Log.Seal(stamp) }, BackupJson.Options)))
+        routes.MapPost("/v1/log/seal", (string? node, long stamp) =>
+            At(node, log => Results.Json(new { schema = 1, seal = log.Seal(stamp) }, BackupJson.Options)))
             .Needs(RouteRule.Admin);
         routes.MapRead(
-            "/v1/log/readers/{name}", (HttpResponse response, string name, ulong after, ulong? through, int? maxBytes) =>
-                disk.AtDisk(node =>
-                    Send(response, node.Log.Read(name, after, through ?? ulong.MaxValue, maxBytes ?? NodeLog.MaxReadBytes))))
+            "/v1/log/readers/{name}",
+            (HttpResponse response, string? node, string name, ulong after, ulong? through, int? maxBytes) =>
+                At(node, log => Send(response, log.Read(name, after, through ?? ulong.MaxValue, maxBytes ?? int.MaxValue))))
             .Needs(RouteRule.Admin);
         routes.MapPost(
-            "/v1/log/readers/{name}/release", (string name, ulong through, long? restorableFrom, long? restorableThrough) =>
-                disk.AtDisk(node => Release(node.Log, name, through, restorableFrom, restorableThrough)))
+            "/v1/log/readers/{name}/release",
+            (string? node, string name, ulong through, long? restorableFrom, long? restorableThrough) =>
+                At(node, log => Release(log, name, through, restorableFrom, restorableThrough)))
             .Needs(RouteRule.Admin);
-        routes.MapDelete("/v1/log/readers/{name}", (string name) => disk.AtDisk(node =>
+        routes.MapDelete("/v1/log/readers/{name}", (string? node, string name) => At(node, log =>
         {
-            node.Log.Drop(name);
+            log.Drop(name);
             return CheckpointEndpoints.Done();
         })).Needs(RouteRule.Change("log reader drop", "name"));
+
+        // Behind a load balancer, a backup would otherwise mix the logs of several nodes.
+        Task<IResult> At(string? node, Func<NodeLog, IResult> work) => disk.AtDisk(own =>
+            node is null || node == own.Log.Node.ToString()
+                ? work(own.Log)
+                : throw new BackupException(
+                    $"The request is for another node than {own.Log.Node}. Nothing was changed. Use each node's own address."));
     }
 
     private static IResult Send(HttpResponse response, LogPiece? piece)
