@@ -1,29 +1,51 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using KvStore.Data.Archives;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Data.Backups;
 
 /// <summary>
-/// Reads a folder of backups (docs/internals/formats/backup.md). It changes nothing, so the folder may be read-only. Thread-safe.
+/// Reads the backups in a folder or in object storage (docs/internals/formats/backup.md). It changes nothing, so they may be
+/// read-only. Thread-safe.
 /// </summary>
-internal sealed class BackupFolder
+internal sealed class BackupFolder(IArchiveStorage objects)
 {
     internal const string Marker = "KV-BACKUPS";
     internal const string S3Scheme = "s3://";
+    internal const string ManifestsFolder = "backups";
+    internal const string FilesFolder = "files";
+    internal const string Missing = "it is missing";
+
+    /// <summary>The limit for an object that is read into memory.</summary>
+    internal const int MaxObjectBytes = 1 << 30;
+
+    private const string WrongChecksum = "its checksum is wrong";
     private const string ManifestEnding = ".json";
 
-    internal BackupFolder(string path, IFileSystem files) =>
-        (Path, FileSystem) = (System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path)), files);
+    internal BackupFolder(string path, IFileSystem files)
+        : this(new FolderStorage(path, files))
+    {
+    }
 
-    public string Path { get; }
+    public IArchiveStorage Objects => objects;
 
-    internal IFileSystem FileSystem { get; }
+    public string Path => objects.Location;
 
-    internal string ManifestsPath => $"{Path}/backups";
+    /// <summary>Whether the files can be locked and opened in place, through <see cref="FileSystem"/>.</summary>
+    public bool IsLocal => objects is FolderStorage;
 
-    internal string FilesPath => $"{Path}/files";
+    internal IFileSystem FileSystem => ((FolderStorage)objects).Files;
+
+    internal string ManifestsPath => $"{Path}/{ManifestsFolder}";
+
+    internal string FilesPath => $"{Path}/{FilesFolder}";
+
+    public static bool IsInS3(string destination) => destination.StartsWith(S3Scheme, StringComparison.OrdinalIgnoreCase);
+
+    public static bool IsIn(IArchiveStorage storage) => (storage.LengthOf(Marker) ?? storage.LengthOf(Catalog.Name)) is not null;
 
     /// <summary>
     /// Returns true if <c>kv backup</c> created this folder, even if it has no finished backup yet or has lost its empty marker
@@ -43,11 +65,20 @@ internal sealed class BackupFolder
         : throw new BackupException(
             $"{path} is not a folder of backups, or cannot be read. Nothing was changed. Give the folder that kv backup wrote.");
 
+    /// <exception cref="BackupException">There is no archive.</exception>
+    public static BackupFolder Open(IArchiveStorage storage) => IsIn(storage)
+        ? new BackupFolder(storage)
+        : throw new BackupException($"{storage.Location} has no backups. Nothing was changed. Give the URL that kv backup used.");
+
     /// <summary>The finished backups, the oldest first.</summary>
-    public IReadOnlyList<string> Names() => FileSystem.DirectoryExists(ManifestsPath)
-        ? [.. FileSystem.List(ManifestsPath).Where(file => file.EndsWith(ManifestEnding, StringComparison.Ordinal))
-            .Select(file => file[..^ManifestEnding.Length]).Where(BackupName.IsValid).Order(StringComparer.Ordinal)]
-        : [];
+    public IReadOnlyList<string> Names() => IsLocal ? Manifests() : ReadCatalog().Backups ?? Manifests();
+
+    /// <exception cref="BackupException">The catalog is damaged, or a newer release wrote it.</exception>
+    public Catalog ReadCatalog() => ReadCatalog(out _);
+
+    public Catalog ReadCatalog(out string? version) => ReadAll(Catalog.Name, out version) is { } bytes
+        ? ManifestFile.ReadCatalog($"{Path}/{Catalog.Name}", bytes)
+        : Catalog.Empty;
 
     /// <summary>Returns the name of an existing backup.</summary>
     /// <param name="name">Null for the newest.</param>
@@ -67,11 +98,7 @@ internal sealed class BackupFolder
     /// <exception cref="BackupException">
     /// There is no such backup, its manifest is damaged, or a newer release wrote it.
     /// </exception>
-    public BackupManifest Read(string? name = null)
-    {
-        using var file = FileSystem.OpenRead(ManifestPath(Find(name)));
-        return ManifestFile.Read(file);
-    }
+    public BackupManifest Read(string? name = null) => ReadManifest(Find(name));
 
     /// <summary>
     /// Reads the manifest of one of <see cref="Names"/>, or describes its problem in a phrase without a final period.
@@ -80,11 +107,10 @@ internal sealed class BackupFolder
     {
         try
         {
-            using var file = FileSystem.OpenRead(ManifestPath(name));
-            (manifest, problem) = (ManifestFile.Read(file), null);
+            (manifest, problem) = (ReadManifest(name), null);
             return true;
         }
-        catch (BackupException refused)
+        catch (BackupException refused) when (refused is not ArchiveUnavailableException)
         {
             (manifest, problem) = (null, refused.Detail ?? refused.Message);
         }
@@ -108,8 +134,75 @@ internal sealed class BackupFolder
     /// <summary>Returns the path at which a file is stored.</summary>
     public string PathOf(BackupFile file) => $"{FilesPath}/{file.StoredAs}";
 
-    public string ManifestPath(string name) => $"{ManifestsPath}/{name}{ManifestEnding}";
+    public string ManifestPath(string name) => $"{Path}/{ManifestName(name)}";
+
+    /// <summary>Copies a file to a new local one.</summary>
+    /// <exception cref="BackupException">It is missing or damaged.</exception>
+    public void Download(BackupFile file, IFileSystem to, string path)
+    {
+        using var target = to.Create(path);
+        if (Check(file.ObjectName, file.Sha256, target) is { } problem) throw Damaged(file.ObjectName, problem);
+    }
+
+    /// <exception cref="BackupException">The object is missing or damaged.</exception>
+    public byte[] ReadVerified(string name, string sha256)
+    {
+        var bytes = ReadAll(name, out _) ?? throw Damaged(name, Missing);
+        return Checksum.Of(bytes) == sha256 ? bytes : throw Damaged(name, WrongChecksum);
+    }
+
+    /// <summary>Describes an object's problem, or returns null if it is intact. Without a checksum, it is not read.</summary>
+    public string? ProblemOf(string name, long bytes, string? sha256)
+    {
+        try
+        {
+            if (objects.LengthOf(name) is not { } length) return Missing;
+            if (length != bytes) return $"it has {length} bytes instead of {bytes}";
+            return sha256 is null ? null : Check(name, sha256, copy: null);
+        }
+        catch (StorageIOException problem)
+        {
+            return Unreadable(problem);
+        }
+    }
+
+    internal static string ManifestName(string name) => $"{ManifestsFolder}/{name}{ManifestEnding}";
 
     internal static string Unreadable(StorageIOException problem) =>
         $"it cannot be read ({Marshal.GetPInvokeErrorMessage(problem.Errno)})";
+
+    /// <summary>The names of the stored manifests, the oldest first. In object storage, some may be uncommitted.</summary>
+    internal IReadOnlyList<string> Manifests() =>
+    [
+        .. objects.List(ManifestsFolder).Where(file => file.EndsWith(ManifestEnding, StringComparison.Ordinal))
+            .Select(file => file[..^ManifestEnding.Length]).Where(BackupName.IsValid).Order(StringComparer.Ordinal),
+    ];
+
+    internal BackupException Damaged(string name, string why) =>
+        new($"{Path}/{name} is damaged: {why}. Nothing was changed. Use another backup or time.") { Detail = why };
+
+    private BackupManifest ReadManifest(string name) =>
+        ManifestFile.Read(ManifestPath(name), ReadAll(ManifestName(name), out _) ?? throw Damaged(ManifestName(name), Missing));
+
+    private byte[]? ReadAll(string name, out string? version)
+    {
+        using var all = new MemoryStream();
+        version = objects.Get(name, part =>
+        {
+            if (all.Length + part.Length > MaxObjectBytes) throw Damaged(name, "it is too large");
+            all.Write(part);
+        });
+        return version is null ? null : all.ToArray();
+    }
+
+    private string? Check(string name, string sha256, IWritableFile? copy)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var version = objects.Get(name, part =>
+        {
+            hash.AppendData(part);
+            copy?.Append(part);
+        });
+        return version is null ? Missing : Convert.ToHexStringLower(hash.GetCurrentHash()) == sha256 ? null : WrongChecksum;
+    }
 }

@@ -38,6 +38,8 @@ internal sealed class BackupLease : IDisposable
     /// <summary>Null if the backup was pruned, or is being pruned.</summary>
     internal static BackupLease? TryTake(BackupFolder folder, string name)
     {
+        // Object storage has no locks. A restore downloads all that it needs before it changes anything.
+        if (!folder.IsLocal) return new BackupLease(name, held: null, problem: null);
         var path = folder.ManifestPath(name);
         BackupLease lease;
         try

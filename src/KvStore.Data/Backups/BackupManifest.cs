@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Text.Json.Serialization;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Data.Archives;
 
 namespace KvStore.Data.Backups;
 
@@ -8,8 +10,8 @@ namespace KvStore.Data.Backups;
 /// <param name="Name">Unique in its folder. Later backups have names that sort later.</param>
 /// <param name="BegunAt">The backup contains all writes acknowledged before this time, except as noted in
 /// <paramref name="Doubts"/>.</param>
-/// <param name="Ring">The cluster, its members, partitions, owners and buckets. Every copy was taken under this ring; a move may
-/// be in progress.</param>
+/// <param name="Ring">The cluster, its members, partitions, owners and buckets. Without a cut, every copy was taken under this
+/// ring. A move may be in progress.</param>
 /// <param name="Copies">A key's state is the merge of all copies. An unreachable member has no copy, and a member may have
 /// two.</param>
 /// <param name="Counts">The key counts of the buckets that the cluster could count.</param>
@@ -21,9 +23,13 @@ internal sealed record BackupManifest(
     /// <summary>The format that this release writes, and the highest that it reads.</summary>
     public const int Format = 1;
 
+    /// <summary>The moment to which the copies' logs lead. Null below cluster version 5.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Moment? Cut { get; init; }
+
     /// <summary>The files that it needs, each once.</summary>
     [JsonIgnore]
-    public IEnumerable<BackupFile> Files => Copies.SelectMany(copy => copy.Files).DistinctBy(file => file.StoredAs);
+    public IEnumerable<BackupFile> Files => Copies.SelectMany(copy => copy.AllFiles).DistinctBy(file => file.StoredAs);
 
     /// <summary>The members of which it has no copy.</summary>
     [JsonIgnore]
@@ -43,7 +49,18 @@ internal sealed record BackupManifest(
 /// <param name="WholePartitions">The partitions of which the node is a complete primary; empty in a copy for hints.</param>
 /// <param name="Files">The engine's files.</param>
 internal sealed record NodeCopy(
-    NodeId Node, bool IsForHints, IReadOnlyList<int> WholePartitions, IReadOnlyList<BackupFile> Files);
+    NodeId Node, bool IsForHints, IReadOnlyList<int> WholePartitions, IReadOnlyList<BackupFile> Files)
+{
+    /// <summary>Null if the backup has no cut.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CopyLog? Log { get; init; }
+
+    [JsonIgnore]
+    public IEnumerable<BackupFile> AllFiles => Files.Concat(Log?.Chunks ?? []);
+}
+
+/// <summary>A checkpoint's place in its node's log, and the chunks from there to the backup's cut.</summary>
+internal sealed record CopyLog(ulong DataSet, ulong Sequence, long Stamp, IReadOnlyList<BackupFile> Chunks);
 
 /// <param name="Name">The engine's name for the file.</param>
 /// <param name="Bytes">Its length.</param>
@@ -61,10 +78,21 @@ internal sealed record BackupFile(string Name, long Bytes, DateTimeOffset Writte
     /// their copies.
     /// </summary>
     [JsonIgnore]
-    public string StoredAs => $"{Node}-{Sha256}";
+    public string StoredAs => Generation == 0 ? $"{Node}-{Sha256}" : $"{Node}-{Sha256}-{Generation}";
 
-    internal static bool IsStoredName(string name) =>
-        name.Split('-') is [var node, var sha256] && NodeId.TryParse(node, out _) && Checksum.IsValid(sha256);
+    /// <summary>The <see cref="Catalog.Generation"/> in which it was stored.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Generation { get; init; }
+
+    [JsonIgnore]
+    public string ObjectName => $"{BackupFolder.FilesFolder}/{StoredAs}";
+
+    /// <summary>Returns null if no file is stored under such a name.</summary>
+    internal static long? GenerationOf(string name) =>
+        name.Split('-', 3) is [var node, var sha256, .. var rest] && NodeId.TryParse(node, out _) && Checksum.IsValid(sha256)
+        && long.TryParse(rest is [var digits] ? digits : "0", NumberStyles.None, CultureInfo.InvariantCulture, out var generation)
+            ? generation
+            : null;
 }
 
 /// <summary>The size of a bucket, as the cluster counted it right after the checkpoints. Null means not counted.</summary>

@@ -1,5 +1,4 @@
 using KvStore.Core.Identity;
-using KvStore.Storage;
 
 namespace KvStore.Data.Backups;
 
@@ -37,7 +36,7 @@ internal sealed record BackupVerification(
         var (done, all, problems) = (0L, files.Sum(file => file.Bytes), new Dictionary<string, string>());
         foreach (var file in files)
         {
-            if (ProblemOf(folder, file) is { } problem) problems[file.StoredAs] = problem;
+            if (folder.ProblemOf(file.ObjectName, file.Bytes, file.Sha256) is { } problem) problems[file.StoredAs] = problem;
             progress?.Invoke(done += file.Bytes, all);
         }
         // Release 0.2.0 prunes without regard to leases. A backup that it removed meanwhile is not damaged.
@@ -46,23 +45,6 @@ internal sealed record BackupVerification(
         var damaged = hits.GroupBy(hit => (hit.Path, hit.Problem, hit.Node)).Select(file =>
             new DamagedFile(file.Key.Path, file.Key.Problem, file.Key.Node, [.. file.Select(hit => hit.Backup).Distinct()]));
         return new BackupVerification(files.Count, all, [.. damaged], backups);
-    }
-
-    /// <summary>Describes the file's problem, or returns null if it is intact.</summary>
-    internal static string? ProblemOf(BackupFolder folder, BackupFile file, bool byLengthAlone = false)
-    {
-        var path = folder.PathOf(file);
-        if (!folder.FileSystem.Exists(path)) return "it is missing";
-        try
-        {
-            using var stored = folder.FileSystem.OpenRead(path);
-            if (stored.Length != file.Bytes) return $"it has {stored.Length} bytes instead of {file.Bytes}";
-            return byLengthAlone || Checksum.Of(folder.FileSystem, path) == file.Sha256 ? null : "its checksum is wrong";
-        }
-        catch (StorageIOException problem)
-        {
-            return BackupFolder.Unreadable(problem);
-        }
     }
 
     private static VerifiedBackup Judge(BackupFolder folder, string name, Dictionary<string, string> problems, List<Hit> hits)
@@ -75,7 +57,7 @@ internal sealed record BackupVerification(
         List<Hit> found =
         [
             .. from copy in manifest.Copies
-               from file in copy.Files
+               from file in copy.AllFiles
                where problems.ContainsKey(file.StoredAs)
                select new Hit(folder.PathOf(file), problems[file.StoredAs], copy.Node, name),
         ];
@@ -91,7 +73,7 @@ internal sealed record BackupVerification(
 /// <param name="Path">The path at which the file is expected.</param>
 /// <param name="Problem">A phrase without a final period.</param>
 /// <param name="Node">The node whose copy needs the file; null for a manifest.</param>
-/// <param name="Backups">The backups that need the file.</param>
+/// <param name="Backups">The backups that need the file; none for the logs between them.</param>
 internal sealed record DamagedFile(string Path, string Problem, NodeId? Node, IReadOnlyList<string> Backups);
 
 /// <param name="Name">The backup's name.</param>

@@ -1,47 +1,91 @@
 using KvStore.Core.Identity;
+using KvStore.Data.Archives;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Data.Backups;
 
 /// <summary>
-/// Adds a backup to a folder, and removes old ones. It holds the folder's lock until it is disposed. Files of different nodes may
-/// be received on different threads.
+/// Adds backups to an archive, and removes old ones. It holds a folder's lock until it is disposed; in object storage, the
+/// catalog fences it. Files of different nodes may be received, and the catalog committed, on different threads.
 /// <para>Invariants, after any crash: (1) a file has its final name only when all its bytes are durable; (2) a manifest exists
 /// only when all its files do; (3) a file is deleted only when no manifest refers to it, and no unreadable manifest might; (4) a
-/// leased backup is not removed.</para>
+/// leased backup is not removed; (5) in object storage, no name that a pruner may still delete is used again.</para>
 /// </summary>
 internal sealed class BackupWriter : IDisposable
 {
-    private readonly IDisposable _lock;
+    private readonly IDisposable? _lock;
     private readonly IFileSystem _files;
+    private readonly IArchiveStorage _objects;
+    private readonly CatalogWriter _catalog;
+    private readonly ClusterId _cluster;
     private readonly Dictionary<(NodeId, CheckpointFile), string> _checksums = [];
+    private readonly Dictionary<(NodeId, string), long> _generations = [];
+    private readonly Lazy<string> _partial;
 
-    private BackupWriter(BackupFolder folder, IDisposable held) => (Folder, _files, _lock) = (folder, folder.FileSystem, held);
+    private BackupWriter(BackupFolder folder, ClusterId cluster, IDisposable? held, string? id)
+    {
+        (Folder, _objects, _cluster, _lock) = (folder, folder.Objects, cluster, held);
+        _files = folder.IsLocal ? folder.FileSystem : RealFileSystem.Instance;
+        _partial = new(() => folder.IsLocal ? $"{folder.Path}/partial" : Directory.CreateTempSubdirectory("kv-backup-").FullName);
+        _catalog = new CatalogWriter(folder, id);
+        RequireCluster(Catalog.Cluster ?? cluster);
+        foreach (var name in Names)
+            if (folder.TryRead(name, out var manifest, out _)) Remember(manifest);
+    }
 
     public BackupFolder Folder { get; }
 
-    private string PartialPath => $"{Folder.Path}/partial";
+    public Catalog Catalog => _catalog.Committed;
+
+    private IReadOnlyList<string> Names => Folder.IsLocal ? Folder.Manifests() : Catalog.Backups ?? Folder.Manifests();
 
     /// <summary>Opens the folder, and creates it if necessary.</summary>
     /// <exception cref="BackupException">The folder contains other files or another cluster's backups, or is locked.</exception>
     public static BackupWriter Open(string path, ClusterId cluster, IFileSystem? files = null)
     {
-        var folder = new BackupFolder(path, files ?? RealFileSystem.Instance);
-        var writer = new BackupWriter(folder, Lock(folder.Path, folder.FileSystem));
+        files ??= RealFileSystem.Instance;
+        var folder = new BackupFolder(path, files);
+        var held = ArchiveClaim.Lock(folder.Path, files);
         try
         {
-            writer.Prepare(cluster);
+            var writer = new BackupWriter(folder, cluster, held, id: null);
+            // The marker must be durable first, because a non-empty folder without it is rejected.
+            files.SyncDirectory(folder.Path);
+            foreach (var inner in new[] { folder.ManifestsPath, folder.FilesPath, writer._partial.Value })
+                ArchiveClaim.CreateDurably(inner, files);
+            if (writer.Catalog.Reader is not null) writer.CreateLogFolder();
             return writer;
         }
         catch
         {
-            writer.Dispose();
+            held.Dispose();
             throw;
         }
     }
 
-    public string NextName(DateTimeOffset now) => BackupName.After(Folder.Names() is [.., var newest] ? newest : null, now);
+    /// <summary>Takes over an archive in object storage. Its previous writer can commit nothing more.</summary>
+    /// <param name="storage">The storage.</param>
+    /// <param name="cluster">The cluster that is backed up.</param>
+    /// <param name="id">Unique to this writer.</param>
+    /// <param name="unlessFollowedSince">Refuses to replace a follower that has committed after this time.</param>
+    /// <exception cref="BackupException">The storage has other contents, is in use, or ignores conditions.</exception>
+    public static BackupWriter Open(
+        IArchiveStorage storage, ClusterId cluster, string id, DateTimeOffset? unlessFollowedSince = null)
+    {
+        ArchiveClaim.Mark(storage);
+        var writer = new BackupWriter(new BackupFolder(storage), cluster, held: null, id);
+        if (writer.Catalog.FollowedAt > unlessFollowedSince) throw ArchiveClaim.Busy(storage.Location);
+        writer.Commit(catalog => catalog with { Cluster = cluster, Backups = writer.Names });
+        return writer;
+    }
+
+    public string NextName(DateTimeOffset now) => BackupName.After(
+        Folder.Manifests().Concat(Names).Concat(Catalog.Bases.Select(one => one.Backup)).Max(StringComparer.Ordinal), now);
+
+    /// <summary>Names a file as a finished backup does, or else in the current generation.</summary>
+    public BackupFile Place(BackupFile file) =>
+        file with { Generation = _generations.GetValueOrDefault((file.Node, file.Sha256), Catalog.Generation) };
 
     /// <summary>
     /// Returns the checksum of a node's table from an earlier backup, or null if it must be requested from the node.
@@ -50,73 +94,129 @@ internal sealed class BackupWriter : IDisposable
 
     /// <param name="file">The file to look for.</param>
     /// <param name="byLengthAlone">Whether to trust a file of the right length without reading it.</param>
-    public bool Has(BackupFile file, bool byLengthAlone) => BackupVerification.ProblemOf(Folder, file, byLengthAlone) is null;
+    public bool Has(BackupFile file, bool byLengthAlone) =>
+        Folder.ProblemOf(file.ObjectName, file.Bytes, byLengthAlone ? null : file.Sha256) is null;
 
     /// <summary>Starts receiving a file, or resumes where an earlier run stopped.</summary>
     /// <exception cref="BackupException">The file's name or checksum is not valid for a checkpoint.</exception>
     public IncomingFile Receive(BackupFile file) => Checksum.IsValid(file.Sha256) && CheckpointStore.IsFileName(file.Name)
-        ? new IncomingFile(Folder, file, $"{PartialPath}/{file.StoredAs}")
+        ? new IncomingFile(_objects, _files, file, $"{_partial.Value}/{file.StoredAs}")
         : throw new BackupException(
             "A node has named a file that this release does not know. No backup was made. Use the nodes' release.");
 
     /// <summary>Writes the manifest. The backup is complete and durable when this returns.</summary>
     public void Commit(BackupManifest manifest)
     {
-        _files.SyncDirectory(Folder.FilesPath);
-        var draft = $"{Folder.ManifestsPath}/next.tmp";
-        if (_files.Exists(draft)) _files.Delete(draft);
-        using (var file = _files.Create(draft))
+        // A killed run may have renamed a file without syncing the folder.
+        if (Folder.IsLocal) _files.SyncDirectory(Folder.FilesPath);
+        var (name, bytes) = (BackupFolder.ManifestName(manifest.Name), ManifestFile.Write(manifest));
+        if (_objects.PutIf(name, bytes, version: null) is null
+            && Folder.ProblemOf(name, bytes.Length, Checksum.Of(bytes)) is not null)
+            throw ArchiveClaim.Busy(Folder.Path);
+        if (!Folder.IsLocal) Commit(catalog => catalog with { Backups = [.. Names, manifest.Name] });
+        Remember(manifest);
+    }
+
+    /// <inheritdoc cref="CatalogWriter.Commit"/>
+    public Catalog Commit(Func<Catalog, Catalog> change) => _catalog.Commit(change);
+
+    public void BeginFollowing(string reader)
+    {
+        CreateLogFolder();
+        Commit(catalog => catalog with { Cluster = _cluster, Reader = reader });
+    }
+
+    /// <summary>Removes the <see cref="Surplus"/>, and the files and chunks that nothing needs.</summary>
+    public PruneResult Prune(int keep, DateTimeOffset? cutoff = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
+        var surplus = Surplus(keep, cutoff).Select(backup => backup.Name).ToHashSet();
+        if (HorizonAt(cutoff) is { } horizon) Commit(catalog => catalog.Since(horizon));
+        List<string> removed = [], inUse = [], unreadable = [];
+        List<BackupManifest> kept = [];
+        var stored = Folder.Manifests();
+        foreach (var name in Names.Intersect(stored))
         {
-            file.Append(ManifestFile.Write(manifest));
-            file.Sync();
+            if (!Folder.TryRead(name, out var manifest, out _)) unreadable.Add(name);
+            else if (surplus.Contains(name) && (!Folder.IsLocal || TryDeleteManifest(name))) removed.Add(name);
+            else
+            {
+                kept.Add(manifest);
+                if (surplus.Contains(name)) inUse.Add(name);
+            }
         }
-        _files.Rename(draft, Folder.ManifestPath(manifest.Name));
-        _files.SyncDirectory(Folder.ManifestsPath);
+        _checksums.Clear();
+        _generations.Clear();
+        kept.ForEach(Remember);
+        if (Folder.IsLocal) _files.SyncDirectory(Folder.ManifestsPath);
+        else Retire(stored, [.. Names.Intersect(stored).Except(removed)]);
+        Sweep(unreadable.Count > 0 ? null : [.. kept.SelectMany(backup => backup.Files).Select(file => file.StoredAs)]);
+        return new PruneResult(removed, inUse, unreadable);
     }
 
     /// <summary>
-    /// Removes all but the newest backups, and the files that no backup needs. The newest backup without <c>Doubts</c> is always
-    /// kept.
+    /// Enumerates the backups that are due for removal, newest first. The newest one without <c>Doubts</c> is never among them,
+    /// nor a base that the logs need.
     /// </summary>
-    public PruneResult Prune(int keep)
+    /// <param name="keep">The number of newest backups that stay.</param>
+    /// <param name="cutoff">If given, all backups from this time on stay too, and only the logs that such times need.</param>
+    public IEnumerable<(string Name, BackupManifest Manifest)> Surplus(int keep, DateTimeOffset? cutoff = null)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        List<string> removed = [], inUse = [], unreadable = [];
-        var (needed, surplus) = (new HashSet<string>(), Surplus(keep).Select(backup => backup.Name).ToHashSet());
-        foreach (var name in Folder.Names().Reverse())
-        {
-            if (!Folder.TryRead(name, out var manifest, out _)) unreadable.Add(name);
-            else if (!surplus.Contains(name)) needed.UnionWith(manifest.Files.Select(file => file.StoredAs));
-            else if (TryDeleteManifest(name)) removed.Insert(0, name);
-            else
-            {
-                inUse.Insert(0, name);
-                needed.UnionWith(manifest.Files.Select(file => file.StoredAs));
-            }
-        }
-        var result = new PruneResult(removed, inUse, unreadable);
-        _files.SyncDirectory(Folder.ManifestsPath);
-        foreach (var name in _files.List(PartialPath).Where(BackupFile.IsStoredName)) _files.Delete($"{PartialPath}/{name}");
-        if (unreadable.Count > 0) return result;
-        foreach (var name in _files.List(Folder.FilesPath).Where(BackupFile.IsStoredName).Except(needed))
-            _files.Delete($"{Folder.FilesPath}/{name}");
-        return result;
-    }
-
-    /// <summary>Enumerates the backups that <see cref="Prune"/> would remove, newest first.</summary>
-    public IEnumerable<(string Name, BackupManifest Manifest)> Surplus(int keep)
-    {
-        var (names, hasSure) = (Folder.Names().Reverse().ToList(), false);
+        var (names, hasSure) = (Names.Reverse().ToList(), false);
         if (names.Count <= keep) yield break;
+        var remaining = HorizonAt(cutoff) is { } horizon ? Catalog.Since(horizon) : Catalog;
+        var bases = remaining.Bases.Select(one => one.Backup).ToHashSet();
         foreach (var name in names)
         {
             if (!Folder.TryRead(name, out var manifest, out _)) continue;
-            if (keep-- > 0 || (!hasSure && manifest.Doubts.Count == 0)) hasSure |= manifest.Doubts.Count == 0;
+            var isSure = manifest.Doubts.Count == 0;
+            if (keep-- > 0 || manifest.BegunAt >= cutoff || bases.Contains(name) || (isSure && !hasSure)) hasSure |= isSure;
             else yield return (name, manifest);
         }
     }
 
-    public void Dispose() => _lock.Dispose();
+    public void Dispose()
+    {
+        _lock?.Dispose();
+        if (!Folder.IsLocal && _partial.IsValueCreated && Directory.Exists(_partial.Value))
+            Directory.Delete(_partial.Value, recursive: true);
+    }
+
+    private Moment? HorizonAt(DateTimeOffset? cutoff) => cutoff is { } time ? Catalog.HorizonAt(time) : null;
+
+    private void CreateLogFolder()
+    {
+        if (Folder.IsLocal) ArchiveClaim.CreateDurably($"{Folder.Path}/{LogIndex.Folder}", _files);
+    }
+
+    /// <summary>Commits the removal in object storage. A successor uses only later names for manifests and files.</summary>
+    private void Retire(IReadOnlyList<string> stored, List<string> remaining)
+    {
+        Commit(catalog => catalog with { Backups = remaining, Generation = catalog.Generation + 1 });
+        foreach (var name in stored.Except(remaining).Where(one => string.CompareOrdinal(one, remaining.LastOrDefault()) < 0))
+            _objects.Delete(BackupFolder.ManifestName(name));
+    }
+
+    /// <param name="needed">The files to keep, or null for all.</param>
+    private void Sweep(HashSet<string>? needed)
+    {
+        var catalog = Catalog;
+        Delete(LogIndex.Folder, name => LogIndex.IsPruned(catalog, $"{LogIndex.Folder}/{name}"));
+        Delete(BackupFolder.FilesFolder, name => IsDraft(name)
+            || (needed?.Contains(name) == false && BackupFile.GenerationOf(name) is { } generation
+                && (Folder.IsLocal || generation < catalog.Generation)));
+        if (Folder.IsLocal) Delete(BackupFolder.ManifestsFolder, IsDraft);
+        if (!_partial.IsValueCreated || !_files.DirectoryExists(_partial.Value)) return;
+        foreach (var name in _files.List(_partial.Value).Where(one => BackupFile.GenerationOf(one) is not null))
+            _files.Delete($"{_partial.Value}/{name}");
+
+        static bool IsDraft(string name) => name.EndsWith(FolderStorage.DraftEnding, StringComparison.Ordinal);
+    }
+
+    private void Delete(string folder, Func<string, bool> which)
+    {
+        foreach (var name in _objects.List(folder).Where(which).ToList()) _objects.Delete($"{folder}/{name}");
+    }
 
     /// <summary>False if a reader holds a <see cref="BackupLease"/> on the backup.</summary>
     private bool TryDeleteManifest(string name)
@@ -133,51 +233,24 @@ internal sealed class BackupWriter : IDisposable
         }
     }
 
-    private static IDisposable Lock(string path, IFileSystem files)
+    private void Remember(BackupManifest manifest)
     {
-        if (files.Exists(path))
-            throw new BackupException($"{path} is a file. Nothing was changed. Give a new or an empty folder.");
-        if (files.DirectoryExists(path) && files.List(path).Any(name => name != "lost+found") && !BackupFolder.IsAt(path, files))
+        RequireCluster(manifest.Ring.Cluster);
+        foreach (var file in manifest.Copies.SelectMany(copy => copy.Files))
+        {
+            _generations[(file.Node, file.Sha256)] = file.Generation;
+            if (CheckpointStore.IsTable(file.Name))
+                _checksums[(file.Node, new CheckpointFile(file.Name, file.Bytes, file.WrittenAt))] = file.Sha256;
+        }
+    }
+
+    /// <summary>Otherwise the backups of a new, empty cluster would displace those of the cluster that was lost.</summary>
+    private void RequireCluster(ClusterId found)
+    {
+        if (found != _cluster)
             throw new BackupException(
-                $"{path} contains files that are not backups. Nothing was changed. Give a new or an empty folder.");
-        CreateDurably(path, files);
-        try
-        {
-            return files.Lock($"{path}/{BackupFolder.Marker}");
-        }
-        catch (StoreLockedException)
-        {
-            throw new BackupException($"Another kv backup is writing to {path}. Nothing was changed. Wait until it has ended.");
-        }
-    }
-
-    private static void CreateDurably(string path, IFileSystem files)
-    {
-        if (files.DirectoryExists(path) || Path.GetDirectoryName(path) is not { } parent) return;
-        CreateDurably(parent, files);
-        files.CreateDirectory(path);
-        files.SyncDirectory(parent);
-    }
-
-    private void Prepare(ClusterId cluster)
-    {
-        foreach (var name in Folder.Names())
-        {
-            if (!Folder.TryRead(name, out var manifest, out _)) continue;
-            // Otherwise the backups of a new, empty cluster would displace those of the cluster that was lost.
-            if (manifest.Ring.Cluster != cluster)
-                throw new BackupException(
-                    $"{Folder.Path} holds backups of cluster {manifest.Ring.Cluster}, and this is cluster {cluster}. "
-                    + "Nothing was changed. Give each cluster its own folder.");
-            foreach (var copy in manifest.Copies)
-            {
-                foreach (var file in copy.Files.Where(file => CheckpointStore.IsTable(file.Name)))
-                    _checksums[(copy.Node, new CheckpointFile(file.Name, file.Bytes, file.WrittenAt))] = file.Sha256;
-            }
-        }
-        // The marker must be durable first, because a non-empty folder without it is rejected.
-        _files.SyncDirectory(Folder.Path);
-        foreach (var path in new[] { Folder.ManifestsPath, Folder.FilesPath, PartialPath }) CreateDurably(path, _files);
+                $"{Folder.Path} holds backups of cluster {found}, and this is cluster {_cluster}. "
+                + "Nothing was changed. Give each cluster its own folder.");
     }
 }
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using KvStore.Data.Archives;
 using KvStore.Storage.Inspection;
 using KvStore.Storage.Vfs;
 
@@ -22,16 +23,17 @@ internal enum Arrival
 internal sealed class IncomingFile : IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-    private readonly BackupFolder _folder;
+    private readonly IArchiveStorage _objects;
+    private readonly IFileSystem _files;
     private readonly BackupFile _expected;
     private readonly IWritableFile _file;
 
-    internal IncomingFile(BackupFolder folder, BackupFile expected, string path)
+    internal IncomingFile(IArchiveStorage objects, IFileSystem files, BackupFile expected, string path)
     {
-        (_folder, _expected) = (folder, expected);
-        var isBegun = folder.FileSystem.Exists(path);
-        Length = isBegun ? Checksum.Append(_hash, folder.FileSystem, path) : 0;
-        _file = isBegun ? folder.FileSystem.OpenWrite(path) : folder.FileSystem.Create(path);
+        (_objects, _files, _expected) = (objects, files, expected);
+        var isBegun = files.Exists(path);
+        Length = isBegun ? Checksum.Append(_hash, files, path) : 0;
+        _file = isBegun ? files.OpenWrite(path) : files.Create(path);
     }
 
     /// <summary>The number of bytes received so far.</summary>
@@ -51,13 +53,15 @@ internal sealed class IncomingFile : IDisposable
             if (Convert.ToHexStringLower(_hash.GetCurrentHash()) != _expected.Sha256) return Arrival.WrongChecksum;
             if (CheckpointStore.IsTable(_expected.Name) && !IsSoundTable()) return Arrival.DamagedAtNode;
             _file.Sync();
-            _folder.FileSystem.Rename(_file.Path, _folder.PathOf(_expected));
+            _file.Dispose();
+            _objects.PutFile(_expected.ObjectName, _file.Path);
             return Arrival.Kept;
         }
         finally
         {
+            _file.Dispose();
             // Also after a failed sync: the bytes would still read back correctly, and a second sync would report no error.
-            if (_folder.FileSystem.Exists(_file.Path)) _folder.FileSystem.Delete(_file.Path);
+            if (_files.Exists(_file.Path)) _files.Delete(_file.Path);
         }
     }
 
@@ -69,8 +73,7 @@ internal sealed class IncomingFile : IDisposable
 
     private bool IsSoundTable()
     {
-        var underItsName = new CopyFileSystem(
-            _folder.FileSystem, new Dictionary<string, string> { [_expected.Name] = _file.Path });
+        var underItsName = new CopyFileSystem(_files, new Dictionary<string, string> { [_expected.Name] = _file.Path });
         return TableDump.Run(_expected.Name, TextWriter.Null, fileSystem: underItsName) == 0;
     }
 }

@@ -2,61 +2,78 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using KvStore.Core.Placement;
-using KvStore.Storage.Vfs;
+using KvStore.Data.Archives;
 
 namespace KvStore.Data.Backups;
 
-/// <summary>Encodes and decodes a manifest file: JSON in an envelope with the format number and a checksum.</summary>
+/// <summary>Encodes and decodes manifests and the catalog: JSON in an envelope with the format number and a checksum.</summary>
 internal static class ManifestFile
 {
-    private const int MaxBytes = 1 << 30;
+    private static readonly Kind OfBackup = new("backup", "manifest", "Use another backup.");
+    private static readonly Kind OfCatalog = new(
+        "catalog", "catalog", "Put back a copy of it, or delete it, which keeps the backups but not the times between them.");
 
-    public static byte[] Write(BackupManifest manifest)
+    public static byte[] Write(BackupManifest manifest) => Wrap(OfBackup, manifest);
+
+    public static byte[] Write(Catalog catalog) => Wrap(OfCatalog, catalog);
+
+    /// <exception cref="BackupException">The file is damaged, or a newer release wrote it.</exception>
+    public static BackupManifest Read(string path, byte[] bytes) => Unwrap(OfBackup, path, bytes, body =>
     {
-        var body = JsonSerializer.SerializeToUtf8Bytes(manifest, BackupJson.Options);
-        var head = $"{{\"format\":{BackupManifest.Format},\"sha256\":\"{Checksum.Of(body)}\",\"backup\":";
+        var clusterVersion = body.GetProperty("ring").GetProperty("level").GetInt32();
+        if (clusterVersion > ClusterVersion.Highest) throw TooNew(path, $"data of cluster version {clusterVersion}");
+        var manifest = body.Deserialize<BackupManifest>(BackupJson.Options)!;
+        return manifest.Copies.All(copy => IsSound(copy) && (copy.Log is null) == (manifest.Cut is null))
+            ? manifest
+            : throw OfBackup.Damaged(path, "it names files that no checkpoint has");
+    });
+
+    /// <exception cref="BackupException">The file is damaged, or a newer release wrote it.</exception>
+    public static Catalog ReadCatalog(string path, byte[] bytes) => Unwrap(OfCatalog, path, bytes, body =>
+        body.Deserialize<Catalog>(BackupJson.Options) is { } catalog && catalog.Pages.All(Checksum.IsValid)
+        && catalog.Bases.Select(one => one.Backup).Concat(catalog.Backups ?? []).All(BackupName.IsValid)
+            ? catalog
+            : throw new JsonException());
+
+    private static byte[] Wrap<T>(Kind kind, T value)
+    {
+        var body = JsonSerializer.SerializeToUtf8Bytes(value, BackupJson.Options);
+        var head = $"{{\"format\":{BackupManifest.Format},\"sha256\":\"{Checksum.Of(body)}\",\"{kind.Field}\":";
         return [.. Encoding.ASCII.GetBytes(head), .. body, .. "}\n"u8];
     }
 
-    /// <exception cref="BackupException">The file is damaged, or a newer release wrote it.</exception>
-    public static BackupManifest Read(IRandomAccessFile file)
+    private static T Unwrap<T>(Kind kind, string path, byte[] bytes, Func<JsonElement, T> read)
     {
-        if (file.Length > MaxBytes)
-            throw Damaged(file, "it is too large for a manifest");
-        var bytes = new byte[file.Length];
         try
         {
-            using var document = JsonDocument.Parse(bytes.AsMemory(0, file.Read(0, bytes)));
+            using var document = JsonDocument.Parse(bytes.AsMemory());
             var format = document.RootElement.GetProperty("format").GetInt32();
-            if (format != BackupManifest.Format)
-                throw TooNew(file, $"format {format}");
-            var body = document.RootElement.GetProperty("backup");
-            if (Checksum.Of(JsonMarshal.GetRawUtf8Value(body)) != document.RootElement.GetProperty("sha256").GetString())
-                throw Damaged(file, "its checksum is wrong");
-            var clusterVersion = body.GetProperty("ring").GetProperty("level").GetInt32();
-            if (clusterVersion > ClusterVersion.Highest)
-                throw TooNew(file, $"data of cluster version {clusterVersion}");
-            var manifest = body.Deserialize<BackupManifest>(BackupJson.Options)!;
-            return manifest.Copies.All(IsSound) ? manifest : throw Damaged(file, "it names files that no checkpoint has");
+            if (format != BackupManifest.Format) throw TooNew(path, $"format {format}");
+            var body = document.RootElement.GetProperty(kind.Field);
+            return Checksum.Of(JsonMarshal.GetRawUtf8Value(body)) == document.RootElement.GetProperty("sha256").GetString()
+                ? read(body)
+                : throw kind.Damaged(path, "its checksum is wrong");
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            throw Damaged(file, "it is not a manifest");
+            throw kind.Damaged(path, $"it is not a {kind.Noun}");
         }
     }
 
     private static bool IsSound(NodeCopy? copy) =>
-        copy is not null && copy.Files.All(IsSound) && copy.Files.DistinctBy(file => file.Name).Count() == copy.Files.Count;
+        copy is not null && copy.AllFiles.All(file => file is { Bytes: >= 0 } && Checksum.IsValid(file.Sha256))
+        && copy.Files.All(file => CheckpointStore.IsFileName(file.Name))
+        && copy.Files.DistinctBy(file => file.Name).Count() == copy.Files.Count;
 
-    private static bool IsSound(BackupFile? file) =>
-        file is { Bytes: >= 0 } && Checksum.IsValid(file.Sha256) && CheckpointStore.IsFileName(file.Name);
-
-    private static BackupException Damaged(IRandomAccessFile file, string why) =>
-        new($"{file.Path} is damaged: {why}. Nothing was changed. Use another backup.") { Detail = why };
-
-    private static BackupException TooNew(IRandomAccessFile file, string what) =>
-        new($"{file.Path} has {what}, which this release cannot read. Nothing was changed. Use the release that wrote it.")
+    private static BackupException TooNew(string path, string what) =>
+        new($"{path} has {what}, which this release cannot read. Nothing was changed. Use the release that wrote it.")
         {
             Detail = $"it has {what}, which this release cannot read",
         };
+
+    private sealed record Kind(string Field, string Noun, string Advice)
+    {
+        public BackupException Damaged(string path, string why) =>
+            new($"{path} is damaged: {why}. Nothing was changed. {Advice}") { Detail = why };
+    }
 }

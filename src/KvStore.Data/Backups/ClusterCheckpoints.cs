@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Data.Backups;
+using KvStore.Data.Archives;
 
-namespace KvStore.Cli.Backups;
+namespace KvStore.Data.Backups;
 
 /// <summary>
-/// A set of checkpoints that together contain every write acknowledged before the first one was taken. They are not taken
-/// atomically, so data that moves between nodes could be missed at both its source and its destination. Data moves in two ways:
+/// A set of checkpoints that together contain every write acknowledged before the first one was taken. Below cluster
+/// version 5, there is no <see cref="ClusterCut"/>, and data that moves between nodes could be missed at both ends:
 /// <list type="number">
 /// <item>A fallback delivers a hint to a primary. Nodes with hints therefore take a checkpoint in an earlier round. A hint that
 /// is missing from it has reached its primary before the second round begins.</item>
@@ -21,6 +21,8 @@ internal sealed record ClusterCheckpoints(Ring Ring, IReadOnlyList<ClusterCheckp
 
     /// <summary>The number of attempts after which a node that lacks the newest ring is considered disconnected.</summary>
     private const int AttemptsForOneRing = 10;
+
+    public Moment? Cut { get; init; }
 
     /// <param name="source">The cluster.</param>
     /// <param name="away">Receives the omitted nodes, each with the reason.</param>
@@ -49,10 +51,9 @@ internal sealed record ClusterCheckpoints(Ring Ring, IReadOnlyList<ClusterCheckp
             }
             await pause();
         }
-        throw new CliException(
-            ExitCode.Failed,
+        throw new BackupException(
             $"the ring changed during each of {MaxAttempts} attempts; no backup was made. "
-            + $"Try again when {Installation.Kv} transfers shows no ring change.");
+            + "Try again when kv transfers shows no ring change.");
 
         async Task<IEnumerable<Part>> Round(IEnumerable<NodeId> members, bool forHints) =>
             (await Task.WhenAll(members.Except(away.Keys).Select(node => Ask(node, forHints)))).OfType<Part>();
@@ -73,6 +74,8 @@ internal sealed record ClusterCheckpoints(Ring Ring, IReadOnlyList<ClusterCheckp
 
     internal sealed record Part(Checkpoint Checkpoint, bool IsForHints)
     {
+        public CopyLog? Log { get; init; }
+
         public NodeId Node => Checkpoint.Node;
 
         public IReadOnlyList<int> WholePartitions => IsForHints ? [] : Checkpoint.WholePartitions;

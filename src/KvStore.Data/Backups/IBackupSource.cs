@@ -1,7 +1,6 @@
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 
-namespace KvStore.Cli.Backups;
+namespace KvStore.Data.Backups;
 
 /// <summary>
 /// The cluster operations that a backup needs. A method that addresses one node throws <see cref="NodeUnavailableException"/> if

@@ -1,6 +1,4 @@
-using KvStore.Data.Backups;
-
-namespace KvStore.Cli.Backups;
+namespace KvStore.Data.Backups;
 
 /// <summary>
 /// Copies the checkpoint files that the backup directory lacks, in chunks and within the rate limit. Concurrent calls must be for
@@ -28,7 +26,7 @@ internal sealed class FileCopier(IBackupSource source, BackupWriter writer, Back
             cancelled.ThrowIfCancellationRequested();
             var checksum = writer.KnownChecksum(checkpoint.Node, listed)
                 ?? await source.ChecksumOf(checkpoint, listed.Name, cancelled);
-            var file = listed.With(checkpoint.Node, checksum);
+            var file = writer.Place(listed.With(checkpoint.Node, checksum));
             files.Add(file);
             if (writer.Has(file, byLengthAlone: options.IsQuick))
             {
@@ -51,7 +49,7 @@ internal sealed class FileCopier(IBackupSource source, BackupWriter writer, Back
         while (arriving.Length < file.Bytes)
         {
             var piece = buffer[..(int)Math.Min(buffer.Length, file.Bytes - arriving.Length)];
-            await Task.Delay(WaitFor(piece.Length), options.Time, cancelled);
+            await options.Delay(WaitFor(piece.Length), cancelled);
             await source.Read(checkpoint, file.Name, arriving.Length, piece, cancelled);
             arriving.Append(piece.Span);
             Interlocked.Add(ref _copied, piece.Length);

@@ -1,0 +1,110 @@
+using KvStore.Core.Identity;
+using KvStore.Data.Backups;
+using KvStore.Storage;
+
+namespace KvStore.Data.Archives;
+
+/// <summary>
+/// Takes a follower's bases and prunes its archive, beside the rounds. Only the follower calls it.
+/// <para>Invariant: it does one job at a time, so pruning never sees the files of an unfinished base.</para>
+/// </summary>
+internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowOptions options)
+{
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(10);
+
+    private readonly TimeProvider _time = options.Backup.Time;
+    private volatile bool _needsLogs;
+    private TimeSpan _pause;
+    private long _endedAt;
+    private bool _isPruned;
+    private Moment? _horizon;
+    private HashSet<string> _unreadable = [];
+
+    public Task Job { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Whether a base has yet to read the logs between its checkpoints and its cut.</summary>
+    public bool NeedsLogs => _needsLogs;
+
+    /// <summary>Starts the job that is due, if none is running. Throws what has ended the last one unexpectedly.</summary>
+    public async Task Tend(IReadOnlyList<NodeId> answering, DateTimeOffset now, CancellationToken cancelled)
+    {
+        if (!Job.IsCompleted) return;
+        await Job;
+        var isDue = answering.Any(node => NeedsBase(writer.Catalog.OpenRunOf(node), now));
+        if (!isDue) _pause = TimeSpan.Zero;
+        if (isDue && (_pause == TimeSpan.Zero || _time.GetElapsedTime(_endedAt) >= _pause))
+            Job = Guarded(() => TakeBase(answering, cancelled));
+        else if (writer.Catalog.LastRestorable is { } last)
+        {
+            // The earlier of two clocks, so that one that jumps ahead prunes nothing.
+            var cutoff = new[] { last.Time, _time.GetUtcNow() }.Min() - options.Keep;
+            if (!_isPruned || writer.Catalog.HorizonAt(cutoff) != _horizon) Job = Guarded(() => Prune(cutoff));
+        }
+    }
+
+    private bool NeedsBase(LogRun? run, DateTimeOffset now) =>
+        run is not { Bases: [.., var newest] } || now - newest.Cut.Time >= options.BaseEvery
+        || run.BytesSinceBase > Math.Max(newest.Bytes, options.MinLogBytes) || _unreadable.Contains(newest.Backup);
+
+    private async Task TakeBase(IReadOnlyList<NodeId> nodes, CancellationToken cancelled)
+    {
+        _needsLogs = true;
+        try
+        {
+            var page = writer.Commit(catalog => LogIndex.ClosePage(writer.Folder.Objects, catalog)).OpenPage;
+            var backup = options.Backup with
+            {
+                Nodes = nodes,
+                Reader = writer.Catalog.Reader!,
+                LogUse = LogUse.Follow,
+                IsQuick = options.Backup.IsQuick || !writer.Folder.IsLocal,
+                OnCut = BeginRuns,
+            };
+            var result = await new BackupRun(source, writer, backup).Run(cancelled);
+            writer.Commit(catalog => catalog.WithBases(result.Manifest, page));
+            _isPruned = false;
+            foreach (var (node, why) in result.Away) options.Warn($"node {node.Short()} is left out of the base. {why}");
+            options.Backup.Remark?.Invoke($"base {result.Manifest.Name} is complete");
+        }
+        finally
+        {
+            _needsLogs = false;
+            _endedAt = _time.GetTimestamp();
+            _pause = TimeSpan.FromTicks(Math.Min(2 * _pause.Ticks + TimeSpan.TicksPerSecond, LongestPause.Ticks));
+            await source.DropCheckpoints();
+        }
+    }
+
+    /// <summary>Copying a base can take hours, so the rounds follow the logs meanwhile.</summary>
+    private void BeginRuns(ClusterCheckpoints taken)
+    {
+        writer.Commit(catalog => taken.Parts.Aggregate(catalog, (sum, part) => sum.Begin(part.Checkpoint, taken.Cut!.Value)));
+        _needsLogs = false;
+    }
+
+    private Task Prune(DateTimeOffset cutoff)
+    {
+        // A failure is retried after the next base, not in each round.
+        (_isPruned, _horizon) = (true, writer.Catalog.HorizonAt(cutoff));
+        var result = writer.Prune(keep: 1, cutoff);
+        if (result.Removed.Count > 0) options.Backup.Remark?.Invoke($"removed: {string.Join(", ", result.Removed)}");
+        foreach (var name in result.Unreadable)
+            options.Warn($"{writer.Folder.ManifestPath(name)} cannot be read, so old files stay. Delete it.");
+        _unreadable = [.. result.Unreadable, .. writer.Catalog.Bases.Select(one => one.Backup).Except(writer.Folder.Names())];
+        return Task.CompletedTask;
+    }
+
+    private async Task Guarded(Func<Task> job)
+    {
+        // Storage calls block, and the round must not wait for them.
+        await Task.Yield();
+        try
+        {
+            await job();
+        }
+        catch (Exception problem) when (problem is StorageException or (BackupException and not WriterReplacedException))
+        {
+            options.Warn(problem.Message);
+        }
+    }
+}

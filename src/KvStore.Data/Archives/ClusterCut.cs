@@ -1,0 +1,100 @@
+using System.Collections.Concurrent;
+using KvStore.Core.Identity;
+using KvStore.Data.Backups;
+
+namespace KvStore.Data.Archives;
+
+/// <summary>
+/// Takes one moment of a cluster: a checkpoint of each node, a seal above all of them, and each log from the one to the other.
+/// Hints and partitions may move meanwhile. The logs are copied at once, so that nodes need not retain them for long.
+/// </summary>
+internal sealed class ClusterCut(
+    ILogSource source, BackupWriter writer, BackupOptions options, ConcurrentDictionary<NodeId, string> away)
+{
+    private long _copied;
+
+    public long CopiedBytes => Interlocked.Read(ref _copied);
+
+    /// <summary>Whether a node could not stamp its log, because it has a cluster version below 5.</summary>
+    public bool IsUnsupported { get; private set; }
+
+    /// <summary>Returns null if no node took part.</summary>
+    public async Task<ClusterCheckpoints?> Take(CancellationToken cancelled)
+    {
+        var members = options.Nodes ?? await source.Members(cancelled);
+        var taken = await OnEach(members, node => source.TakeBase(node, options.Reader, options.LogUse, cancelled));
+        try
+        {
+            foreach (var checkpoint in taken.Values.Where(one => one.Stamp == 0))
+            {
+                IsUnsupported = true;
+                away[checkpoint.Node] = $"Its cluster version is below 5. See {options.Kv} upgrade.";
+            }
+            if (IsUnsupported && options.LogUse == LogUse.Once) return null;
+            var positions = (await OnEach(taken.Keys, node => source.Position(node, cancelled))).Values;
+            if (positions.Count == 0) return null;
+            var cut = new Moment(
+                Math.Max(positions.Max(one => one.Stamp), taken.Values.Max(one => one.Stamp)),
+                Moment.Median(positions.Select(one => one.Time), options.Time.GetUtcNow()));
+            var copied = (await OnEach(taken.Keys, node => Copy(taken[node], cut, cancelled))).Values;
+            if (copied.Select(one => one.Seal.Ring).MaxBy(one => one.Epoch) is not { } ring) return null;
+            return new(ring, [.. copied.Select(one => one.Part).Where(part => ring.Contains(part.Node))]) { Cut = cut };
+        }
+        finally
+        {
+            if (options.LogUse == LogUse.Once) await Task.WhenAll(taken.Keys.Except(away.Keys).Select(DropReader));
+        }
+    }
+
+    private async Task<(LogSeal Seal, ClusterCheckpoints.Part Part)> Copy(
+        Checkpoint start, Moment cut, CancellationToken cancelled)
+    {
+        var seal = await source.Seal(start.Node, cut.Stamp, cancelled);
+        if (seal.DataSet != start.DataSet || seal.Sequence <= start.Sequence) throw Lost();
+        List<BackupFile> chunks = [];
+        for (var head = new LogHead(start.Sequence, "", default); head.Sequence < seal.Sequence;)
+        {
+            var next = await LogCopier.Next(source, options.Reader, head, seal, cancelled) ?? throw Lost();
+            head = next.Head;
+            var file = writer.Place(new($"log-{head.Sequence}", next.Chunk.Length, cut.Time, head.Sha256) { Node = start.Node });
+            writer.Folder.Objects.Put(file.ObjectName, next.Chunk);
+            Interlocked.Add(ref _copied, file.Bytes);
+            chunks.Add(file);
+        }
+        return (seal, new ClusterCheckpoints.Part(start with { WholePartitions = seal.WholePartitions }, IsForHints: false)
+        {
+            Log = new CopyLog(start.DataSet, start.Sequence, start.Stamp, chunks),
+        });
+
+        static NodeUnavailableException Lost() => new("It no longer has the log after its checkpoint.");
+    }
+
+    private async Task DropReader(NodeId node)
+    {
+        try
+        {
+            await source.DropReader(node, options.Reader, CancellationToken.None);
+        }
+        catch (NodeUnavailableException)
+        {
+            // The reader expires.
+        }
+    }
+
+    private async Task<SortedDictionary<NodeId, T>> OnEach<T>(IEnumerable<NodeId> nodes, Func<NodeId, Task<T>> ask)
+    {
+        var answers = new ConcurrentDictionary<NodeId, T>();
+        await Task.WhenAll(nodes.Where(node => !away.ContainsKey(node)).Select(async node =>
+        {
+            try
+            {
+                answers[node] = await ask(node);
+            }
+            catch (NodeUnavailableException problem)
+            {
+                away[node] = problem.Message;
+            }
+        }));
+        return new(answers);
+    }
+}

@@ -1,0 +1,195 @@
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Data.Backups;
+using KvStore.Storage;
+
+namespace KvStore.Data.Archives;
+
+/// <summary>
+/// A continuous backup. Each round seals a cut on the nodes that answer, stores their logs up to it, and commits the catalog.
+/// Not thread-safe.
+/// <para>Invariants: (1) a node is told to release only what the committed catalog has, so a successor can always continue;
+/// (2) a node has at most one uncommitted pull; (3) no node delays a round by more than the waits below.</para>
+/// </summary>
+internal sealed class LogFollower(ILogSource source, BackupWriter writer, FollowOptions options)
+{
+    private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan PullWait = TimeSpan.FromSeconds(2);
+
+    private readonly TimeProvider _time = options.Backup.Time;
+    private readonly BaseKeeper _bases = new(source, writer, options);
+    private readonly SortedDictionary<NodeId, Task<LogPull>> _pulls = [];
+    private readonly Dictionary<NodeId, Task> _releases = [];
+    private readonly Dictionary<long, IReadOnlyList<int>> _whole = [];
+    private readonly HashSet<string> _failing = [];
+    private Task<IReadOnlyList<NodeId>>? _finding;
+    private IReadOnlyList<NodeId>? _members;
+    private Ring? _ring;
+    private TimeSpan _clockOffset;
+    private bool _isBehind;
+
+    /// <summary>The base or the pruning that runs beside the rounds.</summary>
+    public Task Background => _bases.Job;
+
+    /// <summary>Runs rounds until it is cancelled. Failures of nodes and of the storage are reported, and retried.</summary>
+    /// <exception cref="WriterReplacedException">Another writer has taken over.</exception>
+    public async Task Run(CancellationToken cancelled)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
+        try
+        {
+            while (true)
+            {
+                cancelled.ThrowIfCancellationRequested();
+                var due = options.Backup.Delay(options.RoundEvery, stop.Token);
+                try
+                {
+                    await Step(stop.Token);
+                    Report("the destination", null);
+                }
+                catch (Exception problem) when (problem is StorageException or (BackupException and not WriterReplacedException))
+                {
+                    Report("the destination", problem.Message);
+                }
+                // A finished base counts without waiting for the next round.
+                if (!_isBehind) await Task.WhenAny(due, Background.IsCompleted ? due : Background);
+            }
+        }
+        finally
+        {
+            // Nothing may write once the caller has released the folder's lock.
+            stop.Cancel();
+            await Task.WhenAny([Task.WhenAll(_pulls.Values.Append(Background))]);
+        }
+    }
+
+    /// <summary>Runs one round.</summary>
+    public async Task Step(CancellationToken cancelled)
+    {
+        _isBehind = false;
+        if (writer.Catalog.Reader is null) writer.BeginFollowing(FollowOptions.ReaderPrefix + options.Backup.Reader);
+        await CommitPulls();
+        var members = await Members(cancelled);
+        var askedAt = _time.GetUtcNow();
+        var positions = await Positions(members, cancelled);
+        if (positions.Count == 0) return;
+        var cut = CutOf([.. positions.Values], members.Count, askedAt);
+        List<Task> started = [];
+        foreach (var node in positions.Keys)
+        {
+            if (!_pulls.ContainsKey(node) && writer.Catalog.OpenRunOf(node) is { } run)
+                started.Add(_pulls[node] = new LogPull(run, cut).Copy(source, writer, options, cancelled));
+        }
+        await Within(Task.WhenAll(started), PullWait, cancelled);
+        await CommitPulls();
+        foreach (var node in positions.Keys.Where(one => _releases.GetValueOrDefault(one) is not { IsCompleted: false }))
+            _releases[node] = Release(node, cancelled);
+        await _bases.Tend([.. positions.Keys], cut.Time, cancelled);
+    }
+
+    /// <summary>Returns the members that were last found, because a frozen node delays the search.</summary>
+    private async Task<IReadOnlyList<NodeId>> Members(CancellationToken cancelled)
+    {
+        if (_finding is { IsCompleted: true }) _members = await _finding;
+        if (_finding is not { IsCompleted: false }) _finding = source.Members(cancelled);
+        await Within(_finding, _members is null ? AnswerWait : AnswerWait / 5, cancelled);
+        if (_finding.IsCompleted) _members = await _finding;
+        return _members ?? [.. writer.Catalog.Runs.Where(run => !run.IsClosed).Select(run => run.Node)];
+    }
+
+    private async Task<SortedDictionary<NodeId, CutMark>> Positions(IReadOnlyList<NodeId> members, CancellationToken cancelled)
+    {
+        using var limit = new CancellationTokenSource(AnswerWait, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancelled);
+        var positions = new SortedDictionary<NodeId, CutMark>();
+        foreach (var (node, asking) in members.Select(one => (one, Ask(one))).ToList())
+        {
+            try
+            {
+                positions[node] = await asking;
+            }
+            catch (NodeUnavailableException problem)
+            {
+                Report($"node {node.Short()}", problem.Message);
+            }
+            catch (OperationCanceledException) when (!cancelled.IsCancellationRequested)
+            {
+                Report($"node {node.Short()}", "It does not answer in time.");
+            }
+        }
+        return positions;
+
+        async Task<CutMark> Ask(NodeId member) => await source.Position(member, either.Token);
+    }
+
+    private Moment CutOf(CutMark[] positions, int members, DateTimeOffset askedAt)
+    {
+        // The clocks of a minority may all be wrong, so the last known difference from our own stands in for them.
+        if (2 * positions.Length > members)
+            _clockOffset = Moment.Median(positions.Select(position => position.Time), askedAt + _clockOffset) - askedAt;
+        var earlier = writer.Catalog.Runs.Select(run => run.Sealed).OfType<Moment>().ToList();
+        var time = earlier.Select(one => one.Time.ToUnixTimeMilliseconds() + 1)
+            .Append((askedAt + _clockOffset).ToUnixTimeMilliseconds()).Max();
+        return new Moment(
+            earlier.Select(one => one.Stamp + 1).Concat(positions.Select(position => position.Stamp)).Max(),
+            DateTimeOffset.FromUnixTimeMilliseconds(time));
+    }
+
+    /// <summary>Commits the pulls that have ended. If that fails, they stay for the next attempt.</summary>
+    private async Task CommitPulls()
+    {
+        var ended = await Task.WhenAll(_pulls.Values.Where(pull => pull.IsCompleted));
+        if (ended.Length == 0) return;
+        foreach (var pull in ended)
+        {
+            if (pull.Seal is not { } seal) continue;
+            if (_ring is null || seal.Ring.Epoch > _ring.Epoch) _ring = seal.Ring;
+            if (pull.IsSealed) _whole[pull.Run.Id] = seal.WholePartitions;
+        }
+        var before = writer.Catalog.LastRestorable;
+        var committed = writer.Commit(catalog =>
+        {
+            var next = ended.Aggregate(catalog, (sum, pull) => pull.AddTo(sum)) with { FollowedAt = _time.GetUtcNow() };
+            if (_ring is { } ring) next = next.Advance(ring, _whole).Close(run => ring.Removed.Contains(run.Node));
+            return next.Chunks.Count < LogIndex.ChunksPerPage ? next : LogIndex.ClosePage(writer.Folder.Objects, next);
+        });
+        foreach (var pull in ended)
+        {
+            _pulls.Remove(pull.Run.Node);
+            _isBehind |= pull.IsBehind;
+            Report($"node {pull.Run.Node.Short()}", pull.Problem);
+        }
+        if (committed.Intervals is not [.., var last] || last.From.Stamp <= before?.Stamp) return;
+        if (before is { } end) options.Warn($"the times from {end.Time:u} to {last.From.Time:u} cannot be restored");
+        options.Backup.Remark?.Invoke($"every time from {last.From.Time:u} on can be restored");
+    }
+
+    private async Task Release(NodeId node, CancellationToken cancelled)
+    {
+        var catalog = writer.Catalog;
+        if (catalog.OpenRunOf(node) is not { } run) return;
+        try
+        {
+            await source.Release(
+                node, catalog.Reader!, _bases.NeedsLogs ? 0 : run.Head.Sequence,
+                catalog.Intervals is [.., var last] ? last : null, cancelled);
+        }
+        catch (NodeUnavailableException)
+        {
+            // The next round releases more.
+        }
+    }
+
+    private async Task Within(Task task, TimeSpan wait, CancellationToken cancelled)
+    {
+        if (!task.IsCompleted) await Task.WhenAny(task, options.Backup.Delay(wait, cancelled));
+        cancelled.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>Reports only the start and the end of a problem.</summary>
+    private void Report(string subject, string? problem)
+    {
+        if (problem is not null && _failing.Add(subject)) options.Warn($"waiting for {subject}. {problem}");
+        if (problem is null && _failing.Remove(subject)) options.Backup.Remark?.Invoke($"{subject} is available again");
+    }
+}

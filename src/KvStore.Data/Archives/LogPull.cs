@@ -1,0 +1,62 @@
+using KvStore.Data.Backups;
+using KvStore.Storage;
+
+namespace KvStore.Data.Archives;
+
+/// <summary>
+/// One node's part of a round: seals the cut, and stores the log up to it. Nothing counts until the follower commits it, which
+/// it does only after <see cref="Copy"/> has ended.
+/// </summary>
+internal sealed class LogPull(LogRun run, Moment cut)
+{
+    /// <summary>Bounds the work that is repeated if the follower stops while it catches up.</summary>
+    private const int MaxChunks = 16;
+
+    private readonly List<(LogChunk Chunk, LogHead Head)> _stored = [];
+    private readonly List<ArchiveEvent> _events = [];
+
+    public LogRun Run => run;
+
+    public LogSeal? Seal { get; private set; }
+
+    public bool IsSealed => _stored is [.., { Chunk.Sealed: not null }];
+
+    public bool IsBehind => _stored.Count == MaxChunks && !IsSealed;
+
+    public bool IsLost { get; private set; }
+
+    public string? Problem { get; private set; }
+
+    public async Task<LogPull> Copy(ILogSource source, BackupWriter writer, FollowOptions options, CancellationToken cancelled)
+    {
+        try
+        {
+            var seal = Seal = await source.Seal(run.Node, cut.Stamp, cancelled);
+            IsLost = seal.DataSet != run.DataSet || seal.Sequence < run.Head.Sequence;
+            for (var head = run.Head; !IsLost && head.Sequence < seal.Sequence && _stored.Count < MaxChunks;)
+            {
+                if (await LogCopier.Next(source, writer.Catalog.Reader!, head, seal, cancelled) is not { } next)
+                {
+                    IsLost = true;
+                    break;
+                }
+                var name = LogIndex.ChunkName(writer.Catalog.OpenPage, run.Node, next.Head.Sha256);
+                writer.Folder.Objects.Put(name, next.Chunk);
+                _events.AddRange(options.EventsIn?.Invoke(next.Entries.ToArray(), head.Mark) ?? []);
+                head = next.Head;
+                var chunk = new LogChunk(name, next.Chunk.Length, head.Sha256) { Run = run.Id, Through = head.Sequence };
+                _stored.Add((head.Sequence >= seal.Sequence ? chunk with { Sealed = cut } : chunk, head));
+            }
+            if (IsLost) Problem = "It no longer has the rest of its log, and needs a new base.";
+        }
+        catch (Exception problem) when (problem is NodeUnavailableException or BackupException or StorageException)
+        {
+            Problem = problem.Message;
+        }
+        return this;
+    }
+
+    public Catalog AddTo(Catalog catalog) => _stored
+        .Aggregate(catalog, (sum, stored) => sum.Append(stored.Chunk, stored.Head))
+        .WithEvents(_events).Close(one => IsLost && one.Id == run.Id);
+}

@@ -1,0 +1,35 @@
+using KvStore.Core.Identity;
+using KvStore.Data.Backups;
+
+namespace KvStore.Data.Archives;
+
+/// <summary>An unbroken part of one node's commit log in the archive. Immutable.</summary>
+/// <param name="Id">Unique in the archive.</param>
+/// <param name="Node">The node.</param>
+/// <param name="DataSet">The node's data set, within which sequence numbers are unique.</param>
+/// <param name="Head">Where the next chunk continues.</param>
+internal sealed record LogRun(long Id, NodeId Node, ulong DataSet, LogHead Head)
+{
+    /// <summary>The newest cut of which the run has all entries.</summary>
+    public Moment? Sealed { get; init; }
+
+    /// <summary>Whether the node has lost the rest of the log, or has left the cluster.</summary>
+    public bool IsClosed { get; init; }
+
+    /// <summary>The checkpoints onto which the run can be replayed, oldest first.</summary>
+    public IReadOnlyList<LogBase> Bases { get; init; } = [];
+
+    public long BytesSinceBase { get; init; }
+
+    public bool Serves(Moment from, Moment to) =>
+        Bases.Count > 0 && Bases[0].Cut.Stamp <= from.Stamp && Sealed?.Stamp >= to.Stamp;
+}
+
+/// <summary>The last sequence number of a run, its last chunk's checksum (empty at first), and its last mark.</summary>
+internal sealed record LogHead(ulong Sequence, string Sha256, CutMark Mark);
+
+/// <param name="Backup">The backup that has the checkpoint.</param>
+/// <param name="Cut">That backup's cut, which is the first that the base serves.</param>
+/// <param name="Page">The first index page that lists a chunk after the checkpoint.</param>
+/// <param name="Bytes">The checkpoint's size.</param>
+internal sealed record LogBase(string Backup, Moment Cut, long Page, long Bytes);

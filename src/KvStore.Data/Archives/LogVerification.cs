@@ -1,0 +1,52 @@
+using KvStore.Core.Identity;
+using KvStore.Data.Backups;
+
+namespace KvStore.Data.Archives;
+
+/// <summary>The result of reading the catalog, the index and every chunk of a continuous backup.</summary>
+internal sealed record LogVerification(int Files, long Bytes, IReadOnlyList<DamagedFile> Damaged)
+{
+    /// <param name="folder">The archive, which may be written and pruned meanwhile.</param>
+    /// <param name="progress">Called after each page with the pages read so far and the total.</param>
+    public static LogVerification Run(BackupFolder folder, Action<long, long>? progress = null)
+    {
+        List<(string Name, string Problem, NodeId? Node)> found = [];
+        var (files, bytes) = (0, 0L);
+        var catalog = Try(Catalog.Name, () => folder.ReadCatalog()) ?? Catalog.Empty;
+        var nodes = catalog.Runs.ToDictionary(run => run.Id, run => run.Node);
+        for (var page = catalog.FirstPage; page <= catalog.OpenPage; page++)
+        {
+            var name = page == catalog.OpenPage ? Catalog.Name : LogIndex.PageName(catalog, page);
+            foreach (var chunk in Try(name, () => LogIndex.Read(folder, catalog, page)) ?? [])
+            {
+                if (!nodes.TryGetValue(chunk.Run, out var node)) continue;
+                (files, bytes) = (files + 1, bytes + chunk.Bytes);
+                if (folder.ProblemOf(chunk.Name, chunk.Bytes, chunk.Sha256) is { } why) found.Add((chunk.Name, why, node));
+            }
+            progress?.Invoke(page - catalog.FirstPage, catalog.Pages.Count);
+        }
+        var names = catalog.Runs.Count == 0 ? [] : folder.Names();
+        var now = catalog.Runs.Count == 0 ? catalog : folder.ReadCatalog();
+        return new LogVerification(files, bytes,
+        [
+            .. found.Where(one => !LogIndex.IsPruned(now, one.Name))
+                .Select(one => new DamagedFile($"{folder.Path}/{one.Name}", one.Problem, one.Node, [])),
+            .. catalog.Bases.Intersect(now.Bases).Select(one => one.Backup).Except(names)
+                .Select(backup => new DamagedFile(folder.ManifestPath(backup), BackupFolder.Missing, null, [backup])),
+        ]);
+
+        T? Try<T>(string what, Func<T> read)
+            where T : class
+        {
+            try
+            {
+                return read();
+            }
+            catch (BackupException problem) when (problem.Detail is { } detail)
+            {
+                found.Add((what, detail, null));
+                return null;
+            }
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using System.Text;
+using KvStore.Core.Identity;
+
+namespace KvStore.Data.Backups;
+
+/// <summary>The options of one backup run.</summary>
+internal sealed record BackupOptions(TimeProvider Time)
+{
+    /// <summary>The rate limit for all nodes combined, or null for no limit.</summary>
+    public long? BytesPerSecond { get; init; }
+
+    /// <summary>Whether to fail if the backup might not contain every acknowledged write.</summary>
+    public bool IsStrict { get; init; }
+
+    /// <summary>Whether to save the other partitions if some have no complete copy.</summary>
+    public bool AcceptsGaps { get; init; }
+
+    /// <summary>Whether to trust the files already in the directory without reading them.</summary>
+    public bool IsQuick { get; init; }
+
+    /// <summary>The name under which the nodes keep the checkpoints and logs.</summary>
+    public string Reader { get; init; } = "backup";
+
+    public LogUse LogUse { get; init; } = LogUse.Once;
+
+    /// <summary>The nodes that take part in a cut, or null for all members.</summary>
+    public IReadOnlyList<NodeId>? Nodes { get; init; }
+
+    /// <summary>Called when the logs up to the cut are stored, before the checkpoints are copied.</summary>
+    public Action<ClusterCheckpoints>? OnCut { get; init; }
+
+    /// <summary>The command that invokes kv, for messages.</summary>
+    public string Kv { get; init; } = "kv";
+
+    /// <summary>Receives the number of bytes stored so far and the total. May be called on any thread.</summary>
+    public Action<long, long>? Progress { get; init; }
+
+    /// <summary>Receives a message that explains why the backup is waiting.</summary>
+    public Action<string>? Remark { get; init; }
+
+    public static string ReaderOf(string destination) => Checksum.Of(Encoding.UTF8.GetBytes(destination))[..16];
+
+    public Task Delay(TimeSpan delay, CancellationToken cancelled) => Task.Delay(delay, Time, cancelled);
+}

@@ -1,0 +1,126 @@
+using System.Collections.Concurrent;
+using KvStore.Core.Identity;
+using KvStore.Data.Archives;
+
+namespace KvStore.Data.Backups;
+
+/// <summary>
+/// One backup run: takes checkpoints, copies their files and writes the manifest. A node that fails during the run is omitted if
+/// the remaining nodes cover the data.
+/// </summary>
+internal sealed class BackupRun(IBackupSource source, BackupWriter writer, BackupOptions options)
+{
+    private const int NodesAtOnce = 4;
+
+    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<NodeId, string> _away = [];
+    private bool _hasWaited;
+    private long _logBytes;
+
+    public async Task<BackupResult> Run(CancellationToken cancelled)
+    {
+        var (begunAt, begun) = (options.Time.GetUtcNow(), options.Time.GetTimestamp());
+        var taken = await Take(cancelled) ?? throw TooFew(["No node took a checkpoint."]);
+        RequireEnough(taken);
+        options.OnCut?.Invoke(taken);
+        var counts = await source.Counts(taken.Parts[0].Node, cancelled);
+        var copier = new FileCopier(
+            source, writer, options, taken.Parts.Sum(part => part.Checkpoint.Files.Sum(file => file.Bytes)));
+        var copies = await Copy(taken, copier, cancelled);
+        var manifest = new BackupManifest(
+            writer.NextName(begunAt), begunAt, taken.Ring,
+            [.. copies.Where(copy => !_away.ContainsKey(copy.Node)).OrderBy(copy => copy.Node).ThenBy(copy => copy.IsForHints)],
+            [.. counts.Where(count => taken.Ring.Buckets.Find(count.Bucket) is not null)], RequireEnough(taken).Doubts)
+        {
+            Cut = taken.Cut,
+        };
+        writer.Commit(manifest);
+        return new BackupResult(manifest, _away, _logBytes + copier.CopiedBytes, options.Time.GetElapsedTime(begun));
+    }
+
+    private async Task<ClusterCheckpoints?> Take(CancellationToken cancelled)
+    {
+        if (source is ILogSource logs)
+        {
+            var cut = new ClusterCut(logs, writer, options, _away);
+            var taken = await cut.Take(cancelled);
+            _logBytes = cut.CopiedBytes;
+            if (!cut.IsUnsupported || options.LogUse == LogUse.Follow) return taken;
+            options.Remark?.Invoke("below cluster version 5, a backup is not one moment, and may hold part of a transaction");
+        }
+        return await ClusterCheckpoints.Take(source, _away, () => Pause(cancelled), cancelled);
+    }
+
+    /// <summary>Copies a few nodes at a time. A failure that ends the backup stops all of them.</summary>
+    private async Task<ConcurrentBag<NodeCopy>> Copy(ClusterCheckpoints taken, FileCopier copier, CancellationToken cancelled)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
+        var nodes = new ConcurrentQueue<IGrouping<NodeId, ClusterCheckpoints.Part>>(taken.Parts.GroupBy(part => part.Node));
+        var copies = new ConcurrentBag<NodeCopy>();
+        await Task.WhenAll(Enumerable.Range(0, NodesAtOnce).Select(async _ =>
+        {
+            // Checking the files that are already stored blocks.
+            await Task.Yield();
+            try
+            {
+                while (nodes.TryDequeue(out var next)) await CopyNode(next);
+            }
+            catch
+            {
+                stop.Cancel();
+                throw;
+            }
+        }));
+        return copies;
+
+        async Task CopyNode(IGrouping<NodeId, ClusterCheckpoints.Part> node)
+        {
+            try
+            {
+                foreach (var part in node)
+                {
+                    var files = await copier.Copy(part.Checkpoint, stop.Token);
+                    copies.Add(new NodeCopy(node.Key, part.IsForHints, part.WholePartitions, files) { Log = part.Log });
+                }
+            }
+            catch (NodeUnavailableException problem)
+            {
+                _away[node.Key] = problem.Message;
+                RequireEnough(taken);
+            }
+        }
+    }
+
+    private Task Pause(CancellationToken cancelled)
+    {
+        if (!_hasWaited) options.Remark?.Invoke("the ring is changing: waiting until all nodes have the same one");
+        _hasWaited = true;
+        return options.Delay(BetweenAttempts, cancelled);
+    }
+
+    private BackupCoverage RequireEnough(ClusterCheckpoints taken)
+    {
+        var reached = taken.Parts.Where(part => !_away.ContainsKey(part.Node)).ToList();
+        var coverage = BackupCoverage.Of(taken.Ring, reached.Select(part => (part.Node, part.WholePartitions)));
+        if (options.AcceptsGaps && reached.Count > 0) return coverage with { Doubts = [.. coverage.Gaps, .. coverage.Doubts] };
+        if (coverage.Gaps.Count > 0) throw TooFew([.. coverage.Gaps, "--accept-risk saves the rest."]);
+        return options.IsStrict && coverage.Doubts.Count > 0 ? throw TooFew(coverage.Doubts) : coverage;
+    }
+
+    private BackupException TooFew(IEnumerable<string> diagnostics) => new(string.Join('\n', (string[])
+    [
+        $"no backup was made. {string.Join(' ', diagnostics)}",
+        .. _away.OrderBy(node => node.Key).Select(node => $"  node {node.Key.Short()}: {node.Value}"),
+        "Earlier backups are unchanged. "
+        + $"{(_away.IsEmpty ? $"Run {options.Kv} repair to complete the primaries" : "Fix these nodes")}, "
+        + "then run the command again. Files already copied are reused.",
+    ]));
+}
+
+/// <param name="Manifest">The manifest that was written.</param>
+/// <param name="Away">The omitted nodes, each with the reason.</param>
+/// <param name="CopiedBytes">The number of bytes downloaded in this run.</param>
+/// <param name="Took">The time from before the first checkpoint until the manifest was durable.</param>
+internal sealed record BackupResult(
+    BackupManifest Manifest, IReadOnlyDictionary<NodeId, string> Away, long CopiedBytes, TimeSpan Took);
