@@ -6,6 +6,7 @@ using Akka.Event;
 using Akka.Hosting;
 using KvStore.Client;
 using KvStore.Client.Connection;
+using KvStore.Hosting.Backups;
 using KvStore.Listeners;
 using KvStore.Listeners.Palettes;
 using KvStore.Listeners.Security;
@@ -114,10 +115,12 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
         };
         var tls = TlsSettings.Read(reader, Directory.GetCurrentDirectory());
         reader.ThrowIfAny();
+        var backup = options.Backup is { } wanted ? new EmbeddedBackup(system, wanted, options.InMemory) : null;
         ListenerPorts.EnsureFree(listeners);
         if (listeners.Console is not null) ConsoleListener.Prepare(system);
         if (Kv.Get(system).Started is { IsFaulted: true } failed) await failed;
         _ready = Open(system, listeners, tls);
+        backup?.Start(_ready);
     }
 
     private sealed class NoSignals : IHostLifetime

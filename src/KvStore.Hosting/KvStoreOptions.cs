@@ -41,6 +41,9 @@ public sealed class KvStoreOptions
     /// <summary>The node's memory budget, at least 384 MiB; null for a quarter of the machine's, at most 2 GiB.</summary>
     public long? MemoryBytes { get; set; }
 
+    /// <summary>The continuous backup, which one node at a time runs for the cluster; null for none.</summary>
+    public KvStoreBackupOptions? Backup { get; set; }
+
     /// <summary>The HTTP port, for the web UI, the metrics and the <c>kv</c> command, including backups; null for none.</summary>
     public int? HttpPort { get; set; }
 

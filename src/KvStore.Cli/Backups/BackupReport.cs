@@ -74,8 +74,11 @@ internal static class BackupReport
                 $"{BucketsOf(backup).Count()}", TextOf(contents.Keys), ByteSize.Text(BytesOf(backup)),
                 backup.Doubts.Count == 0 ? "yes" : "no", TextOf(contents.Items), TextOf(contents.Events));
         }
-        if (asJson) Json.Write(new { schema = 1, folder = folder.Path, backups, unreadable });
-        else table.Write(Console.Out);
+        if (!asJson) table.Write(Console.Out);
+        var timeline = new TimelineReport(folder.ReadCatalog());
+        var (intervals, gaps, events) = (timeline.Intervals, timeline.Gaps, timeline.Events);
+        if (asJson) Json.Write(new { schema = 1, folder = folder.Path, backups, unreadable, intervals, gaps, events });
+        else timeline.Write();
         return unreadable.Count == 0 ? ExitCode.Done : ExitCode.Failed;
     }
 
@@ -90,6 +93,7 @@ internal static class BackupReport
     {
         name = backup.Name,
         begun = Begun(backup),
+        moment = backup.Cut is { } cut ? TimelineReport.Text(cut.Time) : null,
         cluster = backup.Ring.Cluster.ToString(),
         epoch = backup.Ring.Epoch.ToString(),
         sure = backup.Doubts.Count == 0,

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
@@ -23,6 +24,11 @@ internal sealed class CheckpointClient(string place, ClientCredentials keys) : I
 
     private readonly HttpClient _http = keys.NewClient(place, Timeout.InfiniteTimeSpan);
 
+    public string Place => place;
+
+    public Task Tell(HttpMethod method, string path, CancellationToken cancelled) =>
+        AskOnce<JsonElement>(method, path, cancelled);
+
     /// <summary>Sends a request with a short timeout and no retries.</summary>
     public Task<T> AskOnce<T>(HttpMethod method, string path, CancellationToken cancelled) =>
         Send(() => new HttpRequestMessage(method, path), Body<T>, attempts: 1, Glance, cancelled);
@@ -35,17 +41,28 @@ internal sealed class CheckpointClient(string place, ClientCredentials keys) : I
         {
             Headers = { Range = new RangeHeaderValue(offset, offset + piece.Length - 1) },
         },
-        async (content, limit) => (content.Headers.ContentRange?.From ?? 0) == offset
-            ? await (await content.ReadAsStreamAsync(limit)).ReadAtLeastAsync(piece, piece.Length, cancellationToken: limit)
+        async (answer, limit) => (answer.Content.Headers.ContentRange?.From ?? 0) == offset
+            ? await (await answer.Content.ReadAsStreamAsync(limit))
+                .ReadAtLeastAsync(piece, piece.Length, cancellationToken: limit)
             : throw new NodeUnavailableException(
                 $"{place} does not serve byte ranges. Configure its proxy to forward the Range header."),
+        Attempts, RequestTimeout, cancelled);
+
+    /// <summary>Returns null if the node no longer has that part of its log.</summary>
+    public Task<LogPiece?> ReadLog(string path, CancellationToken cancelled) => Send<LogPiece?>(
+        () => new HttpRequestMessage(HttpMethod.Get, path),
+        async (answer, limit) => answer.StatusCode == HttpStatusCode.Gone ? null
+            : answer.Headers.TryGetValues(NodeLog.LastHeader, out var values)
+                && ulong.TryParse(values.First(), CultureInfo.InvariantCulture, out var last)
+                ? new LogPiece(last, await answer.Content.ReadAsByteArrayAsync(limit))
+                : throw new JsonException(),
         Attempts, RequestTimeout, cancelled);
 
     public void Dispose() => _http.Dispose();
 
     private async Task<T> Send<T>(
-        Func<HttpRequestMessage> make, Func<HttpContent, CancellationToken, Task<T>> read, int attempts, TimeSpan timeout,
-        CancellationToken cancelled)
+        Func<HttpRequestMessage> make, Func<HttpResponseMessage, CancellationToken, Task<T>> read, int attempts,
+        TimeSpan timeout, CancellationToken cancelled)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -58,13 +75,14 @@ internal sealed class CheckpointClient(string place, ClientCredentials keys) : I
                     ? HttpCompletionOption.ResponseContentRead
                     : HttpCompletionOption.ResponseHeadersRead;
                 using var answer = await _http.SendAsync(request, until, limit.Token);
-                if (answer.IsSuccessStatusCode) return await read(answer.Content, limit.Token);
+                if (answer.IsSuccessStatusCode || answer.StatusCode == HttpStatusCode.Gone)
+                    return await read(answer, limit.Token);
                 if (answer.StatusCode == HttpStatusCode.Unauthorized)
                     throw new NodeUnavailableException($"{place} does not accept the password in KV_PASSWORD.");
                 if (answer.StatusCode != HttpStatusCode.ServiceUnavailable || attempt == attempts)
-                    throw new NodeUnavailableException((await Body<Refusal>(answer.Content, limit.Token)).Message);
+                    throw new NodeUnavailableException((await Body<Refusal>(answer, limit.Token)).Message);
             }
-            catch (Exception problem) when (problem is HttpRequestException or IOException)
+            catch (Exception problem) when (problem is HttpRequestException or IOException or ObjectDisposedException)
             {
                 if (attempt == attempts)
                     throw new NodeUnavailableException(
@@ -82,8 +100,8 @@ internal sealed class CheckpointClient(string place, ClientCredentials keys) : I
         }
     }
 
-    private static async Task<T> Body<T>(HttpContent content, CancellationToken cancelled) =>
-        await content.ReadFromJsonAsync<T>(BackupJson.Options, cancelled) ?? throw new JsonException();
+    private static async Task<T> Body<T>(HttpResponseMessage answer, CancellationToken cancelled) =>
+        await answer.Content.ReadFromJsonAsync<T>(BackupJson.Options, cancelled) ?? throw new JsonException();
 
     private sealed record Refusal(string Message);
 }

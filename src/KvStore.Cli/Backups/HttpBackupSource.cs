@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
-using System.Text;
-using System.Text.Json;
 using KvStore.Core.Identity;
+using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Backups;
@@ -10,13 +9,12 @@ namespace KvStore.Cli.Backups;
 /// A backup source that uses the nodes' HTTP ports. It renews the leases of its checkpoints until it is disposed, and then
 /// deletes them.
 /// </summary>
-internal sealed class HttpBackupSource : IBackupSource, IAsyncDisposable
+internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
 {
     /// <summary>The number of requests for counts. A node omits a slow count from its reply, but continues counting.</summary>
     private const int QuestionsForCounts = 3;
 
     private readonly MemberEndpoints _endpoints;
-    private readonly string _holder;
     private readonly ConcurrentDictionary<(NodeId Node, bool ForHints), Checkpoint> _held = [];
     private readonly PeriodicTimer _renewals = new(NodeCheckpoints.Lease / 10);
     private readonly Task _renewing;
@@ -26,10 +24,15 @@ internal sealed class HttpBackupSource : IBackupSource, IAsyncDisposable
     /// belong to a killed run.</param>
     public HttpBackupSource(MemberEndpoints endpoints, BackupFolder folder)
     {
-        (_endpoints, _holder) =
-            (endpoints, Checksum.Of(Encoding.UTF8.GetBytes($"{Environment.MachineName}:{folder.Path}"))[..16]);
+        (_endpoints, Holder) = (endpoints, BackupOptions.ReaderOf($"{Environment.MachineName}:{folder.Path}"));
         _renewing = Renew();
     }
+
+    public string Holder { get; }
+
+    /// <summary>The request names its node, so that another one at the same address refuses it.</summary>
+    public static string ReaderPath(NodeId node, string reader, string action = "") =>
+        $"/v1/log/readers/{Uri.EscapeDataString(reader)}{action}?node={node}";
 
     public Task<IReadOnlyList<NodeId>> Members(CancellationToken cancelled) => _endpoints.Find(cancelled);
 
@@ -54,15 +57,40 @@ internal sealed class HttpBackupSource : IBackupSource, IAsyncDisposable
         return [.. counts.Values];
     }
 
-    public async Task<Checkpoint?> Take(NodeId node, bool forHints, CancellationToken cancelled)
+    public Task<Checkpoint?> Take(NodeId node, bool forHints, CancellationToken cancelled) =>
+        Hold(node, forHints, $"holder={Holder}{(forHints ? "-hints&onlyForHints=true" : "")}", cancelled);
+
+    public async Task<Checkpoint> TakeBase(NodeId node, string reader, LogUse use, CancellationToken cancelled) =>
+        await Hold(node, forHints: false, $"holder={reader}&log={(use == LogUse.Follow ? "follow" : "once")}", cancelled)
+        ?? throw new NodeUnavailableException("It took no checkpoint.");
+
+    public async Task DropCheckpoints()
     {
-        var path = $"/v1/checkpoints?holder={_holder}{(forHints ? "-hints&onlyForHints=true" : "")}";
-        if ((await _endpoints[node].Ask<Taken>(HttpMethod.Post, path, cancelled)).Checkpoint is not { } checkpoint) return null;
-        return checkpoint.Node == node
-            ? _held[(node, forHints)] = checkpoint
-            : throw new NodeUnavailableException(
-                "Several nodes answer at its HTTP address. Name a node itself, not a load balancer.");
+        await TellAll(HttpMethod.Delete, "");
+        _held.Clear();
     }
+
+    public async Task<CutMark> Position(NodeId node, CancellationToken cancelled) =>
+        (await _endpoints[node].AskOnce<Positioned>(HttpMethod.Get, $"/v1/log?node={node}", cancelled)).Position;
+
+    public async Task<LogSeal> Seal(NodeId node, long stamp, CancellationToken cancelled) =>
+        (await _endpoints[node].Ask<Sealed>(HttpMethod.Post, $"/v1/log/seal?node={node}&stamp={stamp}", cancelled)).Seal;
+
+    public Task<LogPiece?> ReadLog(NodeId node, string reader, ulong after, ulong through, CancellationToken cancelled) =>
+        _endpoints[node].ReadLog(
+            $"{ReaderPath(node, reader)}&after={after}&through={through}&maxBytes={LogCopier.ChunkBytes}", cancelled);
+
+    public Task Release(NodeId node, string reader, ulong through, RestorableInterval? restorable, CancellationToken cancelled)
+    {
+        var times = restorable is var (first, last)
+            ? $"&restorableFrom={first.Time.ToUnixTimeMilliseconds()}&restorableThrough={last.Time.ToUnixTimeMilliseconds()}"
+            : "";
+        var path = $"{ReaderPath(node, reader, "/release")}&through={through}{times}";
+        return _endpoints[node].Tell(HttpMethod.Post, path, cancelled);
+    }
+
+    public Task DropReader(NodeId node, string reader, CancellationToken cancelled) =>
+        _endpoints[node].Tell(HttpMethod.Delete, ReaderPath(node, reader), cancelled);
 
     public async Task<string> ChecksumOf(Checkpoint checkpoint, string file, CancellationToken cancelled) =>
         (await _endpoints[checkpoint.Node].Ask<Summed>(
@@ -74,11 +102,21 @@ internal sealed class HttpBackupSource : IBackupSource, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _renewals.Dispose();
-        await TellAll(HttpMethod.Delete, "");
+        await DropCheckpoints();
         await _renewing;
     }
 
     private static string PathOf(Checkpoint checkpoint) => $"/v1/checkpoints/{Uri.EscapeDataString(checkpoint.Id)}";
+
+    private async Task<Checkpoint?> Hold(NodeId node, bool forHints, string query, CancellationToken cancelled)
+    {
+        var path = $"/v1/checkpoints?{query}";
+        if ((await _endpoints[node].Ask<Taken>(HttpMethod.Post, path, cancelled)).Checkpoint is not { } checkpoint) return null;
+        return checkpoint.Node == node
+            ? _held[(node, forHints)] = checkpoint
+            : throw new NodeUnavailableException(
+                "Several nodes answer at its HTTP address. Name a node itself, not a load balancer.");
+    }
 
     private async Task Renew()
     {
@@ -89,7 +127,7 @@ internal sealed class HttpBackupSource : IBackupSource, IAsyncDisposable
     {
         try
         {
-            await _endpoints[checkpoint.Node].AskOnce<JsonElement>(method, PathOf(checkpoint) + what, CancellationToken.None);
+            await _endpoints[checkpoint.Node].Tell(method, PathOf(checkpoint) + what, CancellationToken.None);
         }
         catch (NodeUnavailableException)
         {
@@ -98,6 +136,10 @@ internal sealed class HttpBackupSource : IBackupSource, IAsyncDisposable
     }));
 
     private sealed record Taken(Checkpoint? Checkpoint);
+
+    private sealed record Positioned(CutMark Position);
+
+    private sealed record Sealed(LogSeal Seal);
 
     private sealed record Summed(string Sha256);
 

@@ -20,20 +20,26 @@ internal sealed class MemberEndpoints : IDisposable
     private readonly ClusterAccess _access;
     private readonly ConcurrentDictionary<NodeId, CheckpointClient> _endpoints = [];
     private readonly ConcurrentDictionary<NodeId, string> _problems = [];
+    private readonly CheckpointClient _entry;
     private Status _newest;
     private int _looks;
 
     private MemberEndpoints(ClusterAccess access, string place, Status status)
     {
-        (_access, _newest) = (access, status);
+        (_access, _newest, _entry) = (access, status, new CheckpointClient(place, access.Keys));
         _endpoints[status.NodeId] = new CheckpointClient(place, access.Keys);
     }
 
     public ClusterId Cluster => _newest.Cluster;
 
+    public int Level => _newest.Level;
+
+    /// <summary>Whether a node that has failed is tried again, at the address that it advertises then.</summary>
+    public bool RetriesFailedNodes { get; set; }
+
     /// <exception cref="NodeUnavailableException">No working endpoint was found for the node.</exception>
     public CheckpointClient this[NodeId node] =>
-        _problems.TryGetValue(node, out var problem) || !_endpoints.TryGetValue(node, out var endpoint)
+        (_problems.TryGetValue(node, out var problem) && !RetriesFailedNodes) || !_endpoints.TryGetValue(node, out var endpoint)
             ? throw new NodeUnavailableException(
                 problem ?? "Its HTTP address is not known. If it runs, set its kv-store.listeners.http.public-address.")
             : endpoint;
@@ -55,40 +61,89 @@ internal sealed class MemberEndpoints : IDisposable
         }
     }
 
-    /// <summary>Returns the members of the newest ring that any node has. Nodes that have already failed are skipped.</summary>
+    /// <summary>Returns the members of the newest ring that any node has.</summary>
     public async Task<IReadOnlyList<NodeId>> Find(CancellationToken cancelled)
     {
         while (true)
         {
-            var statuses = (await Task.WhenAll(_endpoints.Keys.Except(_problems.Keys).Select(node => StatusOf(node, cancelled))))
-                .OfType<Status>().ToList();
+            var asked = _endpoints.Keys.Where(node => RetriesFailedNodes || !_problems.ContainsKey(node));
+            var statuses = (await Task.WhenAll(asked.Select(node => StatusOf(node, cancelled)))).OfType<Status>().ToList();
             _newest = statuses.Append(_newest).MaxBy(status => status.RingEpoch)!;
+            if (RetriesFailedNodes) await Relocate(statuses, cancelled);
             var sought = statuses.SelectMany(status => status.Members)
                 .Where(member => !_endpoints.ContainsKey(member.NodeId)).ToList();
             var placed = sought.Where(member => PlaceOf(member) is not null).DistinctBy(member => member.NodeId).ToList();
             foreach (var member in placed) _endpoints[member.NodeId] = new CheckpointClient(PlaceOf(member)!, _access.Keys);
             if (placed.Count > 0) continue;
             if (!sought.Any(member => member.Reachable) || ++_looks > LooksForAddresses)
-                return [.. _newest.Members.Select(member => member.NodeId)];
+                return ForgetFormerMembers();
             await Task.Delay(BetweenLooks, cancelled);
         }
     }
 
     public void Dispose()
     {
-        foreach (var endpoint in _endpoints.Values) endpoint.Dispose();
+        foreach (var endpoint in _endpoints.Values.Append(_entry)) endpoint.Dispose();
+    }
+
+    /// <summary>Returns where a member's HTTP port is, for a client that has reached the cluster at another address.</summary>
+    internal static string? PlaceOf(string? advertised, string? remoting, string entry)
+    {
+        if (UriOf(advertised) is not { } http) return null;
+        // Containers advertise the ports of their host, which another container cannot reach. They all use one port inside.
+        return http.IsLoopback && UriOf(entry) is { IsLoopback: false } first && UriOf(remoting) is { IsLoopback: false } host
+            ? $"{host.Host}:{first.Port}"
+            : advertised;
+
+        static Uri? UriOf(string? place) => Uri.TryCreate($"http://{place}", UriKind.Absolute, out var uri) ? uri : null;
     }
 
     private string? PlaceOf(Member member) =>
         _access.Nodes.FirstOrDefault(node => node.Local?.Id == member.NodeId.ToString())?.Place
-        ?? (Uri.TryCreate($"http://{member.Http}", UriKind.Absolute, out _) ? member.Http : null);
+        ?? PlaceOf(member.Http, member.Address, _entry.Place);
+
+    private List<NodeId> ForgetFormerMembers()
+    {
+        var members = _newest.Members.Select(member => member.NodeId).ToList();
+        foreach (var node in _problems.Keys.Except(members))
+            if (_endpoints.TryRemove(node, out var former)) former.Dispose();
+        return members;
+    }
+
+    /// <summary>Finds the new addresses of failed nodes. If all have failed, only the entry address can tell them.</summary>
+    private async Task Relocate(List<Status> statuses, CancellationToken cancelled)
+    {
+        var places = statuses.SelectMany(status => status.Members).Where(member => member.Reachable)
+            .Select(member => (Node: member.NodeId, Place: PlaceOf(member))).ToList();
+        try
+        {
+            if (!_problems.IsEmpty && await _entry.AskOnce<Status>(HttpMethod.Get, "/v1/status", cancelled) is var entry
+                && entry.Cluster == Cluster)
+                places.Add((entry.NodeId, _entry.Place));
+        }
+        catch (NodeUnavailableException)
+        {
+            // The next search tries again.
+        }
+        var moved = places.Where(one => one.Place is not null && one.Place != _endpoints.GetValueOrDefault(one.Node)?.Place);
+        foreach (var (node, place) in moved.DistinctBy(one => one.Node).ToList())
+        {
+            if (_endpoints.TryGetValue(node, out var former) && !_problems.ContainsKey(node)) continue;
+            _endpoints[node] = new CheckpointClient(place!, _access.Keys);
+            former?.Dispose();
+        }
+    }
 
     private async Task<Status?> StatusOf(NodeId node, CancellationToken cancelled)
     {
         try
         {
             var status = await _endpoints[node].AskOnce<Status>(HttpMethod.Get, "/v1/status", cancelled);
-            if (status.NodeId == node && status.Cluster == Cluster) return status;
+            if (status.NodeId == node && status.Cluster == Cluster)
+            {
+                _problems.TryRemove(node, out _);
+                return status;
+            }
             _problems[node] = "Another node answers at its HTTP address. Correct its kv-store.listeners.http.public-address.";
         }
         catch (NodeUnavailableException problem)
@@ -98,7 +153,7 @@ internal sealed class MemberEndpoints : IDisposable
         return null;
     }
 
-    private sealed record Status(NodeId NodeId, ClusterId Cluster, RingEpoch RingEpoch, Member[] Members);
+    private sealed record Status(NodeId NodeId, ClusterId Cluster, RingEpoch RingEpoch, Member[] Members, int Level = 0);
 
-    private sealed record Member(NodeId NodeId, bool Reachable, string? Http = null);
+    private sealed record Member(NodeId NodeId, bool Reachable, string? Http = null, string? Address = null);
 }

@@ -1,4 +1,5 @@
 using KvStore.Cli.Output;
+using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 
@@ -23,11 +24,14 @@ internal static class VerificationReport
     {
         try
         {
-            var folder = BackupFolder.Open(path);
+            var folder = Destinations.Open(path, CancellationToken.None);
             // Take the lease even when verifying all backups: a directory without a backup must not be reported as intact.
             using var lease = BackupLease.Take(folder, only);
             using var progress = new ByteProgress("reading");
-            return BackupVerification.Run(folder, only is null ? folder.Names() : [lease.Name], progress.Show);
+            var found = BackupVerification.Run(folder, only is null ? folder.Names() : [lease.Name], progress.Show);
+            if (only is not null) return found;
+            var logs = LogVerification.Run(folder, progress.Show);
+            return new(found.Files + logs.Files, found.Bytes + logs.Bytes, [.. found.Damaged, .. logs.Damaged], found.Backups);
         }
         catch (Exception problem) when (problem is BackupException or StorageException)
         {
@@ -40,7 +44,10 @@ internal static class VerificationReport
         foreach (var file in found.Damaged)
         {
             var what = file.Node is { } node ? $"a file of node {node.Short()} in" : "the manifest of";
-            Console.WriteLine($"DAMAGED: {file.Path}: {file.Problem}. It is {what} {string.Join(", ", file.Backups)}.");
+            var role = file.Backups.Count > 0 ? $"{what} {string.Join(", ", file.Backups)}"
+                : file.Node is { } owner ? $"in the log of node {owner.Short()}. Until the next base, restores use the others"
+                : "an index of the logs. The times that it lists, up to the next base, cannot be restored";
+            Console.WriteLine($"DAMAGED: {file.Path}: {file.Problem}. It is {role}.");
         }
         foreach (var backup in found.Backups)
         {

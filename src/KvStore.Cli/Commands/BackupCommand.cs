@@ -2,24 +2,33 @@ using System.CommandLine;
 using KvStore.Cli.Backups;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
+using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 
 namespace KvStore.Cli.Commands;
 
-/// <summary>kv backup: copies a running cluster into a folder, or lists the backups there.</summary>
+/// <summary>kv backup: copies a running cluster into a folder or S3, once or continuously, or lists the backups there.</summary>
 internal sealed class BackupCommand
 {
     private const long LowestRate = 1024;
 
-    private readonly Argument<string> _folder = new("folder") { Description = "the directory for this cluster's backups" };
+    private readonly Argument<string> _folder = new("folder") { Description = "a directory, or s3://BUCKET/PREFIX" };
     private readonly Option<string?> _rate = new("--rate")
     {
         Description = "bytes per second for all nodes combined, such as 50M (default: no limit)",
     };
-    private readonly Option<int?> _keep = new("--keep")
+    private readonly Option<string?> _keep = new("--keep")
     {
-        Description = "the number of backups to keep. Older ones are removed (default: keep all)",
+        Description = "a number of backups, or a time such as 12h. Older ones are removed (default: all; with --follow, 7d)",
+    };
+    private readonly Option<bool> _follow = new("--follow")
+    {
+        Description = "keep running, so that any second can be restored",
+    };
+    private readonly Option<bool> _stop = new("--stop")
+    {
+        Description = "end a continuous backup: the nodes stop keeping logs for it, and reporting it",
     };
     private readonly Option<bool> _strict = new("--strict")
     {
@@ -36,7 +45,7 @@ internal sealed class BackupCommand
     };
     private readonly Option<bool> _list = new("--list")
     {
-        Description = "list the backups in the directory instead of making one",
+        Description = "list the backups and restorable times instead of making a backup",
     };
     private readonly Option<bool> _yes = Confirmation.YesOption();
     private readonly ClusterOptions _cluster = new();
@@ -44,9 +53,10 @@ internal sealed class BackupCommand
     public static Command Create()
     {
         var verb = new BackupCommand();
-        var command = new Command("backup", "Back up the running cluster to a directory. Later backups copy only what is new.")
+        var command = new Command("backup", "Back up the running cluster to a directory or S3, once or continuously.")
         {
             verb._folder, verb._rate, verb._keep, verb._strict, verb._risk, verb._quick, verb._list, verb._yes,
+            verb._follow, verb._stop,
         };
         verb._cluster.AddTo(command);
         command.SetAction(verb.Run);
@@ -59,9 +69,12 @@ internal sealed class BackupCommand
         var (path, options) = (parsed.GetValue(_folder)!, OptionsOf(parsed));
         try
         {
-            return parsed.GetValue(_list)
-                ? BackupReport.List(BackupFolder.Open(path), _cluster.WantsJson(parsed))
-                : await Make(_cluster.Open(parsed, cancelled), path, options);
+            if (parsed.GetValue(_list)) return BackupReport.List(Destinations.Open(path, cancelled), _cluster.WantsJson(parsed));
+            var context = _cluster.Open(parsed, cancelled);
+            if (parsed.GetValue(_stop)) return await ContinuousBackup.Stop(context, path);
+            if (!parsed.GetValue(_follow)) return await Make(context, path, options);
+            var follow = new FollowOptions(options) { Keep = KeepOf(parsed)?.Age ?? FollowOptions.DefaultKeep };
+            return await ContinuousBackup.Follow(context, path, follow, Confirmation.IsNeeded(parsed, _yes));
         }
         catch (BackupException refused)
         {
@@ -80,10 +93,14 @@ internal sealed class BackupCommand
         }
     }
 
+    private KeepRule? KeepOf(ParseResult parsed) => KeepRule.Parse(parsed.GetValue(_keep) ?? "");
+
     private BackupOptions OptionsOf(ParseResult parsed)
     {
         var (rate, keep) = (parsed.GetValue(_rate), parsed.GetValue(_keep));
-        var options = new BackupOptions
+        var plain = new BackupOptions(TimeProvider.System) { Kv = Installation.Kv };
+        var (follows, lists) = (parsed.GetValue(_follow), parsed.GetValue(_list));
+        var options = plain with
         {
             BytesPerSecond = ByteSize.Parse(rate ?? ""),
             IsStrict = parsed.GetValue(_strict),
@@ -93,10 +110,15 @@ internal sealed class BackupCommand
         var wrong = string.IsNullOrWhiteSpace(parsed.GetValue(_folder)) ? "the folder needs a name"
             : rate is not null && options.BytesPerSecond is not >= LowestRate
                 ? $"--rate must be bytes per second, 1K or more, such as 500K or 50M, not '{rate}'"
-            : keep < 1 ? "--keep must be 1 or more"
-            : options.AcceptsGaps && (keep is not null || options.IsStrict || parsed.GetValue(_list))
+            : !BackupFolder.IsDestination(parsed.GetValue(_folder)) ? "the destination must be a folder or s3://BUCKET/PREFIX"
+            : keep is not null && KeepOf(parsed) is null ? "--keep must be 1 or more, or a time such as 90m, 12h or 7d"
+            : follows && KeepOf(parsed) is { Age: null } ? "with --follow, --keep must be a time such as 12h or 7d"
+            : follows && (lists || options.AcceptsGaps) ? "--follow cannot be used with --list or --accept-risk"
+            : parsed.GetValue(_stop) && (follows || lists || keep is not null || options != plain)
+                ? "--stop cannot be used with the options that make or list backups"
+            : options.AcceptsGaps && (keep is not null || options.IsStrict || lists)
                 ? "--accept-risk cannot be used with --keep, --strict or --list"
-            : parsed.GetValue(_list) && (keep is not null || options != new BackupOptions())
+            : lists && (keep is not null || options != plain)
                 ? "--list cannot be used with --keep, --rate, --strict or --quick"
             : null;
         return wrong is null ? options : throw new CliException(ExitCode.Usage, $"{wrong}; nothing was done.");
@@ -105,22 +127,22 @@ internal sealed class BackupCommand
     private async Task<int> Make(VerbContext context, string path, BackupOptions options)
     {
         using var endpoints = await MemberEndpoints.Open(context.Cluster, context.Cancelled);
-        using var writer = BackupWriter.Open(path, endpoints.Cluster);
+        using var writer = Destinations.OpenWriter(path, endpoints.Cluster, follows: false, context.Cancelled);
         BackupResult result;
         await using (var source = new HttpBackupSource(endpoints, writer.Folder))
         {
             using var progress = new ByteProgress("copying");
-            result = await new BackupRun(source, writer, options with { Progress = progress.Show, Remark = HttpVerb.Remark })
-                .Run(context.Cancelled);
+            options = options with { Reader = source.Holder, Progress = progress.Show, Remark = HttpVerb.Remark };
+            result = await new BackupRun(source, writer, options).Run(context.Cancelled);
         }
         BackupReport.Write(writer.Folder, result, await Prune(context.Parsed, writer, result.Manifest), context.WantsJson);
         return ExitCode.Done;
     }
 
-    private static async Task<bool> MayRemove(BackupWriter writer, int keep, BackupManifest made)
+    private static async Task<bool> MayRemove(BackupWriter writer, KeepRule keep, BackupManifest made)
     {
-        var surplus = writer.Surplus(keep).Select(old => $"  {old.Name}: {BackupReport.ContentsOf(old.Manifest).Describe()}")
-            .ToList();
+        var surplus = writer.Surplus(keep.Count, keep.Cutoff)
+            .Select(old => $"  {old.Name}: {BackupReport.ContentsOf(old.Manifest).Describe()}").ToList();
         if (surplus.Count == 0) return true;
         HttpVerb.Remark(
             $"The new backup has {BackupReport.ContentsOf(made).Describe()}. "
@@ -136,9 +158,9 @@ internal sealed class BackupCommand
     {
         try
         {
-            var keep = parsed.GetValue(_keep) ?? int.MaxValue;
-            if (Confirmation.IsNeeded(parsed, _yes) && !await MayRemove(writer, keep, made)) keep = int.MaxValue;
-            var (removed, inUse, unreadable) = writer.Prune(keep);
+            var keep = KeepOf(parsed) ?? KeepRule.All;
+            if (Confirmation.IsNeeded(parsed, _yes) && !await MayRemove(writer, keep, made)) keep = KeepRule.All;
+            var (removed, inUse, unreadable) = writer.Prune(keep.Count, keep.Cutoff);
             foreach (var name in inUse)
                 HttpVerb.Remark($"backup {name} was not removed: it is being restored or verified. The next --keep tries again.");
             foreach (var name in unreadable)
@@ -147,7 +169,7 @@ internal sealed class BackupCommand
                     + "Delete it to discard that backup.");
             return removed;
         }
-        catch (StorageException problem)
+        catch (Exception problem) when (problem is StorageException or BackupException)
         {
             HttpVerb.Remark(
                 $"warning: not all old files were removed. {problem.Message.TrimEnd('.')}. The next backup tries again.");

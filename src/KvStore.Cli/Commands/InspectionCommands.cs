@@ -66,6 +66,7 @@ internal static class InspectionCommands
             directory, backup, json,
         };
         command.SetAction(parsed => BackupFolder.IsAt(parsed.GetValue(directory)!) || parsed.GetValue(backup) is not null
+            || BackupFolder.IsInS3(parsed.GetValue(directory)!)
             ? VerificationReport.Run(parsed.GetValue(directory)!, parsed.GetValue(backup), parsed.GetValue(json))
             : StoreVerification.Run(
                 parsed.GetValue(directory)!, new LongOutput(Console.Out, parsed.GetValue(json), endsWithReader: false)));

@@ -8,7 +8,7 @@ internal sealed record FollowOptions(BackupOptions Backup)
 {
     public const string ReaderPrefix = "follow-";
 
-    public static readonly TimeSpan DefaultKeep = TimeSpan.FromDays(7);
+    public static readonly TimeSpan DefaultKeep = TimeSpan.FromDays(7), MaxKeep = TimeSpan.FromDays(36_500);
 
     /// <summary>How far back restores must reach.</summary>
     public TimeSpan Keep { get; init; } = DefaultKeep;

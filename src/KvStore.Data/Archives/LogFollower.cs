@@ -167,11 +167,10 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
     private async Task Release(NodeId node, CancellationToken cancelled)
     {
         var catalog = writer.Catalog;
-        if (catalog.OpenRunOf(node) is not { } run) return;
         try
         {
             await source.Release(
-                node, catalog.Reader!, _bases.NeedsLogs ? 0 : run.Head.Sequence,
+                node, catalog.Reader!, _bases.NeedsLogs ? 0 : catalog.OpenRunOf(node)?.Head.Sequence ?? 0,
                 catalog.Intervals is [.., var last] ? last : null, cancelled);
         }
         catch (NodeUnavailableException)

@@ -7,7 +7,7 @@ namespace KvStore.Data.Archives;
 internal sealed record LogVerification(int Files, long Bytes, IReadOnlyList<DamagedFile> Damaged)
 {
     /// <param name="folder">The archive, which may be written and pruned meanwhile.</param>
-    /// <param name="progress">Called after each page with the pages read so far and the total.</param>
+    /// <param name="progress">Called after each page with the bytes read so far and an estimate of the total.</param>
     public static LogVerification Run(BackupFolder folder, Action<long, long>? progress = null)
     {
         List<(string Name, string Problem, NodeId? Node)> found = [];
@@ -23,7 +23,7 @@ internal sealed record LogVerification(int Files, long Bytes, IReadOnlyList<Dama
                 (files, bytes) = (files + 1, bytes + chunk.Bytes);
                 if (folder.ProblemOf(chunk.Name, chunk.Bytes, chunk.Sha256) is { } why) found.Add((chunk.Name, why, node));
             }
-            progress?.Invoke(page - catalog.FirstPage, catalog.Pages.Count);
+            progress?.Invoke(bytes, bytes * (catalog.Pages.Count + 1) / (page - catalog.FirstPage + 1));
         }
         var names = catalog.Runs.Count == 0 ? [] : folder.Names();
         var now = catalog.Runs.Count == 0 ? catalog : folder.ReadCatalog();

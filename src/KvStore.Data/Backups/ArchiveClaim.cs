@@ -12,7 +12,7 @@ internal static class ArchiveClaim
     {
         if (files.Exists(path))
             throw new BackupException($"{path} is a file. Nothing was changed. Give a new or an empty folder.");
-        if (files.DirectoryExists(path) && files.List(path).Any(name => name is not ("lost+found" or ".DS_Store"))
+        if (files.DirectoryExists(path) && files.List(path).Any(name => !StorePaths.IsOfTheSystem(name))
             && !BackupFolder.IsAt(path, files))
             throw Foreign(path);
         CreateDurably(path, files);

@@ -45,6 +45,10 @@ internal sealed class BackupFolder(IArchiveStorage objects)
 
     public static bool IsInS3(string destination) => destination.StartsWith(S3Scheme, StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>A URL of other storage must not become a local folder of that name.</summary>
+    public static bool IsDestination(string? text) =>
+        !string.IsNullOrWhiteSpace(text) && (IsInS3(text) || !text.Contains("://", StringComparison.Ordinal));
+
     public static bool IsIn(IArchiveStorage storage) => (storage.LengthOf(Marker) ?? storage.LengthOf(Catalog.Name)) is not null;
 
     /// <summary>
@@ -85,7 +89,8 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     /// <exception cref="BackupException">There is no such backup.</exception>
     public string Find(string? name)
     {
-        var names = Names();
+        // Object storage takes the names from the catalog, whose damage must not hide a backup.
+        var names = name is null ? Names() : Manifests();
         if (names.Count == 0)
             throw new BackupException($"{Path} has no finished backup. Nothing was changed. Make one: kv backup {Path}");
         if (name is not null && !names.Contains(name))

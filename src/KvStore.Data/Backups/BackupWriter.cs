@@ -14,6 +14,8 @@ namespace KvStore.Data.Backups;
 /// </summary>
 internal sealed class BackupWriter : IDisposable
 {
+    private const int ClaimAttempts = 5;
+
     private readonly IDisposable? _lock;
     private readonly IFileSystem _files;
     private readonly IArchiveStorage _objects;
@@ -74,10 +76,20 @@ internal sealed class BackupWriter : IDisposable
         IArchiveStorage storage, ClusterId cluster, string id, DateTimeOffset? unlessFollowedSince = null)
     {
         ArchiveClaim.Mark(storage);
-        var writer = new BackupWriter(new BackupFolder(storage), cluster, held: null, id);
-        if (writer.Catalog.FollowedAt > unlessFollowedSince) throw ArchiveClaim.Busy(storage.Location);
-        writer.Commit(catalog => catalog with { Cluster = cluster, Backups = writer.Names });
-        return writer;
+        for (var attempt = 1; ; attempt++)
+        {
+            var writer = new BackupWriter(new BackupFolder(storage), cluster, held: null, id);
+            if (writer.Catalog.FollowedAt > unlessFollowedSince) throw ArchiveClaim.Busy(storage.Location);
+            try
+            {
+                writer.Commit(catalog => catalog with { Cluster = cluster, Backups = writer.Names });
+                return writer;
+            }
+            catch (WriterReplacedException) when (attempt < ClaimAttempts)
+            {
+                // The previous writer has committed since the catalog was read.
+            }
+        }
     }
 
     public string NextName(DateTimeOffset now) => BackupName.After(
@@ -160,9 +172,11 @@ internal sealed class BackupWriter : IDisposable
     /// </summary>
     /// <param name="keep">The number of newest backups that stay.</param>
     /// <param name="cutoff">If given, all backups from this time on stay too, and only the logs that such times need.</param>
-    public IEnumerable<(string Name, BackupManifest Manifest)> Surplus(int keep, DateTimeOffset? cutoff = null)
+    /// <param name="hasSure">Whether to assume a newer backup without doubts.</param>
+    public IEnumerable<(string Name, BackupManifest Manifest)> Surplus(
+        int keep, DateTimeOffset? cutoff = null, bool hasSure = false)
     {
-        var (names, hasSure) = (Names.Reverse().ToList(), false);
+        var names = Names.Reverse().ToList();
         if (names.Count <= keep) yield break;
         var remaining = HorizonAt(cutoff) is { } horizon ? Catalog.Since(horizon) : Catalog;
         var bases = remaining.Bases.Select(one => one.Backup).ToHashSet();

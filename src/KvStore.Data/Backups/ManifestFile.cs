@@ -11,7 +11,8 @@ internal static class ManifestFile
 {
     private static readonly Kind OfBackup = new("backup", "manifest", "Use another backup.");
     private static readonly Kind OfCatalog = new(
-        "catalog", "catalog", "Put back a copy of it, or delete it, which keeps the backups but not the times between them.");
+        "catalog", "catalog",
+        "kv restore --backup NAME restores a single backup. Deleting the catalog keeps those, but not the times between them.");
 
     public static byte[] Write(BackupManifest manifest) => Wrap(OfBackup, manifest);
 

@@ -1,0 +1,81 @@
+using KvStore.Cli.Commands;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+using KvStore.Cli.Restoring;
+using KvStore.Core.Placement;
+using KvStore.Data.Archives;
+using KvStore.Data.Backups;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>Implements <c>kv backup --follow</c> and <c>--stop</c>.</summary>
+internal static class ContinuousBackup
+{
+    public static async Task<int> Follow(VerbContext context, string destination, FollowOptions options, bool asks)
+    {
+        using var endpoints = await MemberEndpoints.Open(context.Cluster, context.Cancelled);
+        if (endpoints.Level < ClusterVersion.V5)
+            throw new CliException(
+                ExitCode.Failed,
+                "--follow needs cluster version 5; nothing was done. Upgrade all nodes, and make single backups until then.");
+        endpoints.RetriesFailedNodes = true;
+        using var writer = Destinations.OpenWriter(destination, endpoints.Cluster, follows: true, context.Cancelled);
+        if (asks) await Confirm(writer, options.Keep, context.Cancelled);
+        await using var source = new HttpBackupSource(endpoints, writer.Folder);
+        Log($"following the cluster into {writer.Folder.Path}");
+        try
+        {
+            var backup = options.Backup with { Reader = source.Holder, Remark = Log };
+            await new LogFollower(source, writer, options with { Backup = backup, EventsIn = LogEvents.In })
+                .Run(context.Cancelled);
+        }
+        catch (OperationCanceledException) when (context.Cancelled.IsCancellationRequested)
+        {
+            Log("stopped. The nodes keep their logs: run the same command to continue, or end the backup with --stop.");
+        }
+        var last = writer.Catalog.LastRestorable is { } moment ? TimelineReport.Text(moment.Time) : null;
+        if (context.WantsJson) Json.Write(new { schema = 1, outcome = "done", folder = writer.Folder.Path, restorable = last });
+        else Console.WriteLine($"last restorable time: {last ?? "none"}");
+        return ExitCode.Done;
+    }
+
+    /// <summary>The name that kv status shows can stand in for a destination that no longer exists.</summary>
+    public static async Task<int> Stop(VerbContext context, string destination)
+    {
+        var isName = destination.StartsWith(FollowOptions.ReaderPrefix, StringComparison.Ordinal) && !Path.Exists(destination);
+        var reader = (isName ? destination : Destinations.Open(destination, context.Cancelled).ReadCatalog().Reader)
+            ?? throw new CliException(
+                ExitCode.Failed,
+                $"{destination} has no continuous backup; nothing was done. Give the name that {Installation.Kv} status shows.");
+        using var endpoints = await MemberEndpoints.Open(context.Cluster, context.Cancelled);
+        List<string> failures = [];
+        foreach (var node in await endpoints.Find(context.Cancelled))
+        {
+            try
+            {
+                await endpoints[node].Tell(HttpMethod.Delete, HttpBackupSource.ReaderPath(node, reader), context.Cancelled);
+            }
+            catch (NodeUnavailableException problem)
+            {
+                failures.Add($"\n  node {node.Short()}: {problem.Message}");
+            }
+        }
+        if (failures.Count > 0)
+            throw new CliException(
+                ExitCode.Failed,
+                $"the backup has ended, except on these nodes. Run the command again when they are up.{string.Concat(failures)}");
+        if (context.WantsJson) Json.Write(new { schema = 1, outcome = "done", name = reader });
+        else Console.WriteLine($"the nodes no longer keep their logs for {destination}. What it holds can still be restored.");
+        return ExitCode.Done;
+    }
+
+    private static async Task Confirm(BackupWriter writer, TimeSpan keep, CancellationToken cancelled)
+    {
+        var old = writer.Surplus(keep: 0, DateTimeOffset.UtcNow - keep, hasSure: true).Select(backup => backup.Name).ToList();
+        if (old.Count == 0) return;
+        HttpVerb.Remark($"These backups are older than --keep, and will be removed permanently: {string.Join(", ", old)}");
+        await Confirmation.Require(cancelled);
+    }
+
+    private static void Log(string message) => HttpVerb.Remark($"{TimelineReport.Text(DateTimeOffset.UtcNow)} {message}");
+}
