@@ -18,6 +18,12 @@ public sealed class BackupArgumentsSpec
     [InlineData("--rate fast")]
     [InlineData("--rate -5M")]
     [InlineData("--keep 0")]
+    [InlineData("--keep 0d")]
+    [InlineData("--keep 7x")]
+    [InlineData("--keep 999999999w")]
+    [InlineData("--follow --keep 7")]
+    [InlineData("--follow --list")]
+    [InlineData("--follow --stop")]
     [InlineData("--list --keep 1")]
     [InlineData("--list --strict")]
     public async Task Invalid_arguments_are_refused_before_the_cluster_is_contacted(string options)

@@ -39,7 +39,7 @@ public sealed class BackupFolderSpec
             cluster.Disk = crash.Disk;
             if (crash.Had > 0) Assert.NotEmpty(cluster.Folder.Names());
             if (BackupFolder.IsAt(DiskCluster.FolderPath, crash.Disk)) Assert.Empty(cluster.Verify().Damaged);
-            var next = await cluster.Backup(new BackupOptions { IsQuick = true }, keep: 1);
+            var next = await cluster.Backup(new BackupOptions(cluster.Time) { IsQuick = true }, keep: 1);
             Assert.Equal(["new"], cluster.Values("k"));
             Assert.Equal(next.Manifest.Files.Select(file => file.StoredAs).Order(), crash.Disk.List(Files).Order());
         }

@@ -1,5 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Data;
+using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Backups;
 
@@ -75,13 +76,13 @@ public sealed class BackupRunSpec
     public async Task A_backup_from_one_copy_of_three_is_marked_doubtful_and_fails_in_strict_mode()
     {
         using var cluster = new DiskCluster(3);
-        var strict = new BackupOptions { IsStrict = true };
+        var strict = new BackupOptions(cluster.Time) { IsStrict = true };
         cluster.Nodes[0].IsAway = true;
         Assert.Empty((await cluster.Backup(strict)).Manifest.Doubts);
         cluster.BeforeRead = (node, _) => node.IsAway = node == cluster.Nodes[1];
         cluster.Put("k", "v");
         Assert.Contains(
-            "It is switched off.", (await Assert.ThrowsAsync<CliException>(() => cluster.Backup(strict))).Message,
+            "It is switched off.", (await Assert.ThrowsAsync<BackupException>(() => cluster.Backup(strict))).Message,
             StringComparison.Ordinal);
         Assert.Single(cluster.Folder.Names());
         await cluster.Backup();
@@ -95,7 +96,7 @@ public sealed class BackupRunSpec
     {
         using var cluster = new DiskCluster(1);
         cluster.Nodes[0].Data.Store.Put(DataKeys.Meta(DiskCluster.Partition), ReplicaMetaCodec.Write(ReplicaMeta.ToBeFilled));
-        var refused = await Assert.ThrowsAsync<CliException>(() => cluster.Backup());
+        var refused = await Assert.ThrowsAsync<BackupException>(() => cluster.Backup());
         Assert.StartsWith(
             "no backup was made. There is no complete copy of 1 partition of bucket default.", refused.Message,
             StringComparison.Ordinal);
@@ -107,7 +108,7 @@ public sealed class BackupRunSpec
     {
         using var cluster = new DiskCluster(1);
         cluster.Nodes[0].Data.Store.Put(DataKeys.Meta(DiskCluster.Partition), ReplicaMetaCodec.Write(ReplicaMeta.ToBeFilled));
-        await cluster.Backup(new BackupOptions { AcceptsGaps = true });
+        await cluster.Backup(new BackupOptions(cluster.Time) { AcceptsGaps = true });
         Assert.Equal(["There is no complete copy of 1 partition of bucket default."], cluster.Folder.Read().Doubts);
     }
 
@@ -134,10 +135,10 @@ public sealed class BackupRunSpec
     public async Task A_backup_resumes_in_the_middle_of_a_file_and_keeps_its_rate()
     {
         using var cluster = new DiskCluster(1);
-        var slow = new BackupOptions { BytesPerSecond = 10_000 };
+        var slow = new BackupOptions(cluster.Time) { BytesPerSecond = 10_000 };
         cluster.Put("k", Large);
         cluster.BeforeRead = (node, offset) => node.IsAway = offset == 8_000;
-        await Assert.ThrowsAsync<CliException>(() => cluster.Backup(slow));
+        await Assert.ThrowsAsync<BackupException>(() => cluster.Backup(slow));
         (cluster.BeforeRead, cluster.Nodes[0].IsAway) = (null, false);
         var progress = (Done: 0L, All: 0L);
         var result = await cluster.Backup(slow with { Progress = (done, all) => progress = (done, all) });

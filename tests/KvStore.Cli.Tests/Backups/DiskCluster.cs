@@ -57,7 +57,7 @@ internal sealed class DiskCluster : IBackupSource, IDisposable
     public async Task<BackupResult> Backup(BackupOptions? options = null, int keep = int.MaxValue, IFileSystem? disk = null)
     {
         using var writer = BackupWriter.Open(FolderPath, Ring.Cluster, disk ?? Disk);
-        var result = await new BackupRun(this, writer, (options ?? new BackupOptions()) with { Time = new NoWaiting() })
+        var result = await new BackupRun(this, writer, (options ?? new BackupOptions(Time)) with { Time = new NoWaiting() })
             .Run(CancellationToken.None);
         writer.Prune(keep);
         return result;

@@ -1,0 +1,57 @@
+using KvStore.Backups.S3;
+using KvStore.Client;
+using KvStore.Data.Archives;
+using KvStore.Data.Backups;
+using KvStore.TestSupport.Processes;
+
+namespace KvStore.Hosting.Tests;
+
+/// <summary>Tests the option with which an embedded cluster backs itself up.</summary>
+[Trait("Run", "Release")]
+public sealed class EmbeddedBackupSpec
+{
+    [Fact]
+    public async Task The_backup_needs_no_HTTP_port_and_continues_without_a_gap_when_its_node_stops()
+    {
+        using var server = await S3Server.Start();
+        server.UseInThisProcess();
+        var archive = new BackupFolder(S3Storage.Open(server.Url, CancellationToken.None));
+        // It needs several frames of remoting.
+        var large = new Random(1).GetHexString(300_000);
+        await using (var group = new HostGroup(3))
+        {
+            foreach (var host in group.Hosts) host.Options!.Backup = new(server.Url);
+            await group.Start();
+            await Until(catalog => catalog.Runs.Count(run => run is { Bases.Count: > 0, Sealed: not null }) == 3);
+            var nodes = await Task.WhenAll(group.Hosts.Select(host => host.Node()));
+            var hosts = group.Hosts.Zip(nodes).OrderBy(pair => pair.Second.Settings.Id).Select(pair => pair.First).ToList();
+            var first = archive.ReadCatalog().Writer;
+            await hosts[0].Stop();
+            await hosts[1].Client.Bucket<string>("default").SetAsync("k", large);
+            var written = DateTimeOffset.UtcNow;
+            await Until(catalog => catalog.LastRestorable?.Time > written);
+            Assert.NotEqual(first, archive.ReadCatalog().Writer);
+            Assert.Single(archive.ReadCatalog().Intervals);
+        }
+
+        await using var fresh = new HostGroup(1);
+        var port = fresh[0].Options!.HttpPort = FreePorts.Next();
+        await fresh.Start();
+        await KvCommand.Succeeds(fresh, "restore", server.Url, "--node", $"127.0.0.1:{port}");
+        Assert.Equal(large, (await fresh[0].Client.Bucket<string>("default").GetAsync("k")).Value);
+
+        Task Until(Func<Catalog, bool> holds) =>
+            Waiting.Until(() => Task.FromResult(holds(archive.ReadCatalog())), "the backup advances");
+    }
+
+    [Theory]
+    [InlineData("", false, "needs a folder")]
+    [InlineData("gs://bucket", false, "needs a folder")]
+    [InlineData("backups", true, "InMemory")]
+    public async Task Invalid_options_fail_the_start(string destination, bool isInMemory, string words)
+    {
+        await using var group = new HostGroup(1);
+        (group[0].Options!.Backup, group[0].Options!.InMemory) = (new KvStoreBackupOptions(destination), isInMemory);
+        Assert.Contains(words, $"{await Assert.ThrowsAnyAsync<Exception>(group[0].Start)}", StringComparison.Ordinal);
+    }
+}
