@@ -14,7 +14,7 @@ COPY docker/node.conf /etc/kv/node.conf
 COPY docker/entrypoint /usr/local/bin/kv-node
 COPY docker/probe /usr/local/bin/kv-probe
 COPY docker/certificates /usr/local/bin/kv-certificates
-RUN ln -s /app/KvStore.Cli /usr/local/bin/kv && install -d -o 1654 -g 1654 /data /authority /tls /tls/n1 /tls/n2 /tls/n3 /tls/n4 /tls/n5 /tls/n6
+RUN ln -s /app/KvStore.Cli /usr/local/bin/kv && install -d -o 1654 -g 1654 /data /backups /authority /tls /tls/n1 /tls/n2 /tls/n3 /tls/n4 /tls/n5 /tls/n6
 
 # The base image's unprivileged user. It owns /data, so it also owns a new volume mounted there.
 USER 1654:1654

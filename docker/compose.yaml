@@ -72,4 +72,13 @@ services:
     ports: ["127.0.0.1:6383:6379", "127.0.0.1:8084:8080"]
     volumes: [data-n5:/data, "tls-n5:/tls:ro"]
 
-volumes: { authority: , tls-n1: , data-n1: , tls-n2: , data-n2: , tls-n3: , data-n3: , tls-n4: , data-n4: , tls-n5: , data-n5: }
+  # The continuous backup, into a volume or to KV_BACKUP=s3://BUCKET/PREFIX. It starts only with --profile backup.
+  backup:
+    <<: *node
+    profiles: [backup]
+    depends_on: [n1]
+    entrypoint: [kv, backup, "${KV_BACKUP:-/backups}", --follow, --keep, 7d, --node, "https://n1:8080"]
+    environment: [KV_PASSWORD, KV_CA=/tls/ca.pem, AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_ENDPOINT_URL_S3]
+    volumes: [backups:/backups, "tls-n1:/tls:ro"]
+
+volumes: { backups: , authority: , tls-n1: , data-n1: , tls-n2: , data-n2: , tls-n3: , data-n3: , tls-n4: , data-n4: , tls-n5: , data-n5: }

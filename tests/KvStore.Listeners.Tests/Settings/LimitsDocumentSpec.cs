@@ -274,6 +274,8 @@ public sealed class LimitsDocumentSpec
             $"{Number(Constant(typeof(ListenerBindings), "HttpConnections"))} with TLS, within the limit of open files",
             "503, or the connection is closed"),
         ("values in transit, for all clients together", MemoryShare, "503"),
+        ("flushes and drops that `kv backup --list` shows", $"the last {Number(KvStore.Data.Archives.Catalog.MaxEvents)}",
+            "older ones are not shown, but can still be undone"),
         ("checkpoints of a node (a backup needs one or two)", Number(NodeCheckpoints.Most), "409, and the backup skips the node"),
         ("idle time of a checkpoint", $"{NodeCheckpoints.Lease.TotalMinutes} minutes", "the node deletes it"),
         ("checkpoint requests that wait for the disk", Number(CheckpointEndpoints.MaxAtWork), "503"),
