@@ -14,6 +14,8 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
     /// <summary>The slowest upload that is not considered stalled, in bytes per second.</summary>
     private const int SlowestUpload = 128 << 10;
 
+    private const int DownloadAttempts = 4;
+
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
     private readonly AmazonS3Client _client;
@@ -54,12 +56,28 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
 
     public string? Get(string name, Action<ReadOnlySpan<byte>> receive)
     {
-        using var response = Send(limit => _client.GetObjectAsync(_bucket, _prefix + name, limit), IsMissing);
-        if (response is null) return null;
         using var buffer = MemoryPool<byte>.Shared.Rent(256 << 10);
-        while (Send(limit => response.ResponseStream.ReadAsync(buffer.Memory, limit).AsTask()) is > 0 and var read)
-            receive(buffer.Memory.Span[..read]);
-        return response.ETag ?? "";
+        var request = new GetObjectRequest { BucketName = _bucket, Key = _prefix + name };
+        long received = 0;
+        for (var attempt = 1; ; attempt++)
+        {
+            using var response = Send(limit => _client.GetObjectAsync(request, limit), IsMissing);
+            if (response is null) return null;
+            try
+            {
+                while (Send(limit => response.ResponseStream.ReadAsync(buffer.Memory, limit).AsTask()) is > 0 and var read)
+                {
+                    receive(buffer.Memory.Span[..read]);
+                    received += read;
+                }
+                return response.ETag ?? "";
+            }
+            catch (ArchiveUnavailableException) when (attempt < DownloadAttempts)
+            {
+                // The SDK repeats a request only until its response begins.
+                (request.ByteRange, request.EtagToMatch) = (new ByteRange($"bytes={received}-"), response.ETag);
+            }
+        }
     }
 
     public void Put(string name, byte[] bytes) =>

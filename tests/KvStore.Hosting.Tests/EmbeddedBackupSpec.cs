@@ -1,5 +1,4 @@
 using KvStore.Backups.S3;
-using KvStore.Client;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.TestSupport.Processes;
@@ -38,7 +37,7 @@ public sealed class EmbeddedBackupSpec
         var port = fresh[0].Options!.HttpPort = FreePorts.Next();
         await fresh.Start();
         await KvCommand.Succeeds(fresh, "restore", server.Url, "--node", $"127.0.0.1:{port}");
-        Assert.Equal(large, (await fresh[0].Client.Bucket<string>("default").GetAsync("k")).Value);
+        Assert.Equal(large, await fresh[0].Client.Bucket<string>("default").GetAsync("k"));
 
         Task Until(Func<Catalog, bool> holds) =>
             Waiting.Until(() => Task.FromResult(holds(archive.ReadCatalog())), "the backup advances");

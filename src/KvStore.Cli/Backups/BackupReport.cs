@@ -3,6 +3,7 @@ using KvStore.Cli.Commands;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Identity;
+using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Backups;
@@ -75,7 +76,12 @@ internal static class BackupReport
                 backup.Doubts.Count == 0 ? "yes" : "no", TextOf(contents.Items), TextOf(contents.Events));
         }
         if (!asJson) table.Write(Console.Out);
-        var timeline = new TimelineReport(folder.ReadCatalog());
+        var timeline = new TimelineReport(folder.ReadCatalogOrEmpty(out var damage));
+        if (damage is not null)
+        {
+            HttpVerb.Remark(damage.Message);
+            unreadable.Add(new { name = Catalog.Name, problem = damage.Detail });
+        }
         var (intervals, gaps, events) = (timeline.Intervals, timeline.Gaps, timeline.Events);
         if (asJson) Json.Write(new { schema = 1, folder = folder.Path, backups, unreadable, intervals, gaps, events });
         else timeline.Write();

@@ -102,7 +102,8 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
         {
             await job();
         }
-        catch (Exception problem) when (problem is StorageException or (BackupException and not WriterReplacedException))
+        catch (Exception problem) when (problem is StorageException or IOException or UnauthorizedAccessException
+            or (BackupException and not WriterReplacedException))
         {
             options.Warn(problem.Message);
         }

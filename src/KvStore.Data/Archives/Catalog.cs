@@ -109,25 +109,22 @@ internal sealed record Catalog
     /// <param name="whole">By run, the partitions that were complete at its last seal.</param>
     public Catalog Advance(Ring ring, IReadOnlyDictionary<long, IReadOnlyList<int>> whole)
     {
-        var last = LastRestorable;
-        var known = last?.Stamp ?? 0;
-        var starts = Bases.Select(one => (Moment?)one.Cut).Where(cut => cut?.Stamp > known).Append(last).OfType<Moment>()
-            .Distinct().OrderBy(start => start.Stamp).ToList();
-        var ends = Runs.Select(run => run.Sealed).OfType<Moment>().Where(end => end.Stamp > known).Distinct();
-        foreach (var end in ends.OrderByDescending(one => one.Stamp))
+        List<RestorableInterval> intervals = [.. Intervals, .. Candidates().Where(one => Covers(one.From, one.To)).Take(1)];
+        // A node that returns with its log can also close the last gap.
+        while (intervals is [.., var before, var after] && (before.To == after.From || Covers(before.To, after.From)))
         {
-            foreach (var start in starts.Where(one => one.Stamp <= end.Stamp))
-            {
-                var serving = Runs.Where(run => run.Serves(start, end) && whole.ContainsKey(run.Id));
-                if (BackupCoverage.Of(ring, serving.Select(run => (run.Node, whole[run.Id]))) is not { Gaps: [], Doubts: [] })
-                    continue;
-                return start == last
-                    ? this with { Intervals = [.. Intervals.SkipLast(1), Intervals[^1] with { To = end }] }
-                    : this with { Intervals = [.. Intervals, new RestorableInterval(start, end)] };
-            }
+            intervals.RemoveAt(intervals.Count - 1);
+            intervals[^1] = before with { To = after.To };
         }
-        return this;
+        return this with { Intervals = intervals };
+
+        bool Covers(Moment start, Moment end) => CoverageOf(start, end, ring, whole) is { Gaps: [], Doubts: [] };
     }
+
+    public BackupCoverage CoverageOf(Moment start, Moment end, Ring ring, IReadOnlyDictionary<long, IReadOnlyList<int>> whole) =>
+        BackupCoverage.Of(
+            ring,
+            Runs.Where(run => run.Serves(start, end) && whole.ContainsKey(run.Id)).Select(run => (run.Node, whole[run.Id])));
 
     /// <summary>Returns the cut of the newest base that is not after a time, nor after the last restorable one.</summary>
     public Moment? HorizonAt(DateTimeOffset time) => Bases
@@ -155,6 +152,19 @@ internal sealed record Catalog
             ],
             Events = [.. Events.Where(one => one.Stamp > horizon.Stamp)],
         };
+    }
+
+    /// <summary>The periods that may follow the last restorable time: the latest end first, then the earliest start.</summary>
+    private IEnumerable<RestorableInterval> Candidates()
+    {
+        var known = LastRestorable?.Stamp ?? 0;
+        var starts = Bases.Select(one => (Moment?)one.Cut).Append(LastRestorable).OfType<Moment>().Distinct().ToList();
+        return
+            from end in Runs.Select(run => run.Sealed).OfType<Moment>().Distinct()
+            from start in starts
+            where end.Stamp > known && start.Stamp >= known && start.Stamp <= end.Stamp
+            orderby end.Stamp descending, start.Stamp
+            select new RestorableInterval(start, end);
     }
 
     private Catalog Change(Func<LogRun, LogRun> change) => this with { Runs = [.. Runs.Select(change)] };

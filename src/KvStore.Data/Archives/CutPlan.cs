@@ -32,7 +32,17 @@ internal sealed record CutPlan(BackupManifest Manifest, Moment Earliest, Moment 
         List<(Moment End, NodeHistory History)> done = [];
         for (var page = starts.Values.Min(start => start.Base.Page); page <= catalog.OpenPage && starts.Count > 0; page++)
         {
-            foreach (var chunk in LogIndex.Read(folder, catalog, page))
+            IReadOnlyList<LogChunk> chunks;
+            try
+            {
+                chunks = LogIndex.Read(folder, catalog, page);
+            }
+            catch (BackupException damage) when (damage.Detail is not null && done.Count > 0)
+            {
+                // Only the nodes that were away at the time need this page.
+                break;
+            }
+            foreach (var chunk in chunks)
             {
                 if (!starts.TryGetValue(chunk.Run, out var start) || chunk.Through <= start.Copy.Log!.Sequence) continue;
                 start.Chunks.Add(chunk);

@@ -90,11 +90,18 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
     /// <summary>Returns the members that were last found, because a frozen node delays the search.</summary>
     private async Task<IReadOnlyList<NodeId>> Members(CancellationToken cancelled)
     {
-        if (_finding is { IsCompleted: true }) _members = await _finding;
-        if (_finding is not { IsCompleted: false }) _finding = source.Members(cancelled);
+        await Collect();
+        _finding ??= source.Members(cancelled);
         await Within(_finding, _members is null ? AnswerWait : AnswerWait / 5, cancelled);
-        if (_finding.IsCompleted) _members = await _finding;
+        await Collect();
         return _members ?? [.. writer.Catalog.Runs.Where(run => !run.IsClosed).Select(run => run.Node)];
+
+        async Task Collect()
+        {
+            if (_finding is not { IsCompleted: true } found) return;
+            _finding = null;
+            _members = await found;
+        }
     }
 
     private async Task<SortedDictionary<NodeId, CutMark>> Positions(IReadOnlyList<NodeId> members, CancellationToken cancelled)
@@ -130,6 +137,8 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         var earlier = writer.Catalog.Runs.Select(run => run.Sealed).OfType<Moment>().ToList();
         var time = earlier.Select(one => one.Time.ToUnixTimeMilliseconds() + 1)
             .Append((askedAt + _clockOffset).ToUnixTimeMilliseconds()).Max();
+        var isAhead = DateTimeOffset.FromUnixTimeMilliseconds(time) > askedAt + _clockOffset + options.RoundEvery;
+        Report("the right time", isAhead ? "The nodes' clocks were set back. Until they catch up, --at is not exact." : null);
         return new Moment(
             earlier.Select(one => one.Stamp + 1).Concat(positions.Select(position => position.Stamp)).Max(),
             DateTimeOffset.FromUnixTimeMilliseconds(time));
@@ -158,6 +167,13 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
             _pulls.Remove(pull.Run.Node);
             _isBehind |= pull.IsBehind;
             Report($"node {pull.Run.Node.Short()}", pull.Problem);
+        }
+        if (committed.LastRestorable != before) Report("a quorum", null);
+        else if (before is { } stalled && _ring is not null)
+        {
+            var next = stalled with { Stamp = stalled.Stamp + 1 };
+            var (gaps, doubts) = committed.CoverageOf(stalled, next, _ring, _whole);
+            if (gaps.Count + doubts.Count > 0) Report("a quorum", string.Join(' ', gaps.Concat(doubts)));
         }
         if (committed.Intervals is not [.., var last] || last.From.Stamp <= before?.Stamp) return;
         if (before is { } end) options.Warn($"the times from {end.Time:u} to {last.From.Time:u} cannot be restored");

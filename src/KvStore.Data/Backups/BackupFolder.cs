@@ -75,7 +75,22 @@ internal sealed class BackupFolder(IArchiveStorage objects)
         : throw new BackupException($"{storage.Location} has no backups. Nothing was changed. Give the URL that kv backup used.");
 
     /// <summary>The finished backups, the oldest first.</summary>
-    public IReadOnlyList<string> Names() => IsLocal ? Manifests() : ReadCatalog().Backups ?? Manifests();
+    public IReadOnlyList<string> Names() => IsLocal ? Manifests() : ReadCatalogOrEmpty(out _).Backups ?? Manifests();
+
+    /// <summary>Returns an empty catalog in place of a damaged one, which must not hide the backups.</summary>
+    public Catalog ReadCatalogOrEmpty(out BackupException? damage)
+    {
+        damage = null;
+        try
+        {
+            return ReadCatalog();
+        }
+        catch (BackupException refused) when (refused.Detail is not null)
+        {
+            damage = refused;
+            return Catalog.Empty;
+        }
+    }
 
     /// <exception cref="BackupException">The catalog is damaged, or a newer release wrote it.</exception>
     public Catalog ReadCatalog() => ReadCatalog(out _);
@@ -89,8 +104,7 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     /// <exception cref="BackupException">There is no such backup.</exception>
     public string Find(string? name)
     {
-        // Object storage takes the names from the catalog, whose damage must not hide a backup.
-        var names = name is null ? Names() : Manifests();
+        var names = Names();
         if (names.Count == 0)
             throw new BackupException($"{Path} has no finished backup. Nothing was changed. Make one: kv backup {Path}");
         if (name is not null && !names.Contains(name))

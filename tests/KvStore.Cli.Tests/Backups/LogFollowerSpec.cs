@@ -107,6 +107,20 @@ public sealed class LogFollowerSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_node_that_returns_with_its_log_closes_a_gap()
+    {
+        await _cluster.Round("a", rounds: 2);
+        _cluster.Replace(_cluster.Nodes[0]);
+        _cluster.Nodes[1].IsAway = true;
+        await _cluster.Round("b", rounds: 2);
+        Assert.Equal(2, _cluster.Stored.Intervals.Count);
+        Assert.Contains(_cluster.Messages, message => message.Contains("of bucket default", StringComparison.Ordinal));
+        _cluster.Nodes[1].IsAway = false;
+        await _cluster.Round("c");
+        Assert.Single(_cluster.Stored.Intervals);
+    }
+
+    [Fact]
     public async Task Pruning_keeps_the_base_of_a_removed_node_until_the_window_has_passed_it()
     {
         var old = await _cluster.Round("a", rounds: 2);

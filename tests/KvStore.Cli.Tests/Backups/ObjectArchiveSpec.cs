@@ -73,6 +73,15 @@ public sealed class ObjectArchiveSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_damaged_catalog_is_reported_and_hides_no_backup()
+    {
+        await _cluster.Round("a");
+        _objects.All[Catalog.Name][^9] ^= 1;
+        Assert.Single(LogVerification.Run(_cluster.Folder).Damaged);
+        Assert.Equal("a a a", FollowedCluster.ValuesOf(_cluster.Folder, CutPlan.Of(_cluster.Folder.Read())));
+    }
+
+    [Fact]
     public async Task Storage_that_ignores_conditions_has_other_contents_or_is_being_followed_is_refused()
     {
         var followed = await _cluster.Round("a", rounds: 2);

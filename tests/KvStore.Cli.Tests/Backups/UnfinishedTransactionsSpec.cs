@@ -162,7 +162,7 @@ public sealed class UnfinishedTransactionsSpec : IDisposable
     private async Task<string> Restore(BucketName bucket)
     {
         using (var writer = BackupWriter.Open(_folder, _cluster.Ring.Cluster, RealFileSystem.Instance))
-            await new BackupRun(_cluster, writer, new BackupOptions()).Run(CancellationToken.None);
+            await new BackupRun(_cluster, writer, new BackupOptions(TimeProvider.System)).Run(CancellationToken.None);
         var folder = BackupFolder.Open(_folder, RealFileSystem.Instance);
         var (manifest, selection) = (folder.Read(null), new RestoreSelection([], new HashSet<Key>(), []));
         var part = new BackupPart(Partition, manifest.Ring.Buckets.Find(bucket)!);

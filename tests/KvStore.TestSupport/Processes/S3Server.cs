@@ -76,7 +76,7 @@ internal sealed class S3Server : IDisposable
     public void Dispose()
     {
         _process.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
     }
 
     /// <summary>The server that eng/install-test-tools has installed, or else the one on the PATH.</summary>
