@@ -13,6 +13,7 @@ using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
 using KvStore.Node;
 using KvStore.Node.Settings;
+using KvStore.Persistence.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -36,6 +37,7 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
 
     public AkkaConfigurationBuilder AddTo(AkkaConfigurationBuilder builder)
     {
+        if (options.StoreOnly) builder.AddSetup(new StoreOnlySetup());
         builder
             .AddSettings("kv-store", NodeOptionSettings.Of(options, builder.Current()))
             .AddHocon(Kv.DefaultConfig(), HoconAddMode.Append)

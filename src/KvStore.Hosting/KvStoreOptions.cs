@@ -14,6 +14,12 @@ public sealed class KvStoreOptions
     /// <summary>Whether the data is kept only in memory. Each start is then a new node. For development and tests.</summary>
     public bool InMemory { get; set; }
 
+    /// <summary>
+    /// Whether the application's journals stay closed and its projections stopped, so that events can be restored or imported.
+    /// Persistent actors and queries fail meanwhile.
+    /// </summary>
+    public bool StoreOnly { get; set; }
+
     /// <summary>The number of nodes with which a new cluster forms. It tolerates the loss of a node from 3 on.</summary>
     public int InitialNodes { get => InitialNodesOption.Get(DefaultInitialNodes); set => InitialNodesOption.Set(value); }
 
