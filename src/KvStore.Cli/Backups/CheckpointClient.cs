@@ -54,7 +54,7 @@ internal sealed class CheckpointClient(string place, ClientCredentials keys) : I
         async (answer, limit) => answer.StatusCode == HttpStatusCode.Gone ? null
             : answer.Headers.TryGetValues(NodeLog.LastHeader, out var values)
                 && ulong.TryParse(values.First(), CultureInfo.InvariantCulture, out var last)
-                ? new LogPiece(last, await answer.Content.ReadAsByteArrayAsync(limit))
+                ? new LogPiece(last, await Entries(answer.Content, limit))
                 : throw new JsonException(),
         Attempts, RequestTimeout, cancelled);
 
@@ -71,7 +71,7 @@ internal sealed class CheckpointClient(string place, ClientCredentials keys) : I
             try
             {
                 using var request = make();
-                var until = request.Headers.Range is null
+                var until = request.Headers.Range is null && typeof(T) != typeof(LogPiece)
                     ? HttpCompletionOption.ResponseContentRead
                     : HttpCompletionOption.ResponseHeadersRead;
                 using var answer = await _http.SendAsync(request, until, limit.Token);
@@ -102,6 +102,13 @@ internal sealed class CheckpointClient(string place, ClientCredentials keys) : I
 
     private static async Task<T> Body<T>(HttpResponseMessage answer, CancellationToken cancelled) =>
         await answer.Content.ReadFromJsonAsync<T>(BackupJson.Options, cancelled) ?? throw new JsonException();
+
+    /// <summary>A piece with an ingested table can exceed the limit of other responses.</summary>
+    private static async Task<byte[]> Entries(HttpContent content, CancellationToken cancelled)
+    {
+        await content.LoadIntoBufferAsync(BackupFolder.MaxObjectBytes, cancelled);
+        return await content.ReadAsByteArrayAsync(cancelled);
+    }
 
     private sealed record Refusal(string Message);
 }

@@ -77,8 +77,9 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         List<Task> started = [];
         foreach (var node in positions.Keys)
         {
-            if (!_pulls.ContainsKey(node) && writer.Catalog.OpenRunOf(node) is { } run)
-                started.Add(_pulls[node] = new LogPull(run, cut).Copy(source, writer, options, cancelled));
+            if (_pulls.ContainsKey(node) || writer.Catalog.OpenRunOf(node) is not { } run) continue;
+            var isSteady = _whole.ContainsKey(run.Id) && cut.Time - run.Sealed?.Time < 2 * options.RoundEvery;
+            started.Add(_pulls[node] = new LogPull(run, cut, !isSteady).Copy(source, writer, options, cancelled));
         }
         await Within(Task.WhenAll(started), PullWait, cancelled);
         await CommitPulls();
@@ -186,7 +187,7 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         try
         {
             await source.Release(
-                node, catalog.Reader!, _bases.NeedsLogs ? 0 : catalog.OpenRunOf(node)?.Head.Sequence ?? 0,
+                node, catalog.Reader!, _bases.NeedsLogs ? 0 : catalog.OpenRunOf(node)?.Head.BeforeMark ?? 0,
                 catalog.Intervals is [.., var last] ? last : null, cancelled);
         }
         catch (NodeUnavailableException)

@@ -7,7 +7,7 @@ namespace KvStore.Data.Archives;
 /// One node's part of a round: seals the cut, and stores the log up to it. Nothing counts until the follower commits it, which
 /// it does only after <see cref="Copy"/> has ended.
 /// </summary>
-internal sealed class LogPull(LogRun run, Moment cut)
+internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted)
 {
     /// <summary>Bounds the work that is repeated if the follower stops while it catches up.</summary>
     private const int MaxChunks = 16;
@@ -32,7 +32,8 @@ internal sealed class LogPull(LogRun run, Moment cut)
         try
         {
             var seal = Seal = await source.Seal(run.Node, cut.Stamp, cancelled);
-            IsLost = seal.DataSet != run.DataSet || seal.Sequence < run.Head.Sequence;
+            IsLost = seal.DataSet != run.DataSet || seal.Sequence < run.Head.Sequence
+                || (wasInterrupted && !await LogCopier.Continues(source, writer.Catalog.Reader!, run, cancelled));
             for (var head = run.Head; !IsLost && head.Sequence < seal.Sequence && _stored.Count < MaxChunks;)
             {
                 if (await LogCopier.Next(source, writer.Catalog.Reader!, head, seal, cancelled) is not { } next)

@@ -26,7 +26,11 @@ internal sealed record LogRun(long Id, NodeId Node, ulong DataSet, LogHead Head)
 }
 
 /// <summary>The last sequence number of a run, its last chunk's checksum (empty at first), and its last mark.</summary>
-internal sealed record LogHead(ulong Sequence, string Sha256, CutMark Mark);
+internal sealed record LogHead(ulong Sequence, string Sha256, CutMark Mark)
+{
+    /// <summary>The sequence number before that mark, or 0. The node keeps its log from there, so it can be compared.</summary>
+    public ulong BeforeMark { get; init; }
+}
 
 /// <param name="Backup">The backup that has the checkpoint.</param>
 /// <param name="Cut">That backup's cut, which is the first that the base serves.</param>

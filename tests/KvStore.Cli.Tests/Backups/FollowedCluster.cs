@@ -144,11 +144,13 @@ internal sealed class FollowedCluster : IDisposable
 
     internal sealed class Machine : IDisposable
     {
-        public Machine(FollowedCluster cluster, NodeId id)
+        public Machine(FollowedCluster cluster, NodeId id, MemoryFileSystem? disk = null)
         {
+            Files = disk ?? new MemoryFileSystem();
             var options = new EngineOptions { FileSystem = Files, MemtableBytes = 64 << 10, ReserveBytes = 0 };
             (Id, Data) = (id, DataSet.Open("/data", options, id, id, 1));
-            Data.Join(cluster.Ring.Cluster, cluster.Ring.Partitions.Select(partition => (partition, ReplicaMeta.New)));
+            if (disk is null)
+                Data.Join(cluster.Ring.Cluster, cluster.Ring.Partitions.Select(partition => (partition, ReplicaMeta.New)));
             Data.Marks.UseClock(() => cluster.Time.GetUtcNow() + Skew);
             Data.Marks.Begin();
             Checkpoints = new NodeCheckpoints(Data, "/data", () => cluster.Ring, cluster.Time, Files);
@@ -156,7 +158,7 @@ internal sealed class FollowedCluster : IDisposable
 
         public NodeId Id { get; }
 
-        public MemoryFileSystem Files { get; } = new();
+        public MemoryFileSystem Files { get; }
 
         public DataSet Data { get; }
 

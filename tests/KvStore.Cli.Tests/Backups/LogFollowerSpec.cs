@@ -121,6 +121,20 @@ public sealed class LogFollowerSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_disk_from_a_cold_copy_does_not_continue_the_log_whose_sequence_numbers_it_reuses()
+    {
+        await _cluster.Round("a", rounds: 2);
+        using var former = _cluster.Nodes[0];
+        var (copy, run) = (former.Files.Clone(), _cluster.Stored.OpenRunOf(former.Id)!.Id);
+        await _cluster.Round("b", rounds: 3);
+        _cluster.Time.Advance(TimeSpan.FromMinutes(1));
+        _cluster.Nodes[0] = new FollowedCluster.Machine(_cluster, former.Id, copy);
+        for (var i = 0; i < 50; i++) _cluster.Put("c");
+        await _cluster.Round("d");
+        Assert.NotEqual(run, _cluster.Stored.OpenRunOf(former.Id)!.Id);
+    }
+
+    [Fact]
     public async Task Pruning_keeps_the_base_of_a_removed_node_until_the_window_has_passed_it()
     {
         var old = await _cluster.Round("a", rounds: 2);
