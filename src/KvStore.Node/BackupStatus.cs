@@ -20,7 +20,9 @@ internal sealed record BackupStatus(
         : $"Backup {Name} began {Age} ago, and has no restorable time yet.";
 
     /// <summary>Empty unless it has stalled.</summary>
-    public string Remedy => IsStalled ? "Check the backup's process and its storage, or end it with kv backup DEST --stop." : "";
+    public string Remedy => !IsStalled ? ""
+        : RestorableThrough is null ? "It may still be copying its first base. Check the backup's output."
+        : "Check the backup's process and its storage, or end it with kv backup DEST --stop.";
 
     private string Age => AgeSeconds switch
     {

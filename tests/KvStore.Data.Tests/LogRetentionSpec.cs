@@ -112,6 +112,9 @@ public sealed class LogRetentionSpec : IDisposable
         var start = _node.Take().Sequence;
         _node.PutAndFlush("k", "l", "m");
         _node.Log.Release("a", start);
+        _node.Calls.Plan = call => call.Operation == FileOperation.Read ? Fault.IOError : Fault.None;
+        Assert.Null(_node.KeysAfter(start));
+        _node.Calls.Plan = null;
         _node.Files.FlipBit($"/data/{Names(".log")[1]}", 62 * 8);
         Assert.Null(_node.KeysAfter(start));
     }

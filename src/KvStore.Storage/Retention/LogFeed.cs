@@ -50,8 +50,10 @@ internal sealed class LogFeed(StoreContext context, TableCatalog catalog, Commit
             reader.Place = end;
             return end?.Last;
         }
-        catch (StorageException e) when (e is not StorageIOException || !Retention.Serves(reader, after))
+        catch (StorageException e)
+            when (e is not StorageIOException { Operation: not "pread" } || !Retention.Serves(reader, after))
         {
+            // An unreadable sector lasts, but a failure to open a file may not.
             return null;
         }
     }
