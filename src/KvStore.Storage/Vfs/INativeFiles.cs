@@ -1,6 +1,10 @@
 namespace KvStore.Storage.Vfs;
 
-/// <summary>The operations of <see cref="IFileSystem"/> that differ between operating systems. Thread-safe.</summary>
+/// <summary>
+/// The operations of <see cref="IFileSystem"/> that differ between operating systems. Thread-safe.
+/// <para>Invariant: an error names Linux's call on every system, because the engine decides by
+/// <see cref="StorageIOException.Operation"/> whether it may go on.</para>
+/// </summary>
 internal interface INativeFiles
 {
     IWritableFile Create(string path);

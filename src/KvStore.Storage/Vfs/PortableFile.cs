@@ -6,7 +6,7 @@ namespace KvStore.Storage.Vfs;
 /// <param name="path">The name with which it was opened.</param>
 /// <param name="handle">Closed with this object.</param>
 /// <param name="sync">The system's own sync call, because that of .NET hides failures.</param>
-internal sealed class PortableFile(string path, SafeFileHandle handle, Action<SafeFileHandle, string> sync)
+internal sealed class PortableFile(string path, SafeFileHandle handle, Action<SafeFileHandle, string, string> sync)
     : IWritableFile, IRandomAccessFile
 {
     private static readonly byte[] Zeros = new byte[256 << 10];
@@ -15,7 +15,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle, Action<Sa
 
     public long Position { get; private set; }
 
-    public long Length => FileErrors.Wrapped("stat", path, () => RandomAccess.GetLength(handle));
+    public long Length => FileErrors.Wrapped("lseek", path, () => RandomAccess.GetLength(handle));
 
     public void Append(ReadOnlySpan<byte> bytes)
     {
@@ -31,7 +31,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle, Action<Sa
         }
         catch (Exception e) when (IsRefusal(e))
         {
-            throw FileErrors.FromFramework("write", path, e);
+            throw FileErrors.FromFramework("pwrite", path, e);
         }
     }
 
@@ -46,11 +46,11 @@ internal sealed class PortableFile(string path, SafeFileHandle handle, Action<Sa
         }
         catch (Exception e) when (IsRefusal(e))
         {
-            throw FileErrors.FromFramework("read", path, e);
+            throw FileErrors.FromFramework("pread", path, e);
         }
     }
 
-    public void Sync() => sync(handle, path);
+    public void Sync() => sync(handle, "fdatasync", path);
 
     public void SetLength(long length)
     {
@@ -60,17 +60,24 @@ internal sealed class PortableFile(string path, SafeFileHandle handle, Action<Sa
         }
         catch (Exception e) when (IsRefusal(e))
         {
-            throw FileErrors.FromFramework("truncate", path, e);
+            throw FileErrors.FromFramework("ftruncate", path, e);
         }
     }
 
     public void Allocate(long length)
     {
-        // Windows reserves the space when a file is extended. Other systems leave a hole.
-        if (OperatingSystem.IsWindows() && length > Length)
-            SetLength(length);
-        for (long end = Length; end < length; end += Zeros.Length)
-            WriteAt(end, Zeros.AsSpan(0, (int)Math.Min(Zeros.Length, length - end)));
+        try
+        {
+            // Windows reserves the space when a file is extended. Other systems leave a hole.
+            if (OperatingSystem.IsWindows() && length > Length)
+                RandomAccess.SetLength(handle, length);
+            for (long end = Length; end < length; end += Zeros.Length)
+                RandomAccess.Write(handle, Zeros.AsSpan(0, (int)Math.Min(Zeros.Length, length - end)), end);
+        }
+        catch (Exception e) when (IsRefusal(e))
+        {
+            throw FileErrors.FromFramework("posix_fallocate", path, e);
+        }
     }
 
     public void AdviseSequential(bool sequential)

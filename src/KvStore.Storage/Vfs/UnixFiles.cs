@@ -41,7 +41,7 @@ internal sealed partial class UnixFiles : INativeFiles
     public void SyncDirectory(string directory)
     {
         using SafeFileHandle handle = Open(directory, PosixCalls.ReadOnly);
-        Sync(handle, directory);
+        Sync(handle, "fsync", directory);
     }
 
     public IDisposable Lock(string path, bool isShared)
@@ -70,7 +70,8 @@ internal sealed partial class UnixFiles : INativeFiles
         return FullSync(invalid) == -1 && Marshal.GetLastPInvokeError() == PosixCalls.BadDescriptor;
     }
 
-    private static void Sync(SafeFileHandle handle, string path) => Call("fsync", path, () => FullSync(handle));
+    private static void Sync(SafeFileHandle handle, string operation, string path) =>
+        Call(operation, path, () => FullSync(handle));
 
     /// <summary>
     /// On macOS, fsync leaves the data in the drive's cache. It is used only on a file system without F_FULLFSYNC, and never

@@ -23,14 +23,14 @@ internal sealed class WindowsFiles : INativeFiles
 
     public IRandomAccessFile OpenRead(string path) => new PortableFile(path, Open(path, WindowsCalls.Read), Sync);
 
-    public void Delete(string path) => Call("DeleteFile", path, () => WindowsCalls.Delete(Extended(path)));
+    public void Delete(string path) => Call("unlink", path, () => WindowsCalls.Delete(Extended(path)));
 
     public void Rename(string from, string to) => Call(
-        "MoveFileEx", from,
+        "rename", from,
         () => WindowsCalls.Move(Extended(from), Extended(to), WindowsCalls.ReplaceExisting | WindowsCalls.WriteThrough));
 
     public void Link(string existing, string to) =>
-        Call("CreateHardLink", existing, () => WindowsCalls.Link(Extended(to), Extended(existing), 0));
+        Call("link", existing, () => WindowsCalls.Link(Extended(to), Extended(existing), 0));
 
     public void SyncDirectory(string directory)
     {
@@ -40,7 +40,7 @@ internal sealed class WindowsFiles : INativeFiles
         // Some network shares cannot flush a directory.
         if (!WindowsCalls.Sync(handle)
             && Marshal.GetLastPInvokeError() is not (WindowsCalls.InvalidFunction or WindowsCalls.NotSupported))
-            throw FileErrors.LastError("FlushFileBuffers", directory);
+            throw FileErrors.LastError("fsync", directory);
     }
 
     public IDisposable Lock(string path, bool isShared)
@@ -55,13 +55,13 @@ internal sealed class WindowsFiles : INativeFiles
         handle.Dispose();
         throw error == WindowsCalls.LockViolation
             ? new StoreLockedException(path)
-            : FileErrors.ToException("LockFileEx", path, error);
+            : FileErrors.ToException("flock", path, error);
     }
 
     /// <summary>Unlike <see cref="DriveInfo"/>, this call also knows shares, and volumes that are mounted in a folder.</summary>
     public long FreeBytes(string directory) => WindowsCalls.GetFreeSpace(Extended(AsFolder(directory)), out long free, 0, 0)
         ? free
-        : throw FileErrors.LastError("GetDiskFreeSpaceEx", directory);
+        : throw FileErrors.LastError("statvfs", directory);
 
     public bool ReportsFailedSync()
     {
@@ -94,17 +94,17 @@ internal sealed class WindowsFiles : INativeFiles
     /// <summary>Without a separator, a drive's name means its current directory.</summary>
     private static string AsFolder(string path) => Path.EndsInDirectorySeparator(path) ? path : $"{path}/";
 
-    private static void Sync(SafeFileHandle handle, string path)
+    private static void Sync(SafeFileHandle handle, string operation, string path)
     {
         if (!WindowsCalls.Sync(handle))
-            throw FileErrors.LastError("FlushFileBuffers", path);
+            throw FileErrors.LastError(operation, path);
     }
 
     private static SafeFileHandle Open(
         string path, uint access, uint disposition = WindowsCalls.OpenExisting, uint flags = WindowsCalls.Normal)
     {
         SafeFileHandle? handle = null;
-        Call("CreateFile", path, () =>
+        Call("open", path, () =>
         {
             handle = WindowsCalls.Open(Extended(path), access, WindowsCalls.ShareAll, 0, disposition, flags, 0);
             return !handle.IsInvalid;

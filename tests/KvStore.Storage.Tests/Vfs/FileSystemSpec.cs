@@ -159,13 +159,18 @@ public sealed class FileSystemSpec : IDisposable
         Assert.True(RealFileSystem.Portable.Native.ReportsFailedSync());
     }
 
-    [Fact]
+    [Theory]
     [Trait("System", "Linux")]
-    public void The_portable_files_report_a_full_disk_and_a_failed_sync()
+    [InlineData("real")]
+    [InlineData("portable")]
+    public void A_failure_has_the_name_by_which_the_engine_decides(string kind)
     {
-        using IWritableFile full = RealFileSystem.Portable.OpenWrite("/dev/full");
-        Assert.Throws<DiskFullException>(() => full.Append("a"u8));
-        Assert.Throws<StorageIOException>(full.Sync);
+        using IWritableFile full = Files(kind).OpenWrite("/dev/full");
+        using IRandomAccessFile unreadable = Files(kind).OpenRead(_directory);
+        Assert.Equal("pwrite", Assert.Throws<DiskFullException>(() => full.Append("a"u8)).Operation);
+        Assert.Equal("fdatasync", Assert.Throws<StorageIOException>(full.Sync).Operation);
+        Assert.Equal("ftruncate", Assert.Throws<StorageIOException>(() => full.SetLength(1)).Operation);
+        Assert.Equal("pread", Assert.Throws<StorageIOException>(() => unreadable.Read(0, new byte[1])).Operation);
     }
 
     [Fact]
