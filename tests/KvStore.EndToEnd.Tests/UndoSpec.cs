@@ -57,7 +57,9 @@ public sealed partial class UndoSpec : IAsyncLifetime
         }
         var (acknowledged, sent) = await serving;
         Assert.NotEqual(0, acknowledged);
-        (await _cluster.Kv("restore", _folder, "--bucket", "locks", "--as", "copy", "--yes")).EnsureSuccess("kv restore");
+        // No temporary directory can be created under a file.
+        string[] kv = [$"TMPDIR={_folder}/KV-BACKUPS", "dotnet", Programs.Cli, "restore", _folder, "--data", _cluster.Folder];
+        (await Programs.Run("env", [.. kv, "--bucket", "locks", "--as", "copy", "--yes"])).EnsureSuccess("kv restore");
         Assert.InRange(await NextVersion("locks"), acknowledged + 1, sent + 1);
         Assert.InRange(await NextVersion("copy"), sent + 1, long.MaxValue);
 
@@ -103,7 +105,7 @@ public sealed partial class UndoSpec : IAsyncLifetime
         await Waiting.Until(async () =>
         {
             Assert.False(follower.HasExited, "kv backup --follow has ended.");
-            if (await _cluster.Kv("restore", _folder, "--list", "--json") is { ExitCode: 0 } listed)
+            if (await Programs.Kv("restore", _folder, "--list", "--json") is { ExitCode: 0 } listed)
                 found = [.. JsonSerializer.Deserialize<JsonElement>(listed.Output).GetProperty(what).EnumerateArray()];
             return found.Length >= count;
         }, $"{count} {what} are listed");

@@ -16,6 +16,8 @@ namespace KvStore.Cli.Commands;
 /// <summary>kv restore: restores a full backup into an empty cluster, or selected buckets and keys into any cluster.</summary>
 internal sealed class RestoreCommand
 {
+    private const long MaxLogBytesInMemory = 32 << 20;
+
     private readonly Argument<string> _folder = new("folder") { Description = "the directory or s3:// URL of kv backup" };
     private readonly Option<string?> _backup = new("--backup")
     {
@@ -66,35 +68,42 @@ internal sealed class RestoreCommand
     {
         Description = "restore the accounts and revoked certificates, and no keys",
     };
+    private readonly ClusterOptions _cluster = new();
 
-    private Symbol[] Symbols =>
+    private Option[] Options =>
     [
-        _folder, _list, _backup, _at, _buckets, _tables, _keys, _hex, _match, _as, _accounts, _merge, _replace, _scratch, _dryRun,
+        _list, _backup, _at, _buckets, _tables, _keys, _hex, _match, _as, _accounts, _merge, _replace, _scratch, _dryRun,
         _yes, _risk,
     ];
 
     public static Command Create()
     {
         var restore = new RestoreCommand();
-        return HttpVerb.Create(
-            "restore", "Restore a backup into a new cluster, or restore selected buckets or keys.", restore.Run, restore.Symbols);
+        var command = new Command("restore", "Restore a backup into a new cluster, or restore selected buckets or keys.")
+        {
+            restore._folder,
+        };
+        foreach (var option in restore.Options) command.Add(option);
+        restore._cluster.AddTo(command);
+        command.SetAction(restore.Run);
+        return command;
     }
 
-    private async Task<int> Run(VerbContext context)
+    private async Task<int> Run(ParseResult parsed, CancellationToken cancelled)
     {
-        var parsed = context.Parsed;
         var request = RequestOf(parsed);
         DateTimeOffset? at =
             parsed.GetValue(_at) is { } text ? TimeText.Parse(text, DateTimeOffset.UtcNow, TimeZoneInfo.Local) : null;
         try
         {
-            var folder = Destinations.Open(parsed.GetValue(_folder)!, context.Cancelled);
-            if (parsed.GetValue(_list)) return BackupReport.List(folder, context.WantsJson);
+            var context = parsed.GetValue(_list) ? null : _cluster.Open(parsed, cancelled);
+            var folder = Destinations.Open(parsed.GetValue(_folder)!, cancelled);
+            if (context is null) return BackupReport.List(folder, _cluster.WantsJson(parsed));
             var cut = CutOf(folder, parsed.GetValue(_backup), at, request.AcceptsRisk);
             if (parsed.GetValue(_accounts) && cut.At is null)
                 return await AccountsRestore.Run(cut.Plan.Manifest, request, context);
             using var target = await TargetCluster.Open(context.Cluster, context.Cancelled);
-            using var scratch = new ScratchDirectory(parsed.GetValue(_scratch) ?? Path.GetTempPath());
+            using var scratch = ScratchFor(folder, cut, parsed.GetValue(_scratch));
             using var saved = await Replay(folder, cut, scratch, context.Cancelled);
             if (saved.Leases.Select(lease => lease.Problem).OfType<string>().FirstOrDefault() is { } why)
                 HttpVerb.Remark($"warning: the backup cannot be locked ({why}). Do not run kv backup --keep meanwhile.");
@@ -137,11 +146,28 @@ internal sealed class RestoreCommand
         return isSuperseded ? null : last.Time.ToLocalTime();
     }
 
+    /// <summary>Returns null if memory must do, as on a read-only root file system. A single backup has little log.</summary>
+    private static ScratchDirectory? ScratchFor(BackupFolder folder, ChosenCut cut, string? given)
+    {
+        try
+        {
+            return new ScratchDirectory(given ?? Path.GetTempPath());
+        }
+        catch (CliException) when (given is null && folder.IsLocal
+            && (cut.At is null || cut.Plan.Nodes.Sum(node => node.Chunks.Sum(chunk => chunk.Bytes)) <= MaxLogBytesInMemory))
+        {
+            return null;
+        }
+    }
+
     private static async Task<SavedCluster> Replay(
-        BackupFolder folder, ChosenCut cut, ScratchDirectory scratch, CancellationToken cancelled)
+        BackupFolder folder, ChosenCut cut, ScratchDirectory? scratch, CancellationToken cancelled)
     {
         using var progress = new ProgressLine();
-        var options = new ReplayOptions(RealFileSystem.Instance, scratch.Location)
+        var place = scratch is null
+            ? new ReplayOptions(new MemoryFileSystem(), "/scratch") { MaxMemtableBytes = 8 << 20 }
+            : new ReplayOptions(RealFileSystem.Instance, scratch.Location);
+        var options = place with
         {
             Progress = (read, total) =>
             {
@@ -159,7 +185,7 @@ internal sealed class RestoreCommand
         {
             NeedsEmptyTarget = (hasTime || selection.As is not null) && !merges,
         };
-        if (parsed.GetValue(_list) && Symbols.OfType<Option>().Count(one => parsed.GetResult(one) is { Implicit: false }) > 1)
+        if (parsed.GetValue(_list) && Options.Count(one => parsed.GetResult(one) is { Implicit: false }) > 1)
             throw Usage("--list restores nothing, so it takes no option of a restore.");
         if (hasTime && parsed.GetValue(_backup) is not null) throw Usage("Give either --at or --backup.");
         if (parsed.GetValue(_accounts) && request is not { Replaces: false, AcceptsRisk: false, Selection.IsWhole: true })

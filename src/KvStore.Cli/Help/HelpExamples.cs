@@ -81,7 +81,7 @@ internal static class HelpExamples
         ["bucket change"] = ["bucket change sessions --ttl 600"],
         ["bucket empty"] = ["bucket empty sessions", "bucket empty default --placement tag"],
         ["bucket drop"] = ["bucket drop sessions"],
-        ["restore"] = ["restore backups   # into a new, empty cluster", "restore backups --bucket carts --key anna --replace"],
+        ["restore"] = ["restore backups   # into a new, empty cluster", "restore backups --at 14:32 --bucket carts --as old"],
         ["hints"] = ["hints"],
         ["anti-entropy"] = ["anti-entropy"],
         ["repair"] = ["repair"],

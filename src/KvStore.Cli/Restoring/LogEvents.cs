@@ -9,7 +9,6 @@ using KvStore.Tables.Catalogue;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Restoring;
 using KvStore.Wire;
-using OperationCodec = KvStore.Storage.CommitLog.Operations;
 
 namespace KvStore.Cli.Restoring;
 
@@ -28,7 +27,7 @@ internal static class LogEvents
             var rest = entry.Operations.Span;
             try
             {
-                while (OperationCodec.TryRead(ref rest, out var kind, out var key, out var value))
+                while (LogEntries.TryTake(ref rest, out var kind, out var key, out var value))
                 {
                     if (kind != ValueKind.Put) continue;
                     if (key.StartsWith(CatalogueBatches)) found.AddRange(Deletions(value.ToArray(), mark));

@@ -4,7 +4,6 @@ using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Format;
 using KvStore.Storage.Scheduling;
-using OperationCodec = KvStore.Storage.CommitLog.Operations;
 
 namespace KvStore.Cli.Restoring;
 
@@ -132,7 +131,7 @@ internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string d
     {
         while (!operations.IsEmpty)
         {
-            if (!OperationCodec.TryRead(ref operations, out var kind, out var key, out var value)) throw LogEntries.Malformed();
+            if (!LogEntries.TryTake(ref operations, out var kind, out var key, out var value)) throw LogEntries.Malformed();
             if (kind == ValueKind.RangeDelete) _batch.DeleteRange(key, value);
             else if (IsIndexEntry(key)) continue;
             else if (kind == ValueKind.Put) _batch.Put(key, value);

@@ -1,4 +1,5 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
 using KvStore.Core.Restoring;
 using KvStore.Data.Backups;
 

@@ -37,6 +37,6 @@ internal static class StoredRings
         var bytes = value[(1 + sizeof(long))..].ToArray();
         using var reader = new BinaryReader(new MemoryStream(bytes));
         var (_, _, _, type) = (reader.ReadString(), reader.ReadString(), reader.ReadInt32(), reader.ReadString());
-        return type == "ring" ? WireCodec.DecodeRing(bytes[(int)reader.BaseStream.Position..]) : null;
+        return type == "ring" ? WireCodec.DecodeRing(bytes.AsMemory((int)reader.BaseStream.Position)) : null;
     }
 }

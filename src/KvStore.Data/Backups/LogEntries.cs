@@ -1,4 +1,5 @@
 using System.Buffers;
+using KvStore.Storage.CommitLog;
 using KvStore.Storage.Format;
 
 namespace KvStore.Data.Backups;
@@ -27,6 +28,11 @@ internal static class LogEntries
             bytes = bytes[(int)length..];
         }
     }
+
+    /// <summary>Takes the next of an entry's operations. Returns false at their end, or if they are malformed.</summary>
+    public static bool TryTake(
+        scoped ref ReadOnlySpan<byte> operations, out ValueKind kind, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value) =>
+        Operations.TryRead(ref operations, out kind, out key, out value);
 
     public static BackupException Malformed() =>
         new("A part of a node's commit log is malformed. Nothing was changed. Use an earlier time or another backup.");
