@@ -18,19 +18,21 @@ internal sealed class S3Server : IDisposable
         """;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("kv-test-s3-").FullName;
+    private readonly Dictionary<string, int> _grpcPorts =
+        ((string[])["master", "volume", "filer", "s3"]).ToDictionary(part => part, _ => FreePorts.Next());
     private readonly ChildProcess _process;
 
     private S3Server()
     {
         File.WriteAllText($"{_folder}/s3.json", Identities);
-        string[] ports = ["master.port", "volume.port", "filer.port"];
         _process = new ChildProcess(
             [
                 Executable(), "-logtostderr", "server", $"-dir={_folder}", "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
                 "-master.telemetry=false", "-master.peers=none", "-master.volumeSizeLimitMB=256", "-volume.max=64",
-                "-volume.minFreeSpace=0", "-s3", $"-s3.port={Port}", $"-s3.port.grpc={FreePorts.Next()}", "-s3.port.iceberg=0",
+                "-volume.minFreeSpace=0", "-s3", "-s3.port.iceberg=0",
                 $"-s3.config={_folder}/s3.json", $"-s3.localSocket={_folder}/s3.sock", $"-filer.localSocket={_folder}/f.sock",
-                .. ports.SelectMany(name => new[] { $"-{name}={FreePorts.Next()}", $"-{name}.grpc={FreePorts.Next()}" }),
+                .. _grpcPorts.Keys.Select(part => $"-{part}.port={(part == "s3" ? Port : FreePorts.Next())}"),
+                .. _grpcPorts.Select(part => $"-{part.Key}.port.grpc={part.Value}"),
             ],
             $"{_folder}/log", start => start.WorkingDirectory = _folder);
     }
@@ -76,6 +78,7 @@ internal sealed class S3Server : IDisposable
     public void Dispose()
     {
         _process.Dispose();
+        foreach (var (part, port) in _grpcPorts) File.Delete($"/tmp/seaweedfs-{part}-grpc-{port}.sock");
         if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
     }
 
