@@ -14,6 +14,28 @@ public sealed class TransactionsSpec(SmallCluster cluster) : SharedNodesSpec(clu
     public static TheoryData<BucketPolicy> Policies() => [.. Enum.GetValues<BucketPolicy>()];
 
     [Theory]
+    [InlineData(BucketPolicy.Siblings, "{oversized}")]
+    [InlineData(BucketPolicy.Siblings, "oversized-")]
+    [InlineData(BucketPolicy.Strong, "{oversized}")]
+    [InlineData(BucketPolicy.Strong, "oversized-")]
+    public async Task A_value_that_only_the_nodes_refuse_fails_the_whole_transaction(BucketPolicy policy, string prefix)
+    {
+        await using var generous = await Connect(Options with { MaxValueBytes = 8 << 20 });
+        var values = generous.Bucket<byte[]>((await BucketOf<byte[]>(policy)).Name);
+
+        var refusal = await Assert.ThrowsAsync<KvException>(() => values.TransactAsync(keys =>
+        {
+            keys.Put($"{prefix}small", [1]);
+            keys.Put($"{prefix}large", new byte[(4 << 20) + 1]);
+            return Task.CompletedTask;
+        }));
+
+        Assert.Contains("value-bytes", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(WriteStatus.NotDone, refusal.Status);
+        Assert.Null(await values.GetAsync($"{prefix}small"));
+    }
+
+    [Theory]
     [MemberData(nameof(Policies))]
     public async Task Concurrent_transfers_are_each_applied_once_and_readers_see_a_constant_sum(BucketPolicy policy)
     {

@@ -87,24 +87,6 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
 
     [Fact]
     [Trait("Run", "Release")]
-    public async Task A_value_that_only_the_nodes_refuse_does_not_move_the_offset()
-    {
-        await using var client = KvClient.Create(Cluster.ContactPoints, HangGuard.ClientOptions with { MaxValueBytes = 8 << 20 });
-        var store = new ProjectionStore(client, BucketName.Create(Bucket), new KvProjectionOptions());
-        await store.Create(default);
-
-        await Assert.ThrowsAsync<KvException>(() => store.Commit(new ProjectionPosition(Tag: null, 0), Oversized, default));
-        Assert.Equal(0, (await store.Position(default)).Offset);
-
-        static Task<ProjectionPosition> Oversized(ProjectionTransaction keys)
-        {
-            keys.Put("large", new byte[(4 << 20) + 1]);
-            return Task.FromResult(new ProjectionPosition(Tag: null, 1));
-        }
-    }
-
-    [Fact]
-    [Trait("Run", "Release")]
     public async Task A_projection_continues_from_a_given_offset_and_state_which_a_rebuild_discards()
     {
         await Write("a", 1, 1, 2, 4);

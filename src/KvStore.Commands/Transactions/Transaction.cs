@@ -70,6 +70,10 @@ internal sealed record Transaction : MultiKeyCommand
             if (invocation.Name == ListMove.Condition && reply != Reply.Ok)
                 return at.IsCommitted && reply == Reply.None ? new Reply.List([.. _steps.Select(_ => Reply.None)]) : reply;
             if (command is PatchKey && reply != Reply.Ok) return reply;
+            // MULTI refuses an oversized value when it is queued. The .NET client does not know the nodes' limit.
+            if (!at.IsCommitted && reply is Reply.Error && invocation is { Name: "SET", Arguments.Count: > 1 }
+                && invocation.Arguments[1].Length > at.MaxValueBytes)
+                return reply;
             if (!replies.TryAdd(reply)) return ReplyCollector.TooLarge;
             if (draft.BytesPut > MaxPut) return TooMuchWork;
             if (draft.Work.IsOver) return WorkBudget.OverBudget;

@@ -14,12 +14,11 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
 {
     public const string Prefix = "$projection/";
 
-    private const string PositionKey = Prefix + "position", ProblemKey = Prefix + "problem", ProbeKey = Prefix + "probe";
+    private const string PositionKey = Prefix + "position", ProblemKey = Prefix + "problem";
     private const int MaxProblemLength = 2000;
 
     private readonly ProjectionPosition _initial = new(options.Tag, options.StartAfter);
     private readonly Bucket<byte[]> _bytes = client.Bucket<byte[]>(bucket.Value);
-    private int _largestAccepted;
 
     public BucketName Bucket => bucket;
 
@@ -68,9 +67,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
             var ring = await client.RequireRing(isFresh: false, cancelled);
             var newKeys = typed.NewKeys.DistinctBy(key => ring.PartitionOf(new BucketKey(bucket, Key.Of(key))));
             next = reached with { NewKeys = [.. newKeys] };
-            var bytes = positions.Serialize(next).ToArray();
-            await RequireAccepted(Math.Max(typed.LargestValue, bytes.Length), cancelled);
-            keys.Put(PositionKey, bytes);
+            keys.Put(PositionKey, positions.Serialize(next).ToArray());
         }
     }
 
@@ -92,30 +89,5 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
         if (problem == await Problem(cancelled)) return;
         if (problem is null) await _bytes.DeleteAsync(ProblemKey, cancelled);
         else await client.Bucket<string>(bucket.Value).SetAsync(ProblemKey, problem, cancelled);
-    }
-
-    /// <summary>
-    /// As in Redis, a value above the nodes' limit fails alone, and the rest of its transaction commits. The client does not know
-    /// that limit, so it tries each new maximum first.
-    /// </summary>
-    private async Task RequireAccepted(int valueBytes, CancellationToken cancelled)
-    {
-        if (valueBytes <= _largestAccepted) return;
-        try
-        {
-            // Leaves room for a value that grows with each event.
-            await Probe(Math.Min(2 * valueBytes, client.MaxValueBytes));
-        }
-        catch (KvException)
-        {
-            await Probe(valueBytes);
-        }
-
-        async Task Probe(int size)
-        {
-            await _bytes.SetAsync(ProbeKey, new byte[size], cancelled);
-            await _bytes.DeleteAsync(ProbeKey, cancelled);
-            _largestAccepted = size;
-        }
     }
 }

@@ -23,8 +23,6 @@ internal sealed class ProjectionTransaction(ProjectionStore store, IBucketTransa
     /// <summary>Whether it should take no further event.</summary>
     public bool IsFull => _used.Count >= BatchKeys || Interlocked.Read(ref _bytes) >= BatchBytes;
 
-    public int LargestValue => _written.Values.DefaultIfEmpty().Max();
-
     /// <summary>The written keys that may not have existed.</summary>
     public IEnumerable<string> NewKeys => _written.Keys.Where(key => !_existing.ContainsKey(key));
 
