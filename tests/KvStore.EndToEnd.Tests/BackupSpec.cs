@@ -34,6 +34,7 @@ public sealed class BackupSpec : IAsyncLifetime
         await Write("second");
         await ANodeIsKilledWhileItIsCopied();
         await DamageIsFoundAndRepaired();
+        await AFollowerContinuesTheFolderAndIsEnded();
     }
 
     private async Task KvIsKilledAndComesAgain()
@@ -80,6 +81,19 @@ public sealed class BackupSpec : IAsyncLifetime
         Assert.Equal((3, 2), (CopiedNodes(made), made.GetProperty("removed").GetArrayLength()));
         Assert.Equal($"[{made.GetProperty("backup")}]", $"{(await Kv(0, "backup", Folder, "--list")).GetProperty("backups")}");
         await Kv(0, "verify", Folder);
+    }
+
+    private async Task AFollowerContinuesTheFolderAndIsEnded()
+    {
+        using (var follower = new ChildProcess(["dotnet", Programs.Cli, .. Backup, "--follow"], $"{_directory}/log"))
+        {
+            await follower.Until(
+                () => Task.FromResult(follower.Log.Contains("can be restored", StringComparison.Ordinal)), "it has a base");
+        }
+        await _nodes[3].Kill();
+        await Kv(1, [.. Backup, "--stop"]);
+        Assert.Equal(0, (await _nodes[2].Api.Get("log")).GetProperty("readers").GetArrayLength());
+        Assert.Equal(1, (await Kv(0, "backup", Folder, "--list")).GetProperty("intervals").GetArrayLength());
     }
 
     /// <summary>Runs an action during a backup that is throttled to take 15 minutes, and then kills kv.</summary>

@@ -178,7 +178,7 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         }
         if (committed.Intervals is not [.., var last] || last.From.Stamp <= before?.Stamp) return;
         if (before is { } end) options.Warn($"the times from {end.Time:u} to {last.From.Time:u} cannot be restored");
-        options.Backup.Remark?.Invoke($"every time from {last.From.Time:u} on can be restored");
+        options.Backup.Remark?.Invoke($"every time from {last.From.Time.AddMilliseconds(999):u} on can be restored");
     }
 
     private async Task Release(NodeId node, CancellationToken cancelled)

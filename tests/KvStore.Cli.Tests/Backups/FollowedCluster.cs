@@ -22,13 +22,13 @@ internal sealed class FollowedCluster : IDisposable
     private int _starts;
 
     /// <summary>Without <c>objects</c>, the archive is a folder on <see cref="Disk"/>.</summary>
-    public FollowedCluster(IArchiveStorage? objects = null)
+    public FollowedCluster(IArchiveStorage? objects = null, ClusterId? id = null)
     {
         _objects = objects;
-        Ring = RingPlanner.Create(new ClusterId(1, 2), Enumerable.Range(0, 3).Select(MemberOf), Ring.MinPartitions);
+        Ring = RingPlanner.Create(id ?? new ClusterId(1, 2), Enumerable.Range(0, 3).Select(MemberOf), Ring.MinPartitions);
         Nodes = [.. Ring.Members.Select(member => new Machine(this, member.Id))];
         Source = new LocalSource(
-            () => [.. Ring.Members.Select(member => member.Id)], id => NodeOf(id).Reach(), id => NodeOf(id).Files);
+            () => [.. Ring.Members.Select(member => member.Id)], node => NodeOf(node).Reach(), node => NodeOf(node).Files);
         Options = new FollowOptions(new BackupOptions(Time) { Remark = Messages.Enqueue });
         Disk.CreateDirectory("/archive");
         Disk.Put("/archive/.DS_Store", []);
