@@ -138,15 +138,15 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
 
     [Fact]
     [Trait("Run", "Release")]
-    public async Task Invalid_options_and_a_bucket_whose_keys_expire_are_refused()
+    public async Task Invalid_options_and_a_bucket_that_is_not_strong_are_refused()
     {
         Assert.Throws<ArgumentException>(() => KvProjection.Start(Sys, "Upper Case", Count));
         Assert.Throws<ArgumentException>(() => KvProjection.Get(Sys, "unknown"));
         Assert.Throws<ArgumentException>(() => Projection(Count, new() { StartAfter = -1 }));
         Assert.Throws<ConfigurationException>(() => Projection(Count, new() { JournalPluginId = "other" }));
         var projection = Projection(Count);
-        await Cluster.Client.CreateBucketAsync(projection.Store.Bucket, BucketPolicy.Strong, defaultTtl: TimeSpan.FromDays(1));
-        Assert.Matches("time to live", (await Assert.ThrowsAsync<KvException>(() => CatchUp(projection))).Message);
+        await projection.Journal.Client.EnsureBucketAsync(projection.Bucket, BucketPolicy.Siblings);
+        Assert.Matches("policy", (await Assert.ThrowsAsync<KvException>(() => CatchUp(projection))).Message);
     }
 
     [Fact]

@@ -116,7 +116,9 @@ public sealed class KvProjection
         var settings = ShardedDaemonProcessSettings.Create(_system)
             .WithShardingSettings(sharding).WithKeepAliveInterval(KeepAliveInterval);
         if (Options.Role is { } role) settings = settings.WithRole(role);
-        ShardedDaemonProcess.Get(_system).Init(Bucket, numberOfInstances: 1, _ => props, settings, PoisonPill.Instance);
+        // Until the member is up, a region would buffer its keep-alive messages, warn about them, and delay a shutdown.
+        Akka.Cluster.Cluster.Get(_system).RegisterOnMemberUp(
+            () => ShardedDaemonProcess.Get(_system).Init(Bucket, 1, _ => props, settings, PoisonPill.Instance));
     }
 
     /// <summary>Deletions, imports and restores leave gaps between offsets, so the lag is counted in the index.</summary>

@@ -26,14 +26,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
 
     public TypedKeys<T> KeysOf<T>(IValueSerializer<T>? serializer) => new(client, bucket, new() { Serializer = serializer });
 
-    public async Task Create(CancellationToken cancelled)
-    {
-        await client.EnsureBucketAsync(bucket.Value, BucketPolicy.Strong, cancelled);
-        if (await client.FindBucket(bucket, cancelled) is { DefaultTtl: not null })
-            throw new KvException(
-                $"Bucket '{bucket}' has a time to live, so the projection's offset would expire. Nothing was changed. "
-                + "Remove the time to live.");
-    }
+    public Task Create(CancellationToken cancelled) => client.EnsureBucketAsync(bucket.Value, BucketPolicy.Strong, cancelled);
 
     public async Task<T?> Get<T>(string key, IValueSerializer<T>? serializer, CancellationToken cancelled) =>
         await client.FindBucket(bucket, cancelled) is null
