@@ -222,6 +222,7 @@ public sealed partial class EveryRightSpec
                 new AppendEvents(slice, IndexesAll: false, [new JournalWrite(id, new UniqueId(1, 1), 1, 1, [])]),
                 new DeleteEvents(slice, IndexesAll: false, id, To: 1), new RemoveSnapshots(slice, id, all),
                 new PutSnapshotPart(slice, id, new SnapshotHeader(1, 1, new UniqueId(1, Next.Sequence), Parts: 1), 0, Value),
+                new ImportEvents(slice, RunNumber: 0, []), new ImportEntries(slice, []),
             ];
             return
             [
@@ -258,6 +259,8 @@ public sealed partial class EveryRightSpec
                 Run(strong, new ListStrongKeys(strong.Bucket, default, Max: 10, Only: null).Encode()),
                 Run(strong, new CountStrongKeys(strong.Bucket).Encode()), Run(strong, new FinishImport().Encode()),
                 Run(strong, new CountJournal(strong.Bucket).Encode()),
+                Run(SliceOf("own"), new PurgeEntity(SliceOf("own"), IndexesAll: false, key.Key, Follows: 0).Encode()),
+                Run(strong, new ListTags(strong.Bucket, default, Limit: 1).Encode()), Run(strong, new TrimLog(1).Encode()),
                 Run(strong, new Decide([]).Encode()), Run(strong, new ForgetDecisions(Before: 1).Encode()),
                 // The beginning of an outbox's delivery.
                 Run(strong, new byte[] { 0x54, 1 }),
