@@ -36,7 +36,8 @@ public sealed partial class KvClient
         {
             IsRead = request.IsRead,
             IsRaw = true,
-            Name = JournalOperations.NameOf(request),
+            Name = request.GetType().Name,
+            SpanName = JournalOperations.NameOf(request),
         },
         cancelled);
 

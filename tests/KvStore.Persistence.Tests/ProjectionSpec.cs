@@ -186,14 +186,14 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
             ShouldListenTo = source => source.Name.StartsWith("KvStore.", StringComparison.Ordinal),
             Sample = (ref ActivityCreationOptions<ActivityContext> span) =>
                 span.Name.EndsWith(bucket, StringComparison.Ordinal) ? ActivitySamplingResult.AllData : default,
-            ActivityStarted = span => spans.Enqueue(span.DisplayName),
+            ActivityStarted = span => spans.Enqueue($"{span.DisplayName}/{span.GetTagItem("db.operation.name")}"),
         };
         ActivitySource.AddActivityListener(listener);
         await Write("a", 1, 1);
         var projection = Projection(Count);
         await CatchUp(projection);
-        Assert.Contains($"write_events {bucket}", spans);
-        Assert.Contains($"project {bucket}", spans);
+        Assert.Contains($"write_events {bucket}/AppendEvents", spans);
+        Assert.Contains($"project {bucket}/", spans);
 
         spans.Clear();
         var idle = new Query.IndexCursor(await projection.Journal.Open(), Key.Of("tag/none"), start: null, isLive: true);

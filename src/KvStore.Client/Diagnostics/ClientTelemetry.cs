@@ -37,8 +37,9 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock)
         {
             { "db.system.name", "kvstore" }, { "db.namespace", bucket }, { "db.operation.name", operation },
         };
-        using var activity = Source.HasListeners() && !IsPolling && !JournalOperations.IsPoll(operation)
-            ? Source.StartActivity($"{operation} {bucket}", ActivityKind.Client, parentContext: default, tags)
+        var span = (call as CommandCall)?.SpanName ?? operation;
+        using var activity = Source.HasListeners() && !IsPolling && !JournalOperations.IsPoll(span)
+            ? Source.StartActivity($"{span} {bucket}", ActivityKind.Client, parentContext: default, tags)
             : null;
         var (began, error) = (clock.HighResMonotonicClock, default(string));
         try

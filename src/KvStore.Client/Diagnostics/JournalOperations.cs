@@ -3,7 +3,7 @@ using KvStore.Core.SortedRows;
 
 namespace KvStore.Client.Diagnostics;
 
-/// <summary>Names a journal's requests for traces and metrics, by what they do for the application.</summary>
+/// <summary>Names a journal's requests for traces, by what they do for the application.</summary>
 internal static class JournalOperations
 {
     private const string Wait = "wait_for_events", Check = "check_journal";

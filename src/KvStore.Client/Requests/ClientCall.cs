@@ -83,6 +83,9 @@ internal sealed record CommandCall(BucketKey Key, ReadOnlyMemory<byte> Invocatio
     /// <summary>The name in traces and metrics.</summary>
     public string Name { get; init; } = "command";
 
+    /// <summary>A clearer name for the span. Metrics keep <see cref="Name"/>, on which dashboards depend.</summary>
+    public string? SpanName { get; init; }
+
     public override ClientProtocol.RunCommand RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
         new(id, Key, Invocation, budget) { IsRepeat = isRepeat && !IsRead };
 }
