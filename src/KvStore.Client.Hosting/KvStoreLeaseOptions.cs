@@ -7,7 +7,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Hosting;
 
 /// <summary>
-/// The options of the lease. Pass them to <see cref="KvStorePluginExtensions.WithKvStoreLease"/>, and as the
+/// The options of the lease. Pass them to <c>WithKvStoreLease</c>, and as the
 /// <c>LeaseImplementation</c> of a singleton, a shard region or the split-brain resolver.
 /// </summary>
 public sealed class KvStoreLeaseOptions : LeaseOptionBase

@@ -5,14 +5,16 @@ using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.DistributedData;
 using Akka.Hosting;
-using Akka.Persistence.Query;
+using KvStore.Hosting;
 using KvStore.Persistence;
-using KvStore.Persistence.Projections;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace KvStore.Hosting;
+namespace KvStore.Client.Hosting;
 
-/// <summary>Adds KvStore's plugins to an actor system. They use an embedded node, or a separate cluster.</summary>
+/// <summary>
+/// Adds KvStore's plugins to an actor system. The package KvStore.Hosting has the same methods in its own namespace, so an
+/// application with that package does not import this one.
+/// </summary>
 public static class KvStorePluginExtensions
 {
     /// <summary>
@@ -22,7 +24,7 @@ public static class KvStorePluginExtensions
     /// </summary>
     private const string ShardStores = "state-store-mode = ddata, remember-entities-store = eventsourced";
 
-    private static Config ShardingDefaults => ClusterSharding.DefaultConfig().WithFallback(DistributedData.DefaultConfig());
+    internal static Config ShardingDefaults => ClusterSharding.DefaultConfig().WithFallback(DistributedData.DefaultConfig());
 
     /// <summary>
     /// Stores the events and snapshots of persistent actors in KvStore, and adds the read journal and the health check
@@ -34,22 +36,6 @@ public static class KvStorePluginExtensions
     public static AkkaConfigurationBuilder WithKvStorePersistence(
         this AkkaConfigurationBuilder builder, KvStorePersistenceOptions? options = null) =>
         new HostedJournal(builder, options ?? new KvStorePersistenceOptions()).Add();
-
-    /// <summary>
-    /// Runs a handler of events once in the cluster, and commits its writes together with its offset. Adds the health check
-    /// <c>kvstore-projection-NAME</c>. <see cref="KvProjection.Get"/> gives access to the results.
-    /// </summary>
-    /// <param name="builder">The builder, which also needs <see cref="WithKvStorePersistence"/>.</param>
-    /// <param name="name">1 to 53 lower-case letters, digits, dots, hyphens and underscores.</param>
-    /// <param name="handler">Receives the events in order, one at a time. It receives one again if its commit fails.</param>
-    /// <param name="options">The options; null for all events of the default journal.</param>
-    public static AkkaConfigurationBuilder WithKvStoreProjection(
-        this AkkaConfigurationBuilder builder, string name, Func<EventEnvelope, IProjectionTransaction, Task> handler,
-        KvProjectionOptions? options = null) => builder
-        .AddHocon(ShardingDefaults, HoconAddMode.Append)
-        .WithHealthCheck(new AkkaHealthCheckRegistration(
-            $"kvstore-projection-{name}", new ProjectionHealthCheck(name), HealthStatus.Degraded, ["akka", "kvstore"]))
-        .StartActors((ActorSystem system, IActorRegistry _) => { KvProjection.Start(system, name, handler, options); });
 
     /// <summary>Makes the lease available to singletons, shard regions and the split-brain resolver.</summary>
     /// <param name="builder">The builder.</param>

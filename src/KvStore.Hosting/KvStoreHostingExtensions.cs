@@ -3,13 +3,11 @@ using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.DependencyInjection;
 using Akka.Hosting;
+using KvStore.Client.Hosting;
 
 namespace KvStore.Hosting;
 
-/// <summary>
-/// Adds a node to an actor system. The other methods serve programs of release 0.3.0. They are not extension methods, because
-/// calls of those in <see cref="KvStorePluginExtensions"/> would be ambiguous.
-/// </summary>
+/// <summary>Adds KvStore to an actor system.</summary>
 public static class KvStoreHostingExtensions
 {
     /// <summary>
@@ -23,15 +21,18 @@ public static class KvStoreHostingExtensions
 
     /// <inheritdoc cref="KvStorePluginExtensions.WithKvStorePersistence"/>
     public static AkkaConfigurationBuilder WithKvStorePersistence(
-        AkkaConfigurationBuilder builder, KvStorePersistenceOptions? options = null) => builder.WithKvStorePersistence(options);
+        this AkkaConfigurationBuilder builder, KvStorePersistenceOptions? options = null) =>
+        KvStorePluginExtensions.WithKvStorePersistence(builder, options);
 
     /// <inheritdoc cref="KvStorePluginExtensions.WithKvStoreLease"/>
     public static AkkaConfigurationBuilder WithKvStoreLease(
-        AkkaConfigurationBuilder builder, KvStoreLeaseOptions? options = null) => builder.WithKvStoreLease(options);
+        this AkkaConfigurationBuilder builder, KvStoreLeaseOptions? options = null) =>
+        KvStorePluginExtensions.WithKvStoreLease(builder, options);
 
     /// <inheritdoc cref="KvStorePluginExtensions.WithKvStoreShardRegion"/>
     public static AkkaConfigurationBuilder WithKvStoreShardRegion<TKey>(
-        AkkaConfigurationBuilder builder, string typeName,
+        this AkkaConfigurationBuilder builder, string typeName,
         Func<ActorSystem, IActorRegistry, IDependencyResolver, Func<string, Props>> entityProps, IMessageExtractor extractor,
-        ShardOptions? options = null) => builder.WithKvStoreShardRegion<TKey>(typeName, entityProps, extractor, options);
+        ShardOptions? options = null) =>
+        KvStorePluginExtensions.WithKvStoreShardRegion<TKey>(builder, typeName, entityProps, extractor, options);
 }
