@@ -78,6 +78,8 @@ public sealed class LimitsDocumentSpec
     public void The_manual_has_the_limits_of_announcements() => AssertTable("Announcements",
     [
         ("keys in one blocking command", Number(BlockingCommands.MaxKeys), Error),
+        ("blocked commands of a node that are served in order of arrival", Number(WaitLines.MaxPlaces),
+            "later ones can overtake the rest"),
         ("keys that a node's blocked clients wait for",
             $"{Bytes(WaitQueues.MaxBytes)}. A key counts its length and {Bytes(WaitQueues.KeyBytes)}", "`BUSY`"),
         ("keys that a node tracks",
