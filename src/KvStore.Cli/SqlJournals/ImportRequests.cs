@@ -9,6 +9,7 @@ namespace KvStore.Cli.SqlJournals;
 internal sealed class ImportRequests(ClusterJournal journal, long run)
 {
     private readonly ulong _source = (ulong)Random.Shared.NextInt64();
+    private readonly Dictionary<BucketKey, Task> _lastStores = [];
     private ulong _uploads;
 
     /// <summary>Shuts out earlier runs, and returns the number of events in the journal.</summary>
@@ -29,10 +30,22 @@ internal sealed class ImportRequests(ClusterJournal journal, long run)
     public Task Seal(long lastOrdering) =>
         journal.ForEach(journal.Slices, slice => Send(new ImportEvents(slice, run + 1, [], lastOrdering)));
 
-    public Task Store(IEnumerable<ImportedEntity> entities) => journal.ForEach(
-        entities.GroupBy(entity => journal.Reader.SliceOf(entity.Id))
-            .SelectMany(slice => slice.Chunk(SortedRequest.MaxRows).Select(page => new ImportEvents(slice.Key, run, page))),
-        Send);
+    /// <summary>A slice gets its requests in order, because an event below its id's head costs a read.</summary>
+    public Task Store(IEnumerable<ImportedEntity> entities)
+    {
+        lock (_lastStores)
+        {
+            foreach (var slice in entities.GroupBy(entity => journal.Reader.SliceOf(entity.Id)))
+                _lastStores[slice.Key] = After(_lastStores.GetValueOrDefault(slice.Key, Task.CompletedTask), slice);
+            return Task.WhenAll(_lastStores.Values);
+        }
+
+        async Task After(Task previous, IGrouping<BucketKey, ImportedEntity> slice)
+        {
+            await previous;
+            foreach (var page in slice.Chunk(SortedRequest.MaxRows)) await Send(new ImportEvents(slice.Key, run, page));
+        }
+    }
 
     /// <summary>The indexes of one partition share requests, because an application may have a tag for each entity.</summary>
     public Task Index(List<ImportedEvent> events)
@@ -40,7 +53,8 @@ internal sealed class ImportRequests(ClusterJournal journal, long run)
         var (all, tags) = (new List<IndexEntry>(events.Count), new Dictionary<Key, List<IndexEntry>>());
         foreach (var (id, ordering, stored) in events)
         {
-            var bytes = stored.Payload.Length + stored.Tags.Sum(tag => tag.Length);
+            var bytes = stored.Payload.Length;
+            foreach (var tag in stored.Tags) bytes += tag.Length;
             all.Add(new IndexEntry(id, stored.SequenceNr, bytes) { Offset = ordering });
             foreach (var tag in stored.Tags)
             {

@@ -16,7 +16,7 @@ internal sealed class JournalImport(ISqlSource source, ClusterJournal journal, A
 {
     public const int DefaultSlices = 8;
 
-    private const int BatchCost = 4 << 20, SnapshotOverhead = 1024;
+    private const int BatchCost = 4 << 20, BatchesInFlight = 4, SnapshotOverhead = 1024;
 
     public bool HasWritten { get; private set; }
 
@@ -86,30 +86,36 @@ internal sealed class JournalImport(ISqlSource source, ClusterJournal journal, A
         }
     }
 
-    /// <summary>One batch is read, the previous one is stored, and the one before it is indexed, all at the same time.</summary>
+    /// <summary>Batches overlap, so that no slice or index waits for another. Only the position advances in order.</summary>
     private async Task CopyEvents(JournalComparison plan, ImportRequests requests)
     {
-        var (storing, indexing, earlier) = (Task.CompletedTask, Task.CompletedTask, Task.CompletedTask);
+        var (window, newest) = (new Queue<Task>(), Task.CompletedTask);
         try
         {
             foreach (var batch in source.Events(plan.Start).Batches(row => row.Event.CostFor(row.Id), BatchCost))
             {
-                await Task.WhenAll(storing, earlier);
-                storing = requests.Store(batch.GroupBy(row => row.Id).Select(rows => new ImportedEntity(rows.Key, [.. rows])));
-                (earlier, indexing) = (indexing, Index(batch, Task.WhenAll(storing, indexing)));
+                if (window.Count == BatchesInFlight) await window.Dequeue();
+                // Reading blocks its thread, which may have other continuations to run.
+                await Task.Yield();
+                window.Enqueue(newest = Advance(Task.WhenAll(newest, Copy(batch)), batch[^1].Ordering));
                 progress($"copying events up to ordering {plan.LastOrdering:N0}", batch[^1].Ordering);
             }
         }
         finally
         {
-            await indexing;
+            await newest;
         }
 
-        async Task Index(List<ImportedEvent> batch, Task ready)
+        async Task Copy(List<ImportedEvent> batch)
         {
-            await ready;
+            await requests.Store(batch.GroupBy(row => row.Id).Select(rows => new ImportedEntity(rows.Key, [.. rows])));
             await requests.Index(batch);
-            await MarkPosition(batch[^1].Ordering);
+        }
+
+        async Task Advance(Task copied, long ordering)
+        {
+            await copied;
+            await MarkPosition(ordering);
         }
     }
 

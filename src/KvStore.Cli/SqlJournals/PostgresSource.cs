@@ -7,9 +7,11 @@ namespace KvStore.Cli.SqlJournals;
 /// <summary>Reads a journal from one snapshot of a PostgreSQL database, which it owns. It blocks no writer.</summary>
 internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource
 {
-    private const int SnapshotsPerQuery = 1024;
+    private const int SnapshotsPerQuery = 1024, MaxSharedNames = 16_384;
 
     private const string Wanted = "unnest($1::text[], $2::bigint[]) AS wanted (id, nr)";
+
+    private readonly Dictionary<string, Key[]> _names = [];
 
     public SqlSchema Schema => database.Schema;
 
@@ -44,7 +46,7 @@ internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource
             ? ("tag", $"LEFT JOIN {database.View(tags)} t ON ordering_id = ordering AND ordering_id > $1")
             : ("NULL::text", "");
         // Only here should a plan follow the indexes. A sort would write all payloads to the server's disk.
-        database.Execute("SET LOCAL cursor_tuple_fraction = 0");
+        database.Execute("SET LOCAL cursor_tuple_fraction = 0.1");
         var rows = database.Query($"""
             SELECT j.persistence_id, sequence_number, created, identifier, manifest, message, ordering, writer_uuid, tags, {tag}
             FROM {Journal} j {join} WHERE ordering > $1 AND NOT deleted ORDER BY ordering
@@ -52,15 +54,17 @@ internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource
         ImportedEvent? current = null;
         foreach (var row in rows)
         {
-            var ordering = row.GetInt64(6);
-            if (current is null || current.Ordering != ordering)
+            var (ordering, listed) = (row.GetInt64(6), TextIn(row, 9));
+            if (current is not null && current.Ordering == ordering)
             {
-                if (current is not null) yield return current;
-                current = SqlValues.Event(
-                    ordering, IdIn(row), row.GetInt64(1), row.GetInt64(2), ValueIn(row), TextIn(row, 7),
-                    SqlValues.Tags(TextIn(row, 8), database.Mapping.TagSeparator));
+                if (listed.Length > 0) current = current.WithTag(Shared(listed)[0]);
+                continue;
             }
-            if (TextIn(row, 9) is { Length: > 0 } text) current = current.WithTag(SqlValues.Name(text));
+            if (current is not null) yield return current;
+            current = SqlValues.Event(
+                ordering, Shared(row.GetString(0))[0], row.GetInt64(1), row.GetInt64(2), ValueIn(row), TextIn(row, 7),
+                listed.Length > 0 ? Shared(listed) : []);
+            foreach (var other in SqlValues.Tags(TextIn(row, 8), database.Mapping.TagSeparator)) current = current.WithTag(other);
         }
         database.Execute("SET LOCAL cursor_tuple_fraction = 1");
         if (current is not null) yield return current;
@@ -97,6 +101,14 @@ internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource
     }
 
     public void Dispose() => database.Dispose();
+
+    /// <summary>Returns a list of one name. Events share these, so that fewer objects survive a garbage collection.</summary>
+    private Key[] Shared(string name)
+    {
+        if (_names.TryGetValue(name, out var known)) return known;
+        if (_names.Count == MaxSharedNames) _names.Clear();
+        return _names[name] = [SqlValues.Name(name)];
+    }
 
     private static Key IdIn(NpgsqlDataReader row) => SqlValues.Name(row.GetString(0));
 

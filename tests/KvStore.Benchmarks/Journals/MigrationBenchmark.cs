@@ -18,8 +18,8 @@ internal sealed class MigrationBenchmark(Options options, NodeGroup cluster, Pos
     [
         new("events", "N", "1000000", "the events to import, each of 100 bytes and with one tag"),
         new("ids", "N", "100", "the persistence ids, which take turns"),
-        new("warmup", "SECONDS", "25", "the actors' load before their first round"),
-        new("seconds", "SECONDS", "10", "the length of each of their two rounds"),
+        new("warmup", "SECONDS", "40", "the actors' load before their first round"),
+        new("seconds", "SECONDS", "10", "the length of each of their three rounds"),
         new("export", null, "", "also exports the events again"),
         new("port-offset", "N", "700", "added to the default ports"),
         new("app", "DIR", "", "the built programs. Empty: artifacts/app of this checkout"),
@@ -70,8 +70,9 @@ internal sealed class MigrationBenchmark(Options options, NodeGroup cluster, Pos
         Console.WriteLine("|---|---:|---:|---:|");
         var before = Persist("before");
         var (rate, peak) = Kv("import", _events, "import");
-        var ratio = rate / Math.Max(before, Persist("afterwards"));
+        Persist("while the nodes compact");
         Kv("the last run, without new events", 0, "import", "--finish");
+        var ratio = rate / Math.Max(before, Persist("afterwards"));
         if (options.Flag("export")) Kv("export", _events, "export", "--replace", "--offset", $"{EventWriter.Tag}=1");
         Console.WriteLine($"\nThe import has {ratio:F1} times the actors' rate, with a target of {MinRatio}.");
         Console.WriteLine(
