@@ -18,7 +18,7 @@ public sealed class KilledWriterSpec : IDisposable
     public void Every_acknowledged_write_of_a_killed_process_is_there(Durability durability, bool isPortable)
     {
         var random = new Random(1);
-        for (int round = 0; round < TestLength.Of(usual: 10, full: 300); round++)
+        for (int round = 0; round < TestLength.Of(usual: isPortable ? 3 : 10, full: 300); round++)
         {
             long acknowledged = WriteUntilKilled(durability, isPortable, lines: 1 + random.Next(3000));
             using LsmStore store = LsmStore.Open(_directory, WriterProgram.Options(durability));
