@@ -138,7 +138,8 @@ internal sealed class JournalCommands
         var (found, trimmed) = await PurgeAll(nodes, path, cancelled);
         if (context.WantsJson) Json.Write(new { schema = 1, outcome = "done", found, logs_trimmed = trimmed });
         else Console.WriteLine(found ? $"purged {id}" : $"nothing is stored for {id}");
-        if (!trimmed) HttpVerb.Remark("A node is down or behind, so logs may still have the id. Purge it again when all are up.");
+        if (!trimmed)
+            HttpVerb.Remark("The logs keep the id for a node that is behind. Purge it again a minute after all nodes are up.");
         else if (found) HttpVerb.Remark($"It stays in the files until {Installation.Kv} compact, and in existing backups.");
         return ExitCode.Done;
     }
