@@ -117,6 +117,22 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_unanswered_request_for_a_fresh_ring_is_repeated()
+    {
+        var (ring, client) = Connected();
+        var (fresh, asked) = (new ClientProtocol.GetRing(RingEpoch.None), 0);
+        foreach (var node in _nodes)
+        {
+            node.ServesRing = ask => ask == fresh && Interlocked.Increment(ref asked) > 2;
+            node.Ring = ring;
+        }
+
+        var known = await client.Ask<ClientActor.RingKnown>(ClientActor.AskRing.Instance, Options.RequestTimeout);
+
+        Assert.Equal(ring.Epoch, known.Ring.Epoch);
+    }
+
+    [Fact]
     public async Task After_a_bucket_change_the_client_does_not_rely_on_an_older_ring()
     {
         var (ring, client) = Connected();

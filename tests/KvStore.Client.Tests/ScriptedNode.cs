@@ -31,6 +31,8 @@ internal sealed class ScriptedNode : IAsyncDisposable
     /// <summary>The ring that it serves; null for no reply.</summary>
     public Ring? Ring { get; set; }
 
+    public Func<ClientProtocol.GetRing, bool> ServesRing { get; set; } = static _ => true;
+
     /// <summary>The ids of the requests that it received.</summary>
     public System.Collections.Concurrent.ConcurrentQueue<RequestId> Asked { get; } = new();
 
@@ -47,8 +49,8 @@ internal sealed class ScriptedNode : IAsyncDisposable
         {
             var message = asked is ClientProtocol.Addressed addressed ? WireCodec.DecodeNumbered(addressed.Request) : asked;
             if (message is ClientProtocol.IClientRequest request) node.Asked.Enqueue(request.Request);
-            var answer = message is not ClientProtocol.GetRing ? node.Answer(message)
-                : node.Ring is { } ring ? new ClientProtocol.RingReply(ring)
+            var answer = message is not ClientProtocol.GetRing ask ? node.Answer(message)
+                : node.Ring is { } ring && node.ServesRing(ask) ? new ClientProtocol.RingReply(ring)
                 : null;
             if (answer is not null) Sender.Tell(answer);
         });

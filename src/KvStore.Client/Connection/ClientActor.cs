@@ -56,8 +56,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private readonly RetryBudget _budget;
     private readonly Dictionary<RequestId, PendingCall> _calls = [];
     private readonly PriorityQueue<RequestId, TimeSpan> _due = new();
-    private readonly List<IActorRef> _awaitRing = [];
-    private readonly List<IActorRef> _askRing = [];
+    private readonly List<IActorRef> _awaitRing = [], _askRing = [];
     private readonly List<RunEffect> _effects = [];
     private readonly Random _random;
     private readonly ulong _session = NewSession(Context.System);
@@ -67,8 +66,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// remembered replies.
     /// </summary>
     private readonly ulong _commandSession = NewSession(Context.System);
-    private ulong _commands;
-    private ulong _settled;
+    private ulong _commands, _settled;
     private CoordinatorRefs? _routes;
 
     /// <summary>The node that last sent a ring. It gets bucket changes, because other members may not be running.</summary>
@@ -77,8 +75,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>The epoch of the client's latest bucket change. An older ring does not show that change.</summary>
     private readonly LatestChange _changedIn;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
-    private ulong _sequence;
-    private ulong _round;
+    private ulong _sequence, _round;
     private bool _isWatching;
 
     public ClientActor(
@@ -487,7 +484,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void Look()
     {
-        var ask = new ClientProtocol.GetRing(_routes?.Ring.Epoch ?? RingEpoch.None);
+        if (_askRing.Count == 0) Timers.Cancel(AskRing.Instance);
+        var ask = new ClientProtocol.GetRing(_routes is null || _askRing.Count > 0 ? RingEpoch.None : _routes.Ring.Epoch);
         var round = _round++;
         if (_routes?.Any(round) is { } member && round % OfContacts != 0) member.Tell(ask);
         else _nodeRoutes.AskContacts(ask);
@@ -530,6 +528,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>Replies with a ring freshly fetched from a node, even if it has not changed.</summary>
     private void OnAskRing()
     {
+        // The members that are asked first may all be down or starting.
+        if (_askRing.Count == 0) Timers.StartPeriodicTimer(AskRing.Instance, LookForRing.Instance, LookEvery);
         Await(_askRing);
         for (var i = 0; i < AskedForRing; i++) AskAnyForRing(RingEpoch.None);
         FailIfRefused();
