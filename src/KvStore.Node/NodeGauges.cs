@@ -60,6 +60,9 @@ internal static class NodeGauges
         meter.CreateObservableGauge<long>(
             "kv.members.slow", () => observed.TryGetTarget(out var target) ? Slow(target, tag) : Nothing, "{node}",
             "1 for each reachable member that this node considers slow, with the reason");
+        meter.CreateObservableGauge<double>(
+            "kv.links.round_trip", () => observed.TryGetTarget(out var target) ? RoundTrips(target, tag) : NoSeconds, "s",
+            "The shortest recent round trip to each reachable member in another site");
         Gauge("kv.backup.retained.size", "By", "Commit log that is kept only for backups",
             n => n.Disk.Store.Feed.Retention.Bytes);
         meter.CreateObservableGauge<long>(
@@ -81,6 +84,11 @@ internal static class NodeGauges
         from slow in node.Peers.Health.Slow
         where node.IsReachable(slow.Key)
         select new Measurement<long>(1, tag, new("member", slow.Key.ToString()), new("reason", slow.Value.Label()));
+
+    private static IEnumerable<Measurement<double>> RoundTrips(NodeContext node, KeyValuePair<string, object?> tag) =>
+        from link in node.Peers.Distances.Links
+        where link.Value.IsKnown && node.IsReachable(link.Key)
+        select new Measurement<double>(link.Value.RoundTrip.TotalSeconds, tag, new("member", link.Key.ToString()));
 
     private static IEnumerable<Measurement<long>> BackupAges(NodeContext node, KeyValuePair<string, object?> tag) =>
         BackupStatus.Of(node).Select(backup => new Measurement<long>(backup.AgeSeconds, tag, new("backup", backup.Name)));

@@ -1,4 +1,5 @@
 using KvStore.Core.Clocks;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -28,6 +29,8 @@ internal readonly record struct LogView(
 
     /// <summary>Whether a node is known to be slow; null if none is.</summary>
     public Func<NodeId, bool>? IsSlow { get; init; }
+
+    public Distances Distances { get => field ?? Distances.None; init; }
 
     /// <summary>Whether a node is known to have a full disk; null if none is.</summary>
     public Func<NodeId, bool>? IsFull { get; init; }

@@ -5,10 +5,11 @@ using KvStore.Core.Identity;
 
 namespace KvStore.Node.Health;
 
-/// <summary>This node's view of which nodes are slow. Only the health actor writes it; any thread may read it.</summary>
+/// <summary>This node's view of slow and distant nodes. Only the health actor writes it; any thread may read it.</summary>
 internal sealed class CurrentHealth
 {
     private volatile ImmutableDictionary<NodeId, SlowReason> _slow = ImmutableDictionary<NodeId, SlowReason>.Empty;
+    private volatile Distances _distances = Distances.None;
     private IActorRef? _sleeper;
 
     /// <summary>The slow nodes, which may include this one and unreachable ones.</summary>
@@ -16,6 +17,12 @@ internal sealed class CurrentHealth
     {
         get => _slow;
         set => _slow = value;
+    }
+
+    public Distances Distances
+    {
+        get => _distances;
+        set => _distances = value;
     }
 
     public bool IsSlow(NodeId node) => _slow is { IsEmpty: false } slow && slow.ContainsKey(node);

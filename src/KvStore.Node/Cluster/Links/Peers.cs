@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Health;
@@ -21,6 +22,9 @@ internal sealed class Peers(string systemName, NodeId self)
 
     /// <summary>This node's view of which nodes are slow.</summary>
     public CurrentHealth Health { get; } = new();
+
+    /// <summary>The current distances to the nodes of other sites.</summary>
+    public Distances Distances => Health.Distances;
 
     /// <summary>Returns the address and connection state of a peer, or null if it is no member.</summary>
     public PeerAddress? Find(NodeId node) => Search(node)?.State;
