@@ -40,11 +40,16 @@ internal sealed class SimulatedCluster
     private readonly List<string> _waits = [];
 
     internal SimulatedCluster(World world, int nodes, string settings = "", BucketCatalogue? buckets = null)
+        : this(world, Enumerable.Repeat("", nodes), settings, buckets)
+    {
+    }
+
+    /// <summary>Creates one node for each of the racks, on a machine in the site of that name.</summary>
+    internal SimulatedCluster(World world, IEnumerable<string> racks, string settings = "", BucketCatalogue? buckets = null)
     {
         (_world, _settings, _buckets) = (world, settings, buckets);
-        _nodes =
-            [.. Enumerable.Range(1, nodes).Select(i => new Member(world.AddMachine($"n{i}"), $"{i:x2}{new string('0', 30)}"))];
-        _members = string.Join(", ", _nodes.Select(node => $"\"{node.Id}@{node.Machine.Host}:{Port}\""));
+        _nodes = [.. racks.Select((rack, index) => new Member(world.AddMachine($"n{index + 1}", rack), IdOf(index)))];
+        _members = string.Join(", ", _nodes.Select(node => $"\"{node.Line}\""));
     }
 
     public ReplicaOptions ReplicaOptions { get; init; } = new();
@@ -115,10 +120,11 @@ internal sealed class SimulatedCluster
     /// </summary>
     /// <param name="settings">Additional settings for this node.</param>
     /// <param name="highest">The highest cluster version that its release supports.</param>
-    public int Add(string settings = "", int highest = ClusterVersion.Highest)
+    /// <param name="site">Its rack, and the site of its machine.</param>
+    public int Add(string settings = "", int highest = ClusterVersion.Highest, string site = "")
     {
         var index = _nodes.Count;
-        _nodes.Add(new Member(_world.AddMachine($"n{index + 1}"), $"{index + 1:x2}{new string('0', 30)}")
+        _nodes.Add(new Member(_world.AddMachine($"n{index + 1}", site), IdOf(index))
         {
             IsFounder = false, Settings = settings, Highest = highest,
         });
@@ -271,6 +277,8 @@ internal sealed class SimulatedCluster
 
     public void HealAll() => _world.Network.HealAll();
 
+    private static string IdOf(int index) => $"{index + 1:x2}{new string('0', 30)}";
+
     private async Task Waiting(string what, Func<Task> wait)
     {
         _waits.Add(what);
@@ -345,6 +353,7 @@ internal sealed class SimulatedCluster
     /// <summary>Only sizes differ from the default settings, unless the scenario changes more. The network has no TLS.</summary>
     private Config ConfigOf(Member node) => ConfigurationFactory.ParseString($$"""
         kv-store.node.id = "{{node.Id}}"
+        kv-store.node.rack = "{{node.Machine.Site}}"
         # The defaults follow the real machine's memory and processors, on which the steps of a seed must not depend.
         kv-store.limits.memory-bytes = 5 GiB
         kv-store.node.shards = {{1 + (node.Machine.Index % 3)}}
@@ -361,6 +370,9 @@ internal sealed class SimulatedCluster
         public SimulatedMachine Machine { get; } = machine;
 
         public string Id { get; } = id;
+
+        /// <summary>The node's entry in the list of founding members.</summary>
+        public string Line => $"{Id}@{Machine.Host}:{Port}/{Machine.Site}".TrimEnd('/');
 
         public bool IsFounder { get; init; } = true;
 

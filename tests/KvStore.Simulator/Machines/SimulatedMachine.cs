@@ -23,6 +23,9 @@ internal sealed class SimulatedMachine
 
     public string Host { get; }
 
+    /// <summary>The machine's site, which determines its distance to others; empty if it has none.</summary>
+    public string Site { get; init; } = "";
+
     /// <summary>The offset of the wall clock, excluding drift. Setting it makes the clock jump.</summary>
     public TimeSpan ClockOffset { get; set; }
 

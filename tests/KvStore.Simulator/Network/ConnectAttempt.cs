@@ -26,7 +26,7 @@ internal sealed class ConnectAttempt(
         Try(network.DrawOvertaking());
     }
 
-    private void Try(TimeSpan late) => network.After(late + network.DrawDelay() + network.DrawDelay(), () =>
+    private void Try(TimeSpan late) => network.After(late + network.DrawRoundTrip(from.Machine, target), () =>
     {
         if (target is null || network.IsCut(from.Machine, target) || target.IsGone)
         {
@@ -51,7 +51,8 @@ internal sealed class ConnectAttempt(
         }
     }
 
-    private void Tell(ConnectionEvent outcome) => network.After(network.DrawDelay(), from, () => Say(outcome));
+    private void Tell(ConnectionEvent outcome) =>
+        network.After(network.DrawTransit(from.Machine, target), from, () => Say(outcome));
 
     private void Say(ConnectionEvent outcome)
     {

@@ -57,13 +57,14 @@ internal sealed class Connection(World world, SimulatedNetwork network, Simulate
         if (dead != From && dead != To) return;
         if (kind == CrashKind.Silent) OnConnectionChanged();
         else if (dead == From) CloseLate();
-        else network.After(network.DrawDelay(), Break);
+        else network.After(network.DrawTransit(From.Machine, target), Break);
     }
 
     /// <summary>A restarted machine has no record of its earlier connections.</summary>
     public void OnRestarted(SimulatedMachine machine)
     {
-        if (IsHalfDead && (machine == From.Machine || machine == target)) network.After(network.DrawDelay(), Break);
+        if (IsHalfDead && (machine == From.Machine || machine == target))
+            network.After(network.DrawTransit(From.Machine, target), Break);
     }
 
     /// <summary>Handles the start or end of a network partition.</summary>
@@ -96,7 +97,7 @@ internal sealed class Connection(World world, SimulatedNetwork network, Simulate
         _inFlight.Clear();
     }
 
-    private void OpenConnection(TimeSpan until) => network.After(network.DrawDelay() + network.DrawDelay(), () =>
+    private void OpenConnection(TimeSpan until) => network.After(network.DrawRoundTrip(From.Machine, target), () =>
     {
         if (From.IsDead) network.Forget(this);
         else if (network.IsCut(From.Machine, target) || target.IsGone) ConnectLater(until);

@@ -14,6 +14,7 @@ internal sealed class SimulatedNetwork
     private readonly World _world;
     private readonly SimulationRandom _random;
     private readonly HashSet<(SimulatedMachine From, SimulatedMachine To)> _cut = [];
+    private readonly Dictionary<(string From, string To), (TimeSpan Delay, TimeSpan Jitter)> _distances = [];
 
     /// <summary>The open connections, in order of creation.</summary>
     private readonly List<Connection> _connections = [];
@@ -25,6 +26,12 @@ internal sealed class SimulatedNetwork
     public TimeSpan ExtraDelay { get; set; }
 
     internal SimulatedConnections Connections { get; }
+
+    /// <summary>
+    /// Sets the distance between two sites. Each later message takes half the round trip, and up to the jitter more.
+    /// </summary>
+    public void SetDistance(string site, string other, TimeSpan roundTrip, TimeSpan jitter = default) =>
+        _distances[(site, other)] = _distances[(other, site)] = (roundTrip / 2, jitter);
 
     /// <summary>Cuts a machine off from all others.</summary>
     public void Isolate(SimulatedMachine machine) => Partition([machine], _world.Machines.Where(other => other != machine));
@@ -119,16 +126,19 @@ internal sealed class SimulatedNetwork
 
     internal void Forget(Connection connection) => _connections.Remove(connection);
 
-    internal TimeSpan DrawDelay() =>
-        ExtraDelay + _world.Options.MinDelay
+    /// <summary>Draws the delay of a packet that is not lost.</summary>
+    internal TimeSpan DrawTransit(SimulatedMachine from, SimulatedMachine? to) =>
+        ExtraDelay + _world.Options.MinDelay + DrawDistance(from.Site, to?.Site ?? "")
         + (_world.Options.MeanDelay > _world.Options.MinDelay
             ? _random.Exponential(_world.Options.MeanDelay - _world.Options.MinDelay)
             : TimeSpan.Zero);
 
+    internal TimeSpan DrawRoundTrip(SimulatedMachine from, SimulatedMachine? to) => DrawTransit(from, to) + DrawTransit(from, to);
+
     /// <summary>Draws the delay of a message, including its retransmissions if either machine loses packets.</summary>
     internal TimeSpan DrawDelay(SimulatedMachine from, SimulatedMachine to)
     {
-        var (delay, loss) = (DrawDelay(), Math.Max(from.PacketLoss, to.PacketLoss));
+        var (delay, loss) = (DrawTransit(from, to), Math.Max(from.PacketLoss, to.PacketLoss));
         for (var timeout = RetransmitAfter; loss > 0 && _random.Chance(loss); timeout *= 2) delay += timeout;
         return delay;
     }
@@ -151,6 +161,10 @@ internal sealed class SimulatedNetwork
 
     internal void After(TimeSpan delay, SimulatedProcess? process, Action action) =>
         _world.Add(new Step(StepKind.Wire, process, "wire", action), delay, _random.NextUInt64());
+
+    private TimeSpan DrawDistance(string from, string to) => _distances.TryGetValue((from, to), out var distance)
+        ? _random.Between(distance.Delay, distance.Delay + distance.Jitter)
+        : TimeSpan.Zero;
 
     private void Each(Action<Connection> tell)
     {

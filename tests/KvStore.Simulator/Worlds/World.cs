@@ -53,9 +53,9 @@ internal sealed class World : IDisposable
     public long Steps => _trace.Steps;
 
     /// <summary>Adds a machine with an address of its own, 10.0.0.1 and so on.</summary>
-    public SimulatedMachine AddMachine(string name)
+    public SimulatedMachine AddMachine(string name, string site = "")
     {
-        var machine = new SimulatedMachine(this, name, _machines.Count);
+        var machine = new SimulatedMachine(this, name, _machines.Count) { Site = site };
         _machines.Add(machine);
         return machine;
     }
