@@ -10,6 +10,7 @@ using KvStore.Listeners.WebUi.Playing;
 using KvStore.Node;
 using KvStore.Node.Settings;
 using KvStore.Transport;
+using KvStore.Transport.Delays;
 using KvStore.Transport.Loop;
 using Microsoft.Extensions.Hosting;
 
@@ -43,6 +44,8 @@ internal static class NodeHost
         var setup = ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(ConsoleListener.WithPassword(configuration.Settings, listeners)),
             new KvSetup { Settings = settings, Startup = startup }, Kv.LogFilter());
+        using var sites = SiteNetwork.FromEnvironment(settings.Rack);
+        if (sites is not null) setup = setup.And(sites);
         using var system = NewSystem(
             configuration, settings.Cluster.Name, loop is null ? setup : setup.And(new EventLoopSetup(loop)));
         created();

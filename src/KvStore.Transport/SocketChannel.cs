@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using KvStore.Transport.Delays;
 using KvStore.Transport.Loop;
 using KvStore.Transport.Tls;
 
@@ -17,14 +18,15 @@ internal sealed class SocketChannel : IDisposable
     private static readonly TimeSpan MaxDrainTime = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Socket? _socket;
+    private readonly IDisposable? _socket;
     private readonly Action _endSending;
     private readonly IDisposable? _trust;
 
-    public SocketChannel(Socket socket, Stream stream, EventLoop? loop)
+    /// <summary>Creates a channel on a socket. If its stream is delayed, that stream shuts it down and closes it.</summary>
+    public SocketChannel(Socket socket, Stream stream, EventLoop? loop, DelayedStream? delayed = null)
     {
-        (_socket, Stream, Loop) = (socket, stream, loop);
-        _endSending = () => socket.Shutdown(SocketShutdown.Send);
+        (_socket, Stream, Loop) = ((IDisposable?)delayed ?? socket, stream, loop);
+        _endSending = delayed is null ? () => socket.Shutdown(SocketShutdown.Send) : delayed.EndSending;
         Local = (IPEndPoint)socket.LocalEndPoint!;
         Remote = (IPEndPoint)socket.RemoteEndPoint!;
         _trust = (stream as VerifiedStream)?.Register?.Invoke(OnDistrusted, Drain);

@@ -10,6 +10,7 @@ using Akka.Event;
 using Akka.Remote.Transport;
 using Akka.Remote.Transport.DotNetty;
 using KvStore.Transport.Connections;
+using KvStore.Transport.Delays;
 using KvStore.Transport.Loop;
 using KvStore.Transport.Members;
 using KvStore.Transport.Tls;
@@ -34,6 +35,7 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
     private readonly TransportSettings _settings;
     private readonly TlsHandshake? _tls;
     private readonly EventLoop? _loop;
+    private readonly SiteNetwork? _sites;
     private readonly ILoggingAdapter _log;
     private readonly RefusalLog _refusals;
     private readonly InboundHandshake _reception;
@@ -56,6 +58,7 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
         _settings = TransportSettings.Read(config, system.Settings.Config);
         if (system.Settings.Setup.Get<StreamFilterSetup>() is { HasValue: true } filter)
             _settings = _settings with { Filter = filter.Value.Wrap };
+        if (system.Settings.Setup.Get<SiteNetwork>() is { HasValue: true } sites) _sites = sites.Value;
         if (config.GetBoolean("enable-ssl") && system.Settings.Setup.Get<DotNettySslSetup>().HasValue)
             throw new ConfigurationException(
                 "DotNettySslSetup is for Akka.NET's own transport, and this one takes its certificate from ssl.certificate.path. "
@@ -315,15 +318,19 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
         timeout.CancelAfter(_settings.ConnectWithin);
+        var path = _sites?.PathTo(peer);
+        if (path is not null) await path.Handshake(timeout.Token).ConfigureAwait(false);
         var (socket, stream) = await Connect(
             await HostAddresses.Resolve(peer.Host, _settings, timeout.Token).ConfigureAwait(false), peer.Port!.Value,
             timeout.Token).ConfigureAwait(false);
+        var delayed = path is null ? null : new DelayedStream(
+            stream, () => socket.Shutdown(SocketShutdown.Send), path, (IWorkQueue?)_loop ?? ThreadPoolQueue.Instance);
         try
         {
-            stream = _settings.Filter(stream);
+            stream = _settings.Filter(delayed ?? stream);
             if (_tls is not null)
                 stream = await _tls.OpenConnection(stream, peer.Host.Trim('[', ']'), timeout.Token).ConfigureAwait(false);
-            return new SocketChannel(socket, stream, _loop);
+            return new SocketChannel(socket, stream, _loop, delayed);
         }
         catch
         {

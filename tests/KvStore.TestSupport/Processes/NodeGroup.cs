@@ -38,9 +38,11 @@ internal sealed class NodeGroup(int size, int portOffset, string? parentFolder =
     /// <summary>Starts the initial members together, and waits until they serve.</summary>
     /// <param name="settingsOf">Returns the non-default settings for a node's number.</param>
     /// <param name="prepare">Is called for each node before it starts.</param>
-    public async Task StartMembers(Func<int, string> settingsOf, Action<RealNode> prepare)
+    /// <param name="rackOf">Returns the rack for a node's number; null for no racks.</param>
+    public async Task StartMembers(Func<int, string> settingsOf, Action<RealNode> prepare, Func<int, string>? rackOf = null)
     {
-        var members = string.Join(", ", Enumerable.Range(1, Size).Select(number => $"\"{IdOf(number)}@{Contact(number)}\""));
+        var members = string.Join(", ", Enumerable.Range(1, Size)
+            .Select(number => $"\"{IdOf(number)}@{Contact(number)}{(rackOf is null ? "" : $"/{rackOf(number)}")}\""));
         for (var number = 1; number <= Size; number++)
         {
             var node = Add(number, $"""

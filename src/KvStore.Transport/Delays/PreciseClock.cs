@@ -1,0 +1,66 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace KvStore.Transport.Delays;
+
+/// <summary>
+/// Timers on a thread of their own, because .NET's timers follow the kernel's coarse clock and are several milliseconds off.
+/// A process has at most one, from its first use. Thread-safe.
+/// </summary>
+internal sealed partial class PreciseClock : IDelayClock
+{
+    private static readonly Lazy<PreciseClock> Instance = new(() => new PreciseClock());
+
+    private readonly object _gate = new();
+    private readonly PriorityQueue<TaskCompletionSource, TimeSpan> _timers = new();
+    private readonly long _started = Stopwatch.GetTimestamp();
+
+    private PreciseClock() => new Thread(Run) { IsBackground = true, Name = "kv-delay" }.UnsafeStart();
+
+    public static PreciseClock Shared => Instance.Value;
+
+    public TimeSpan Now => Stopwatch.GetElapsedTime(_started);
+
+    public Task Until(TimeSpan due)
+    {
+        if (due <= Now) return Task.CompletedTask;
+        var timer = new TaskCompletionSource();
+        lock (_gate)
+        {
+            _timers.Enqueue(timer, due);
+            if (_timers.Peek() == timer) Monitor.Pulse(_gate);
+        }
+        return timer.Task;
+    }
+
+    private void Run()
+    {
+        while (true)
+        {
+            var (timer, due) = TakeNext();
+            while ((due - Now).TotalMicroseconds is > 0 and var left)
+            {
+                if (OperatingSystem.IsWindows()) Thread.Sleep(1);
+                else _ = SleepMicroseconds((uint)Math.Ceiling(left));
+            }
+            timer.SetResult();
+        }
+    }
+
+    /// <summary>Waits until a timer is due within a millisecond, which is the resolution of a monitor.</summary>
+    private (TaskCompletionSource Timer, TimeSpan Due) TakeNext()
+    {
+        lock (_gate)
+        {
+            while (true)
+            {
+                if (!_timers.TryPeek(out _, out var due)) Monitor.Wait(_gate);
+                else if ((int)(due - Now).TotalMilliseconds is > 0 and var left) Monitor.Wait(_gate, left);
+                else return (_timers.Dequeue(), due);
+            }
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "usleep")]
+    private static partial int SleepMicroseconds(uint microseconds);
+}
