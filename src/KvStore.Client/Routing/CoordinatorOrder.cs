@@ -20,7 +20,7 @@ internal static class CoordinatorOrder
     {
         var copies = ring.Buckets.Find(key.Bucket)?.Quorum.N ?? Math.Min(3, ring.Replicas);
         var list = ring.PreferenceList(key, copies);
-        var primaries = list.Primaries;
+        var primaries = list.ServingCandidates;
         var first = isRead ? (int)(rotation % (ulong)primaries.Length) : 0;
         var order = new List<NodeId>(ring.Members.Length);
         var healthy = 0;

@@ -27,6 +27,10 @@ internal sealed record RingDocument(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public AccountsDocument? Access { get; init; }
 
+    /// <summary>The sites in their order of preference; omitted if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? Sites { get; init; }
+
     public static RingDocument Of(Ring ring) => new(
         ring.Cluster, ring.Epoch, ring.Level, ring.Replicas,
         [.. ring.Members.Select(member => new Member(member.Id, member.Address, member.Rack, member.Weight, member.Status))],
@@ -37,6 +41,7 @@ internal sealed record RingDocument(
         MigratingSince = ring.IsMigrating ? ring.StrongEpochs.Migration : null,
         LogsSince = ring.Level >= ClusterVersion.V5 && ring.LogsSince != RingEpoch.None ? ring.LogsSince : null,
         Access = ring.Accounts.IsEmpty ? null : AccountsDocument.Of(ring.Accounts),
+        Sites = ring.HasSites ? [.. ring.Sites] : null,
     };
 
     /// <exception cref="ArgumentException">The fields do not form a valid ring.</exception>
@@ -53,6 +58,7 @@ internal sealed record RingDocument(
             Level = Level,
             StrongEpochs = new StrongEpochs(LogsSince ?? RingEpoch.None, MigratingSince ?? RingEpoch.None),
             Accounts = Access?.ToCatalogue() ?? AccountCatalogue.Empty,
+            ChosenSites = Sites is null ? null : [.. Sites.OfType<string>()],
         };
     }
 

@@ -9,7 +9,7 @@ namespace KvStore.Wire.Formats;
 /// <summary>
 /// Encodes a ring as <c>cluster | epoch | replicas | members | Q | primary of each partition | changing (1 byte) | [next
 /// primaries | phase of each partition] | removed | buckets | dropped buckets | [cluster version | placement of each bucket |
-/// [strong epochs | accounts | [limits | rewinds | partition epochs | membership | size limits]]]</c>.
+/// [strong epochs | accounts | [limits | rewinds | partition epochs | membership | size limits | sites]]]</c>.
 /// Primaries are varint indexes into the member list: a ring of 256 partitions and 10 nodes takes about 1 KB.
 /// <para>The same bytes are stored on disk. Every release must be able to parse as far as the cluster version, to report that it
 /// does not support it. So existing fields keep their positions and values, and new attributes of members, partitions or buckets
@@ -60,6 +60,9 @@ internal static class RingFields
         writer.PartitionEpochs(ring);
         writer.Byte((byte)ring.Membership);
         writer.SizeLimits(ring.Buckets);
+        writer.Flag(ring.ChosenSites is not null);
+        if (ring.ChosenSites is { } sites)
+            writer.List(sites, static (target, site) => target.Text(site));
     }
 
     public static Ring Ring(this ref WireReader reader)
@@ -91,6 +94,9 @@ internal static class RingFields
         var membership = clusterVersion >= ClusterVersion.V5 ? reader.Choice<MembershipMode>() : default;
         if (clusterVersion >= ClusterVersion.V5)
             buckets = reader.SizeLimits(buckets);
+        ImmutableArray<string>? sites = clusterVersion >= ClusterVersion.V5 && reader.Flag()
+            ? reader.List(SiteRules.MaxSites, 1, static (ref WireReader source) => source.Text())
+            : null;
         try
         {
             return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)
@@ -99,6 +105,7 @@ internal static class RingFields
                 StrongEpochs = strongEpochs,
                 Accounts = accounts,
                 Membership = membership,
+                ChosenSites = sites,
             }.WithPartitionEpochs(partitionEpochs);
         }
         catch (ArgumentException wrong)

@@ -116,7 +116,7 @@ internal sealed class Election(NodeId self)
 
     /// <summary>
     /// Whether the incumbent itself wants this node to lead: because the incumbent is slow or reaches no majority, or this node
-    /// is earlier in the preference list and has recovered. Only an incumbent whose disk hangs yields to a node that it finds
+    /// is an earlier candidate and has recovered. Only an incumbent whose disk hangs yields to a node that it finds
     /// slow. A node that finds itself slow does not take over, because it would yield again at once.
     /// </summary>
     private bool HasYielded(NodeId incumbent, PartitionView view)
@@ -125,7 +125,7 @@ internal sealed class Election(NodeId self)
         var isSlow = vote.Slow.Contains(incumbent);
         if (!vote.FindsHealthy(self)) return isSlow && vote.IsDiskStalled && !vote.Unreachable.Contains(self);
         return isSlow || !view.IsMajority(node => !vote.Unreachable.Contains(node))
-            || view.PreferenceList.WriteTargets.First(node => node == self || node == incumbent) == self;
+            || view.PreferenceList.Candidates.First(node => node == self || node == incumbent) == self;
     }
 
     /// <summary>

@@ -50,6 +50,7 @@ internal sealed class LogRewinds : IEquatable<LogRewinds>
             StrongEpochs = after.StrongEpochs with { Rewinds = new LogRewinds(before.Rewinds.Count + 1, [.. kept, .. added]) },
             Accounts = after.Accounts,
             Membership = after.Membership,
+            ChosenSites = after.ChosenSites,
         };
 
         NodeId OnlySurvivorOf(PartitionId partition) => before.PreferenceList(partition, before.Replicas).AllPrimaries

@@ -9,17 +9,21 @@ namespace KvStore.Core.Placement;
 /// <para>Immutable and thread-safe. Created and cached by <see cref="Ring.PreferenceList"/>.</para>
 /// <para>Invariants: (1) a set of primaries has min(N, number of owners) distinct nodes; (2) they are on distinct racks as far as
 /// the number of racks allows; (3) a fallback is neither an old nor a new primary; (4) the list for a smaller N is a prefix of
-/// the list for a larger N.</para>
+/// the list for a larger N; (5) the order of the sites affects only the candidates.</para>
 /// </summary>
 public sealed class PreferenceList
 {
+    private readonly Dictionary<NodeId, string>? _sites;
+
     internal PreferenceList(
         RingEpoch epoch,
         PartitionId partition,
         int n,
         MovePhase phase,
         ImmutableArray<NodeId> oldOrder,
-        ImmutableArray<NodeId> newOrder)
+        ImmutableArray<NodeId> newOrder,
+        ImmutableArray<string> sites,
+        Dictionary<NodeId, string> racks)
     {
         Epoch = epoch;
         Partition = partition;
@@ -31,6 +35,11 @@ public sealed class PreferenceList
         var order = phase is MovePhase.WriteBothReadNew or MovePhase.Done ? newOrder : oldOrder;
         Fallbacks = [.. order.Where(node => !OldPrimaries.Contains(node) && !NewPrimaries.Contains(node))];
         AllPrimaries = IsMoving ? [.. OldPrimaries.Union(NewPrimaries)] : OldPrimaries;
+        _sites = sites.IsEmpty ? null : racks;
+        ServingCandidates = sites.IsEmpty ? Primaries : BySite(Primaries, sites, racks);
+        Candidates = sites.IsEmpty ? AllPrimaries
+            : IsMoving ? [.. BySite(OldPrimaries, sites, racks).Union(BySite(NewPrimaries, sites, racks))]
+            : ServingCandidates;
     }
 
     /// <summary>The epoch of the ring that produced this list. Every message that is routed by the list carries it.</summary>
@@ -69,6 +78,20 @@ public sealed class PreferenceList
     /// <summary><see cref="WriteTargets"/> as an array, which a request can enumerate without allocating.</summary>
     internal ImmutableArray<NodeId> AllPrimaries { get; }
 
+    /// <summary>
+    /// <see cref="AllPrimaries"/> in the order in which they should lead: by site, and the old primaries before the new.
+    /// </summary>
+    internal ImmutableArray<NodeId> Candidates { get; }
+
+    /// <summary><see cref="Primaries"/> in the order in which they should lead.</summary>
+    internal ImmutableArray<NodeId> ServingCandidates { get; }
+
+    /// <inheritdoc cref="Ring.HasSites"/>
+    internal bool HasSites => _sites is not null;
+
+    /// <inheritdoc cref="Ring.SiteOf"/>
+    internal string SiteOf(NodeId node) => _sites is not null && _sites.TryGetValue(node, out var site) ? site : "";
+
     /// <summary>Whether the node is a primary of either set.</summary>
     public bool IsPrimary(NodeId node)
     {
@@ -86,6 +109,10 @@ public sealed class PreferenceList
         ReferenceEquals(this, other)
         || (OldPrimaries.AsSpan().SequenceEqual(other.OldPrimaries.AsSpan())
             && NewPrimaries.AsSpan().SequenceEqual(other.NewPrimaries.AsSpan()));
+
+    private static ImmutableArray<NodeId> BySite(
+        ImmutableArray<NodeId> nodes, ImmutableArray<string> sites, Dictionary<NodeId, string> racks) =>
+        [.. nodes.OrderBy(node => sites.IndexOf(racks[node]))];
 
     private static ImmutableArray<NodeId> First(ImmutableArray<NodeId> order, int n) =>
         order.Length <= n ? order : order[..n];

@@ -125,6 +125,20 @@ public sealed class Ring
     /// <summary>Whether nodes join and are removed without an operator.</summary>
     internal bool IsAutomatic => Membership == MembershipMode.Automatic;
 
+    /// <summary>
+    /// The sites as last chosen, from cluster version 5. Null if none ever were, so that a node's setting still applies.
+    /// </summary>
+    internal ImmutableArray<string>? ChosenSites { get; init; }
+
+    /// <summary>The racks that are sites, in the order of preference for leaders. Empty if the cluster has no sites.</summary>
+    internal ImmutableArray<string> Sites => ChosenSites ?? [];
+
+    /// <summary>Whether an acknowledged write must be in two sites: see <see cref="SiteRules"/>.</summary>
+    internal bool HasSites => !Sites.IsEmpty;
+
+    /// <summary>Returns a member's site. It is empty for any other node, and in a ring without sites.</summary>
+    internal string SiteOf(NodeId node) => HasSites && _racks.TryGetValue(node, out var rack) ? rack : "";
+
     /// <summary>Whether strong keys are being migrated from registers to the partition logs.</summary>
     internal bool IsMigrating => !StrongEpochs.Migration.IsNone;
 
@@ -171,7 +185,7 @@ public sealed class Ring
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(partition.Value, PartitionCount);
         var lists = _lists[n] ??= new PreferenceList?[PartitionCount];
         return lists[partition.Value] ??= new PreferenceList(
-            Epoch, partition, n, PhaseOf(partition), OldOrder(partition), NewOrder(partition));
+            Epoch, partition, n, PhaseOf(partition), OldOrder(partition), NewOrder(partition), Sites, _racks);
     }
 
     /// <summary>The preference list of the object's partition.</summary>
@@ -195,6 +209,7 @@ public sealed class Ring
         ReferenceEquals(this, other)
         || (Cluster == other.Cluster && Epoch == other.Epoch && Replicas == other.Replicas && Level == other.Level
             && StrongEpochs == other.StrongEpochs && Accounts.IsSameAs(other.Accounts) && Membership == other.Membership
+            && ChosenSites.HasValue == other.ChosenSites.HasValue && Sites.SequenceEqual(other.Sites)
             && Members.SequenceEqual(other.Members)
             && Owners.SequenceEqual(other.Owners)
             && NextOwners.SequenceEqual(other.NextOwners)
@@ -218,8 +233,20 @@ public sealed class Ring
             StrongEpochs = StrongEpochs,
             Accounts = Accounts,
             Membership = Membership,
+            ChosenSites = ChosenSites,
         };
     }
+
+    /// <summary>Returns this ring with sites, at the same epoch and at a cluster version that has them.</summary>
+    internal Ring WithSites(params ImmutableArray<string> sites) =>
+        new(Cluster, Epoch, Replicas, Members, Owners, NextOwners, Phases, Removed, Buckets)
+        {
+            Level = Math.Max(Level, ClusterVersion.V5),
+            StrongEpochs = StrongEpochs,
+            Accounts = Accounts,
+            Membership = Membership,
+            ChosenSites = sites,
+        };
 
     /// <summary>
     /// Returns this ring at the next epoch, with the same placement. The other arguments default to this ring's.
@@ -233,6 +260,7 @@ public sealed class Ring
             StrongEpochs = strongEpochs ?? StrongEpochs,
             Accounts = accounts ?? Accounts,
             Membership = membership ?? Membership,
+            ChosenSites = ChosenSites,
         };
 
     /// <summary>Returns the last epoch that affected a partition: see <see cref="PartitionEpochs"/>.</summary>

@@ -9,7 +9,8 @@ namespace KvStore.Core.Placement;
 /// Computes the first ring of a cluster, and the plans for ring changes. Pure and deterministic; its results take effect only
 /// through the ring log.
 /// <para>Invariants: (1) each member owns its share by weight, rounded down or up; (2) a plan moves no more partitions than that
-/// requires; (3) each partition has min(N, nodes) distinct replicas in every epoch of the change.</para>
+/// and <see cref="SiteBalance"/> require; (3) each partition has min(N, nodes) distinct replicas in every epoch of the
+/// change.</para>
 /// </summary>
 internal static class RingPlanner
 {
@@ -38,6 +39,10 @@ internal static class RingPlanner
             Level = buckets?.Level ?? ClusterVersion.First,
         };
     }
+
+    /// <summary>Returns the first ring of a cluster with sites, given the one without.</summary>
+    public static Ring FoundWithSites(Ring first, ImmutableArray<string> sites) =>
+        first.With(first.Epoch, first.Members, SiteBalance.Even(first.Owners, first.Members, first.Replicas)).WithSites(sites);
 
     /// <summary>Plans the changes.</summary>
     /// <param name="ring">The current ring. While it changes, only lost members can be removed.</param>
@@ -132,7 +137,7 @@ internal static class RingPlanner
     {
         var replaced = changes.OfType<RingChange.Replace>().ToDictionary(change => change.Lost, change => change.Member.Id);
         ImmutableArray<NodeId> owners = [.. ring.Owners.Select(owner => replaced.GetValueOrDefault(owner, owner))];
-        return replaced.Count == changes.Count ? owners : Balance(owners, members, ring.Replicas);
+        return replaced.Count == changes.Count ? owners : Balance(ring, owners, members);
     }
 
     /// <summary>
@@ -146,8 +151,15 @@ internal static class RingPlanner
         return RingClaim.Claim(owners, members, replicas, shares);
     }
 
+    /// <summary>Also evens out the copies within each site, if the ring has sites.</summary>
+    internal static ImmutableArray<NodeId> Balance(Ring ring, ImmutableArray<NodeId> owners, ImmutableArray<RingMember> members)
+    {
+        var balanced = Balance(owners, members, ring.Replicas);
+        return ring.HasSites ? SiteBalance.Even(balanced, members, ring.Replicas) : balanced;
+    }
+
     /// <summary>Adds the moves that give each staying member its share. The epoch stays the same.</summary>
-    internal static Ring Rebalance(Ring ring) => WithMoves(ring, Balance(ring.Owners, ring.Members, ring.Replicas));
+    internal static Ring Rebalance(Ring ring) => WithMoves(ring, Balance(ring, ring.Owners, ring.Members));
 
     /// <summary>Adds the next owners, with every move waiting. The epoch stays the same.</summary>
     internal static Ring WithMoves(Ring ring, ImmutableArray<NodeId> nextOwners)
@@ -185,6 +197,7 @@ internal static class RingPlanner
         if (staying.Count < ring.Replicas)
             warnings.Add(FewerCopies(ring.Replicas, ring.Buckets.Find(BucketName.Default)!.Quorum.Among(staying.Count)));
         var racks = staying.Select(member => member.Rack).Distinct().Count();
+        warnings.AddRange(SiteLoss.Warnings(ring));
         if (racks > 1 && racks < ring.Replicas)
             warnings.Add($"There are {racks} racks for {ring.Replicas} copies. Some racks will have more than one copy.");
         var atRisk = moves.Where(move => move.IsAtRisk).DistinctBy(move => move.Partition).Count();

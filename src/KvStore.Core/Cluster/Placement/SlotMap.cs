@@ -5,7 +5,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Placement;
 
 /// <summary>
-/// Maps each slot of one bucket to the node that Redis Cluster clients should contact: the partition's first primary
+/// Maps each slot of one bucket to the node that Redis Cluster clients should contact: the partition's first candidate
 /// that serves such clients and is not slow, or else the first node in the preference list that serves them.
 /// <para>A slow node keeps one of its slots, because clients ignore a node without slots. They would skip it when they list keys,
 /// and ioredis would close its connection and resend commands that may already have run.</para>
@@ -39,7 +39,7 @@ internal sealed class SlotMap
         ImmutableArray<NodeId> LeadersAvoiding(IReadOnlyCollection<NodeId> avoided) =>
         [
             .. ring.Partitions.Select(partition => ring.PreferenceList(only ?? partition, ring.Replicas))
-                .Select(list => list.WriteTargets.OrderBy(avoided.Contains).Concat(list.Fallbacks)
+                .Select(list => list.Candidates.OrderBy(avoided.Contains).Concat(list.Fallbacks)
                     .FirstOrDefault(serving.Contains, lastResort)),
         ];
     }

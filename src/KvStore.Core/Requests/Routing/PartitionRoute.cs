@@ -285,14 +285,14 @@ internal sealed class PartitionRoute
     }
 
     /// <summary>
-    /// Returns the node that should lead: the first healthy primary or, if all are slow, the present leader. Returns null if no
-    /// election can succeed.
+    /// Returns the node that should lead: the first healthy candidate or, if all are slow, the present leader. Returns null if
+    /// no election can succeed.
     /// </summary>
     private NodeId? Preferred(in PartitionView view)
     {
         if (!view.ReachesMajority) return null;
         NodeId? slow = null;
-        foreach (var node in view.PreferenceList.AllPrimaries)
+        foreach (var node in view.PreferenceList.Candidates)
         {
             if (!view.IsReachable(node) || view.Now < _declinedUntil.GetValueOrDefault(node)) continue;
             if (!view.IsSlow(node)) return node;

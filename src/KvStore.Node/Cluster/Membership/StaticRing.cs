@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
@@ -46,16 +47,28 @@ internal static class StaticRing
         var founded = Enum.GetValues<KeyPlacement>()
             .SelectMany(_ => Enumerable.Range(ClusterVersion.First, ClusterVersion.Highest), Founding.Of)
             .SelectMany(_ => Enum.GetValues<BucketPolicy>(), (founding, other) => founding with { Policy = other })
-            .FirstOrDefault(one => ClusterOf(members, one) == joined, Founding.Of(wanted, highest) with { Policy = policy });
+            .FirstOrDefault(
+                one => ClusterOf(members, one).High == joined.High, Founding.Of(wanted, highest) with { Policy = policy });
         if (founded.Policy != BucketPolicy.Siblings) buckets = WithPolicy(buckets, founded.Policy);
         var ring = RingPlanner.Create(
             ClusterOf(members, founded), members, settings.Cluster.Partitions, quorum.N,
             founded.Placement == wanted ? buckets : Placed(buckets, founded.Placement));
-        return new Ring(ring.Cluster, ring.Epoch, ring.Replicas, ring.Members, ring.Owners, buckets: ring.Buckets)
+        var sites = ring.Cluster == joined ? [] : settings.Cluster.Sites;
+        var cluster = ring.Cluster.High == joined.High ? joined : WithSites(ring.Cluster, sites);
+        ring = new Ring(cluster, ring.Epoch, ring.Replicas, ring.Members, ring.Owners, buckets: ring.Buckets)
         {
             Level = founded.Level,
         };
+        if (sites.IsEmpty) return ring;
+        if (SiteRules.ProblemOf(ring, sites) is not { } problem) return RingPlanner.FoundWithSites(ring, sites);
+        // A member starts from its stored ring, whose sites may no longer be those of the founders.
+        return joined.IsNone ? throw new SettingsException([$"kv-store.cluster.sites: {problem.TrimEnd('.')}"]) : ring;
     }
+
+    /// <summary>The sites change only half of the id, so a member recognizes its cluster after the setting has changed.</summary>
+    private static ClusterId WithSites(ClusterId cluster, ImmutableArray<string> sites) => sites.IsEmpty
+        ? cluster
+        : new ClusterId(cluster.High, cluster.Low ^ StableHash.Of(Encoding.UTF8.GetBytes(string.Join(',', sites))));
 
     private static BucketCatalogue Placed(BucketCatalogue buckets, KeyPlacement placement) =>
         new([.. buckets.Definitions.Select(bucket => bucket with { Placement = placement })], buckets.Dropped);

@@ -73,6 +73,7 @@ internal static class ClientRules
         {
             Level = ring.Level,
             StrongEpochs = ring.StrongEpochs,
+            ChosenSites = ring.ChosenSites,
         };
 
         bool IsHidden(BucketName name) => name != BucketName.Default && !rights.Allows(Access.InBucket(Role.Read, name));

@@ -96,7 +96,7 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
         var ring = context.Ring;
         var epoch = ring.EpochOf(lookup.Partition);
         if (lookup.Epoch >= epoch || ring.PhaseOf(lookup.Partition) != MovePhase.Done) return false;
-        var next = views.Of(lookup.Partition).PreferenceList.AllPrimaries.FirstOrDefault(views.IsHealthy);
+        var next = views.Of(lookup.Partition).PreferenceList.Candidates.FirstOrDefault(views.IsHealthy);
         if (next.IsNone || next == context.Self) return false;
         context.Peers.Link(next).Tell(lookup with { Epoch = epoch, Candidate = next, Via = next }, sender);
         return true;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Configuration;
 using KvStore.Commands.Keys;
 using KvStore.Core.Accounts;
@@ -165,6 +166,9 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
     /// <summary>The time for which a member must be unreachable before it is removed automatically.</summary>
     internal TimeSpan RemoveAfter { get; init; } = MembershipPolicy.DefaultRemoveAfter;
 
+    /// <summary>The sites that this node asks for, the preferred one first; empty for none.</summary>
+    internal ImmutableArray<string> Sites { get; init; } = [];
+
     /// <summary>Whether no setting names this node, so that it gets a new id with an empty data directory.</summary>
     internal bool GeneratesId { get; init; }
 
@@ -203,11 +207,22 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
             IsMembershipAutomatic = ReadIsAutomatic(reader),
             RemoveAfter = reader.Duration("kv-store.cluster.remove-after", TimeSpan.FromSeconds(5), TimeSpan.FromDays(30)),
             Rack = reader.Text("kv-store.node.rack"),
+            Sites = ReadSites(reader, isListed: members.Count > 0),
             Placement = ReadPlacement(reader),
             Policy = ReadPolicy(reader),
             MaxLevel = reader.Int("kv-store.node.max-cluster-version", 0, ClusterVersion.Most) is > 0 and var clusterVersion
                 ? clusterVersion : null,
         };
+    }
+
+    private static ImmutableArray<string> ReadSites(SettingsReader reader, bool isListed)
+    {
+        const string path = "kv-store.cluster.sites", rackPath = "kv-store.node.rack";
+        ImmutableArray<string> sites = [.. reader.Texts(path)];
+        if (SiteRules.ProblemOf(sites) is { } problem) reader.Mistake(path, problem.TrimEnd('.'));
+        else if (!sites.IsEmpty && !isListed && reader.Text(rackPath) is var rack && !sites.Contains(rack))
+            reader.Mistake(rackPath, $"'{rack}' is not in {path}. Set it to this node's site: {string.Join(", ", sites)}");
+        return sites;
     }
 
     private static bool ReadIsAutomatic(SettingsReader reader)
