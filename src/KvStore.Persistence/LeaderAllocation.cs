@@ -96,7 +96,7 @@ internal sealed class LeaderAllocation(JournalStore store) : IActorSystemDepende
             var byAddress = regions.ToLookup(region => $"{AddressOf(region).Host}:{AddressOf(region).Port}");
             return shard => int.TryParse(shard, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 && number < JournalLayout.Shards
-                    ? ring.PreferenceList(journal.Slice(number % journal.Layout.Slices), ring.Replicas).Primaries
+                    ? ring.PreferenceList(journal.Slice(number % journal.Layout.Slices), ring.Replicas).ServingCandidates
                         .SelectMany(node => byAddress[ring.Member(node)!.Address]).FirstOrDefault()
                     : null;
         }

@@ -222,7 +222,7 @@ internal sealed class PartitionLog
     {
         if (view.Ring.LogsSince != State.Since) return;
         _leader.StepDown();
-        var next = HealthyPeer(view.List.Primaries[0], view);
+        var next = HealthyPeer(view.List.ServingCandidates[0], view);
         if (view.IsHealthy(next)) _leader.Calls.RelayWaiting(next, includeRelayed: true);
     }
 
@@ -403,7 +403,7 @@ internal sealed class PartitionLog
     {
         _leader.StepDown();
         if (!_leader.Calls.HasWaiting) return;
-        var others = view.List.Primaries.Remove(_output.Self).Where(view.IsReachable).ToList();
+        var others = view.List.ServingCandidates.Remove(_output.Self).Where(view.IsReachable).ToList();
         if (others.Count > view.List.Primaries.Length / 2)
             _leader.Calls.RelayWaiting(HealthyPeer(others[0], view), includeRelayed: false);
         _leader.Calls.FailWaiting(CommandFailure.TooFewPrimaries);
@@ -420,7 +420,7 @@ internal sealed class PartitionLog
     private NodeId HealthyPeer(NodeId source, in LogView view)
     {
         if (view.IsHealthy(source)) return source;
-        foreach (var node in view.List.Primaries)
+        foreach (var node in view.List.ServingCandidates)
         {
             if (node != _output.Self && view.IsHealthy(node)) return node;
         }

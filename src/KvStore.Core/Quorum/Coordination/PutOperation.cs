@@ -101,7 +101,7 @@ internal sealed class PutOperation
     /// </summary>
     public static NodeId? ChooseCoordinator(PreferenceList list, Func<NodeId, bool> isReachable)
     {
-        foreach (var node in list.AllPrimaries)
+        foreach (var node in list.Candidates)
         {
             if (isReachable(node))
                 return node;

@@ -84,7 +84,7 @@ internal sealed class CommitRoutes(NodeId self, Func<NodeId, bool> isReachable, 
         {
             if (!IsMajority(log, isReachable)) continue;
             var isAlike = log.AllPrimaries.Length == own.AllPrimaries.Length && log.AllPrimaries.All(own.IsPrimary);
-            var isLocal = log.Primaries.FirstOrDefault(node => isReachable(node) && !isSlow(node)) == self;
+            var isLocal = log.ServingCandidates.FirstOrDefault(node => isReachable(node) && !isSlow(node)) == self;
             var rank = (isAlike ? 2 : 0) + (isLocal ? 1 : 0);
             if (rank > bestRank) (best, bestRank) = (log.Partition, rank);
             if (isAlike && isLocal) break;

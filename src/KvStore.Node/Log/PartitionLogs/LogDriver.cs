@@ -336,7 +336,7 @@ internal sealed class LogDriver
     /// <summary>Returns a primary that can lead without this node's vote, or null.</summary>
     private NodeId? Substitute()
     {
-        var others = _view.List.Primaries.Where(node => node != Me && _isReachable(node)).ToList();
+        var others = _view.List.ServingCandidates.Where(node => node != Me && _isReachable(node)).ToList();
         var slow = _context.Requests.Peers.Health.Slow;
         if (!_isUnreadable) others.RemoveAll(_isFull.Invoke);
         return others.Count > _view.List.Primaries.Length / 2 ? others.MinBy(slow.ContainsKey) : null;

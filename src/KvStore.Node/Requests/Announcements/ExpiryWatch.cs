@@ -110,7 +110,7 @@ internal sealed class ExpiryWatch(
         var ring = node.Ring.Value!;
         if (!announcements.Filter.MayContain(state.Key) && !announcements.Events.WantsExpiry(state.Key)) return;
         if (ring.Buckets.Find(state.Key.Bucket) is not { } bucket) return;
-        if (ring.PreferenceList(state.Key, bucket.Quorum.N).Primaries.FirstOrDefault(node.IsReachable) == node.Self.Id)
+        if (ring.PreferenceList(state.Key, bucket.Quorum.N).ServingCandidates.FirstOrDefault(node.IsReachable) == node.Self.Id)
             Start(new Check(state, Attempts: 0, SentAt: 0));
         else announcer.OnStored(state.Key, state.ExpiredVersion);
     }

@@ -447,7 +447,7 @@ internal sealed class CoordinatorActor : UntypedActor
     private NodeId? LeaderOf(PreferenceList preferenceList, RingEpoch forwardedAtEpoch)
     {
         if (forwardedAtEpoch > preferenceList.Epoch && preferenceList.IsPrimary(_context.Self)) return _context.Self;
-        foreach (var primary in preferenceList.WriteTargets)
+        foreach (var primary in preferenceList.Candidates)
         {
             if (_context.IsReachable(primary)) return primary;
         }

@@ -48,7 +48,7 @@ internal sealed class Evictor(LimitContext context, BucketUse use, SizeControl c
         var ring = Requests.Ring;
         return _partitions =
         [
-            .. ring.Partitions.Where(partition => ring.PreferenceList(partition, use.Bucket.Quorum.N).Primaries
+            .. ring.Partitions.Where(partition => ring.PreferenceList(partition, use.Bucket.Quorum.N).ServingCandidates
                 .Where(Requests.Reaches).OrderBy(Requests.IsSlow).FirstOrDefault() == Requests.Self),
         ];
     }
