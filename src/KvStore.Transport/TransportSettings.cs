@@ -94,8 +94,8 @@ internal sealed record TransportSettings
             Backlog = own.GetInt("backlog", 4096),
             MaxFrameBytes = (int)frame,
             HighWaterMark = Size(own, "write-buffer-high-water-mark", otherwise: 16 << 20),
-            SendBuffer = Size(own, "send-buffer-size", otherwise: 0),
-            ReceiveBuffer = Size(own, "receive-buffer-size", otherwise: 0),
+            SendBuffer = SocketBuffer(own, "send-buffer-size"),
+            ReceiveBuffer = SocketBuffer(own, "receive-buffer-size"),
             NoDelay = own.GetBoolean("tcp-nodelay", true),
             KeepAlive = own.GetBoolean("tcp-keepalive", true)
                 ? all.GetTimeSpan(TcpKeepAlive.Setting, TcpKeepAlive.Default)
@@ -119,6 +119,12 @@ internal sealed record TransportSettings
 
     private static string? Text(Config config, string key) =>
         config.GetString(key) is { } text && !string.IsNullOrWhiteSpace(text) ? text : null;
+
+    /// <summary>
+    /// Treats Akka.NET's default as unset, so that the kernel sizes the buffer. TCP sends at most one buffer per round trip.
+    /// </summary>
+    private static int SocketBuffer(Config config, string key) =>
+        Size(config, key, otherwise: 0) is not 256_000 and var size ? size : 0;
 
     private static int Size(Config config, string key, int otherwise) =>
         config.GetByteSize(key) is > 0 and <= GreatestFrame and var size ? (int)size : otherwise;

@@ -7,7 +7,7 @@ namespace KvStore.Core.Links;
 /// The bounded queue of messages to one peer. Messages are sent immediately while the link is idle, and are buffered into batches
 /// while the window is full.
 /// <para>Owned by the <see cref="PeerLink{TAsk}"/>; not thread-safe.</para>
-/// <para>Invariants: (1) no request is admitted while <see cref="LinkOptions.MaxAsks"/> entries are pending, and at most
+/// <para>Invariants: (1) no request is admitted while the window of pending entries is full, and at most
 /// <see cref="LinkOptions.MaxBytes"/> are queued or in flight; (2) nothing is buffered for longer than
 /// <see cref="LinkOptions.MaxGather"/>, so a lost acknowledgment delays the link but does not stall it; (3) a request ends
 /// exactly once, by its last reply, failure or expiry; (4) a large message delays a small one by at most one part.</para>
@@ -19,7 +19,7 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
 {
     private readonly Queue<LinkItem> _unsplit = new();
     private readonly Queue<LinkItem> _parts = new();
-    private readonly Queue<(ulong Number, int Bytes)> _inFlight = new();
+    private readonly Queue<(ulong Number, int Bytes, int Parts)> _inFlight = new();
     private readonly Dictionary<ulong, Waiting> _asks = [];
     private readonly ImmutableArray<LinkItem>.Builder _batch = ImmutableArray.CreateBuilder<LinkItem>(0);
     private ulong _lastNumber = (ulong)restarts << 40;
@@ -30,6 +30,24 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     private int _unsplitBytes;
     private long _inFlightBytes;
     private TimeSpan? _lingeringSince;
+    private int _partsInFlight;
+    private long _batchWindow = options.MaxInFlight, _partWindow = options.MaxInFlight, _askWindow = options.MaxAsks;
+
+    /// <summary>The link's round trip, with which its windows grow.</summary>
+    public TimeSpan RoundTrip
+    {
+        get;
+        set
+        {
+            if (field == value)
+                return;
+            field = value;
+            _batchWindow = (long)options.MaxInFlight * LinkWindow.Scale(value, milliseconds: 0.25, most: 1024);
+            // Parts fill the socket's queue, in which a small message cannot pass them.
+            _partWindow = (long)options.MaxInFlight * LinkWindow.Scale(value, milliseconds: 10, most: 8);
+            _askWindow = (long)options.MaxAsks * LinkWindow.Scale(value, milliseconds: 10, most: 4);
+        }
+    }
 
     /// <summary>The number of entries that await a reply.</summary>
     public int Asks { get; private set; }
@@ -55,7 +73,7 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
 
     public bool HasRoom(int bytes) => _queuedBytes + _inFlightBytes + bytes + LinkItem.Overhead <= options.MaxBytes;
 
-    public bool HasRoomForAsk(int bytes) => Asks < options.MaxAsks && HasRoom(bytes);
+    public bool HasRoomForAsk(int bytes) => Asks < _askWindow && HasRoom(bytes);
 
     public void Ask(TAsk ask, TimeSpan now, TimeSpan due, ReadOnlyMemory<byte> body, int entries)
     {
@@ -101,12 +119,14 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
                 return null;
             }
 
-            var items = Take(now, ref expired, out var bytes);
+            var parts = _parts.Count > 0 && (_partsInFlight < _partWindow || MustSend(now)) ? 1 : 0;
+            var items = Take(now, parts, ref expired, out var bytes);
             if (items.IsEmpty)
                 continue;
-            _inFlight.Enqueue((++_lastNumber, bytes));
+            _inFlight.Enqueue((++_lastNumber, bytes, parts));
+            _partsInFlight += parts;
             _inFlightBytes += bytes;
-            return (_lastNumber, _inFlight.Count >= options.MaxInFlight, items);
+            return (_lastNumber, WantsAck(parts), items);
         }
 
         _lingeringSince = null;
@@ -123,7 +143,10 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     {
         var before = _inFlight.Count;
         while (_inFlight.TryPeek(out var first) && first.Number <= number)
+        {
             _inFlightBytes -= _inFlight.Dequeue().Bytes;
+            _partsInFlight -= first.Parts;
+        }
         return _inFlight.Count < before;
     }
 
@@ -157,7 +180,7 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     public void Break(List<LinkEffect<TAsk>> effects)
     {
         _inFlight.Clear();
-        _inFlightBytes = 0;
+        (_inFlightBytes, _partsInFlight) = (0, 0);
         Fail(ask => ask.Sent, effects);
         foreach (var part in _parts)
         {
@@ -199,16 +222,20 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
     }
 
     private bool MaySend(TimeSpan now) =>
-        _inFlight.Count < options.MaxInFlight
-        || _unsplitBytes >= options.MaxBatchBytes
-        || _unsplit.Count >= options.MaxBatchItems
-        || LingerUntil <= now;
+        (_inFlight.Count < _batchWindow && (_unsplit.Count > 0 || _partsInFlight < _partWindow)) || MustSend(now);
 
-    /// <summary>Dequeues small messages up to the batch limits, and one part of a large message.</summary>
-    private ImmutableArray<LinkItem> Take(TimeSpan now, ref int expired, out int bytes)
+    private bool MustSend(TimeSpan now) =>
+        _unsplitBytes >= options.MaxBatchBytes || _unsplit.Count >= options.MaxBatchItems || LingerUntil <= now;
+
+    /// <summary>A long link asks before its windows are full, so that it does not stop for a round trip.</summary>
+    private bool WantsAck(int parts) => _inFlight.Count >= options.MaxInFlight
+        && (_inFlight.Count >= _batchWindow || parts > 0 || _lastNumber % (ulong)options.MaxInFlight == 0);
+
+    /// <summary>Dequeues small messages up to the batch limits, and at most one part of a large message.</summary>
+    private ImmutableArray<LinkItem> Take(TimeSpan now, int parts, ref int expired, out int bytes)
     {
         var items = _batch;
-        items.Capacity = Math.Min(options.MaxBatchItems, _unsplit.Count) + Math.Min(1, _parts.Count);
+        items.Capacity = Math.Min(options.MaxBatchItems, _unsplit.Count) + parts;
         bytes = 0;
         while (items.Count < options.MaxBatchItems && _unsplit.TryPeek(out var item)
             && (bytes == 0 || bytes + item.Size <= options.MaxBatchBytes))
@@ -224,7 +251,7 @@ internal sealed class OutboundQueue<TAsk>(LinkOptions options, uint restarts)
                 MarkSent(item.Correlation, isExpired: item.Due <= now);
         }
 
-        if (_parts.TryDequeue(out var part))
+        if (parts > 0 && _parts.TryDequeue(out var part))
         {
             _queuedBytes -= part.Size;
             Add(items, part, ref bytes);

@@ -65,6 +65,9 @@ internal sealed class PeerLink<TAsk>(
     /// <summary>The number of the peer's requests or entries that await this node's reply.</summary>
     public int Unanswered => _incoming.Unanswered;
 
+    /// <inheritdoc cref="OutboundQueue{TAsk}.RoundTrip"/>
+    public TimeSpan RoundTrip { get => _outgoing.RoundTrip; set => _outgoing.RoundTrip = value; }
+
     public void Start(TimeSpan now, List<LinkEffect<TAsk>> effects) => SendHello(now, effects);
 
     /// <summary>Queues a request to the peer. A request that is not accepted was not sent.</summary>

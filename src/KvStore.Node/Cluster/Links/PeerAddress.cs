@@ -3,11 +3,12 @@ using KvStore.Core.Gossip;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Data;
+using KvStore.Node.Health;
 
 namespace KvStore.Node.Links;
 
 /// <summary>A peer's address and connection state, which outlive restarts of its link. Readable from any thread.</summary>
-internal sealed class PeerAddress(NodeId node, Address address)
+internal sealed class PeerAddress(NodeId node, Address address, CurrentHealth? health = null)
 {
     private int _restarts = -1;
     private int _changes;
@@ -19,6 +20,9 @@ internal sealed class PeerAddress(NodeId node, Address address)
     private volatile Address _address = address;
 
     public NodeId Node => node;
+
+    /// <summary>The round trip to the peer if it is in another site; otherwise zero.</summary>
+    public TimeSpan RoundTrip => health?.Distances.RoundTripTo(node) ?? default;
 
     /// <summary>The peer's address in the ring. Written only by the node supervisor.</summary>
     public Address Recorded { get; internal set; } = address;

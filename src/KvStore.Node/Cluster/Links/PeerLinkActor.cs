@@ -134,6 +134,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                     _log.Warning("{Message} is not a link protocol message", received.Content.GetType().Name);
                 break;
             case Flush:
+                _link.RoundTrip = _peer.RoundTrip;
                 _link.OnFlush(Now, _effects);
                 break;
             case IWireMessage other:

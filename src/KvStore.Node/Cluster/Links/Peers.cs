@@ -69,7 +69,7 @@ internal sealed class Peers(string systemName, NodeId self)
     internal int ClusterVersionOf(NodeId node) =>
         Find(node) is { } address && address.IsOpen ? address.MaxClusterVersion : 0;
 
-    internal PeerAddress AddressOf(RingMember member) => new(member.Id, At(member.Address));
+    internal PeerAddress AddressOf(RingMember member) => new(member.Id, At(member.Address), Health);
 
     /// <summary>Returns the address of the actor system at HOST:PORT.</summary>
     internal Address At(string hostAndPort) => Address.Parse($"{Protocol}://{systemName}@{hostAndPort}");
