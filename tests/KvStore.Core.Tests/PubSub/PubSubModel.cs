@@ -1,3 +1,4 @@
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.PubSub;
 
@@ -26,6 +27,8 @@ internal sealed class PubSubModel
 
     public TimeSpan Now { get; set; }
 
+    public TimeSpan RoundTrip { get; init; }
+
     public static Topic[] PatternsOf(Member member, Topic channel) => Array.FindAll(
         member.Router.Patterns, pattern => channel.Kind == TopicKind.Channel && channel.Name.Span.StartsWith(pattern.Name.Span));
 
@@ -53,7 +56,8 @@ internal sealed class PubSubModel
     public void Flush(Member member)
     {
         var batches = new List<(NodeId To, PubSubBatch Batch)>();
-        member.Router.Flush(Now, batches);
+        var distances = new Distances(Members.ToDictionary(other => other.Id, _ => new LinkDistance(RoundTrip)));
+        member.Router.Flush(Now, distances, batches);
         Network.AddRange(batches.Select(sent => (member, sent.To, sent.Batch, false)));
     }
 
@@ -62,11 +66,12 @@ internal sealed class PubSubModel
         var (from, to, batch, isAck) = Network[index];
         if (!keepsCopy) Network.RemoveAt(index);
         var receiver = Members.Single(member => member.Id == to);
+        var messages = new List<Publication>();
         if (isAck) receiver.Router.OnAck(from.Id, batch.From, batch.To, batch.Number);
-        else if (receiver.Router.OnBatch(from.Id, batch, out var isNew))
+        else if (receiver.Router.OnBatch(from.Id, batch, messages) is > 0 and var applied)
         {
-            Network.Add((receiver, from.Id, batch, true));
-            foreach (var number in (isNew ? batch.Messages : []).Select(message => BitConverter.ToInt32(message.Payload.Span)))
+            Network.Add((receiver, from.Id, batch with { Number = applied }, true));
+            foreach (var number in messages.Select(message => BitConverter.ToInt32(message.Payload.Span)))
             {
                 Assert.True(number > receiver.Received.LastOrDefault(seen => seen.From == from.Process).Number);
                 receiver.Received.Add((from.Process, number));

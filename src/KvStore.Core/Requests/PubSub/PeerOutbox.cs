@@ -1,17 +1,16 @@
 using System.Collections.Immutable;
+using KvStore.Core.Health;
+using KvStore.Core.Identity;
 
 namespace KvStore.Core.PubSub;
 
 /// <summary>
 /// What this node has to tell one process of a peer: first a snapshot of its subscriptions, then their changes, and messages.
 /// <para>Owned by the <see cref="PubSubRouter"/>; not thread-safe.</para>
-/// <para>Invariants: (1) one batch at a time is unacknowledged, so batches apply in order and take little of the link; (2) a
-/// batch is resent until it is acknowledged; (3) the queued changes and messages are bounded.</para>
+/// <para>Invariants: (1) batches are numbered consecutively; (2) the queued changes and messages are bounded.</para>
 /// </summary>
 internal sealed class PeerOutbox
 {
-    private const int CountOverhead = 16;
-
     private readonly ulong _from, _to;
     private readonly SubscriptionTable _own;
     private readonly PubSubOptions _options;
@@ -20,31 +19,30 @@ internal sealed class PeerOutbox
     private readonly Queue<(Topic Topic, long Version)> _changes = new();
     private readonly HashSet<Topic> _changed = [];
     private readonly Queue<Publication> _messages = new();
-    private PubSubBatch? _inFlight;
+    private readonly SentBatches _sent;
     private ulong _lastNumber;
-    private long _known, _knownAfterAck;
-    private TimeSpan _sentAt, _resendAt, _pause;
     private bool _startsSnapshot, _mustSendSnapshot;
 
     public PeerOutbox(ulong from, ulong to, SubscriptionTable own, PubSubOptions options)
     {
-        (_from, _to, _own, _options) = (from, to, own, options);
+        (_from, _to, _own, _options, _sent) = (from, to, own, options, new SentBatches(options));
         StartSnapshot();
     }
 
     public long QueuedBytes { get; private set; }
 
-    /// <summary>Whether the batch in flight has been unacknowledged for <see cref="PubSubOptions.LateAfter"/>.</summary>
-    public bool IsLate { get; private set; }
+    /// <inheritdoc cref="SentBatches.IsLate"/>
+    public bool IsLate => _sent.IsLate;
 
-    public bool AwaitsAck => _inFlight is not null;
+    public bool AwaitsAck => !_sent.IsEmpty;
 
-    /// <summary>Whether <see cref="Next"/> would start a batch.</summary>
-    public bool CanSend =>
-        _inFlight is null && (_changes.Count > 0 || _messages.Count > 0 || (_startsSnapshot && _mustSendSnapshot));
+    /// <summary>Whether <see cref="Flush"/> would start a batch.</summary>
+    public bool CanSend => _sent.HasRoom && HasUnsent;
 
     /// <summary>The version up to which the peer knows every change.</summary>
-    public long Known => _inFlight is null && !CanSend ? long.MaxValue : _known;
+    public long Known => _sent.IsEmpty && !HasUnsent ? long.MaxValue : _sent.Known;
+
+    private bool HasUnsent => _changes.Count > 0 || _messages.Count > 0 || (_startsSnapshot && _mustSendSnapshot);
 
     /// <summary>Makes the first snapshot due even if it is empty, which it otherwise is not.</summary>
     public void RequestSnapshot() => _mustSendSnapshot = true;
@@ -72,39 +70,27 @@ internal sealed class PeerOutbox
     /// </summary>
     public int OnLinkClosed()
     {
-        var dropped = _messages.Count + (_inFlight?.Messages.Length ?? 0);
+        var dropped = _messages.Count + _sent.DropMessages();
         _messages.Clear();
-        if (_inFlight is not null) _inFlight = _inFlight with { Messages = [] };
-        (QueuedBytes, _resendAt, _pause) = (0, TimeSpan.Zero, _options.ResendAfter / 2);
+        QueuedBytes = 0;
         return dropped;
     }
 
-    public void OnAck(ulong number)
-    {
-        if (_inFlight?.Number == number) (_inFlight, IsLate, _known) = (null, false, Math.Max(_known, _knownAfterAck));
-    }
+    public void OnAck(ulong number) => _sent.OnAck(number);
 
-    /// <summary>Returns the batch to send now, new or repeated, or null.</summary>
-    /// <param name="version">The version of this node's latest change.</param>
-    /// <param name="now">The monotonic clock.</param>
-    public PubSubBatch? Next(long version, TimeSpan now)
+    /// <summary>Adds the batches to send now, new or repeated. The version is that of this node's latest change.</summary>
+    public void Flush(NodeId peer, LinkDistance distance, long version, TimeSpan now, List<(NodeId, PubSubBatch)> batches)
     {
-        if (_inFlight is not null)
+        foreach (var batch in _sent.Advance(now, distance, HasUnsent)) batches.Add((peer, batch));
+        while (CanSend)
         {
-            IsLate = now - _sentAt >= _options.LateAfter;
-            if (now < _resendAt) return null;
-            _pause = 2 * _pause < _options.MaxResendAfter ? 2 * _pause : _options.MaxResendAfter;
+            var (counts, messages) = (TakeCounts(), TakeMessages());
+            var knownAfterAck = _changes.TryPeek(out var unsent) ? unsent.Version - 1 : version;
+            var batch = new PubSubBatch(_from, _to, ++_lastNumber, _startsSnapshot, knownAfterAck >= 0, counts, messages);
+            _startsSnapshot = false;
+            _sent.Add(batch, knownAfterAck, now);
+            batches.Add((peer, batch));
         }
-        else if (CanSend)
-        {
-            var (before, counts, messages) = (QueuedBytes, TakeCounts(), TakeMessages());
-            _knownAfterAck = _changes.TryPeek(out var unsent) ? unsent.Version - 1 : version;
-            _inFlight = new PubSubBatch(_from, _to, ++_lastNumber, _startsSnapshot, _knownAfterAck >= 0, counts, messages);
-            (_startsSnapshot, _sentAt) = (false, now);
-            _pause = before - QueuedBytes > 2 * _options.BatchBytes ? _options.MaxResendAfter : _options.ResendAfter;
-        }
-        _resendAt = now + _pause;
-        return _inFlight;
     }
 
     private void StartSnapshot()
@@ -127,7 +113,7 @@ internal sealed class PeerOutbox
         {
             _changed.Remove(change.Topic);
             counts.Add((change.Topic, _own.SubscribersOf(change.Topic)));
-            bytes += CountOverhead + change.Topic.Name.Length;
+            bytes += PubSubBatch.CountOverhead + change.Topic.Name.Length;
         }
         return counts.ToImmutable();
     }

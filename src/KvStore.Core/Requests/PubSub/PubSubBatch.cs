@@ -12,7 +12,25 @@ namespace KvStore.Core.PubSub;
 /// <param name="Messages">The messages, in the order of their publication.</param>
 internal sealed record PubSubBatch(
     ulong From, ulong To, ulong Number, bool StartsSnapshot, bool IsComplete,
-    ImmutableArray<(Topic Topic, int Subscribers)> Counts, ImmutableArray<Publication> Messages);
+    ImmutableArray<(Topic Topic, int Subscribers)> Counts, ImmutableArray<Publication> Messages)
+{
+    /// <summary>The approximate size of a count without its topic's name.</summary>
+    public const int CountOverhead = 16;
+
+    public long MessageBytes
+    {
+        get
+        {
+            var bytes = 0L;
+            foreach (var message in Messages) bytes += message.Size;
+            return bytes;
+        }
+    }
+
+    /// <summary>The approximate size in memory.</summary>
+    public long Bytes =>
+        MessageBytes + (Counts.IsEmpty ? 0 : Counts.Sum(static count => CountOverhead + count.Topic.Name.Length));
+}
 
 /// <summary>A message for the subscribers of a channel or a shard channel.</summary>
 internal readonly record struct Publication(Topic Channel, ReadOnlyMemory<byte> Payload)

@@ -3,6 +3,12 @@ namespace KvStore.Core.PubSub;
 /// <summary>The limits and timing of publish/subscribe between two nodes.</summary>
 internal sealed record PubSubOptions
 {
+    /// <summary>The limit on the unacknowledged batches for a node in another site.</summary>
+    public const int MaxBatchesInFlight = 1024;
+
+    /// <summary>The size of the unacknowledged batches at which no further one is sent.</summary>
+    public long MaxBytesInFlight { get; init; } = 8 * 1024 * 1024;
+
     /// <summary>The size at which a batch takes no further message, and separately no further count.</summary>
     public int BatchBytes { get; init; } = 96 * 1024;
 

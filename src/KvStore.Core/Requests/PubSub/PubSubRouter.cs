@@ -1,3 +1,4 @@
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.PubSub;
@@ -108,7 +109,11 @@ internal sealed class PubSubRouter(ulong process, PubSubOptions options)
         {
             var peer = before.Find(known => known.View.Node == view.Node && known.View.Process == view.Process)
                 ?? new Peer(new PeerOutbox(process, view.Process, Own, options)) { Table = new SubscriptionTable() };
-            if (!view.IsLinked) Dropped += peer.Outbox.OnLinkClosed();
+            if (!view.IsLinked)
+            {
+                Dropped += peer.Outbox.OnLinkClosed();
+                peer.Early.Clear();
+            }
             peer.View = view;
             _peers.Add(peer);
         }
@@ -119,19 +124,24 @@ internal sealed class PubSubRouter(ulong process, PubSubOptions options)
         }
     }
 
-    /// <summary>Applies a peer's batch. Returns whether to acknowledge it. If it is new, deliver its messages first.</summary>
-    public bool OnBatch(NodeId from, PubSubBatch batch, out bool isNew)
+    /// <summary>
+    /// Applies a peer's batches in order. Returns the number to acknowledge once the messages are delivered, or 0 for none.
+    /// </summary>
+    public ulong OnBatch(NodeId from, PubSubBatch batch, List<Publication> messages)
     {
-        isNew = false;
-        if (batch.To != process || Find(from, batch.From) is not { } peer) return false;
-        isNew = batch.Number > peer.Received;
-        if (!isNew) return true;
-        if (batch.StartsSnapshot) (peer.Table, _patterns) = (new SubscriptionTable(), null);
-        foreach (var (topic, subscribers) in batch.Counts) Set(peer.Table, topic, subscribers);
-        (peer.Received, peer.IsComplete) = (batch.Number, batch.IsComplete);
+        if (batch.To != process || Find(from, batch.From) is not { } peer) return 0;
+        if (batch.Number <= peer.Received) return peer.Received;
+        // The first batch may have any number, because this node may have forgotten a peer that has not forgotten it.
+        if (peer.Received > 0 && batch.Number > peer.Received + 1)
+        {
+            if (batch.Number - peer.Received <= PubSubOptions.MaxBatchesInFlight) peer.Early[batch.Number] = batch;
+            return 0;
+        }
+        Apply(peer, batch, messages);
+        while (peer.Early.Remove(peer.Received + 1, out var next)) Apply(peer, next, messages);
         // Until it has a snapshot, the peer sends all its messages here.
         peer.Outbox.RequestSnapshot();
-        return true;
+        return peer.Received;
     }
 
     /// <summary>Handles an acknowledgment, which repeats the processes and the number of its batch.</summary>
@@ -141,12 +151,21 @@ internal sealed class PubSubRouter(ulong process, PubSubOptions options)
     }
 
     /// <summary>Adds the batches that are due to a list.</summary>
-    public void Flush(TimeSpan now, List<(NodeId To, PubSubBatch Batch)> batches)
+    public void Flush(TimeSpan now, Distances distances, List<(NodeId To, PubSubBatch Batch)> batches)
     {
         foreach (var peer in _peers)
         {
-            if (peer.View.IsLinked && peer.Outbox.Next(Version, now) is { } batch) batches.Add((peer.View.Node, batch));
+            var node = peer.View.Node;
+            if (peer.View.IsLinked) peer.Outbox.Flush(node, distances.Links.GetValueOrDefault(node), Version, now, batches);
         }
+    }
+
+    private void Apply(Peer peer, PubSubBatch batch, List<Publication> messages)
+    {
+        if (batch.StartsSnapshot) (peer.Table, _patterns) = (new SubscriptionTable(), null);
+        foreach (var (topic, subscribers) in batch.Counts) Set(peer.Table, topic, subscribers);
+        (peer.Received, peer.IsComplete) = (batch.Number, batch.IsComplete);
+        messages.AddRange(batch.Messages.AsSpan());
     }
 
     private void Set(SubscriptionTable table, Topic topic, int subscribers)
@@ -171,6 +190,9 @@ internal sealed class PubSubRouter(ulong process, PubSubOptions options)
 
         /// <summary>The number of the last batch from it.</summary>
         public ulong Received { get; set; }
+
+        /// <summary>The batches that have overtaken a large or lost one. The peer's window bounds their size.</summary>
+        public Dictionary<ulong, PubSubBatch> Early { get; } = [];
 
         public bool IsAwaited => View.IsReachable && !outbox.IsLate;
 

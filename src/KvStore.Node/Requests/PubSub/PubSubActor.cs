@@ -71,8 +71,8 @@ internal sealed class PubSubActor : ReceiveActor, IWithTimers
     private void OnBatch(PubSubProtocol.PubSubEnvelope envelope)
     {
         var (from, batch) = envelope;
-        if (_hub.OnBatch(from, batch))
-            _node.Peers.Link(from).Tell(new PubSubProtocol.PubSubAck(_node.Self.Id, batch.From, batch.To, batch.Number));
+        if (_hub.OnBatch(from, batch) is > 0 and var applied)
+            _node.Peers.Link(from).Tell(new PubSubProtocol.PubSubAck(_node.Self.Id, batch.From, batch.To, applied));
         Send();
     }
 
@@ -93,7 +93,7 @@ internal sealed class PubSubActor : ReceiveActor, IWithTimers
 
     private void Send()
     {
-        var awaitsAck = _hub.Flush(Context.System.Scheduler.MonotonicClock, _batches);
+        var awaitsAck = _hub.Flush(Context.System.Scheduler.MonotonicClock, _node.Peers.Distances, _batches);
         foreach (var (to, batch) in _batches) _node.Peers.Link(to).Tell(new PubSubProtocol.PubSubEnvelope(_node.Self.Id, batch));
         _batches.Clear();
         if (!awaitsAck || _isTickScheduled) return;

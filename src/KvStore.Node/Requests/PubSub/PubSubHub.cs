@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Commands;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.PubSub;
 using KvStore.Wire;
@@ -17,6 +18,9 @@ namespace KvStore.Node.PubSub;
 /// <param name="matcher">Matches patterns; null for <see cref="GlobPattern"/>.</param>
 internal sealed class PubSubHub(ulong process = 0, PatternMatcher? matcher = null)
 {
+    /// <summary>Used only by the actor.</summary>
+    private readonly List<Publication> _arrived = [];
+
     private readonly Lock _lock = new();
     private readonly PubSubRouter _router = new(process, new PubSubOptions());
     private readonly PatternMatcher _matches = matcher ?? GlobPattern.Matches;
@@ -125,16 +129,20 @@ internal sealed class PubSubHub(ulong process = 0, PatternMatcher? matcher = nul
         }
     }
 
-    /// <summary>Delivers a batch's messages, unless it is a repetition. Returns whether to acknowledge it.</summary>
-    internal bool OnBatch(NodeId from, PubSubBatch batch)
+    /// <summary>Delivers the messages that are next in order. Returns the number to acknowledge, or 0 for none.</summary>
+    internal ulong OnBatch(NodeId from, PubSubBatch batch)
     {
-        bool isNew;
-        lock (_lock)
+        ulong applied;
+        lock (_lock) applied = _router.OnBatch(from, batch, _arrived);
+        try
         {
-            if (!_router.OnBatch(from, batch, out isNew)) return false;
+            foreach (var message in _arrived) Deliver(message, PatternsOf(message.Channel));
         }
-        foreach (var message in isNew ? batch.Messages : []) Deliver(message, PatternsOf(message.Channel));
-        return true;
+        finally
+        {
+            _arrived.Clear();
+        }
+        return applied;
     }
 
     internal void OnAck(PubSubProtocol.PubSubAck ack)
@@ -143,12 +151,12 @@ internal sealed class PubSubHub(ulong process = 0, PatternMatcher? matcher = nul
     }
 
     /// <summary>Adds the batches that are due to a list. Returns whether any batch is unacknowledged.</summary>
-    internal bool Flush(TimeSpan now, List<(NodeId To, PubSubBatch Batch)> batches)
+    internal bool Flush(TimeSpan now, Distances distances, List<(NodeId To, PubSubBatch Batch)> batches)
     {
         lock (_lock)
         {
             _isFlushRequested = false;
-            _router.Flush(now, batches);
+            _router.Flush(now, distances, batches);
             ReleaseWaiters();
             return _router.AwaitsAck;
         }
