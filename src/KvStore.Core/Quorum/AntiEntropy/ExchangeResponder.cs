@@ -14,6 +14,12 @@ internal sealed class ExchangeResponder
     private readonly RingEpoch _epoch;
     private readonly ulong _number;
     private readonly ExchangeOptions _options;
+
+    // A distant initiator sends many keys at once. They are handled in groups, because their states here may be large.
+    private Queue<BucketKey[]> _toRead = [];
+    private Queue<KeyState[]> _toMerge = [];
+    private ReplyStates _reply = new(0);
+
     private Dictionary<BucketKey, ulong> _pushed = [];
     private ExchangeMessage.GetKeys? _keysRequest;
     private SeenClaim? _byInitiator;
@@ -48,10 +54,12 @@ internal sealed class ExchangeResponder
                 break;
             case ExchangeMessage.Push push:
                 _pushed = push.States.ToDictionary(state => state.Key, state => state.Set.Hash);
-                effects.Add(new ExchangeEffect.Merge(push.States));
+                (_toMerge, _reply) = (new(push.States.Chunk(_options.StatesPerMessage)), new(_options.BytesPerMessage));
+                OnMerged([], effects);
                 break;
             case ExchangeMessage.Pull pull:
-                effects.Add(new ExchangeEffect.ReadStates(pull.Keys));
+                (_toRead, _reply) = (new(pull.Keys.Chunk(_options.StatesPerMessage)), new(_options.BytesPerMessage));
+                OnRead([], effects);
                 break;
             case ExchangeMessage.Complete when _byInitiator is { } seenClaim && _tree.IsComplete:
                 effects.Add(new ExchangeEffect.RaiseWatermarks(seenClaim));
@@ -86,8 +94,11 @@ internal sealed class ExchangeResponder
             return;
         }
 
-        var (fit, rest) = Fitting(states);
-        Reply(new ExchangeMessage.Pulled(fit, rest), effects);
+        _reply.Add(states);
+        if (_reply.Rest.Count == 0 && _toRead.TryDequeue(out var keys))
+            effects.Add(new ExchangeEffect.ReadStates(keys));
+        else
+            Reply(new ExchangeMessage.Pulled(_reply.Fit, [.. _reply.Rest, .. _toRead.SelectMany(unread => unread)]), effects);
     }
 
     /// <summary>Handles the result of merging and storing the pushed states; null if that failed.</summary>
@@ -99,19 +110,11 @@ internal sealed class ExchangeResponder
             return;
         }
 
-        var (fit, rest) = Fitting(held.Where(IsNotAsPushed));
-        Reply(new ExchangeMessage.Pushed(fit, rest), effects);
-    }
-
-    /// <summary>
-    /// Returns the smallest states that fit into one message, and the keys of the others. An empty state has size 0, so it always
-    /// fits.
-    /// </summary>
-    private (List<KeyState> Fit, List<BucketKey> Others) Fitting(IEnumerable<KeyState> states)
-    {
-        var bySize = states.OrderBy(StateBatchLimit.SizeOf).ToList();
-        var count = StateBatchLimit.CountThatFit(bySize, _options.BytesPerMessage);
-        return (bySize[..count], bySize[count..].ConvertAll(state => state.Key));
+        _reply.Add(held.Where(IsNotAsPushed));
+        if (_toMerge.TryDequeue(out var states))
+            effects.Add(new ExchangeEffect.Merge(states));
+        else
+            Reply(new ExchangeMessage.Pushed(_reply.Fit, _reply.Rest), effects);
     }
 
     private bool IsNotAsPushed(KeyState held) => _pushed.GetValueOrDefault(held.Key) != held.Set.Hash;

@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Links;
 
 namespace KvStore.Core.AntiEntropy;
 
@@ -9,7 +10,7 @@ namespace KvStore.Core.AntiEntropy;
 /// is late.</para>
 /// <para>Invariants: (1) watermarks are raised only after every difference is transferred and stored, and only to the seen claim
 /// that the peer made before the first comparison; (2) traffic grows with the difference, not with the data size; (3) memory
-/// holds at most the keys of one message and the states of one read, even if the peer has far more keys than this side; (4)
+/// holds at most the keys and states of one message and one read, even if the peer has far more keys than this side; (4)
 /// events after End are ignored.</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), section 4.7, and Riak's tictac trees.</para>
 /// </summary>
@@ -38,6 +39,7 @@ internal sealed class ExchangeSession
     private bool _isRecheck;
     private bool _ended;
     private bool _hasNoFailures = true;
+    private long _readBytes;
     private long _sent;
     private long _received;
 
@@ -48,6 +50,15 @@ internal sealed class ExchangeSession
     /// <param name="options">The size limits and timing.</param>
     public ExchangeSession(RingEpoch epoch, HashTree tree, SeenClaim seenClaim, ExchangeOptions options) =>
         (_epoch, _tree, _seenClaim, _options) = (epoch, tree, seenClaim, options);
+
+    /// <summary>The round trip to the peer. A longer one puts more states and tree nodes into each message.</summary>
+    public TimeSpan RoundTrip { get; set; }
+
+    private int Scale => LinkWindow.Scale(RoundTrip, milliseconds: 1, most: 64);
+
+    /// <summary>Whether the next push has room for the states of another read.</summary>
+    private bool CanReadMore =>
+        _toPush.Count > 0 && _read.Count <= _options.StatesPerMessage * (Scale - 1) && _readBytes < _options.BytesPerMessage;
 
     public void Start(List<ExchangeEffect> effects)
     {
@@ -129,6 +140,7 @@ internal sealed class ExchangeSession
             _hasNoFailures = false;
         foreach (var state in states ?? [])
             _read.Enqueue(state);
+        _readBytes += states?.Sum(StateBatchLimit.SizeOf) ?? 0;
         MoveStates(effects);
     }
 
@@ -163,7 +175,8 @@ internal sealed class ExchangeSession
         if (_toCompare.TryPeek(out var first))
         {
             var parents = new List<int>();
-            while (parents.Count < _options.NodesPerMessage && _toCompare.TryPeek(out var next) && next.Level == first.Level)
+            var most = _options.NodesPerMessage * Scale;
+            while (parents.Count < most && _toCompare.TryPeek(out var next) && next.Level == first.Level)
                 parents.Add(_toCompare.Dequeue().Index);
             Send(new ExchangeMessage.GetSums(first.Level, parents), effects);
         }
@@ -249,19 +262,19 @@ internal sealed class ExchangeSession
 
     private void MoveStates(List<ExchangeEffect> effects)
     {
-        if (_read.Count > 0)
+        if (_read.Count > 0 && !CanReadMore)
         {
             PushRead(effects);
         }
         else if (_toPush.Count > 0)
         {
-            var batch = Take(_toPush);
+            var batch = Take(_toPush, _options.StatesPerMessage);
             _requestedCount = batch.Count;
             effects.Add(new ExchangeEffect.ReadStates(batch));
         }
         else if (_toPull.Count > 0)
         {
-            var batch = Take(_toPull);
+            var batch = Take(_toPull, _options.StatesPerMessage * Scale);
             _requestedCount = batch.Count;
             Send(new ExchangeMessage.Pull(batch), effects);
         }
@@ -281,6 +294,7 @@ internal sealed class ExchangeSession
         foreach (var state in states)
             _pushedHashes[state.Key] = state.Set.Hash;
         _sent += states.Count;
+        _readBytes -= states.Sum(StateBatchLimit.SizeOf);
         Send(new ExchangeMessage.Push(states), effects);
     }
 
@@ -321,10 +335,10 @@ internal sealed class ExchangeSession
             MoveStates(effects);
     }
 
-    private List<BucketKey> Take(Queue<BucketKey> queue)
+    private static List<BucketKey> Take(Queue<BucketKey> queue, int most)
     {
         var batch = new List<BucketKey>();
-        while (batch.Count < _options.StatesPerMessage && queue.TryDequeue(out var key))
+        while (batch.Count < most && queue.TryDequeue(out var key))
             batch.Add(key);
         return batch;
     }

@@ -4,6 +4,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using KvStore.Node.Disk;
+using KvStore.Node.Links;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Wire;
@@ -14,7 +15,7 @@ namespace KvStore.Node.AntiEntropy;
 /// Runs one replica's exchanges, as initiator and as responder, by performing the effects of <see cref="ExchangeSession"/> and
 /// <see cref="ExchangeResponder"/>. Owned by the replica whose hash tree they compare; not thread-safe.
 /// </summary>
-internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings settings)
+internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings settings, Peers? peers = null)
 {
     private const int MaxResponding = 16;
 
@@ -37,7 +38,13 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
         var side = new Side(start.Peer, start.Session)
         {
             IsInitiator = true, OnListed = session.OnListed, OnRead = session.OnRead, OnMerged = session.OnMerged,
-            OnMessage = session.OnMessage, OnRecheck = session.OnRecheck, OnTimeout = session.OnTimeout,
+            OnRecheck = session.OnRecheck, OnTimeout = session.OnTimeout,
+            OnMessage = (message, effects) =>
+            {
+                // A node that has just started begins its exchanges before it knows the distances.
+                session.RoundTrip = peers?.Distances.RoundTripTo(start.Peer) ?? default;
+                session.OnMessage(message, effects);
+            },
         };
         _initiated.Add(start.Session, side);
         Run(side, session.Start);

@@ -75,7 +75,7 @@ internal sealed class ReplicaServer
         _host = new ReplicaHost(
             context, partition, _driver, _disk, _calls, new ReplicaHost.Owner(Self, _timers, events, Perform, WhenOpen));
         _fill = new ReplicaFill(context, partition, _driver, _calls, _counts, _names);
-        _exchanges = new ReplicaExchanges(_host, context.Settings.AntiEntropy) { Fill = _fill };
+        _exchanges = new ReplicaExchanges(_host, context.Settings.AntiEntropy, context.Peers) { Fill = _fill };
         _reaping = new ReplicaReaping(_host, context.Settings.AntiEntropy);
         _retirement = new ReplicaRetirement(_host, context.Settings.AntiEntropy);
         _fetches = new ReplicaFetches(_host, context, Self, _host.WritePages);
