@@ -14,6 +14,8 @@ internal sealed class Distances(Dictionary<NodeId, LinkDistance> links)
 
     public IReadOnlyDictionary<NodeId, LinkDistance> Links => links;
 
+    public TimeSpan LongestRoundTrip { get; } = links.Values.Select(link => link.RoundTrip).DefaultIfEmpty().Max();
+
     public bool IsRemote(NodeId node) => !IsEmpty && links.ContainsKey(node);
 
     /// <summary>Returns the round trip without queueing, by which windows are sized. Zero until it is measured.</summary>

@@ -42,7 +42,7 @@ internal sealed class HandoffReceiver(HandoffId handoff, HandoffProgress progres
     {
         Invariant.Check(message.Handoff == handoff);
         if (message is not HandoffMessage.Batch batch || batch.Session != _session || _isFilled
-            || batch.Number <= _received || batch.Number - _received > (ulong)(options.Window - _waiting.Count))
+            || batch.Number <= _received || batch.Number - _received > (ulong)(options.MaxWindow - _waiting.Count))
             return;
         _early[batch.Number] = batch;
         while (_early.Remove(_received + 1, out var next) && next.After == _last)

@@ -24,6 +24,9 @@ internal sealed class HandoffSender(HandoffId handoff, HandoffOptions options)
     private bool _isReading;
     private bool _isAtEnd;
 
+    /// <summary>The number of unacknowledged batches at which reading pauses.</summary>
+    public int Window { get; set; } = options.Window;
+
     /// <summary>Whether the receiver has acknowledged everything.</summary>
     public bool IsComplete => _isAtEnd && _acknowledged == _sent;
 
@@ -105,7 +108,7 @@ internal sealed class HandoffSender(HandoffId handoff, HandoffOptions options)
 
     private void ReadNext(List<HandoffEffect> effects)
     {
-        if (_isReading || _isAtEnd || !_hasSnapshot || _sent - _acknowledged >= (ulong)options.Window)
+        if (_isReading || _isAtEnd || !_hasSnapshot || _sent - _acknowledged >= (ulong)Window)
             return;
         _isReading = true;
         effects.Add(new HandoffEffect.Read(handoff, _generation, _after, options.BatchBytes));

@@ -17,6 +17,8 @@ namespace KvStore.Core.Handoff;
 internal sealed class MoveCoordinator(MoveOptions options)
 {
     private readonly SortedDictionary<PartitionId, PartitionProgress> _moving = [];
+    private readonly MoveWindow _window = new();
+    private TimeSpan _now;
     private Ring? _ring;
     private bool _proposed;
 
@@ -26,6 +28,9 @@ internal sealed class MoveCoordinator(MoveOptions options)
     /// <summary>The epoch of the last ring that it has handled.</summary>
     public RingEpoch? Epoch => _ring?.Epoch;
 
+    /// <summary>Sets the time of the next events, and the longest round trip to a member in another site.</summary>
+    public void Observe(TimeSpan now, TimeSpan roundTrip) => (_now, _window.RoundTrip) = (now, roundTrip);
+
     /// <summary>Handles a new ring, or the current ring when this node becomes the coordinator.</summary>
     public void OnRing(Ring ring, Func<NodeId, bool> isLive, List<MoveEffect> effects)
     {
@@ -33,11 +38,15 @@ internal sealed class MoveCoordinator(MoveOptions options)
             return;
         // Declaring a member lost changes the sources and receivers of moves that have already started.
         if (ring.Epoch != _ring?.Epoch.Next() || !StatusesOf(ring).SequenceEqual(StatusesOf(_ring)))
+        {
             _moving.Clear();
+            _window.Reset();
+        }
         _ring = ring;
         _proposed = false;
+        var filling = ring.Partitions.Count(partition => ring.PhaseOf(partition) == MovePhase.WriteBothReadOld);
         foreach (var partition in ring.Partitions)
-            Track(ring, partition);
+            Track(ring, partition, filling);
         OnTick(isLive, effects);
     }
 
@@ -91,13 +100,16 @@ internal sealed class MoveCoordinator(MoveOptions options)
 
     private static IEnumerable<RingMemberStatus> StatusesOf(Ring ring) => ring.Members.Select(member => member.Status);
 
-    private void Track(Ring ring, PartitionId partition)
+    private void Track(Ring ring, PartitionId partition, int filling)
     {
         var phase = ring.PhaseOf(partition);
         if (phase is MovePhase.None or MovePhase.Waiting)
             _moving.Remove(partition);
         else if (!_moving.TryGetValue(partition, out var known) || known.Phase != phase)
-            _moving[partition] = new PartitionProgress(PartitionMove.Of(ring, partition)!, phase, ring.Epoch, ring.IsLost);
+            _moving[partition] = new PartitionProgress(PartitionMove.Of(ring, partition)!, phase, ring.Epoch, ring.IsLost)
+            {
+                Began = (_now, filling),
+            };
     }
 
     private static void SendRequests(PartitionProgress progress, Func<NodeId, bool> isLive, List<MoveEffect> effects)
@@ -138,7 +150,10 @@ internal sealed class MoveCoordinator(MoveOptions options)
         var steps = _moving.Values
             .Where(progress => MayAdvance(progress, isLive))
             .ToDictionary(progress => progress.Move.Partition, progress => progress.Phase + 1);
-        var limit = IsPaced ? Math.Min(options.MaxMoving, MoveOptions.MaxPaced) : options.MaxMoving;
+        var filled = steps.Where(step => step.Value == MovePhase.WriteBothReadNew).Select(step => _moving[step.Key]);
+        if (filled.MinBy(progress => progress.Began.At) is { Began: var began })
+            _window.OnFilled(_now - began.At, began.Filling);
+        var limit = _window.Limit(IsPaced ? Math.Min(options.MaxMoving, MoveOptions.MaxPaced) : options.MaxMoving);
         var room = limit - _moving.Values.Count(
             progress => progress.Phase == MovePhase.WriteBothReadOld && !steps.ContainsKey(progress.Move.Partition));
         foreach (var partition in _ring!.Partitions.Where(partition => _ring.PhaseOf(partition) == MovePhase.Waiting).Take(room))
@@ -165,6 +180,6 @@ internal sealed record MoveOptions
     /// <summary>The limit while <see cref="MoveCoordinator.IsPaced"/>.</summary>
     public const int MaxPaced = 4;
 
-    /// <summary>The maximum number of partitions that are filled concurrently.</summary>
+    /// <summary>The number of partitions that are filled concurrently, unless <see cref="MoveWindow"/> raises it.</summary>
     public int MaxMoving { get; init; } = 16;
 }

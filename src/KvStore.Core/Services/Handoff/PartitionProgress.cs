@@ -20,6 +20,9 @@ internal sealed class PartitionProgress(PartitionMove move, MovePhase phase, Rin
 
     public MovePhase Phase => phase;
 
+    /// <summary>When the phase began, and the number of partitions that were being filled then.</summary>
+    public (TimeSpan At, int Filling) Began { get; init; }
+
     /// <summary>An epoch in which the partition is in this phase. A fence at this epoch excludes the previous phase.</summary>
     public RingEpoch Epoch => epoch;
 

@@ -35,17 +35,21 @@ internal sealed class BackgroundShare
     /// <param name="now">The monotonic clock.</param>
     /// <param name="requests">The number of requests that the node has answered since its start.</param>
     /// <param name="latency">The sum of their latencies.</param>
-    public double At(TimeSpan now, long requests, TimeSpan latency)
+    /// <param name="roundTrip">The longest round trip to another site.</param>
+    public double At(TimeSpan now, long requests, TimeSpan latency, TimeSpan roundTrip = default)
     {
         var (elapsed, count) = (now - _sampledAt, requests - _requests);
         if (elapsed < Window) return _share;
         if (count < IdleRate * elapsed.TotalSeconds) (_share, _baseline) = (1, null);
-        else Adjust((latency - _latency) / count, elapsed);
+        else Adjust((latency - _latency) / count, elapsed, noise: roundTrip / Math.Sqrt(count));
         (_sampledAt, _requests, _latency) = (now, requests, latency);
         return _share;
     }
 
-    private void Adjust(TimeSpan mean, TimeSpan elapsed)
+    /// <summary>
+    /// Only some requests wait for another site, so the mean varies by chance. The noise is about two standard errors of that.
+    /// </summary>
+    private void Adjust(TimeSpan mean, TimeSpan elapsed, TimeSpan noise)
     {
         if (_baseline is not { } baseline || elapsed >= Undisturbed)
         {
@@ -54,8 +58,8 @@ internal sealed class BackgroundShare
             return;
         }
         // The load has fallen since the baseline was set.
-        if (mean < baseline / 2) _baseline = baseline * 0.9;
+        if (mean + noise < baseline / 2) _baseline = baseline * 0.9;
         else if (mean < baseline || _share <= Min) _baseline = baseline + ((mean - baseline) * BaselineWeight);
-        _share = mean > baseline * Tolerance ? Math.Max(Min, _share / 2) : Math.Min(1, _share * Growth);
+        _share = mean > (baseline * Tolerance) + noise ? Math.Max(Min, _share / 2) : Math.Min(1, _share * Growth);
     }
 }

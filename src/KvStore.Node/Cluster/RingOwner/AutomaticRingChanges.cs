@@ -66,6 +66,7 @@ internal sealed class AutomaticRingChanges(
     private void Run(Action<List<MoveEffect>> step)
     {
         var effects = new List<MoveEffect>();
+        moves.Observe(clock.MonotonicClock, context.LongestRoundTrip());
         step(effects);
         foreach (var effect in effects) Perform(effect);
     }

@@ -83,4 +83,7 @@ internal sealed record RingOwnerContext(
     public RegisterOptions Rounds { get; init; } = new();
 
     public MoveOptions Moves { get; init; } = new();
+
+    /// <summary>Returns the longest round trip to a member in another site.</summary>
+    public Func<TimeSpan> LongestRoundTrip { get; init; } = () => TimeSpan.Zero;
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Binary;
@@ -28,6 +29,7 @@ internal sealed class HandoffActor : ReceiveActor
     private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _fills = [];
     private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _registerMoves = [];
     private readonly Dictionary<HandoffId, IActorRef> _sources = [];
+    private readonly StrongBox<int> _sourceCount = new();
     private ulong _randomCounter;
 
     public HandoffActor(HandoffContext context)
@@ -118,7 +120,8 @@ internal sealed class HandoffActor : ReceiveActor
     {
         if (_sources.TryGetValue(handoff, out var known)) return known;
         if (message is not HandoffMessage.Request || IsFull()) return null;
-        return _sources[handoff] = Context.Watch(Context.ActorOf(SourceActor.Props(_context, handoff)));
+        Volatile.Write(ref _sourceCount.Value, _sources.Count + 1);
+        return _sources[handoff] = Context.Watch(Context.ActorOf(SourceActor.Props(_context, handoff, _sourceCount)));
     }
 
     private bool IsFull() => _fills.Count + _registerMoves.Count + _sources.Count >= MaxStreams;
@@ -129,6 +132,7 @@ internal sealed class HandoffActor : ReceiveActor
         foreach (var keys in _registerMoves.Where(entry => entry.Value.Equals(ended.ActorRef)).ToArray())
             _registerMoves.Remove(keys.Key);
         foreach (var source in _sources.Where(entry => entry.Value.Equals(ended.ActorRef)).ToArray()) _sources.Remove(source.Key);
+        Volatile.Write(ref _sourceCount.Value, _sources.Count);
     }
 
     /// <summary>

@@ -4,6 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.Disk;
+using KvStore.Node.Health;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Registers;
@@ -26,6 +27,8 @@ internal sealed record HandoffContext(
     public ReplicaOptions ReplicaOptions { get; init; } = new();
 
     public LogTable Logs { get; init; } = new();
+
+    public CurrentHealth Health { get; init; } = new();
 
     /// <summary>Sends a message to the ring owners of all members, because any of them may be coordinating the move.</summary>
     public void Announce(IWireMessage fact)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Causality;
@@ -35,12 +36,16 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
     private readonly HandoffId _handoff;
     private readonly HandoffSender _sender;
     private readonly List<HandoffEffect> _effects = [];
+
+    /// <summary>The number of the node's outgoing streams, which the parent updates.</summary>
+    private readonly StrongBox<int> _streams;
+
     private StoreSnapshot? _snapshot;
     private ulong _generation;
 
-    public SourceActor(HandoffContext context, HandoffId handoff)
+    public SourceActor(HandoffContext context, HandoffId handoff, StrongBox<int> streams)
     {
-        (_context, _handoff) = (context, handoff);
+        (_context, _handoff, _streams) = (context, handoff, streams);
         _sender = new HandoffSender(handoff, context.Options);
         Receive<NodeProtocol.HandoffEnvelope>(envelope => Do(() => _sender.OnMessage(envelope.Message, _effects)));
         Receive<HandoffMessages.SourceReady>(OnReady);
@@ -51,13 +56,16 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(HandoffContext context, HandoffId handoff) =>
-        LocalProps.Of(() => new SourceActor(context, handoff)).WithDispatcher(StorageSettings.ScanDispatcher);
+    public static Props Props(HandoffContext context, HandoffId handoff, StrongBox<int> streams) =>
+        LocalProps.Of(() => new SourceActor(context, handoff, streams)).WithDispatcher(StorageSettings.ScanDispatcher);
 
     protected override void PostStop() => _snapshot?.Dispose();
 
     private void Do(Action step)
     {
+        if (_context.Health.Distances is { IsEmpty: false } distances)
+            _sender.Window =
+                _context.Options.WindowOf(distances.RoundTripTo(_handoff.Receiver), Volatile.Read(ref _streams.Value));
         step();
         var effects = _effects.ToArray();
         _effects.Clear();

@@ -24,6 +24,9 @@ internal sealed class BackgroundPace(ITimeProvider clock)
     private readonly TimeSpan _startedAt = clock.MonotonicClock;
     private long _requests, _latencyTicks;
 
+    /// <summary>Returns the longest round trip to another site.</summary>
+    public Func<TimeSpan> RoundTrip { get; set; } = () => TimeSpan.Zero;
+
     /// <summary>The current share of the full rates.</summary>
     public double Share
     {
@@ -74,5 +77,5 @@ internal sealed class BackgroundPace(ITimeProvider clock)
     }
 
     private double ShareAt(TimeSpan now) =>
-        _share.At(now, Interlocked.Read(ref _requests), TimeSpan.FromTicks(Interlocked.Read(ref _latencyTicks)));
+        _share.At(now, Interlocked.Read(ref _requests), TimeSpan.FromTicks(Interlocked.Read(ref _latencyTicks)), RoundTrip());
 }
