@@ -16,6 +16,9 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     private long _replyStore;
     private NodeId _targetNode;
 
+    /// <summary>The members that have reported the target slot.</summary>
+    private readonly List<NodeId> _atTarget = [];
+
     /// <summary>The value of <see cref="LogMember.RenewedBy"/> when damage was last found.</summary>
     private long? _damagedAt;
 
@@ -77,6 +80,8 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         if (!IsFetching && !IsBehind) _nextAt = TimeSpan.Zero;
         if (!IsFetching && slot >= _target) Source = node;
         if (node != Source) _alternative = (node, slot);
+        if (slot > _target) _atTarget.Clear();
+        if (slot >= _target && !_atTarget.Contains(node)) _atTarget.Add(node);
         if (slot >= _target) (_target, _targetNode) = (slot, node);
     }
 
@@ -134,7 +139,9 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         else if (member.IsDiskBehind(view) || !budget.TryTake()) _nextAt = view.Now + options.ResendAfter / 5;
         else
         {
-            (IsFetching, _holdsBudget, _nextAt, _redirectAt) = (true, true, view.Now + _timeout, view.Now + options.RelayAfter);
+            PreferNearest(view);
+            var earliest = view.Now + view.Distances.AllowanceFor(Source);
+            (IsFetching, _holdsBudget, _nextAt, _redirectAt) = (true, true, earliest + _timeout, earliest + options.RelayAfter);
             output.Send(Source, Request);
         }
     }
@@ -155,6 +162,18 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
             output.Send(Source, Request);
         }
         _alternative = default;
+    }
+
+    /// <summary>Turns to a much nearer member, except after a failure, which that member may have caused.</summary>
+    private void PreferNearest(in LogView view)
+    {
+        foreach (var node in _atTarget)
+        {
+            if (_pause == options.ResendAfter && _timeout == 4 * options.ResendAfter
+                && view.Distances.RoundTripTo(node) < view.Distances.RoundTripTo(Source) / 2 && view.IsHealthy(node))
+                (_alternative, Source) = ((Source, _target), node);
+        }
+        _atTarget.Clear();
     }
 
     private void ChooseNextSource(in LogView view)

@@ -30,4 +30,6 @@ internal sealed record LogContext(RequestContext Requests, NodeDisk Disk, IActor
     public int Shards { get; init; } = 1;
 
     public FetchBudget Fetches { get; } = new(MaxFetches);
+
+    public ServedFetches Served { get; } = new(MaxFetches);
 }

@@ -429,7 +429,9 @@ internal sealed class LogDriver
             case LogEffect.Reply reply: OnReply(reply.Call, reply.Result); break;
             case LogEffect.Relay relay: Relay(relay); break;
             case LogEffect.Deliver deliver: _courier.Send(deliver.Delivery); break;
-            case LogEffect.Serve serve: _disk.Run(new LogJob.Serve(_disk, serve, _context.Options)); break;
+            case LogEffect.Serve serve:
+                _disk.Run(new LogJob.Serve(_disk, serve, _context.Served.LimitsFor(serve.To, _context.Options, _view)));
+                break;
             case LogEffect.ComputeChecksum checksum: _disk.Run(new LogJob.Checksum(_disk, checksum.Slot)); break;
             case LogEffect.Warn warn:
                 foreach (var message in warn.Messages) _shard.Logger.Warning("After the loss of nodes: {Finding}", message);
