@@ -45,6 +45,9 @@ internal static class Program
             Overload.OverloadBenchmark.Run),
         new("cache", "a bucket that evicts: its size under load, its hit rate, and its speed", Caches.CacheBenchmark.Run),
         new("bulk", "loading, listing, moving and restoring a million keys, beside 0.3.0", Bulk.BulkBenchmark.Run),
+        new(
+            "sites", "three sites with delay between them: latency, the loss of a site, jitter, refilling a node",
+            Sites.SitesBenchmark.Run),
         new("tables", "one SSTable: build, point reads, scans", Engine.TablesCommand.Run),
         new(
             "core", "the protocols by themselves: cost of exchanges, gossip of up to 1,000 nodes, the codec",
@@ -69,6 +72,8 @@ internal static class Program
             return Caches.CacheBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Bulk.BulkBenchmark.ChildCommand, _, ..])
             return Bulk.BulkBenchmark.RunChild(arguments[1], arguments[2..]);
+        if (arguments is [Sites.SitesBenchmark.ChildCommand, _, ..])
+            return Sites.SitesBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Journals.JournalWorker.Command, _, _])
             return Journals.JournalWorker.Run(arguments[1..]);
         var chosen = Benchmarks.FirstOrDefault(benchmark => benchmark.Name == arguments.FirstOrDefault());

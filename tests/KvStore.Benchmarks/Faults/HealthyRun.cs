@@ -3,8 +3,6 @@ namespace KvStore.Benchmarks.Faults;
 /// <summary>Runs new clusters at full load without faults, and counts failovers, of which there should be none.</summary>
 internal static class HealthyRun
 {
-    private const string Elections = "kv_leader_elections_total";
-
     public static void Print(FaultPlan plan, string directory)
     {
         Console.WriteLine($"\nNo faults, full load for {plan.Healthy} s:\n");
@@ -18,15 +16,12 @@ internal static class HealthyRun
         using var cluster = new NodeSetup(plan.App).Start(size, directory, plan.PortOffset);
         StrongKeysBucket.CreateIn(cluster);
         ClosedLoad.Run(cluster.Endpoints, plan.WarmUp);
-        var (reportsBefore, electionsBefore) = (cluster.SlowReports(), ElectionsOf(cluster));
+        var (reportsBefore, electionsBefore) = (cluster.SlowReports(), cluster.Elections());
         var (succeeded, failed) = ClosedLoad.Run(cluster.Endpoints, plan.Healthy);
-        var (reports, elections) = (cluster.SlowReports() - reportsBefore, ElectionsOf(cluster) - electionsBefore);
+        var (reports, elections) = (cluster.SlowReports() - reportsBefore, cluster.Elections() - electionsBefore);
         foreach (var node in cluster.Nodes) plan.Save($"{size}-nodes-healthy-node-{node.Number}", [node.Log]);
         return $"| {size} | {(double)succeeded / plan.Healthy:N0} | {Count(failed)} | {Count(reports)} | {Count(elections)} |";
     }
-
-    private static double ElectionsOf(NodeGroup cluster) =>
-        cluster.Nodes.SelectMany(node => node.Metrics(Elections)).Sum(series => series.Value);
 
     private static string Count(double count) => FaultResult.Marked($"{count:N0}", count == 0);
 }

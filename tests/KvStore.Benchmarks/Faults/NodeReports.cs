@@ -9,6 +9,10 @@ internal static partial class NodeReports
     /// <summary>Counts how often the nodes have reported a slow node.</summary>
     public static int SlowReports(this NodeGroup cluster) => cluster.Nodes.SelectMany(HealthLines).Count(line => line.IsSlow);
 
+    /// <summary>Counts the terms that the running processes have won.</summary>
+    public static double Elections(this NodeGroup cluster) =>
+        cluster.Nodes.SelectMany(node => node.Metrics("kv_leader_elections_total")).Sum(series => series.Value);
+
     /// <summary>Returns whether some node still considers another slow.</summary>
     public static bool SeesSlowNode(this NodeGroup cluster) =>
         cluster.Nodes.Any(node => HealthLines(node).GroupBy(line => line.Node).Any(lines => lines.Last().IsSlow));

@@ -24,6 +24,11 @@ internal sealed record NodeSetup(string App)
         group => group.StartMembers(number => SettingsOf(NodePorts.Of(portOffset, number), size), Prepare))
         .GetAwaiter().GetResult();
 
+    /// <summary>Like <see cref="Start"/>, in three sites with delay between them.</summary>
+    public Task<SiteCluster> StartSites(int size, string directory, int portOffset) =>
+        new SiteCluster(new NodeGroup(size, portOffset, directory))
+            .Start(number => SettingsOf(NodePorts.Of(portOffset, number), size), Prepare);
+
     private string SettingsOf(NodePorts ports, int size) => string.Join(
         '\n', SharedMachine.LoopThreadsSetting(Environment.ProcessorCount, size),
         ServesDynamoDb ? $"kv-store.listeners.dynamodb {{ enabled = on, port = {ports.DynamoDb} }}" : "", Settings);
