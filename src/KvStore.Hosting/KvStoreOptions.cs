@@ -44,6 +44,12 @@ public sealed class KvStoreOptions
     /// <summary>The node's failure domain. The copies of a key go to different racks if there are enough.</summary>
     public string? Rack { get; set; }
 
+    /// <summary>
+    /// The racks to treat as sites, the same on all nodes. An acknowledged write is then in two sites, and the first has the
+    /// leaders. Once the cluster has recorded sites, only <c>kv sites</c> changes them.
+    /// </summary>
+    public IReadOnlyList<string> Sites { get; set; } = [];
+
     /// <summary>The node's memory budget, at least 384 MiB; null for a quarter of the machine's, at most 2 GiB.</summary>
     public long? MemoryBytes { get; set; }
 

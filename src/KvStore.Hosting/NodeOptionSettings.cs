@@ -27,6 +27,7 @@ internal static class NodeOptionSettings
             ("listeners.http.password", options.Password), ("listeners.resp.password", options.Password),
             ("cluster.join-automatically", options.JoinAutomaticallyOption.Given), ("cluster.replaces", options.Replaces),
             ("cluster.membership", options.AutomaticMembership ? "automatic" : null),
+            ("cluster.sites", options.Sites is { Count: > 0 } sites ? sites : null),
             ("cluster.remove-after", options.RemoveAfter is { } wait ? $"{(long)wait.TotalMilliseconds}ms" : null),
             ("cluster.insecure", On(options.Insecure)), ("listeners.insecure", On(options.Insecure)),
             ("storage.in-memory", On(options.InMemory)), ("node.rack", options.Rack),

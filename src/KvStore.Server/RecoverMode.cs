@@ -45,7 +45,7 @@ internal static class RecoverMode
             next_epoch = next?.Epoch.ToString(),
             gone = risk.Gone,
             doubtful = risk.Doubtful,
-            consequences = next is null ? [] : DisasterRecovery.ConsequencesOfRewind(next),
+            consequences = next is null ? [] : DisasterRecovery.Consequences(recovery.Ring, next),
             raises_level = next?.Level > recovery.Ring.Level,
             written = next is not null && arguments.IsConfirmed,
         }));

@@ -30,6 +30,7 @@ internal sealed class FormationActor : ReceiveActor, IWithTimers
     private Begin? _node;
     private Opened? _running;
     private Formation? _formation;
+    private string? _obstacle;
     private bool _knowsOfCluster;
     private bool _isStopped;
     private long _rounds;
@@ -143,11 +144,34 @@ internal sealed class FormationActor : ReceiveActor, IWithTimers
             if (_rounds % RoundsPerReport == 0) Report(found);
             return;
         }
+        var first = founders is not null
+            ? TryFound(founders)
+            : members.Select(member => member.Reply!.First).FirstOrDefault(ring => ring?.Contains(_node!.Self.Id) == true);
+        if (founders is not null && first is null) return;
         _formation = null;
         if (founders is not null) _log.Info("This node founds a KvStore cluster of {Nodes} nodes", founders.Count);
-        _host.Decide(founders is not null
-            ? _node!.RingOf!(founders)
-            : members.Select(member => member.Reply!.First).FirstOrDefault(ring => ring?.Contains(_node!.Self.Id) == true));
+        _host.Decide(first);
+    }
+
+    /// <summary>Returns the first ring, or null while these founders cannot have the configured sites.</summary>
+    private Ring? TryFound(IReadOnlyList<RingMember> founders)
+    {
+        if (_settings.Sites.Except(founders.Select(founder => founder.Rack)).FirstOrDefault() is { } empty)
+            return Wait($"Site '{empty}' of kv-store.cluster.sites has no node yet. Start one there.");
+        try
+        {
+            return _node!.RingOf!(founders);
+        }
+        catch (SettingsException problem)
+        {
+            return Wait(problem.Message);
+        }
+
+        Ring? Wait(string why)
+        {
+            if (why != _obstacle) _log.Warning("This node waits to form a KvStore cluster with sites. {Why}", _obstacle = why);
+            return null;
+        }
     }
 
     private void Report(Sighting[] found)

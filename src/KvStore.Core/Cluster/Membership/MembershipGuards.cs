@@ -17,6 +17,8 @@ internal static class MembershipGuards
         var before = ring.Members.Where(member => member.Status is RingMemberStatus.Valid or RingMemberStatus.Removing).ToList();
         if (staying.Count < Math.Min(ring.Replicas, before.Count))
             return $"fewer than {ring.Replicas} nodes would remain. Start a new node.";
+        if (ring.HasSites && before.Find(member => member.Stays && staying.All(other => other.Rack != member.Rack)) is { } last)
+            return $"site '{last.Rack}' would have no node. Start a new node there. Only an operator can give up a site.";
         return Racks(staying) < Math.Min(ring.Replicas, Racks(before))
             ? "the copies would be in fewer racks. Start a new node in the same rack."
             : null;

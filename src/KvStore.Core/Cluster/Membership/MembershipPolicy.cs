@@ -85,7 +85,8 @@ internal sealed class MembershipPolicy
             _waits.Add(new(missing.Id, "is unreachable, and keeps its place in case it returns.", remaining));
         else
         {
-            var successor = _joiners.Find(joiner => joiner.Join.Member.Rack == missing.Rack) ?? _joiners.FirstOrDefault();
+            var successor = _joiners.Find(joiner => joiner.Join.Member.Rack == missing.Rack)
+                ?? (_ring.HasSites ? null : _joiners.FirstOrDefault());
             if (successor is not null) _joiners.Remove(successor);
             _losses.Add(new Loss(missing, successor));
         }
@@ -156,6 +157,7 @@ internal sealed class MembershipPolicy
         {
             null when !plan!.IsAtRisk => null,
             RingRefusal.ImpossibleSize => $"a ring has 1 to {Ring.MaxMembers} members.",
+            RingRefusal.OneSite => "only one site would be left. Start a node in another site, or run kv sites --off.",
             _ => "acknowledged writes may be lost. Start a missing node, or run kv remove --accept-risk.",
         };
 

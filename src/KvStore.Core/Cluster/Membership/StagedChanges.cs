@@ -101,7 +101,7 @@ internal sealed class StagedChanges
         var discarded = _changes.RemoveAll(change =>
             (ring.IsChanging && !RingPlanner.IsAllowedDuringChange(ring, change))
             || RingPlanner.RefuseOne(ring, change) is RingRefusal.AlreadyMember or RingRefusal.WasRemoved
-                or RingRefusal.NotMember);
+                or RingRefusal.NotMember or RingRefusal.UnknownSite);
         if (discarded > 0)
             _plan = null;
     }

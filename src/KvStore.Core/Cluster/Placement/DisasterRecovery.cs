@@ -32,9 +32,21 @@ internal static class DisasterRecovery
         return new RecoveryRisk(gone, doubtful);
     }
 
-    /// <summary>Returns the first ring of the new generation.</summary>
+    /// <summary>Returns the first ring of the new generation. If only one site survives, it has no sites.</summary>
     /// <exception cref="ArgumentException">No member would be left.</exception>
     public static Ring Recover(Ring ring, IReadOnlySet<NodeId> lost)
+    {
+        var recovered = Without(ring, lost);
+        return ring.HasSites && SiteRules.ProblemOf(recovered, ring.Sites) is not null ? recovered.WithSites([]) : recovered;
+    }
+
+    /// <summary>Tells an operator what a recovery costs, apart from its <see cref="RecoveryRisk"/>.</summary>
+    public static IEnumerable<string> Consequences(Ring before, Ring after) => ConsequencesOfRewind(after).Concat(
+        before.HasSites && !after.HasSites
+            ? ["Only one site is left, so sites are turned off. Run kv sites when nodes of another site have joined."]
+            : SiteLoss.Warnings(after));
+
+    private static Ring Without(Ring ring, IReadOnlySet<NodeId> lost)
     {
         var survivors = ring.Members.RemoveAll(member => lost.Contains(member.Id));
         if (survivors.IsEmpty)

@@ -74,6 +74,8 @@ internal static class InterruptedChange
     {
         if (!next.Members.Any(member => member.Stays) || next.Partitions.Any(partition => MovesToLostOnly(next, partition)))
             return new Attempt(RingRefusal.NoSurvivingPrimary, null);
+        if (ring.HasSites && !SiteRules.StaysInTwoSites(next))
+            return new Attempt(RingRefusal.OneSite, null);
         if (LostMembers.WithRewinds(ring, next) is not { } rewound)
             return new Attempt(RingRefusal.StrongKeysLost, null);
         next = rewound;
@@ -93,8 +95,8 @@ internal static class InterruptedChange
 
     private sealed record Attempt(RingRefusal? Refusal, RingPlan? Plan)
     {
-        /// <summary>Lower is better. Of two refusals, the one that dropping a bucket resolves comes first.</summary>
+        /// <summary>Lower is better. Of two refusals, the one that a running cluster can resolve comes first.</summary>
         public int Rank =>
-            Plan is not null ? (Plan.Rewinds ? 2 : Plan.IsAtRisk ? 1 : 0) : Refusal == RingRefusal.StrongKeysLost ? 3 : 4;
+            Plan is not null ? (Plan.Rewinds ? 2 : Plan.IsAtRisk ? 1 : 0) : Refusal == RingRefusal.NoSurvivingPrimary ? 4 : 3;
     }
 }

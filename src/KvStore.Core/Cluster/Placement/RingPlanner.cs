@@ -62,6 +62,8 @@ internal static class RingPlanner
         if (!members.Any(member => member.Stays) || members.Length > Ring.MaxMembers)
             return RingRefusal.ImpossibleSize;
         var moving = WithMoves(ring.With(ring.Epoch.Next(), members, ring.Owners), PrimariesAfter(ring, changes, members));
+        if (ring.HasSites && !SiteRules.SpansSites(moving, moving.NextOwners))
+            return RingRefusal.OneSite;
         if (LostMembers.WithRewinds(ring, moving) is not { } next)
             return RingRefusal.StrongKeysLost;
         var moves = MovesOf(next, partitionBytes);
@@ -94,18 +96,20 @@ internal static class RingPlanner
     /// <summary>Validates a single change against the ring. Returns the reason for a refusal, or null.</summary>
     internal static RingRefusal? RefuseOne(Ring ring, RingChange change)
     {
-        var (joiningNode, clusterVersion) = change switch
+        var (joining, clusterVersion) = change switch
         {
-            RingChange.Join join => (join.Member.Id, join.Level),
-            RingChange.Replace replace => (replace.Member.Id, replace.Level),
-            _ => (NodeId.None, ring.Level),
+            RingChange.Join join => (join.Member, join.Level),
+            RingChange.Replace replace => (replace.Member, replace.Level),
+            _ => ((RingMember?)null, ring.Level),
         };
-        if (!joiningNode.IsNone && ring.Contains(joiningNode))
+        if (joining is not null && ring.Contains(joining.Id))
             return RingRefusal.AlreadyMember;
-        if (!joiningNode.IsNone && ring.Removed.Contains(joiningNode))
+        if (joining is not null && ring.Removed.Contains(joining.Id))
             return RingRefusal.WasRemoved;
         if (clusterVersion < ring.Level)
             return RingRefusal.TooOld;
+        if (joining is not null && !SiteRules.Admits(ring, joining))
+            return RingRefusal.UnknownSite;
         return change is not RingChange.Join && !ring.Contains(change.Node) ? RingRefusal.NotMember : null;
     }
 

@@ -52,6 +52,12 @@ internal enum RingRefusal
     /// <summary>A member runs a release that cannot end a change without a member that was declared lost during it.</summary>
     UpgradeNeeded = 15,
 
+    /// <summary>The cluster has sites, and the joining node's rack is none of them.</summary>
+    UnknownSite = 16,
+
+    /// <summary>The cluster has sites, and all partitions would be in one of them.</summary>
+    OneSite = 17,
+
     /// <summary>A reason from a later release that this release does not know.</summary>
     Other = 255,
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
@@ -105,6 +106,8 @@ internal static class RingSteps
                 buckets.Level >= ClusterVersion.V5
                     ? "Size limits need cluster version 5. Nothing was changed. Update all nodes; see kv status."
                     : "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.");
+        if (ring.HasSites && buckets.Find(change.Name) is { } changed && SiteRules.ProblemOf(ring, changed) is { } problem)
+            return new BucketRefusal(BucketProblem.Invalid, $"{problem} Nothing was changed.");
         var isFirstStrong = ring.Level >= ClusterVersion.V4 && buckets.HasStrong && ring.LogsSince is null;
         next = ring.Next(
             buckets: buckets,
@@ -137,6 +140,18 @@ internal static class RingSteps
         }
         next = ring.Next(accounts: accounts);
         return null;
+    }
+
+    /// <summary>
+    /// Returns the ring with other sites in <paramref name="next"/>, or the reason for a refusal. An empty list turns sites off.
+    /// No data moves, so this is allowed during a change, unless the sources of its fills were chosen without sites.
+    /// </summary>
+    public static string? ChangeSites(Ring ring, ImmutableArray<string> sites, out Ring? next)
+    {
+        var problem = SiteRules.ProblemOf(ring, sites)
+            ?? (ring is { IsChanging: true, HasSites: false } ? "Partitions are moving. Wait until that is done." : null);
+        next = problem is null ? ring.Next().WithSites(sites) : null;
+        return problem;
     }
 
     /// <summary>Changes a member's address. Ownership and any change in progress are unaffected.</summary>

@@ -51,7 +51,8 @@ internal sealed record SiteLoss(
         var sizes = ring.Members.Where(member => member.Stays).CountBy(member => member.Rack).ToDictionary();
         var total = sizes.Values.Sum();
         if (sizes.Count == 2)
-            yield return "Only two sites have members. A write needs both, so losing either stops all writes. Add a third site.";
+            yield return "Only two sites have members. A write needs both, so losing either stops all writes, "
+                + "and one stopped node can stop some. Add a third site.";
         foreach (var site in ring.Sites)
         {
             if (!sizes.TryGetValue(site, out var size))

@@ -38,8 +38,8 @@ internal static class SiteRules
                     + "from its first start. Replace a member that has none."
                 : $"Node {outside.Id.Short()} ({outside.Address}) is in rack '{outside.Rack}', which is not among the sites. "
                     + "Name that site too, or remove its nodes first.";
-        if (!SpansSites(ring, ring.Owners) || !SpansSites(ring, ring.NextOwners))
-            return "All partitions are in one site. Add a node in another site first.";
+        if (!SpansSites(ring, ring.Owners) || !SpansSites(ring, ring.NextOwners) || !StaysInTwoSites(ring))
+            return "All partitions are in one site, or will be. Add a node in another site first.";
         return ring.Buckets.Definitions.Select(bucket => ProblemOf(ring, bucket)).FirstOrDefault(found => found is not null);
     }
 
@@ -50,6 +50,10 @@ internal static class SiteRules
 
     /// <summary>Whether a node may become a member.</summary>
     public static bool Admits(Ring ring, RingMember member) => !ring.HasSites || ring.Sites.Contains(member.Rack);
+
+    /// <summary>Whether two sites have members after the current change, and after the removals that follow it.</summary>
+    public static bool StaysInTwoSites(Ring ring) =>
+        SpansSites(ring, ring.Members.Where(member => member.Stays).Select(member => member.Id));
 
     /// <summary>Whether these members are in at least two racks.</summary>
     public static bool SpansSites(Ring ring, IEnumerable<NodeId> nodes) =>

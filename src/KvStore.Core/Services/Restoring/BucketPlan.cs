@@ -28,7 +28,8 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
                     + (name == BucketName.Default ? $" (start a new cluster with --policy {PolicyNames.Of(saved.Policy)})" : ""));
         if (found is not null && !isEmpty) return new BucketPlan([]);
 
-        var copies = found?.Quorum.N ?? Math.Min(saved.Quorum.N, ring.Replicas);
+        var copies = found?.Quorum.N
+            ?? (ring.HasSites && saved.Quorum.N == 1 ? ring.Replicas : Math.Min(saved.Quorum.N, ring.Replicas));
         var quorum = copies == saved.Quorum.N ? saved.Quorum : Quorum.OfMajorities(copies, saved.Quorum.Sloppy);
         var warning = copies == saved.Quorum.N
             ? null

@@ -11,8 +11,8 @@ namespace KvStore.Node.RingOwner;
 
 /// <summary>
 /// Makes the ring changes that need no operator: it drives a committed change to completion by performing the effects of
-/// <see cref="MoveCoordinator"/>, updates this node's address, and raises the cluster version. Owned by the ring owner, and used
-/// only on its thread.
+/// <see cref="MoveCoordinator"/>, updates this node's address, raises the cluster version, and applies the configured sites.
+/// Owned by the ring owner, and used only on its thread.
 /// <para>Invariant: only the live member with the lowest id starts moves and raises the version. Two nodes that both consider
 /// themselves that member are harmless, because the ring log decides.</para>
 /// </summary>
@@ -22,11 +22,13 @@ internal sealed class AutomaticRingChanges(
 {
     private TimeSpan? _steppedAt;
     private bool _hasWarnedOfAddress;
+    private string? _siteProblem;
 
     public void OnTick(Ring ring)
     {
         Relocate(ring);
         Raise(ring);
+        AdoptSites(ring);
         AdvanceMoves();
     }
 
@@ -115,6 +117,17 @@ internal sealed class AutomaticRingChanges(
                 address, known.Address);
         _hasWarnedOfAddress = true;
         proposals.ProposeAutomatic(RingSteps.Relocate(ring, members.Self, address));
+    }
+
+    /// <summary>Gives the configured sites to a cluster that was founded without any, as soon as it can have them.</summary>
+    private void AdoptSites(Ring ring)
+    {
+        if (context.WantedSites.IsEmpty || ring.ChosenSites is not null || rings.IsProposing) return;
+        var problem = RingSteps.ChangeSites(ring, context.WantedSites, out var next);
+        if (problem is null) proposals.ProposeAutomatic(next!);
+        else if (problem != _siteProblem)
+            log.Warning("kv-store.cluster.sites is not in effect, so a write may be in one site only. {Problem}", problem);
+        _siteProblem = problem;
     }
 
     /// <summary>

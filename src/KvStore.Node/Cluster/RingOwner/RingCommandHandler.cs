@@ -130,6 +130,14 @@ internal sealed class RingCommandHandler(
         else Propose(command, requester, ring.Next(membership: mode));
     }
 
+    public void SetSites(RingCommands.SetSites command, IActorRef requester)
+    {
+        if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
+        else if (RingSteps.ChangeSites(ring, command.Sites, out var next) is { } problem)
+            requester.Tell(Refused($"{problem} Nothing was changed."));
+        else Propose(command, requester, next!);
+    }
+
     public void LeaveNow(RingCommands.LeaveNow command, IActorRef requester)
     {
         if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));

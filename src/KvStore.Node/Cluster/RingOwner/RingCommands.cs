@@ -73,6 +73,9 @@ internal static class RingCommands
     /// <summary>Switches automatic membership on or off. The reply is as for <see cref="Commit"/>.</summary>
     public sealed record SetMembership(bool IsAutomatic) : ILocalMessage;
 
+    /// <summary>Sets the sites and their order; none turns them off. The reply is as for <see cref="ChangeBucket"/>.</summary>
+    public sealed record SetSites(ImmutableArray<string> Sites) : ILocalMessage;
+
     /// <summary>Starts this node's departure, regardless of staged changes. The reply is as for <see cref="Commit"/>.</summary>
     public sealed class LeaveNow : ILocalMessage;
 

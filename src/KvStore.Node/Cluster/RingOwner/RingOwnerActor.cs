@@ -116,6 +116,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         Command<RingCommands.ChangeBucket>(change => _commands.ChangeBucket(change, Sender));
         Command<RingCommands.ChangeAccounts>(change => _commands.ChangeAccounts(change, Sender));
         Command<RingCommands.SetMembership>(command => _commands.SetMembership(command, Sender));
+        Command<RingCommands.SetSites>(command => _commands.SetSites(command, Sender));
         Command<RingCommands.LeaveNow>(command => _commands.LeaveNow(command, Sender));
         Command<NodeProtocol.Apply>(_membership.OnApplication);
         Command<FormationProtocol.Admit>(_membership.OnAdmit);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
@@ -55,6 +56,9 @@ internal sealed record RingOwnerContext(
 
     /// <summary>Whether to make membership automatic in a ring that has no mode yet.</summary>
     public bool WantsAutomaticMembership { get; init; }
+
+    /// <summary>The sites to give a ring whose sites have never been chosen; empty for none.</summary>
+    public ImmutableArray<string> WantedSites { get; init; } = [];
 
     public TimeSpan RemoveAfter { get; init; } = MembershipPolicy.DefaultRemoveAfter;
 

@@ -16,7 +16,7 @@ namespace KvStore.Node.RingOwner;
 /// <param name="rings">The ring log.</param>
 /// <param name="run">Runs a step of the ring log, and performs its effects.</param>
 /// <param name="members">Tells how many voters are reachable after a timeout.</param>
-/// <param name="confirmations">Replies to decided changes of buckets and accounts.</param>
+/// <param name="confirmations">Replies to decided changes of buckets, accounts and sites.</param>
 /// <param name="onAutomaticFailed">Called when an automatic proposal is refused, abandoned or not decided.</param>
 /// <param name="self">The ring owner, to which a command is sent again.</param>
 /// <param name="timers">The ring owner's timers.</param>
@@ -43,7 +43,8 @@ internal sealed class RingProposals(
         var request = new OperatorRequest(
             requester, command,
             IsRepeatable: rings.Current!.IsChanging
-                || command is RingCommands.ChangeAccounts or RingCommands.SetMembership or RingCommands.LeaveNow);
+                || command is RingCommands.ChangeAccounts or RingCommands.SetMembership or RingCommands.LeaveNow
+                    or RingCommands.SetSites);
         if (_isAutomatic && _operator is null) Abandon();
         var accepted = false;
         run(effects => accepted = rings.Propose(next, effects));
@@ -91,7 +92,7 @@ internal sealed class RingProposals(
         isRepeatable |= rings.Current!.IsAutomatic;
         _repeats = settled.Outcome == ProposalOutcome.Superseded && isRepeatable && _repeats < MaxRepeats ? _repeats + 1 : 0;
         if (_repeats > 0) self.Tell(command, requester);
-        else if (isDecided && command is RingCommands.ChangeBucket or RingCommands.ChangeAccounts)
+        else if (isDecided && command is RingCommands.ChangeBucket or RingCommands.ChangeAccounts or RingCommands.SetSites)
             confirmations.Begin(requester, settled.Proposed);
         else requester.Tell(settled.Outcome switch
         {

@@ -48,6 +48,12 @@ internal static class RingRefusalMessages
         RingRefusal.UpgradeNeeded =>
             "To remove a node during a change, all other nodes must be reachable and run release 0.3.0 or later. "
             + "Nothing was changed. Upgrade or start them, then commit again.",
+        RingRefusal.UnknownSite =>
+            "The cluster has sites, and a new node's rack is none of them. Nothing was changed. "
+            + "Set its kv-store.node.rack to one that kv sites lists, or first add its site with kv sites.",
+        RingRefusal.OneSite =>
+            "Only one site would be left, and a write needs two. Nothing was changed. "
+            + "Add or replace a node in another site in the same change, or first run kv sites --off.",
         RingRefusal.Other =>
             "It was refused for a reason that this release does not know. Nothing was changed. "
             + "Start this node with the members' release.",

@@ -81,6 +81,8 @@ public sealed record NodeSettings(
         };
         if (!settings.Id.IsNone && cluster.Members.Count > 0 && cluster.Members.All(member => member.Id != settings.Id))
             reader.Mistake("kv-store.node.id", "is not in kv-store.cluster.members");
+        if (!cluster.Sites.IsEmpty && settings.Quorum.N < 2 && reader.AreGood("kv-store.quorum.n"))
+            reader.Mistake("kv-store.quorum.n", "is 1, and kv-store.cluster.sites needs at least 2 copies");
         return settings;
     }
 
