@@ -20,6 +20,7 @@ internal static class MembershipCommands
         Remove(),
         Replace(),
         Mode(),
+        SitesCommand.Create(),
     ];
 
     public static async Task<int> Stage(VerbContext context, string verb, string node, bool acceptsRisk)

@@ -162,6 +162,7 @@ internal static class RingCommands
         HttpVerb.Remark(
             $"{string.Join(", ", plan.Items("changes"))}: {plan.Text("owners_changed")} partitions change their owner, copies of "
             + $"{plan.Items("moves").Count()} move; nothing has moved yet, kv commit starts it");
+        foreach (var line in SitesCommand.Describe(plan, "afterwards, ")) HttpVerb.Remark(line);
         foreach (var warning in plan.Items("warnings")) HttpVerb.Remark($"warning: {warning}");
         if (plan.Is("at_risk"))
             HttpVerb.Remark("warning: acknowledged writes may be lost; kv commit requires --accept-risk");

@@ -76,6 +76,9 @@ internal static class StatusCommand
         foreach (var problem in CopyProblem.In(statuses)) HttpVerb.Remark(problem.Describe(context.Cluster.NameOf(problem.Node)));
         MembershipCommands.RemarkWaits(context, statuses.MaxBy(status => status.Items("waits").Count()));
         foreach (var backup in DescribeBackups(statuses)) HttpVerb.Remark(backup);
+        // A node that is cut off would report every other site as down.
+        var connected = statuses.MaxBy(status => status.Items("members").Count(member => member.Is("reachable")));
+        foreach (var line in SitesCommand.Describe(connected)) HttpVerb.Remark(line);
         RemarkCopies(statuses[0]);
         RemarkVersion(statuses[0]);
         foreach (var node in SlowNode.In(statuses)) HttpVerb.Remark(node.Describe(context.Cluster.NameOf));

@@ -13,7 +13,7 @@ internal static class CommandOverview
         ("Read and write data", ["put", "get", "delete", "increment", "watch", "bucket", "journal"]),
         ("Monitor", ["status", "stats", "ring", "locate", "explain", "hints", "anti-entropy", "console"]),
         ("Add and remove nodes",
-            ["membership", "join", "leave", "remove", "replace", "plan", "commit", "transfers", "cancel", "clear"]),
+            ["membership", "sites", "join", "leave", "remove", "replace", "plan", "commit", "transfers", "cancel", "clear"]),
         ("Maintain and repair", ["upgrade", "repair", "compact", "recover"]),
         ("Back up and move data", ["backup", "restore", "export", "import"]),
         ("Control access", ["account", "cert", "audit"]),

@@ -63,6 +63,7 @@ internal static class HelpExamples
         ["play"] = ["play stop 2", "play start 2"],
         ["leave"] = ["leave 2", "leave --self --wait --node 127.0.0.1:8080"],
         ["membership"] = ["membership", "membership automatic"],
+        ["sites"] = ["sites", "sites west east north", "sites --off"],
         ["remove"] = ["remove 2"],
         ["replace"] = ["replace 2", "replace 2 --by 80f2"],
         ["transfers"] = ["transfers --watch"],

@@ -58,9 +58,12 @@ internal sealed record RestorePlan(
         var unlimited = limited[false].Where(bucket => bucket.MaxBytes > 0 && existing.Find(bucket.Name) is not { MaxBytes: > 0 })
             .Select(bucket => $"bucket '{bucket.Name}' had a limit of {bucket.MaxBytes} bytes, and has none here. "
                 + "Set it afterwards with kv bucket change.");
+        string[] sites = manifest.Ring.HasSites && !target.Ring.HasSites
+            ? ["the backup's cluster had sites, and this one has none, so a write may be in one site only. kv sites sets them."]
+            : [];
         return new RestorePlan(
             buckets, changes, from,
-            [.. manifest.Doubts, .. plans.Select(plan => plan.Warning).OfType<string>(), .. caches, .. unlimited])
+            [.. manifest.Doubts, .. plans.Select(plan => plan.Warning).OfType<string>(), .. caches, .. unlimited, .. sites])
         {
             Limited = [.. limited[true]],
         };

@@ -8,6 +8,9 @@ internal sealed record ClusterFacts(int Level, IReadOnlyList<MemberFacts> Member
     /// <summary>Whether the account's patterns may have left out buckets.</summary>
     public bool HidesBuckets { get; init; }
 
+    /// <summary>The number of sites that have members; 0 without sites.</summary>
+    public int Sites { get; init; }
+
     /// <summary>Whether all members support a higher cluster version, so that it is about to be raised.</summary>
     public bool IsRising => Members.All(member => member.Silence is null && member.HighestClusterVersion > Level);
 }

@@ -33,6 +33,7 @@ internal sealed class ClusterSurvey(ClusterAccess cluster, bool asksOthers)
                 [.. buckets.Items("buckets").Select(BucketOf)])
             {
                 HidesBuckets = !(await OwnAccount.At(endpoint, status.Number("level"), cancelled)).Rights.Buckets.IsAll,
+                Sites = status.Items("sites").Count(site => site.Number("members") > 0),
             };
         }
     }

@@ -53,6 +53,14 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
             yield return new("ring", $"the ring is changing. Wait: {Installation.Kv} transfers --watch.");
         else if (nodes.DistinctBy(node => node.Epoch).Count() > 1)
             yield return new("ring", "not all nodes have the newest ring. Wait.");
+        if (cluster.Sites == 2)
+            yield return new(
+                "sites",
+                "a write needs both sites, so some fail while a node is stopped. "
+                + $"Add a third site, or run {Installation.Kv} sites --off until the upgrade is done.")
+            {
+                IsRisk = true,
+            };
         if (cluster.IsRising)
             yield return new("level", "all nodes support a higher cluster version, and it is about to be raised. Wait.");
         else if (cluster.Level < ClusterVersion.Lowest)

@@ -41,6 +41,7 @@ internal static class RingEndpoints
         routes.MapPost("/v1/ring/cancel", () => Do(node, RingCommands.Cancel.Instance)).Needs(RouteRule.Change("ring cancel"));
         routes.MapPost("/v1/ring/clear", () => Do(node, RingCommands.Clear.Instance)).Needs(RouteRule.Change("ring clear"));
         MembershipEndpoints.Map(routes, node);
+        SiteEndpoints.Map(routes, node);
     }
 
     internal static async Task<IResult> Status(KvNode node, bool withPartitions)
@@ -120,6 +121,7 @@ internal static class RingEndpoints
             owners_changed = plan.OwnersChanged,
             at_risk = plan.IsAtRisk,
             warnings = plan.Warnings,
+            sites = plan.Next.HasSites ? SiteEndpoints.Describe(SiteLoss.After(plan.Next)) : null,
             moves = plan.Moves.Select(move => new
             {
                 partition = move.Partition.Value,

@@ -56,6 +56,8 @@ internal static class StatusEndpoints
         migrating = node.Ring.IsMigrating,
         membership = node.Ring.IsAutomatic ? "automatic" : "manual",
         waits = MembershipEndpoints.WaitsOf(node),
+        sites = node.Ring.HasSites ? SiteEndpoints.Describe(SiteLoss.Of(node.Ring, node.IsReachable)) : null,
+        site_warnings = node.Ring.HasSites ? SiteLoss.Warnings(node.Ring) : null,
         partitions = node.PartitionCount,
         incomplete = node.IncompletePartitions,
         start = node.Disk.Data.StartNumber,

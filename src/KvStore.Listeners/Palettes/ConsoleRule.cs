@@ -15,10 +15,10 @@ internal sealed record ConsoleRule(Role Role, bool IsChange = false)
 
     private static readonly FrozenDictionary<string, ConsoleRule> BuiltIn = new (ConsoleRule Rule, string Palette, string Names)[]
     {
-        (Read, "kv", "status ring locate transfers hints anti-entropy links buckets get"),
+        (Read, "kv", "status ring locate transfers hints anti-entropy links buckets get sites"),
         (Write, "kv", "put delete"),
         (Admin, "kv", "explain plan"),
-        (Change, "kv", "repair leave remove replace commit cancel clear"),
+        (Change, "kv", "repair leave remove replace commit cancel clear set-sites sites-off"),
         (Read, "journal", "list ids tags events tail snapshots"),
         (Read, "cluster", "show status leader"),
         (Change, "cluster", "join leave down down-unreachable"),

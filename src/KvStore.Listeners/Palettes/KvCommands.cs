@@ -75,10 +75,20 @@ internal static class KvCommands
 
     public static readonly CommandDefinition Clear = Plain("clear", "Discard what is staged on this node.");
 
+    public static readonly CommandDefinition Sites = Plain("sites", "Show the sites, and what losing each would do.");
+
+    public static readonly CommandDefinition SetSites = new CommandDefinitionBuilder()
+        .WithName("set-sites").WithDescription("Set the sites and their order of preference.")
+        .WithArgument(b =>
+            b.WithName("order").WithDescription("all sites, separated by commas, the preferred one first").IsMandatory(true)
+                .WithSwitch("-o").WithSwitch("--order")).Build();
+
+    public static readonly CommandDefinition SitesOff = Plain("sites-off", "Stop requiring two sites for a write.");
+
     public static readonly CommandPalette Palette = new("kv",
         [
             Status, Ring, Locate, Explain, Transfers, Hints, AntiEntropy, Repair, Links, Buckets, Leave, Remove, Replace, Plan,
-            Commit, Cancel, Clear, Get, Put, Delete,
+            Commit, Cancel, Clear, Get, Put, Delete, Sites, SetSites, SitesOff,
         ]);
 
     private static CommandDefinition Plain(string name, string description) =>

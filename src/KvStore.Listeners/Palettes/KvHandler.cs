@@ -54,6 +54,11 @@ internal sealed class KvHandler : CommandHandlerActor
             Change(() => RingEndpoints.Do(node, RingCommands.Cancel.Instance), "cancelled: partitions stay where they were"));
         Process(KvCommands.Clear.Name, _ =>
             Change(() => RingEndpoints.Do(node, RingCommands.Clear.Instance), "nothing is staged here any more"));
+        Process(KvCommands.Sites.Name, _ => Show(() => Task.FromResult(SiteEndpoints.Show(node))));
+        Process(KvCommands.SetSites.Name, (_, given) => Change(
+            () => SiteEndpoints.Set(node, given.ArgumentValues("order").Last()), "set: 'kv sites' shows the result"));
+        Process(KvCommands.SitesOff.Name, _ =>
+            Change(() => SiteEndpoints.TurnOff(node), "sites are off: an acknowledged write may now be in one site only"));
 
         var keys = new TextRequests(Context.System);
         Process(KvCommands.Get.Name, (command, given) => OnKey(command, "GET", given.ArgumentValues, keys.Get));

@@ -12,7 +12,7 @@ public sealed partial class EveryRightSpec
     [
         "kv status", "kv ring", "kv transfers", "kv hints", "kv anti-entropy", "kv links", "kv buckets", "cluster show",
         "cluster status", "cluster leader", "cluster-sharding list-regions", "cluster-sharding region-stats -r none",
-        "actor system", "uptime show", "journal list",
+        "actor system", "uptime show", "journal list", "kv sites",
     ];
 
     private static readonly string[] ConsoleInspections =
@@ -22,6 +22,7 @@ public sealed partial class EveryRightSpec
     private static readonly string[] ConsoleChanges =
     [
         "kv repair", "kv leave -n 6f1d", "kv remove -n 6f1d", "kv replace -n 6f1d -b 6f1d", "kv commit", "kv cancel", "kv clear",
+        "kv set-sites -o a,b", "kv sites-off",
         "cluster join -a none", "cluster leave -a none", "cluster down -a none", "cluster down-unreachable", "log append -m x",
     ];
 

@@ -20,6 +20,7 @@ public sealed partial class EveryRightSpec
         "* /metrics", "GET /login", "GET /page/{file?}", "GET /page/api/cluster", "GET /page/api/report", "GET /v1/status",
         "GET /v1/stats", "GET /v1/links", "GET /v1/hints", "GET /v1/anti-entropy", "GET /v1/compaction", "GET /v1/ring",
         "GET /v1/ring/transfers", "GET /v1/ring/departure", "GET /v1/buckets", "GET /v1/whoami", "GET /v1/tables",
+        "GET /v1/sites",
     ];
 
     /// <summary>Administrative routes that change nothing, each with its query.</summary>
@@ -39,7 +40,7 @@ public sealed partial class EveryRightSpec
     [
         "POST /v1/repair", "POST /v1/compaction", "POST /page/api/playground/{action}", "POST /v1/ring/leave ?id=6f1d",
         "POST /v1/ring/remove ?id=6f1d", "POST /v1/ring/replace ?id=6f1d&by=6f1d", "POST /v1/ring/commit", "POST /v1/ring/cancel",
-        "POST /v1/ring/membership ?mode=manual", "POST /v1/ring/departure",
+        "POST /v1/ring/membership ?mode=manual", "POST /v1/ring/departure", "PUT /v1/sites ?order=a,b", "DELETE /v1/sites",
         "POST /v1/ring/clear", "PUT /v1/buckets/{name} ?ttl=5", "POST /v1/buckets/{name}/empty", "DELETE /v1/buckets/{name}",
         "POST /v1/checkpoints ?holder=spec&onlyForHints=true", "DELETE /v1/checkpoints/{id}", "POST /v1/restore/buckets",
         "POST /v1/restore/keys ?bucket=own", "POST /v1/restore/rows", "POST /v1/restore/items", "POST /v1/restore/accounts",

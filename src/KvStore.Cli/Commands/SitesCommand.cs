@@ -1,0 +1,68 @@
+using System.CommandLine;
+using System.Text.Json;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>kv sites: shows what losing each site would do, sets the sites and their order, or turns them off.</summary>
+internal static class SitesCommand
+{
+    private const string Route = "/v1/sites";
+
+    public static Command Create()
+    {
+        var names = new Argument<string[]>("site")
+        {
+            Description = "all sites, the preferred one first", Arity = ArgumentArity.ZeroOrMore,
+        };
+        var off = new Option<bool>("--off") { Description = "stop requiring two sites for a write, and spread the leaders" };
+        return HttpVerb.Create(
+            "sites", "Show what losing each site would do, or set the sites and their order.",
+            context => (context.Parsed.GetValue(names) ?? [], context.Parsed.GetValue(off)) switch
+            {
+                ([], false) => HttpVerb.Show(context, Route, Write),
+                ([], true) => HttpVerb.Do(
+                    context, HttpMethod.Delete, Route, _ => "sites are off: an acknowledged write may now be in one site only"),
+                (var sites, false) => Set(context, sites),
+                _ => throw new CliException(ExitCode.Usage, "give either the sites or --off; nothing was changed."),
+            },
+            names, off);
+    }
+
+    /// <summary>Returns the lines on sites for a status or a plan. There are none for a cluster without sites.</summary>
+    public static IEnumerable<string> Describe(JsonElement reply, string prefix = "") => reply.Items("sites")
+        .Select(site => $"{prefix}if site {site.Text("name")} ({(site.Is("preferred") ? "preferred, " : "")}"
+            + $"{ProgressLine.Count(site.Number("members"), "node")}) is lost: {site.GetProperty("if_lost").Text("summary")}")
+        .Concat(WarningsIn(reply));
+
+    private static IEnumerable<string> WarningsIn(JsonElement reply) =>
+        reply.Items("site_warnings").Select(warning => $"warning: {warning}");
+
+    private static async Task<int> Set(VerbContext context, string[] sites)
+    {
+        // A site may have no members, so the cluster would accept a mistyped option as one.
+        if (Array.Find(sites, site => site.StartsWith('-')) is { } option)
+            throw new CliException(ExitCode.Usage, $"{option} is not an option; nothing was changed. See kv sites --help.");
+        var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
+        using (endpoint)
+        {
+            var order = Uri.EscapeDataString(string.Join(',', sites));
+            var answer = await endpoint.Send(HttpMethod.Put, $"{Route}?order={order}", context.Cancelled);
+            HttpVerb.Say(context, answer, _ => $"the sites are {string.Join(", ", sites)}; leaders move to the first that is up");
+            foreach (var warning in WarningsIn(await endpoint.Get(Route, context.Cancelled))) HttpVerb.Remark(warning);
+            return ExitCode.Done;
+        }
+    }
+
+    private static void Write(JsonElement reply)
+    {
+        var table = new TextTable("site", "preferred", "nodes", "if it is lost");
+        foreach (var site in reply.Items("sites"))
+            table.Add(
+                site.Text("name"), site.Text("preferred"), site.Text("members"), site.GetProperty("if_lost").Text("summary"));
+        if (reply.Items("sites").Any()) table.Write(Console.Out);
+        else HttpVerb.Remark("this cluster has no sites. kv sites A B C treats the racks A, B and C as sites");
+        foreach (var warning in WarningsIn(reply)) HttpVerb.Remark(warning);
+    }
+}
