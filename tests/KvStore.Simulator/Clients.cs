@@ -20,6 +20,8 @@ internal sealed class Clients(World world, SimulatedCluster cluster, int clients
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
     private ulong _lastRequest;
 
+    public string KeyPrefix { get; init; } = "k";
+
     public History History { get; } = new();
 
     public IEnumerable<BucketKey> AllKeys => Enumerable.Range(0, keys).Select(KeyOf);
@@ -98,5 +100,5 @@ internal sealed class Clients(World world, SimulatedCluster cluster, int clients
         return await Task.WhenAny(answer, world.Delay(MaxWait)) == answer ? await answer : null;
     }
 
-    private static BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"k{number}"));
+    private BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"{KeyPrefix}{number}"));
 }

@@ -8,6 +8,7 @@ using KvStore.Simulator.Objects;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Restoring;
 using KvStore.Simulator.Scenarios;
+using KvStore.Simulator.Sites;
 using KvStore.Simulator.Tables;
 using KvStore.Simulator.Worlds;
 
@@ -43,6 +44,7 @@ internal static class ClusterSimulation
             ReplayLine = "./kv sim --seed {seed} --scenario {scenario}", MaxSteps = MaxSteps, Trace = trace,
         };
         if (scenario.Cuts > 0) return RecoverySimulation.Run(scenario, options, isSound: !hasPlantedBug);
+        if (scenario.HasSites) return SiteSimulation.Run(options, longest ?? Longest, isSound: !hasPlantedBug);
         if (scenario.HasApplications) return ApplicationSimulation.Run(scenario, options);
         using var world = new World(scenario.HasAimedFaults ? AtomicSimulation.Adjust(options) : options);
         if (scenario.HasRedisClients) return new RedisSimulation(world, scenario).Run(longest ?? Longest);

@@ -88,6 +88,9 @@ internal sealed class SimulatedCluster
 
     public SimulatedMachine Machine(int index) => _nodes[index].Machine;
 
+    /// <summary>The id in a node's settings.</summary>
+    public NodeId Id(int index) => NodeId.Read(Convert.FromHexString(_nodes[index].Id));
+
     public MemoryFileSystem Files(int index) => _nodes[index].Files;
 
     /// <summary>Returns a node's coordinator; null while the node is down or starting.</summary>
@@ -133,8 +136,8 @@ internal sealed class SimulatedCluster
     }
 
     /// <summary>Waits for staged changes at a node, then plans and commits them. Retries if the commit was not decided.</summary>
-    public Task CommitStaged(int index, Func<Ring, bool> isDone) =>
-        Waiting($"what is staged at n{index + 1} to be decided", () => Commit(index, isDone));
+    public Task CommitStaged(int index, Func<Ring, bool> isDone, bool acceptsRisk = false) =>
+        Waiting($"what is staged at n{index + 1} to be decided", () => Commit(index, isDone, acceptsRisk));
 
     public Task StageLeave(int via, int leaver) => _nodes[via].Node!.RingOwner.Ask<RingCommands.Answered>(
         new RingCommands.Stage(new RingChange.Leave(_nodes[leaver].Node!.Settings.Id)), Timeout.InfiniteTimeSpan);
@@ -292,14 +295,14 @@ internal sealed class SimulatedCluster
         }
     }
 
-    private async Task Commit(int index, Func<Ring, bool> isDone)
+    private async Task Commit(int index, Func<Ring, bool> isDone, bool acceptsRisk)
     {
         while (Ring(index) is not { } ring || !isDone(ring))
         {
             await _world.Delay(TimeSpan.FromMilliseconds(200));
             if (_nodes[index].Node is not { } node) continue;
             await node.RingOwner.Ask<RingCommands.Planned>(RingCommands.Plan.Instance, Timeout.InfiniteTimeSpan);
-            await node.RingOwner.Ask<RingCommands.Answered>(new RingCommands.Commit(AcceptRisk: false), Timeout.InfiniteTimeSpan);
+            await node.RingOwner.Ask<RingCommands.Answered>(new RingCommands.Commit(acceptsRisk), Timeout.InfiniteTimeSpan);
         }
     }
 

@@ -28,10 +28,10 @@ internal sealed class TransferClients(World world, SimulatedCluster cluster, int
     public Task Run(int operations) => Task.WhenAll(Enumerable.Range(1, clients).Select(client => RunOne(client, operations)));
 
     /// <summary>Reads every bank, after all faults are healed.</summary>
-    public async Task ReadEverything()
+    public async Task ReadEverything(int? via = null)
     {
-        var session = new CommandSession(world, cluster, 300);
-        for (var bank = 0; bank < Banks; bank++) await Do(session, bank, amounts: null);
+        var session = new CommandSession(world, cluster, 300) { Node = via };
+        for (var bank = 0; bank < Banks; bank++) await Do(session, bank, amounts: null, via);
     }
 
     private async Task RunOne(int client, int operations)
@@ -46,7 +46,7 @@ internal sealed class TransferClients(World world, SimulatedCluster cluster, int
     }
 
     /// <summary>Transfers the amounts, or reads if there are none.</summary>
-    private async Task Do(CommandSession session, int bank, long[]? amounts)
+    private async Task Do(CommandSession session, int bank, long[]? amounts, int? via = null)
     {
         var sent = world.Now;
         string[] keys = spansPartitions
@@ -56,7 +56,7 @@ internal sealed class TransferClients(World world, SimulatedCluster cluster, int
             ? [.. keys.Select(key => (string[])["GET", key])]
             : [.. keys.Zip([1, .. amounts], (string key, long amount) => (string[])["INCRBY", key, $"{amount}"])];
         var (result, replies) = spansPartitions
-            ? await new CrossPartitionSession(world, cluster).Send(world.Random.Next(cluster.Count), steps)
+            ? await new CrossPartitionSession(world, cluster).Send(via ?? world.Random.Next(cluster.Count), steps)
             : await session.Send(new BucketKey(Bucket, Key.Of(keys[0])), steps);
         long[]? state = result == RequestResult.Done
             ? [.. replies!.Select(

@@ -9,6 +9,7 @@ using KvStore.Simulator.Machines;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Restoring;
+using KvStore.Simulator.Sites;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Scenarios;
@@ -64,6 +65,9 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
 
     /// <summary>Whether the only clients are those of <see cref="AtomicSimulation"/>, which adds faults of its own.</summary>
     public bool HasAimedFaults { get; init; }
+
+    /// <summary>Whether <see cref="SiteSimulation"/> chooses the nodes, the clients and the faults.</summary>
+    public bool HasSites { get; init; }
 
     /// <summary>The number of moments that <see cref="RecoverySimulation"/> restores; 0 if there is no backup.</summary>
     public int Cuts { get; init; }
@@ -217,6 +221,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     [
         .. All, .. ObjectScenarios.All, .. TableScenarios.All, .. ApplicationScenarios.All, .. RedisScenarios.All,
         .. DiskScenarios.All, .. MembershipScenarios.All, .. AtomicScenarios.All, .. RecoveryScenarios.All,
+        SiteSimulation.Scenario,
     ];
 
     public static Scenario? Named(string name) => Known.FirstOrDefault(scenario => scenario.Name == name);

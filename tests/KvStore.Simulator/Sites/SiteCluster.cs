@@ -1,4 +1,6 @@
+using Akka.Actor;
 using KvStore.Core.Buckets;
+using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Machines;
@@ -46,6 +48,10 @@ internal sealed class SiteCluster
 
     public RedisCluster Redis { get; }
 
+    /// <summary>The indexes of the members that are running.</summary>
+    public int[] Serving =>
+        [.. Enumerable.Range(0, Nodes.Count).Where(node => Nodes.Ring(node)?.Contains(Nodes.Id(node)) == true)];
+
     /// <summary>Returns the indexes of a site's nodes, including those that are down.</summary>
     public int[] In(string site) => [.. Enumerable.Range(0, Nodes.Count).Where(node => Nodes.Machine(node).Site == site)];
 
@@ -55,6 +61,13 @@ internal sealed class SiteCluster
         _world.Network.SetDistance(A, B, near, jitter);
         _world.Network.SetDistance(A, C, far, jitter);
         _world.Network.SetDistance(B, C, far, jitter);
+    }
+
+    /// <summary>Changes the order of the sites. Retries if the change was not decided.</summary>
+    public async Task Prefer(params string[] order)
+    {
+        for (var node = Nodes.Node(Serving[0])!; !node.Ring.Sites.SequenceEqual(order); await Redis.Think(200))
+            await node.RingOwner.Ask(new RingCommands.SetSites([.. order]), Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Starts a .NET application on a machine of its own in a site.</summary>
@@ -71,7 +84,7 @@ internal sealed class SiteCluster
         foreach (var node in In(site).Where(node => Nodes.Machine(node).IsUp)) Nodes.Crash(node, kind);
     }
 
-    /// <summary>Kills a site's nodes and erases their disks.</summary>
+    /// <summary>Kills a site's nodes and erases their disks. Messages that a cut holds back still arrive if it heals.</summary>
     public void Destroy(string site)
     {
         Kill(site);

@@ -16,9 +16,9 @@ internal sealed class TableSession(World world, SimulatedCluster cluster)
 
     /// <summary>Makes one attempt. Any error but throttling and an unknown outcome is thrown.</summary>
     public async Task<(RequestResult Result, T? Reply)> Try<T>(
-        Func<TableRequests, Task<T>> request, string table = TableRequests.Things)
+        Func<TableRequests, Task<T>> request, string table = TableRequests.Things, int? via = null)
     {
-        var index = world.Random.Next(cluster.Count);
+        var index = via ?? world.Random.Next(cluster.Count);
         if (cluster.Coordinator(index) is null || cluster.Node(index) is not { } node) return (RequestResult.NotDone, default);
         if (!_services.TryGetValue(node, out var service)) _services[node] = service = node.OpenTables(index % 2 == 0);
         var (reply, until) = (request(new TableRequests(service, table)), world.Now + MaxWait);
