@@ -62,7 +62,7 @@ internal sealed class Election(NodeId self)
             _votes.Clear();
             Send(view, effects);
         }
-        else if (view.Now - _sentAt >= ResendAfter)
+        else if (view.Now - _sentAt >= ResendAfter + view.AllowanceForMajority(view.IsReachable))
         {
             Send(view, effects);
         }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -12,6 +13,12 @@ namespace KvStore.Core.Elections;
 internal readonly record struct PartitionView(
     PreferenceList PreferenceList, Func<NodeId, bool> IsReachable, Func<NodeId, bool> IsSlow, TimeSpan Now)
 {
+    public Distances Distances { get => field ?? Distances.None; init; }
+
+    /// <summary>The time to allow for the distance of the nearest majority of the matching primaries.</summary>
+    public TimeSpan AllowanceForMajority(Func<NodeId, bool> matches) =>
+        Distances.AllowanceForNearest(PreferenceList.Primaries, (PreferenceList.Primaries.Length / 2) + 1, matches);
+
     public bool ReachesMajority => IsMajority(IsReachable);
 
     public bool IsHealthy(NodeId node) => IsReachable(node) && !IsSlow(node);

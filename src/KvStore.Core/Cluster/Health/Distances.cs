@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Numerics;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Health;
@@ -26,6 +28,38 @@ internal sealed class Distances(Dictionary<NodeId, LinkDistance> links)
 
     /// <summary>Whether a node normally replies sooner than another. One that is not measured yet is the farthest.</summary>
     public bool IsNearer(NodeId node, NodeId than) => !IsEmpty && Typical(node) < Typical(than);
+
+    /// <summary>Returns the longest allowance among the nodes whose positions are set in <paramref name="chosen"/>.</summary>
+    public TimeSpan AllowanceFor(ImmutableArray<NodeId> nodes, ulong chosen)
+    {
+        var longest = 0L;
+        for (var rest = IsEmpty ? 0 : chosen; rest != 0; rest &= rest - 1)
+            longest = Math.Max(longest, AllowanceFor(nodes[BitOperations.TrailingZeroCount(rest)]).Ticks);
+        return new TimeSpan(longest);
+    }
+
+    /// <summary>Returns the allowance for the farthest of the nearest nodes that are selected, up to a count.</summary>
+    public TimeSpan AllowanceForNearest(ImmutableArray<NodeId> nodes, int count, Func<NodeId, bool> isSelected)
+    {
+        if (IsEmpty) return TimeSpan.Zero;
+        var (selected, chosen) = (0UL, 0UL);
+        for (var i = 0; i < nodes.Length; i++) selected |= isSelected(nodes[i]) ? 1UL << i : 0;
+        for (var i = 0; i < count; i++) chosen |= Nearest(nodes, selected & ~chosen);
+        return AllowanceFor(nodes, chosen);
+    }
+
+    /// <summary>Returns the bit of the nearest node among the given positions, the first of equals; 0 if there is none.</summary>
+    public ulong Nearest(ImmutableArray<NodeId> nodes, ulong among)
+    {
+        if (among == 0) return 0;
+        var best = BitOperations.TrailingZeroCount(among);
+        for (var rest = IsEmpty ? 0 : among & (among - 1); rest != 0; rest &= rest - 1)
+        {
+            var next = BitOperations.TrailingZeroCount(rest);
+            if (IsNearer(nodes[next], nodes[best])) best = next;
+        }
+        return 1UL << best;
+    }
 
     private TimeSpan Typical(NodeId node) => links.TryGetValue(node, out var link) ? link.Allowance - (link.Jitter / 2) : default;
 }

@@ -9,7 +9,7 @@ namespace KvStore.Core.Health;
 /// its reply reports the state of its storage. Owned by the health actor; not thread-safe.
 /// <para>Invariants: (1) apart from a full or damaged disk, a node is slow only if it is much worse than the others, so a
 /// cluster that is overloaded as a whole has no slow node; (2) time for which this node was paused is no evidence; (3) an idle,
-/// healthy cluster sends no probes once the round trips are known.</para>
+/// healthy cluster sends no probes once the round trips are known, except between sites.</para>
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="slowAfter">The delay at which a node is slow.</param>
@@ -21,16 +21,26 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
     /// <summary>A report of lag is repeated at each tick, and holds for this many.</summary>
     private const int ReportTicks = 2;
 
+    /// <summary>With more peers in other sites, each is measured less often.</summary>
+    private const int MeasuredPerInterval = 8;
+
     private readonly NodeHealth _own = new(process: 0, slowAfter);
     private readonly Dictionary<NodeId, NodeHealth> _peers = [];
     private readonly List<NodeHealth> _reachable = [];
     private TimeSpan _tickedAt, _reportedUntil;
+    private bool _hasNewDistance;
 
     /// <summary>The slow nodes. The instance is replaced when they change. It may include unreachable nodes.</summary>
     public ImmutableDictionary<NodeId, SlowReason> Slow { get; private set; } = ImmutableDictionary<NodeId, SlowReason>.Empty;
 
     /// <summary>How far the healthy nodes were behind at the last tick. A slow node gets hints instead.</summary>
     public ReplicaLag Lag { get; private set; }
+
+    /// <summary>The distances to the peers in other sites, as of the last tick.</summary>
+    public Distances Distances { get; private set; } = Distances.None;
+
+    /// <summary>The interval between probes of a healthy peer in another site.</summary>
+    public TimeSpan MeasureEvery { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The interval between ticks while the table is not idle.</summary>
     public TimeSpan TickInterval => slowAfter / 10;
@@ -56,6 +66,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         _own.Measure(elapsed, observed, TypicalWrite(_own), now);
         IsIdle = own.Delay <= TickInterval && !_own.IsWatched(now) && !IsLoaded && now >= _reportedUntil;
         var hasSuspect = _own.IsSuspect(now) || _reachable.Exists(health => health.IsSuspect(now));
+        var measureEvery = MeasureEvery * Math.Max(1, Distances.Links.Count / MeasuredPerInterval);
         _reachable.Clear();
         foreach (var peer in peers)
         {
@@ -67,16 +78,18 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
             }
             if (wasPaused) health.OnLocalPause(now);
             health.Measure(elapsed, observed, TypicalWrite(health), now);
-            if (health.TakeProbe(peer, isReference: hasSuspect || IsLoaded, now)) probes.Add(peer.Node);
+            if (health.TakeProbe(peer, isReference: hasSuspect || IsLoaded, measureEvery, now)) probes.Add(peer.Node);
             IsIdle &= peer.OldestRequestAt is null && !health.IsWatched(now);
             _reachable.Add(health);
         }
         if (_peers.Count > peers.Count) RemoveFormerMembers(peers);
+        if (_hasNewDistance) PublishDistances();
         Judge(now);
         Lag = _own.LagWith(unanswered: 0);
         for (var i = 0; i < peers.Count; i++)
         {
-            if (peers[i] is { IsReachable: true } peer) Lag = Lag.Worst(_peers[peer.Node].LagWith(peer.Unanswered));
+            if (peers[i] is { IsReachable: true } peer)
+                Lag = Lag.Worst(_peers[peer.Node].LagWith(peer.Unanswered, now - (peer.OldestRequestAt ?? now)));
         }
         Lag = Lag with { IsReported = now < _reportedUntil };
     }
@@ -87,13 +100,28 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         if (!Slow.ContainsKey(from)) _reportedUntil = now + (ReportTicks * TickInterval);
     }
 
-    public void OnProbeReply(NodeId from, TimeSpan sentAt, StorageHealth storage, TimeSpan now) =>
+    public void OnProbeReply(NodeId from, TimeSpan sentAt, StorageHealth storage, TimeSpan now)
+    {
         _peers.GetValueOrDefault(from)?.OnProbeReply(sentAt, storage, now);
+        _hasNewDistance |= Distances.IsRemote(from);
+    }
 
-    private NodeHealth HealthOf(in PeerActivity peer) =>
-        _peers.TryGetValue(peer.Node, out var known) && known.Process == peer.Process
-            ? known
-            : _peers[peer.Node] = new NodeHealth(peer.Process, slowAfter);
+    private NodeHealth HealthOf(in PeerActivity peer)
+    {
+        if (!_peers.TryGetValue(peer.Node, out var health) || health.Process != peer.Process)
+            health = _peers[peer.Node] = new NodeHealth(peer.Process, slowAfter);
+        if (peer.IsRemote != (health.Distance is not null))
+            (health.Distance, _hasNewDistance) = (peer.IsRemote ? new DistanceMeter() : null, true);
+        _hasNewDistance |= peer.IsRemote != Distances.IsRemote(peer.Node);
+        return health;
+    }
+
+    private void PublishDistances()
+    {
+        _hasNewDistance = false;
+        Distances = new Distances(_peers.Where(static peer => peer.Value.Distance is not null)
+            .ToDictionary(static peer => peer.Key, static peer => peer.Value.Distance!.Value));
+    }
 
     /// <summary>
     /// Returns the median duration of the other nodes' recent writes, or zero if this node's writes are prompt.
@@ -112,6 +140,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         {
             _peers.Remove(node);
             Slow = Slow.Remove(node);
+            _hasNewDistance |= Distances.IsRemote(node);
         }
     }
 

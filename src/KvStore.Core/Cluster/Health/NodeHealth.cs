@@ -59,20 +59,32 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     /// <summary>The highest recent delay. It decays over time.</summary>
     public TimeSpan PeakDelay { get; private set; }
 
-    private bool HasRoundTrip => _roundTrip.IsKnown;
+    /// <summary>Measures the link to a node in another site; null for any other node.</summary>
+    public DistanceMeter? Distance { get; set; }
 
-    /// <summary>The normal round trip; zero until it is known.</summary>
-    public TimeSpan RoundTrip => _roundTrip.Value;
+    private bool HasRoundTrip => Distance?.Value.IsKnown ?? _roundTrip.IsKnown;
+
+    /// <summary>The normal round trip. Until it is known, it is zero within a site, and the limit between sites.</summary>
+    public TimeSpan RoundTrip => Distance?.Value.Allowance ?? _roundTrip.Value;
+
+    private TimeSpan Transit => Distance?.Value.Allowance ?? TimeSpan.Zero;
 
     private TimeSpan LateAfter => (slowAfter / 10) + (RoundTrip / 2);
 
-    /// <summary>The time constant with which old evidence fades.</summary>
-    private TimeSpan Memory => 4 * slowAfter;
+    /// <summary>The time constant with which old evidence fades. A distant node gives fewer samples.</summary>
+    private TimeSpan Memory => 4 * (slowAfter + Transit);
 
     private TimeSpan LongMemory => 10 * Memory;
 
-    public ReplicaLag LagWith(int unanswered) =>
-        Reason == SlowReason.None ? new ReplicaLag(RoundTrip + _write.Value, _delay, unanswered) : default;
+    /// <param name="unanswered">The number of unanswered requests.</param>
+    /// <param name="oldest">The age of the oldest of them.</param>
+    public ReplicaLag LagWith(int unanswered, TimeSpan oldest = default)
+    {
+        if (Reason != SlowReason.None) return default;
+        // The requests of the last round trip are traveling, not waiting.
+        if (Distance is not null) unanswered = oldest > Transit ? (int)(unanswered * (1 - (Transit / oldest))) : 0;
+        return new ReplicaLag(RoundTrip - Transit + _write.Value, _delay, unanswered);
+    }
 
     /// <summary>Whether the verdict may change without any new request.</summary>
     public bool IsWatched(TimeSpan now) => Reason != SlowReason.None || _unansweredSince is not null || now < _watchedUntil;
@@ -83,14 +95,16 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     /// <summary>Returns whether to send a probe now.</summary>
     /// <param name="peer">The state of the link.</param>
     /// <param name="isReference">Whether another node is suspect, and must be compared with this one.</param>
+    /// <param name="measureEvery">The longest interval between probes of a node in another site.</param>
     /// <param name="now">The monotonic clock.</param>
-    public bool TakeProbe(in PeerActivity peer, bool isReference, TimeSpan now)
+    public bool TakeProbe(in PeerActivity peer, bool isReference, TimeSpan measureEvery, TimeSpan now)
     {
         var isOverdue = now - peer.OldestRequestAt > RoundTrip + LateAfter;
-        var interval = _unansweredSince is not null ? ProbeRetry
+        var interval = _unansweredSince is not null ? ProbeRetry + Transit
             : Reason != SlowReason.None ? slowAfter / 4
             : isOverdue || peer.HasRefused || !HasRoundTrip || IsSuspect(now) ? TimeSpan.Zero
             : isReference ? slowAfter / 4
+            : Distance is not null ? measureEvery
             : TimeSpan.MaxValue;
         if (now - _probedAt < interval) return false;
         _probedAt = now;
@@ -104,6 +118,7 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
         // A damaged node also reports without a probe.
         if (storage.IsDamaged) return;
         _roundTrip.Add(now - sentAt, now);
+        Distance?.Add(now - sentAt, now);
     }
 
     /// <summary>Restarts the wait for a probe, because this node was paused itself and may not have read the reply.</summary>

@@ -13,4 +13,7 @@ internal readonly record struct PeerActivity(
 {
     /// <summary>The number of unanswered requests, counting each entry of a batch.</summary>
     public int Unanswered { get; init; }
+
+    /// <summary>Whether the peer is in another site, so that its distance is measured.</summary>
+    public bool IsRemote { get; init; }
 }

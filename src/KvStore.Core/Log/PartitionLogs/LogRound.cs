@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Numerics;
 using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
 
@@ -30,32 +31,30 @@ internal sealed class LogRound(LogMessage message, ImmutableArray<NodeId> member
     /// </summary>
     public void Send(in LogView view, LogOptions options, LogOutput output)
     {
-        if (NextTick == TimeSpan.Zero && message is LogMessage.Confirm && options.HedgeAfter < _pause
-            && TrySendToMajority(view, output))
-        {
-            NextTick = view.Now + options.HedgeAfter;
-            return;
-        }
+        var mayHedge = NextTick == TimeSpan.Zero && message is LogMessage.Confirm && options.HedgeAfter < _pause;
+        var nearest = mayHedge || !view.Distances.IsEmpty ? NearestMajority(view, output.Self) : 0;
+        var repliesAt = view.Now + view.Distances.AllowanceFor(members, nearest);
+        var isHedged = mayHedge && nearest != 0;
+        var asked = isHedged ? nearest : ~_votes;
         for (var i = 0; i < members.Length; i++)
         {
-            if ((_votes & (1UL << i)) == 0 && view.IsReachable(members[i])) output.Send(members[i], message);
+            if ((asked & (1UL << i)) != 0 && (isHedged || view.IsReachable(members[i]))) output.Send(members[i], message);
         }
-        (NextTick, _pause) = (view.Now + _pause, options.Doubled(_pause));
+        if (isHedged) NextTick = repliesAt + options.HedgeAfter;
+        else (NextTick, _pause) = (repliesAt + _pause, options.Doubled(_pause));
     }
 
-    /// <summary>Sends the message to this member and the fewest healthy ones that make a majority, if there are enough.</summary>
-    private bool TrySendToMajority(in LogView view, LogOutput output)
+    /// <summary>Returns this member and the nearest healthy ones that make a majority, or 0 if there are too few.</summary>
+    private ulong NearestMajority(in LogView view, NodeId self)
     {
-        var asked = members.AsSpan().IndexOf(output.Self) is >= 0 and var self ? 1UL << self : 0;
-        for (var i = 0; !electorate.IsMajority(members, asked); i++)
+        var chosen = members.AsSpan().IndexOf(self) is >= 0 and var own ? 1UL << own : 0;
+        for (var left = ((1UL << members.Length) - 1) & ~chosen; !electorate.IsMajority(members, chosen);)
         {
-            if (i == members.Length) return false;
-            if (view.IsHealthy(members[i])) asked |= 1UL << i;
+            if (left == 0) return 0;
+            var next = view.Distances.Nearest(members, left);
+            if (view.IsHealthy(members[BitOperations.TrailingZeroCount(next)])) chosen |= next;
+            left &= ~next;
         }
-        for (var i = 0; i < members.Length; i++)
-        {
-            if ((asked & (1UL << i)) != 0) output.Send(members[i], message);
-        }
-        return true;
+        return chosen;
     }
 }

@@ -34,6 +34,9 @@ internal sealed class PartitionLog
     private readonly LogVerification _verification;
     private bool _isStepDue;
 
+    /// <summary>The member that has last reported its applied slot.</summary>
+    private NodeId _comparedWith;
+
     /// <summary>The <see cref="LogMember.RenewedBy"/> at <see cref="OnDamaged"/>, until the damage is contained.</summary>
     private long? _containsAfter;
 
@@ -92,9 +95,15 @@ internal sealed class PartitionLog
     public void OnCall(LogCall call, in LogView view)
     {
         if (call.Function.Evaluation == Evaluation.Unconfirmed && State.IsComplete && !_catchUp.IsDamaged && TakesPart
-            && (_leader.IsLeading || !_leader.CanWin(view)))
+            && (_leader.IsLeading || !_leader.CanWin(view)
+                || (NearbyRead.Is(call) && NearbyRead.MayFollow(Followed(view), _catchUp.IsBehind, view))))
         {
             _reads.Start(call, view);
+            return;
+        }
+        if (NearbyRead.Is(call))
+        {
+            _output.Reply(call, call.Failure(CommandFailure.StaleRing));
             return;
         }
         _leader.Calls.Add(call);
@@ -291,6 +300,10 @@ internal sealed class PartitionLog
         }
     }
 
+    /// <summary>A member that was away during the last prepare learns of the leader only with the next write.</summary>
+    private NodeId Followed(in LogView view) =>
+        State.Promised.Node is var leader && leader != _output.Self && view.List.IsPrimary(leader) ? leader : _comparedWith;
+
     private void OnConfirm(NodeId from, LogMessage.Confirm confirm, in LogView view)
     {
         if (TakesPart && !_member.Rejects(from, confirm.Ballot, view))
@@ -299,6 +312,7 @@ internal sealed class PartitionLog
 
     private void HandleRepair(NodeId from, LogMessage message, in LogView view)
     {
+        if (message is LogMessage.Commit or LogMessage.Progress && from != _output.Self) _comparedWith = from;
         switch (message)
         {
             case LogMessage.Commit commit:

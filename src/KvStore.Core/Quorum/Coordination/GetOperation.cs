@@ -75,9 +75,10 @@ internal sealed class GetOperation
     public void Start(List<GetEffect> effects)
     {
         effects.Add(new GetEffect.StartTimer(_options.Deadline));
-        if (_options.HedgeAfter > TimeSpan.Zero)
-            effects.Add(new GetEffect.StartHedgeTimer(_options.HedgeAfter));
+        var beforeReads = effects.Count;
         ReadFromMore(effects);
+        if (_options.HedgeAfter > TimeSpan.Zero)
+            effects.Insert(beforeReads, new GetEffect.StartHedgeTimer(_options.HedgeAfter + Allowance()));
         CheckQuorum(effects);
     }
 
@@ -154,7 +155,7 @@ internal sealed class GetOperation
         ReadFromAll(effects);
         if (!_hedged && _options.ReplaceAfter > _options.HedgeAfter)
         {
-            effects.Add(new GetEffect.StartHedgeTimer(_options.ReplaceAfter - _options.HedgeAfter));
+            effects.Add(new GetEffect.StartHedgeTimer(_options.ReplaceAfter - _options.HedgeAfter + Allowance()));
         }
         else
         {
@@ -187,6 +188,19 @@ internal sealed class GetOperation
     private int CopiesNeeded(ImmutableArray<NodeId> primaries) =>
         Math.Min(primaries.Length, Math.Max(1, _quorum.N - _quorum.R + 1));
 
+    /// <summary>Returns the time to allow for the distance of the nodes that are awaited.</summary>
+    private TimeSpan Allowance()
+    {
+        var longest = TimeSpan.Zero;
+        foreach (var (node, state) in _states)
+        {
+            if (state == State.Asked && _options.Distances.AllowanceFor(node) is var time && time > longest)
+                longest = time;
+        }
+
+        return longest;
+    }
+
     private void ReadFromAll(List<GetEffect> effects)
     {
         _readsAll = true;
@@ -216,20 +230,23 @@ internal sealed class GetOperation
         return FirstIdle(_preferenceList.Primaries) ?? (_quorum.Sloppy ? FirstIdle(_preferenceList.Fallbacks) : null);
     }
 
-    /// <summary>Returns the first reachable node that has not been queried, a slow one only if there is no other.</summary>
+    /// <summary>Returns the nearest reachable node that has not been queried, a slow one only if there is no other.</summary>
     private NodeId? FirstIdle(ImmutableArray<NodeId> nodes)
     {
-        NodeId? slow = null;
+        NodeId? slow = null, nearest = null;
         foreach (var node in nodes)
         {
             if (StateOf(node) != State.Idle || !_isReachable(node))
                 continue;
-            if (!_options.IsSlow(node))
+            if (_options.IsSlow(node))
+                slow ??= node;
+            else if (!_options.Distances.IsRemote(node))
                 return node;
-            slow ??= node;
+            else if (nearest is not { } other || _options.Distances.IsNearer(node, other))
+                nearest = node;
         }
 
-        return slow;
+        return nearest ?? slow;
     }
 
     /// <summary>Returns a node's state. With so few nodes, a linear search is fastest.</summary>

@@ -1,3 +1,4 @@
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Coordination;
@@ -32,4 +33,7 @@ internal sealed record ReadOptions
 
     /// <summary>Tests whether a node is slow. Slow primaries are queried last.</summary>
     public Func<NodeId, bool> IsSlow { get; init; } = static _ => false;
+
+    /// <summary>Nearer nodes are queried first, and the delays are extended by their round trip.</summary>
+    public Distances Distances { get; init; } = Distances.None;
 }

@@ -1,6 +1,7 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
 using KvStore.Core.Causality;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -30,10 +31,12 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
         Differs,
     }
 
+    public Distances Distances { get; init; } = Distances.None;
+
     /// <summary>The nodes to ask, each with the numbers of its reads in the order of its message.</summary>
     public List<(NodeId Node, List<int> Reads)> Targets { get; } = new(capacity: 2);
 
-    /// <summary>The first healthy primary of the last read that was added, if it is not asked; otherwise null.</summary>
+    /// <summary>The first healthy candidate of the last read that was added, if it is not asked; otherwise null.</summary>
     public NodeId? SkippedLeader =>
         _skipped == 0 ? null : _reads[^1].PreferenceList.Primaries[BitOperations.TrailingZeroCount(_skipped)];
 
@@ -53,8 +56,9 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
         if (BitOperations.PopCount(healthy) < needed) return false;
 
         // Preferring the peers that other reads already ask saves messages.
-        var asked = Fill(Fill(local, shared, needed), healthy, needed);
-        _skipped = Fill(0, healthy, size: 1) & ~asked;
+        var asked = Distances.IsEmpty ? Fill(Fill(local, shared, needed), healthy, needed) : local;
+        while (BitOperations.PopCount(asked) < needed) asked |= (uint)Distances.Nearest(primaries, healthy & ~asked);
+        _skipped = (preferenceList.HasSites ? LeaderAmong(preferenceList, healthy) : Fill(0, healthy, size: 1)) & ~asked;
         for (var rest = asked; rest != 0; rest &= rest - 1)
         {
             var node = primaries[BitOperations.TrailingZeroCount(rest)];
@@ -98,6 +102,9 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
 
     public PreferenceList PreferenceListOf(int number) => At(number).PreferenceList;
 
+    /// <summary>Returns the time to allow for the distance of the nodes that a read has asked.</summary>
+    public TimeSpan AllowanceOf(int number) => Distances.AllowanceFor(PreferenceListOf(number).Primaries, At(number).Asked);
+
     public IEnumerable<NodeId> AskedOf(int number) => NodesOf(number, At(number).Asked);
 
     /// <summary>Returns the nodes that have replied with <see cref="StateOf"/>.</summary>
@@ -127,6 +134,16 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
         if (read.HasIdleReplica || !last.Dominates(earlier)) return false;
         read.State = stored;
         return true;
+    }
+
+    private static uint LeaderAmong(PreferenceList list, uint healthy)
+    {
+        foreach (var node in list.ServingCandidates)
+        {
+            if ((healthy & (1u << list.Primaries.IndexOf(node))) is not 0 and var bit) return bit;
+        }
+
+        return 0;
     }
 
     /// <summary>Adds the first candidates to a set until it has the size.</summary>

@@ -40,7 +40,10 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
     private (long Older, long Last) _delays;
     private bool _isLagging, _isBraking;
 
-    public int Limit => _isLagging ? WhileLagging : _isBraking ? Math.Max(Floor, (_limit + 1) / 2) : _limit;
+    /// <summary>The factor by which distance raises the lower limits, because the same rate needs more in flight.</summary>
+    private int _scale = 1;
+
+    public int Limit => _isLagging ? _scale * WhileLagging : _isBraking ? Math.Max(_scale * Floor, (_limit + 1) / 2) : _limit;
 
     /// <summary>The number of requests that a round of turns may start.</summary>
     public int Round => _limitsPerRound * Limit;
@@ -82,7 +85,9 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
     public Pressure OnReplicas(in ReplicaLag replicas)
     {
         var target = (timeout / TargetsPerTimeout) + (Hops * replicas.Baseline);
-        Target = target < timeout / 5 ? target : timeout / 5;
+        Target = (target < timeout / 5 ? target : timeout / 5) + replicas.Transit;
+        _scale = Math.Min(_ceiling / Initial, 1 + (int)(replicas.Transit / (Hops * timeout / TargetsPerTimeout)));
+        _limit = Math.Max(_limit, _scale * Floor);
         var seesLag = replicas.Delay > 3 * Target || replicas.Unanswered - _stalled > Math.Min(_ceiling, LimitsBehind * _limit);
         _isLagging = seesLag || replicas.IsReported;
         return new Pressure(IsLoaded: Load >= WhileLagging, seesLag);
@@ -110,7 +115,7 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
     private void Adjust(TimeSpan now)
     {
         // The next load may consist of costlier requests.
-        if (now - _neededAt > timeout) _limit = Initial;
+        if (now - _neededAt > timeout) _limit = _scale * Initial;
         if (2 * _window.Peak >= _limit)
         {
             _neededAt = now;
@@ -131,7 +136,7 @@ internal sealed class AdmissionLimit(TimeSpan timeout, int ceiling)
         var median = Math.Max(1, Math.Clamp(delay.Ticks, Math.Min(older, last), Math.Max(older, last)));
         var factor = Math.Pow((double)(Target - (timeout / TargetsPerTimeout / 5)).Ticks / median, Gain);
         if (_isBraking) factor = Math.Min(factor, 1);
-        _limit = Math.Clamp((int)Math.Round(_limit * Math.Clamp(factor, MaxDecrease, MaxIncrease)), Floor, _ceiling);
+        _limit = Math.Clamp((int)Math.Round(_limit * Math.Clamp(factor, MaxDecrease, MaxIncrease)), _scale * Floor, _ceiling);
         _limitsPerRound = (int)Math.Clamp(timeout.Ticks / RoundsPerTimeout / median, 1, MaxLimitsPerRound);
     }
 

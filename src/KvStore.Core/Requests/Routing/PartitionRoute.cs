@@ -233,6 +233,11 @@ internal sealed class PartitionRoute
     private bool IsWorthWaiting(RoutedCall call, NodeId node, in PartitionView view) =>
         view.IsHealthy(node) || (view.IsReachable(node) && call.ArrivedAt < _provableFrom && call.NeedsProof);
 
+    /// <summary>A reconnect takes a round trip each for TCP, TLS, the preamble and the handshake.</summary>
+    private static TimeSpan GraceOf(in PartitionView view) => view.PreferenceList.Fallbacks.IsEmpty
+        ? TimeSpan.Zero
+        : ReconnectGrace + (4 * view.AllowanceForMajority(static _ => true));
+
     private void DropEnded(TimeSpan now)
     {
         while (_sent.TryPeek(out var head) && (!head.Call.IsOpen(head.Attempt) || head.Call.Deadline <= now)) _sent.Dequeue();
@@ -242,8 +247,7 @@ internal sealed class PartitionRoute
     {
         DropEnded(view.Now);
         var preferred = Preferred(view);
-        if (preferred is null)
-            _graceUntil ??= view.Now + (view.PreferenceList.Fallbacks.IsEmpty ? TimeSpan.Zero : ReconnectGrace);
+        if (preferred is null) _graceUntil ??= view.Now + GraceOf(view);
         else if (_graceUntil is not null && IsUsable(view)) _graceUntil = null;
         var mayElect = preferred is not null || view.Now < _graceUntil;
         if (releaseWaiting || !mayElect) ReleaseWaiting(mayElect, view, effects);
@@ -254,9 +258,9 @@ internal sealed class PartitionRoute
         if (isSettled) LookUpSoon();
         if (needsLookup && view.Now >= _nextLookup && (hasCalls || view.Now >= _nextIdleLookup))
         {
-            _nextLookup = view.Now + IntervalAfter(++_lookups);
+            _nextLookup = view.Now + IntervalAfter(++_lookups) + view.Distances.AllowanceFor(preferred!.Value);
             _nextIdleLookup = view.Now + MaxLookupInterval;
-            effects.Add(new RouteEffect.Lookup(preferred!.Value, preferred.Value, _minTerm));
+            effects.Add(new RouteEffect.Lookup(preferred.Value, preferred.Value, _minTerm));
         }
         NeedsTick = needsLookup || _waiting.Count > 0;
     }

@@ -13,7 +13,8 @@ namespace KvStore.Node.Health;
 /// <summary>
 /// /user/kv/health: probes the peers that delay requests, answers their probes, and publishes the slow nodes of its
 /// <see cref="HealthTable"/>. It never waits for the disk. While no request is unanswered and no node is suspect, it ticks only
-/// once per gossip interval. Parent: the node supervisor. A restart considers all nodes healthy.
+/// once per gossip interval, or to measure the distance to other sites. Parent: the node supervisor.
+/// A restart considers all nodes healthy.
 /// </summary>
 internal sealed class HealthActor : ReceiveActor, IWithTimers
 {
@@ -24,12 +25,14 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
     private readonly HealthTable _table;
     private readonly List<PeerActivity> _peers = [];
     private readonly List<NodeId> _probes = [];
+    private readonly Func<NodeId, bool> _isHealthy;
     private bool _isIdle;
 
     public HealthActor(ClusterContext node, Func<ReplicaLag, Pressure> onLag)
     {
         (_node, _current, _onLag) = (node, node.Peers.Health, onLag);
         _table = new HealthTable(node.Self.Id, node.Settings.Timeouts.SlowNode);
+        _isHealthy = member => node.IsReachable(member) && !_current.IsSlow(member);
         Receive<Tick>(_ => OnTick());
         Receive<Wake>(_ => OnWake());
         Receive<HealthProtocol.Probe>(OnProbe);
@@ -78,18 +81,22 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         {
             foreach (var member in ring.Members)
             {
-                if (_node.Peers.Find(member.Id) is { } peer) _peers.Add(peer.TakeActivity(_node.IsReachable(member.Id)));
+                if (_node.Peers.Find(member.Id) is not { } peer) continue;
+                var isRemote = ring.SiteOf(member.Id) != ring.SiteOf(_node.Self.Id);
+                _peers.Add(peer.TakeActivity(_node.IsReachable(member.Id)) with { IsRemote = isRemote });
             }
         }
         _table.OnTick(_node.Disk.Health, _peers, now, _probes);
         foreach (var peer in _probes) _node.Peers.Link(peer).Tell(new HealthProtocol.Probe(_node.Self.Id, now));
         _probes.Clear();
+        var distances = _current.Distances = _table.Distances;
         if (_table.Slow != _current.Slow) Publish();
-        (_table.IsLoaded, var seesLag) = _onLag(_table.Lag);
+        var transit = _node.Ring.Value is { } current ? Transit.Of(current, distances, _isHealthy) : default;
+        (_table.IsLoaded, var seesLag) = _onLag(_table.Lag with { Transit = transit });
         if (seesLag && _node.Ring.Value is { Level: >= ClusterVersion.V5 }) ReportLag();
         _isIdle = _table.IsIdle;
-        Timers.StartSingleTimer(
-            Tick.Instance, Tick.Instance, _isIdle ? _node.Settings.Timeouts.GossipInterval : _table.TickInterval);
+        var whenIdle = distances.IsEmpty ? _node.Settings.Timeouts.GossipInterval : _table.MeasureEvery;
+        Timers.StartSingleTimer(Tick.Instance, Tick.Instance, _isIdle ? whenIdle : _table.TickInterval);
     }
 
     /// <summary>The writes that this node replicates were admitted by other nodes, which cannot see its backlog.</summary>

@@ -115,7 +115,7 @@ internal sealed class LogDriver
             SpareBytes = MaxStalledBytes - _context.Requests.Memory.LogBacklog,
             IsDiskFull = disk.IsFull,
             IsSlow = _context.Requests.IsSlow,
-        Distances = _context.Requests.Peers.Distances,
+            Distances = _context.Requests.Peers.Distances,
             IsFull = _context.Requests.Peers.Health.Slow.IsEmpty ? null : _isFull,
         };
         if (_log?.IsObsolete(_view) != true) return;

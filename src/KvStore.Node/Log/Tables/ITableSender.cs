@@ -25,6 +25,9 @@ internal interface ITableSender
     /// <exception cref="TableException">The call was not done, or its outcome is unknown.</exception>
     Task<CallReply> Send(PartitionId partition, TableCall call, TimeSpan deadline);
 
+    /// <summary>Like <see cref="Send"/>, for an eventually consistent read that the nearest replica may answer.</summary>
+    Task<CallReply> SendNearby(PartitionId partition, TableCall call, TimeSpan deadline) => Send(partition, call, deadline);
+
     /// <summary>Waits before another attempt. Returns false at once if that would begin after the deadline.</summary>
     Task<bool> Pause(int attempts, TimeSpan deadline);
 }

@@ -80,12 +80,34 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
         }
     }
 
+    public Task<CallReply> SendNearby(PartitionId partition, TableCall call, TimeSpan deadline) =>
+        context.Ring is { HasSites: true } ring && ring.Buckets.Find(TableBucket.Name) is not null
+        && NearbyRead.Choose(ring.PreferenceList(partition, ring.Replicas), context.Peers.Distances, context.IsHealthy) is { } to
+            ? ReadAt(to, partition, call, deadline)
+            : Send(partition, call, deadline);
+
     public async Task<bool> Pause(int attempts, TimeSpan deadline)
     {
         var pause = Retries.PauseAfter(attempts);
         if (Now + pause >= deadline) return false;
         await Delay(pause);
         return true;
+    }
+
+    /// <summary>Only the leader's refusal counts, because another member may not have the latest schema yet.</summary>
+    private async Task<CallReply> ReadAt(NodeId member, PartitionId partition, TableCall call, TimeSpan deadline)
+    {
+        if ((deadline - Now) / 2 is var budget && budget > TimeSpan.Zero)
+        {
+            var key = PartitionKeys.Of(partition, PartitionCount);
+            var pending = new PendingReply(
+                context.Alarms, coordinator, context.Timeouts.Hedge, () => Now < deadline - budget && context.IsHealthy(member));
+            _counted.Tell(new InternalCommand(new(NearbyRead.Request, key, call.Encode(), budget)) { Member = member }, pending);
+            if (await pending.Reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done
+                && new CallReply(done.Answer) is { Outcome: CallOutcome.Done or CallOutcome.FilterTooCostly } reply)
+                return reply;
+        }
+        return await Send(partition, call, deadline);
     }
 
     private Task Delay(TimeSpan pause) =>
@@ -141,12 +163,14 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
         private readonly TaskCompletionSource<object> _reply = new();
         private readonly Alarms _alarms;
         private readonly RequestBatcher _coordinator;
-        private readonly Alarm? _timeout;
+        private readonly TimeSpan _interval;
+        private readonly Func<bool>? _keepsWaiting;
+        private Alarm? _timeout;
         private object? _message;
 
-        public PendingReply(Alarms alarms, RequestBatcher coordinator, TimeSpan timeout)
+        public PendingReply(Alarms alarms, RequestBatcher coordinator, TimeSpan timeout, Func<bool>? keepsWaiting = null)
         {
-            (_alarms, _coordinator) = (alarms, coordinator);
+            (_alarms, _coordinator, _interval, _keepsWaiting) = (alarms, coordinator, timeout, keepsWaiting);
             alarms.Set(ref _timeout, timeout, this);
         }
 
@@ -160,6 +184,11 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
 
         protected override void TellInternal(object message, IActorRef? sender)
         {
+            if (message is Alarm && Volatile.Read(ref _message) is null && _keepsWaiting?.Invoke() == true)
+            {
+                _alarms.Set(ref _timeout, _interval, this);
+                return;
+            }
             if (Interlocked.CompareExchange(ref _message, message, null) is not null) return;
             _alarms.Cancel(_timeout);
             _coordinator.Queue.Post(this);

@@ -156,6 +156,10 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
         }
     }
 
+    /// <summary>A write that waits for its indexes has reached only their leaders.</summary>
+    private bool MayLag(TableCall call) => call is ReadItem { IsConsistent: false }
+        || (call is ReadPage { IsConsistent: false } page && (page.Index == 0 || !waitsForIndexes));
+
     private RequestToken? Supported(RequestToken? invocation) => sender.HasVersion5 ? invocation : null;
 
     /// <summary>Runs a call in a token's partition. If necessary, it enrolls the partition or reads a newer definition.</summary>
@@ -167,7 +171,9 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
         {
             var (table, (token, call)) = await _catalogue.Resolve(name, plan, deadline);
             var partition = token.PartitionOf(sender.PartitionCount);
-            var reply = await sender.Send(partition, call, deadline);
+            var reply = await (MayLag(call)
+                ? sender.SendNearby(partition, call, deadline)
+                : sender.Send(partition, call, deadline));
             if (reply.Outcome == CallOutcome.Done) return (table, reply);
             if (reply.Outcome == CallOutcome.OutboxFull) throw TableFailures.OutboxFull();
             if (reply.Outcome == CallOutcome.Conflict) throw new TableException(TableError.Locked);

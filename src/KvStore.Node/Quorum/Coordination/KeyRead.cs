@@ -99,7 +99,7 @@ internal sealed class KeyRead(
             return;
         }
         Stop();
-        Node.Alarms.Set(ref _lateReplies, Node.Timeouts.SlowNode, Self);
+        Node.Alarms.Set(ref _lateReplies, Node.Timeouts.SlowNode + Node.AllowanceForAll(PreferenceList), Self);
     }
 
     /// <summary>Records which repeated commands have had no effect. Returns false if a further reply could show more.</summary>

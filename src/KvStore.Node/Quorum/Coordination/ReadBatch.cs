@@ -19,7 +19,7 @@ internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, R
 {
     private const int MaxKeyBytes = 32 << 10;
 
-    private readonly ReadRound _round = new(context.Self, capacity);
+    private readonly ReadRound _round = new(context.Self, capacity) { Distances = context.Peers.Distances };
     private readonly List<Entry> _entries = new(capacity);
     private TimeSpan _shortestBudget = TimeSpan.MaxValue;
     private TimeSpan _longestBudget;
@@ -89,10 +89,7 @@ internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, R
                 Continue((int)tagged.Tag, tagged.Answer);
                 break;
             case Alarm alarm when alarm == _alarm:
-                for (var number = 0; number < Count; number++)
-                {
-                    if (At(number).Alone is null) Continue(number, message: null);
-                }
+                HedgeOverdue();
                 break;
         }
         ReleaseSlots(_ended);
@@ -116,6 +113,21 @@ internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, R
     }
 
     private ref Entry At(int number) => ref CollectionsMarshal.AsSpan(_entries)[number];
+
+    /// <summary>A read that has asked another site stays in the round for that round trip longer.</summary>
+    private void HedgeOverdue()
+    {
+        var (waited, next) = (context.Alarms.Now - _began, TimeSpan.MaxValue);
+        for (var number = 0; number < Count; number++)
+        {
+            if (At(number) is not { Alone: null, Get: { } get }) continue;
+            var allowance = _round.AllowanceOf(number);
+            var due = context.Timeouts.Hedge + allowance;
+            if (allowance == TimeSpan.Zero || due <= waited || due > get.Budget) Continue(number, message: null);
+            else if (due < next) next = due;
+        }
+        if (next != TimeSpan.MaxValue) context.Alarms.SetAt(ref _alarm, _began + next, Self);
+    }
 
     private void OnReply(int number, NodeId from, in BatchProtocol.EntryReply reply, TimeSpan took)
     {

@@ -149,6 +149,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
             Nearest = context.Self,
             Monotonic = monotonic,
             IsSlow = context.IsSlow,
+            Distances = context.Peers.Distances,
         };
         (Self, _operation) = (self, new GetOperation(PreferenceList, quorum, context.Reaches, options));
         _effects.Clear();

@@ -97,6 +97,8 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
         _tracking?.Timers.Stop(Node.Alarms);
     }
 
+    private TimeSpan ReplicaTimeout => Node.Timeouts.Replica + Node.AllowanceForAll(PreferenceList);
+
     protected void StartWrite()
     {
         _isCounted =
@@ -105,7 +107,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
         {
             _count = new WriteCount(PreferenceList, quorum, hasTerm: Mandate is not null);
             Owner.ReviewBy(Deadline);
-            Owner.ReviewBy(Now + Node.Timeouts.Replica);
+            Owner.ReviewBy(Now + ReplicaTimeout);
             Owner.Messages.Mint(this, MintOf(PreferenceList.Epoch, fallbackFor: null));
             return;
         }
@@ -176,7 +178,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     }
 
     private Tracking BeginTracking() => _tracking = new Tracking(
-        new PutOperation(Node.Self, PreferenceList, quorum, Node.Reaches, Deadline - Now, Node.Timeouts.Replica)
+        new PutOperation(Node.Self, PreferenceList, quorum, Node.Reaches, Deadline - Now, ReplicaTimeout)
         {
             PrimariesFirst = PrimariesFirst,
             HasTerm = Mandate is not null,

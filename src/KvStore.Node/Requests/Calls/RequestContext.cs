@@ -48,7 +48,8 @@ internal sealed record RequestContext(
     public required Alarms Alarms
     {
         get;
-        init => (field, IsOverdue) = (value, node => value.Now - Peers.Find(node)?.OldestRequestAt > Timeouts.Replica);
+        init => (field, IsOverdue) = (value, node =>
+            value.Now - Peers.Find(node)?.OldestRequestAt > Timeouts.Replica + Peers.Distances.AllowanceFor(node));
     }
 
     /// <summary>Sends an actor a message after the work that is already queued, which ends the actor's batch.</summary>
@@ -131,6 +132,13 @@ internal sealed record RequestContext(
         node => node == Peers.Self || (Peers.IsLinkUsable(node) && Reachability.IsReachable(node));
 
     public bool IsReachable(NodeId node) => Reaches(node);
+
+    /// <summary>Tests whether a node is reachable and not slow.</summary>
+    public Func<NodeId, bool> IsHealthy => field ??= node => Reaches(node) && !IsSlow(node);
+
+    /// <summary>Returns the time to add to a wait for all healthy primaries.</summary>
+    public TimeSpan AllowanceForAll(PreferenceList list) =>
+        Peers.Distances.AllowanceForNearest(list.AllPrimaries, list.AllPrimaries.Length, IsHealthy);
 
     /// <inheritdoc cref="ICommandObserver.WantsChanges"/>
     public bool WantsChanges(BucketName bucket)

@@ -40,7 +40,10 @@ internal sealed class PartitionViews
     public PartitionView Of(PartitionId partition)
     {
         var ring = _context.Ring;
-        return new PartitionView(ring.PreferenceList(partition, ring.Replicas), IsReachable, _context.IsSlow, Now);
+        return new PartitionView(ring.PreferenceList(partition, ring.Replicas), IsReachable, _context.IsSlow, Now)
+        {
+            Distances = _context.Peers.Distances,
+        };
     }
 
     private bool Reaches(NodeId node)
