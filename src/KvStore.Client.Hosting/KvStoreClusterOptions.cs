@@ -12,6 +12,9 @@ public sealed class KvStoreClusterOptions
     /// <summary>The name of the nodes' actor systems.</summary>
     public string Name { get => NameOption.Get("kv"); set => NameOption.Set(value); }
 
+    /// <inheritdoc cref="KvClientOptions.Site"/>
+    public string? Site { get; set; }
+
     /// <inheritdoc cref="KvClientOptions.User"/>
     public string? User { get; set; }
 
@@ -41,6 +44,6 @@ public sealed class KvStoreClusterOptions
         [
             ("contact-points", ContactPoints.Count > 0 ? ContactPoints : null), ("cluster-name", NameOption.Given),
             ("user", User), ("password", Password), ("password-file", PasswordFile), ("ca-file", AuthorityFile),
-            ("certificate-file", CertificateFile), ("key-file", KeyFile),
+            ("certificate-file", CertificateFile), ("key-file", KeyFile), ("site", Site),
         ];
 }

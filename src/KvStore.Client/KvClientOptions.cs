@@ -18,6 +18,12 @@ public sealed record KvClientOptions
     public string ClusterName { get; init; } = "kv";
 
     /// <summary>
+    /// The site in which the application runs, whose nodes it prefers. If it is null, the client of an embedded node uses that
+    /// node's site, and any other reads at the nearest replica and writes at the leader. A cluster without sites ignores it.
+    /// </summary>
+    public string? Site { get; init => field = string.IsNullOrEmpty(value) ? null : value; }
+
+    /// <summary>
     /// The path of the client's certificate; null for none. With <see cref="KeyFile"/> it is a PEM file, as <c>kv cert client</c>
     /// creates it. Otherwise it is a PKCS #12 file without a password that also holds the key and the cluster's authority, as
     /// <c>kv cert node</c> creates it. Any holder of a node certificate is trusted as a node. A caller's own actor system uses

@@ -50,6 +50,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>The calls that arrived before the first ring.</summary>
     private readonly List<(ClientCall Call, IActorRef Requester, TimeSpan Deadline)> _early = [];
     private readonly SlowNodes _slow = new();
+    private readonly SiteOrder _sites;
+    private readonly LocalNode? _local;
     private readonly Func<NodeId, bool> _isSlow;
     private readonly List<NodeId> _probes = [];
     private readonly LatencyWindow _latencies = new();
@@ -86,6 +88,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         (_options, _clusterName, _protocol) = (options, contacts[0].System, contacts[0].Protocol);
         _random = new Random((int)(_session ^ _session >> 32));
         (_isSlow, _budget, _changedIn) = (_slow.Contains, new RetryBudget(options.RetryShare), changedIn);
+        (_sites, _local) = (new SiteOrder(_slow), local);
         login ??= new ClientLogin(options, SystemRuntime.Of(Context.System).Timers);
         _nodeRoutes = new ClientRoutes(Context, contacts, local, options.AttemptTimeout, login);
         local?.Ready.PipeTo(Self, success: _ => LookForRing.Instance);
@@ -241,13 +244,18 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             var all = _routes.Ring.Members.Select(member => member.Id).ToArray();
             var first = call is ListCall list ? list.Rotation % all.Length : Math.Max(0, Array.IndexOf(all, _ringSource));
             List<NodeId> members = call is WatchCall watch
-                ? [watch.NodeAmong(all, _ringSource, _isSlow)]
+                ? [watch.NodeAmong(all, _sites.OwnOr(_ringSource, _routes.Ring), _isSlow)]
                 : [.. all[first..].Concat(all[..first]).OrderBy(_isSlow)];
             return new RequestRun(members, limits, _budget, _isSlow, _random.NextDouble());
         }
         var isRead = call is ReadCall;
         var order = CoordinatorOrder.Of(_routes.Ring, key.Key, isRead, _sequence, _isSlow);
         var hedge = isRead && _options.HedgeReads ? (TimeSpan?)_latencies.Slow : null;
+        if (_routes.Ring.HasSites)
+        {
+            _sites.Sort(order, _routes.Ring, key.Key, isRead, Now);
+            if (order.Count > 1) hedge += _slow.Distances.AllowanceFor(order[1]);
+        }
         limits = limits with { AttemptTimeout = _options.AttemptTimeout, MaxAttempts = _options.MaxAttempts, HedgeAfter = hedge };
         return new RequestRun(order, limits, _budget, _isSlow, _random.NextDouble());
     }
@@ -266,7 +274,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     {
         var (answer, from, now) = (verdict.Answer, SendingNode, Now);
         if (from is { } node && answer is not AnnouncementProtocol.Watched) _slow.OnReply(node, now);
-        if (!_calls.TryGetValue(IdOf(answer), out var pending)) return;
+        if (from is { } failed && verdict.LacksQuorum && _routes!.Ring.HasSites) _sites.OnNoQuorum(failed, now);
+        if (!_calls.TryGetValue(verdict.Request, out var pending)) return;
         if (pending.DisagreesOnBucket(verdict, _routes!.Ring, _changedIn.Value))
         {
             verdict = verdict with { IsFinal = false };
@@ -275,22 +284,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         pending.Run.OnReply(verdict, from, now, _effects);
         Perform(pending);
     }
-
-    private static RequestId IdOf(IWireMessage answer) => answer switch
-    {
-        ClientProtocol.GetDone get => get.Request,
-        ClientProtocol.PutDone put => put.Request,
-        ClientProtocol.StrongKeyDone register => register.Request,
-        ClientProtocol.CommandDone command => command.Request,
-        ClientProtocol.BucketChanged bucket => bucket.Request,
-        ClientProtocol.KeysListed listed => listed.Request,
-        AnnouncementProtocol.Watched watched => watched.Request,
-        ClientProtocol.Busy busy => busy.Request,
-        ClientProtocol.BadRequest bad => bad.Request,
-        ClientProtocol.OtherCluster other => other.Request,
-        ClientConnectionProtocol.Expired expired => expired.Request,
-        _ => RequestId.None,
-    };
 
     private void Perform(PendingCall pending)
     {
@@ -482,8 +475,15 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         if (SendingNode is { } node) _slow.OnPong(node, pong.SentAt, pong.Storage, Now);
     }
 
+    private void FollowSites(Ring ring)
+    {
+        var site = _options.Site ?? _local?.SiteIn(ring);
+        if (_sites.Follow(ring, site)) _logger.UnknownSite(site!, ring.Sites);
+    }
+
     private void Look()
     {
+        if (_local is not null && _routes is { Ring.HasSites: true }) FollowSites(_routes.Ring); // its node may have started
         if (_askRing.Count == 0) Timers.Cancel(AskRing.Instance);
         var ask = new ClientProtocol.GetRing(_routes is null || _askRing.Count > 0 ? RingEpoch.None : _routes.Ring.Epoch);
         var round = _round++;
@@ -515,7 +515,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _routes = new CoordinatorRefs(ring, _nodeRoutes.Follow(
             ring,
             member => ContactPoint.TryParse(member.Address, _clusterName, _protocol, out var address, out _) ? address : null));
-        _slow.Follow(ring.Members.Select(member => member.Id));
+        FollowSites(ring);
         foreach (var waiting in _awaitRing) waiting.Tell(new RingKnown(ring));
         _awaitRing.Clear();
         var now = Now;

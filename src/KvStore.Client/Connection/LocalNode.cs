@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Wire;
 
 namespace KvStore.Client.Connection;
@@ -12,6 +13,7 @@ internal sealed class LocalNode(ActorSystem system) : IExtension
 {
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource<Endpoint> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Endpoint? _endpoint;
 
     public Task<Endpoint> Ready => _ready.Task;
 
@@ -32,7 +34,14 @@ internal sealed class LocalNode(ActorSystem system) : IExtension
 
     public static LocalNode Of(ActorSystem system) => system.WithExtension<LocalNode, Provider>();
 
-    public void Register(Endpoint endpoint) => _ready.TrySetResult(endpoint);
+    /// <summary>Returns the node's site in a ring; null until the node has started.</summary>
+    public string? SiteIn(Ring ring) => Volatile.Read(ref _endpoint) is { } own ? ring.SiteOf(own.Node) : null;
+
+    public void Register(Endpoint endpoint)
+    {
+        Interlocked.CompareExchange(ref _endpoint, endpoint, null);
+        _ready.TrySetResult(endpoint);
+    }
 
     /// <param name="Node">The node's id.</param>
     /// <param name="Send">Takes a request, the time from which it must not start, and the receiver of the reply.</param>

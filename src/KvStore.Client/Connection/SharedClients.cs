@@ -29,6 +29,7 @@ internal sealed class SharedClients(ActorSystem system) : IExtension
         var options = new KvClientOptions
         {
             ClusterName = section.GetString("cluster-name", KvClientOptions.Default.ClusterName),
+            Site = Text("site"),
             CertificateFile = Text("certificate-file"),
             KeyFile = Text("key-file"),
             AuthorityFile = Text("ca-file"),

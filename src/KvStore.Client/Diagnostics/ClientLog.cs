@@ -21,4 +21,7 @@ internal static partial class ClientLog
 
     [LoggerMessage(5, LogLevel.Warning, "{Problem}")]
     public static partial void LoginRefused(this ILogger logger, string? problem);
+
+    [LoggerMessage(6, LogLevel.Warning, "No node is in site '{Site}', so the client prefers no site. Set Site to one of {Sites}")]
+    public static partial void UnknownSite(this ILogger logger, string site, IEnumerable<string> sites);
 }

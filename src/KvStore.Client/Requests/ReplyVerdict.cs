@@ -1,5 +1,6 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
 using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
@@ -20,6 +21,28 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
 
     /// <summary>Whether a command was repeated, and no node has a record of it.</summary>
     public bool IsForgotten => Answer is ClientProtocol.CommandDone { Failure: CommandFailure.Forgotten };
+
+    /// <summary>Whether the node has reached too few replicas, as one in a site that is cut off does.</summary>
+    public bool LacksQuorum => Answer is ClientProtocol.GetDone { Result: GetResult.QuorumImpossible or GetResult.Timeout }
+        or ClientProtocol.PutDone { Result: not RequestResult.Done, Reason: not PutReason.Refused }
+        or ClientProtocol.CommandDone { Result: not RequestResult.Done, Failure: CommandFailure.TooFewPrimaries }
+        or ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone { Reason: RegisterFailure.NoMajority } };
+
+    public RequestId Request => Answer switch
+    {
+        ClientProtocol.GetDone get => get.Request,
+        ClientProtocol.PutDone put => put.Request,
+        ClientProtocol.StrongKeyDone register => register.Request,
+        ClientProtocol.CommandDone command => command.Request,
+        ClientProtocol.BucketChanged bucket => bucket.Request,
+        ClientProtocol.KeysListed listed => listed.Request,
+        AnnouncementProtocol.Watched watched => watched.Request,
+        ClientProtocol.Busy busy => busy.Request,
+        ClientProtocol.BadRequest bad => bad.Request,
+        ClientProtocol.OtherCluster other => other.Request,
+        ClientConnectionProtocol.Expired expired => expired.Request,
+        _ => RequestId.None,
+    };
 
     /// <summary>Classifies a message. Returns null if it is not a reply to a request.</summary>
     public static ReplyVerdict? Of(IWireMessage answer) => answer switch

@@ -18,8 +18,7 @@ internal static class CoordinatorOrder
     /// <param name="isSlow">Selects the slow nodes.</param>
     public static List<NodeId> Of(Ring ring, BucketKey key, bool isRead, ulong rotation, Func<NodeId, bool> isSlow)
     {
-        var copies = ring.Buckets.Find(key.Bucket)?.Quorum.N ?? Math.Min(3, ring.Replicas);
-        var list = ring.PreferenceList(key, copies);
+        var list = ListOf(ring, key);
         var primaries = list.ServingCandidates;
         var first = isRead ? (int)(rotation % (ulong)primaries.Length) : 0;
         var order = new List<NodeId>(ring.Members.Length);
@@ -30,4 +29,7 @@ internal static class CoordinatorOrder
 
         void Add(NodeId node) => order.Insert(isSlow(node) ? order.Count : healthy++, node);
     }
+
+    public static PreferenceList ListOf(Ring ring, BucketKey key) =>
+        ring.PreferenceList(key, ring.Buckets.Find(key.Bucket)?.Quorum.N ?? Math.Min(3, ring.Replicas));
 }

@@ -12,7 +12,8 @@ internal sealed class SlowNodes
     /// <summary>The delay at which a node is slow. It equals the nodes' default.</summary>
     private static readonly TimeSpan SlowAfter = TimeSpan.FromMilliseconds(250);
 
-    private readonly HealthTable _table = new(NodeId.None, SlowAfter);
+    /// <summary>A node has many clients, so each measures its distance rarely.</summary>
+    private readonly HealthTable _table = new(NodeId.None, SlowAfter) { MeasureEvery = TimeSpan.FromSeconds(2) };
     private readonly List<PeerActivity> _peers = [];
     private Dictionary<NodeId, Traffic> _members = [];
 
@@ -21,11 +22,16 @@ internal sealed class SlowNodes
     /// <summary>Whether no tick is needed until the next request.</summary>
     public bool IsIdle => _table.IsIdle;
 
+    public Distances Distances => _table.Distances;
+
     public bool Contains(NodeId node) => _table.Slow.ContainsKey(node);
 
-    /// <summary>Sets the members to watch.</summary>
-    public void Follow(IEnumerable<NodeId> members) =>
+    /// <summary>Sets the members to watch, and which of them are in other sites.</summary>
+    public void Follow(IEnumerable<NodeId> members, Func<NodeId, bool>? isRemote = null)
+    {
         _members = members.ToDictionary(node => node, node => _members.GetValueOrDefault(node) ?? new Traffic());
+        foreach (var (node, traffic) in _members) traffic.IsRemote = isRemote?.Invoke(node) == true;
+    }
 
     public void OnRequest(NodeId node, TimeSpan now)
     {
@@ -62,7 +68,10 @@ internal sealed class SlowNodes
         foreach (var (node, traffic) in _members)
         {
             _peers.Add(new PeerActivity(
-                node, Process: 0, IsReachable: true, traffic.Unanswered > 0 ? traffic.SilentSince : null, HasRefused: false));
+                node, Process: 0, IsReachable: true, traffic.Unanswered > 0 ? traffic.SilentSince : null, HasRefused: false)
+            {
+                IsRemote = traffic.IsRemote,
+            });
         }
         var before = _table.Slow;
         _table.OnTick(own: default, _peers, now, probes);
@@ -73,6 +82,8 @@ internal sealed class SlowNodes
     /// <summary>The requests to one node. They count even after another node has answered them, as in a hedged read.</summary>
     private sealed class Traffic
     {
+        public bool IsRemote { get; set; }
+
         public int Unanswered { get; set; }
 
         /// <summary>The time of the last reply, or of the first request after all were answered.</summary>
