@@ -9,6 +9,16 @@ public sealed class ClusterLayoutSpec
     private static readonly ClusterLayout Three = ClusterLayout.New(nodes: 3, portOffset: 0, hasTls: false);
 
     [Fact]
+    public void A_new_node_joins_the_smallest_site_unless_another_is_named()
+    {
+        var five = Three.InSites(3).WithJoiningNode("seed:1", out _).WithJoiningNode("seed:1", out _);
+
+        Assert.Equal("abcaba", string.Concat(five.WithJoiningNode("seed:1", out _, "a").Nodes.Select(node => node.Site)));
+        Assert.Throws<CliException>(() => five.WithJoiningNode("seed:1", out _, "d"));
+        Assert.Throws<CliException>(() => Three.WithJoiningNode("seed:1", out _, "a"));
+    }
+
+    [Fact]
     public void A_leaving_node_stays_active_until_it_is_removed()
     {
         var leaving = Three.Following(Ring([("valid", 1), ("valid", 2), ("leaving", 3)], removed: []));

@@ -21,6 +21,12 @@ public sealed class JsonOutputSpec
     [InlineData(ExitCode.Usage, "--node must be HOST:PORT", "ring", "--node", "nonsense")]
     [InlineData(ExitCode.Usage, "--nodes must be 1 to 20", "up", "--nodes", "99")]
     [InlineData(ExitCode.Usage, "--policy must be siblings, lww or strong", "up", "--policy", "exact")]
+    [InlineData(ExitCode.Usage, "--sites must be 2 to 5", "up", "--sites", "1")]
+    [InlineData(ExitCode.Usage, "3 sites need at least 3 nodes", "up", "--sites", "3", "--nodes", "2")]
+    [InlineData(ExitCode.Usage, "Create the cluster with --sites 3", "up", "--delay", "40ms")]
+    [InlineData(ExitCode.Usage, "is not a valid delay", "up", "--sites", "3", "--delay", "40")]
+    [InlineData(ExitCode.Usage, "from 0ms to 1000ms", "up", "--sites", "3", "--jitter", "1001ms")]
+    [InlineData(ExitCode.Usage, "one for each of a-b, a-c, b-c", "up", "--sites", "3", "--delay", "1ms,2ms")]
     public async Task A_failure_is_reported_in_JSON_too(int exitCode, string words, params string[] arguments)
     {
         var (code, output, errors) = await Kv([.. arguments, "--json", "--data", Nowhere]);

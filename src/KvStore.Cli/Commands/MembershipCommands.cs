@@ -15,7 +15,7 @@ internal static class MembershipCommands
 
     public static IEnumerable<Command> Create() =>
     [
-        HttpVerb.Create("join", "Start one more node on this machine. It waits until kv commit adds it.", Join),
+        Join(),
         LeaveCommand.Create(),
         Remove(),
         Replace(),
@@ -127,15 +127,24 @@ internal static class MembershipCommands
                 ExitCode.Failed,
                 $"'{other}' is staged already; nothing was changed and no node was started. "
                 + "kv clear discards the staged changes.");
-        return (await StartJoiningNode(context, endpoint, status)).Id;
+        var site = context.Cluster.Layout?.Nodes.FirstOrDefault(node => node.Id == lost)?.Site;
+        return (await StartJoiningNode(context, endpoint, status, site)).Id;
     }
 
-    private static async Task<int> Join(VerbContext context)
+    private static Command Join()
+    {
+        var site = new Option<string?>("--site") { Description = "the node's site (default: the one with the fewest nodes)" };
+        return HttpVerb.Create(
+            "join", "Start one more node on this machine. It waits until kv commit adds it.",
+            context => Join(context, context.Parsed.GetValue(site)), site);
+    }
+
+    private static async Task<int> Join(VerbContext context, string? site)
     {
         var (endpoint, status) = await context.Cluster.AnyNode(context.Cancelled);
         using (endpoint)
         {
-            var node = await StartJoiningNode(context, endpoint, status);
+            var node = await StartJoiningNode(context, endpoint, status, site);
             if (context.WantsJson)
                 Json.Write(new { schema = 1, outcome = "done", node = node.Index, node_id = node.Id, pid = node.Pid });
             else Console.WriteLine($"staged: join {node.Index} ({node.Id}), which runs and waits; {NotYet}");
@@ -143,7 +152,8 @@ internal static class MembershipCommands
         }
     }
 
-    private static Task<LocalNode> StartJoiningNode(VerbContext context, NodeHttpClient endpoint, JsonElement status)
+    private static Task<LocalNode> StartJoiningNode(
+        VerbContext context, NodeHttpClient endpoint, JsonElement status, string? site)
     {
         var directory = context.Cluster.Directory;
         var layout = context.Cluster.Layout is null ? null : directory.Load();
@@ -153,7 +163,7 @@ internal static class MembershipCommands
                 "kv starts new nodes only for a cluster that kv up made on this machine; nothing was done. "
                 + "For other clusters, start the node with kv node --config FILE, "
                 + "with the HOST:PORT of a member in kv-store.cluster.seeds. Then run kv plan.");
-        return StartJoiningNode(directory, layout, endpoint, status, context.Cancelled);
+        return StartJoiningNode(directory, layout, endpoint, status, site, context.Cancelled);
     }
 
     /// <summary>
@@ -162,10 +172,11 @@ internal static class MembershipCommands
     /// </summary>
     public static async Task<LocalNode> StartJoiningNode(
         ClusterDirectory directory, ClusterLayout layout,
-        NodeHttpClient endpoint, JsonElement status, CancellationToken cancelled)
+        NodeHttpClient endpoint, JsonElement status, string? site, CancellationToken cancelled)
     {
         var address = status.GetProperty("address").GetString()!;
-        layout = layout.WithJoiningNode(address[(address.IndexOf('@', StringComparison.Ordinal) + 1)..], out var joiningNode);
+        layout = layout.WithJoiningNode(
+            address[(address.IndexOf('@', StringComparison.Ordinal) + 1)..], out var joiningNode, site);
         directory.WriteNodeFiles(layout);
         joiningNode = NodeProcess.Start(directory, joiningNode, init: false);
         directory.Save(layout.With(joiningNode));

@@ -5,6 +5,7 @@ using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
+using KvStore.Transport.Delays;
 
 namespace KvStore.Cli.Commands;
 
@@ -46,16 +47,18 @@ internal static class UpCommand
             "--placement", "key placement of a new cluster's default bucket: tag (the default), key or together",
             [.. Enum.GetValues<KeyPlacement>().Select(PlacementNames.Of)], PlacementNames.All);
         var json = new Option<bool>("--json") { Description = "print the addresses as a JSON object" };
+        var sites = new SiteOptions();
         var command = new Command(Name, "Start a cluster on this machine, or restart its stopped nodes.")
         {
-            nodes, offset, data, detach, tls, policy, placement, json,
+            nodes, offset, data, detach, tls, policy, placement, sites.Count, sites.Delay, sites.Jitter, json,
         };
         command.SetAction(async (parsed, cancelled) =>
         {
             var directory = ClusterDirectory.At(parsed.GetValue(data));
+            var size = parsed.GetValue(nodes) ?? Math.Max(DefaultNodes, sites.CountIn(parsed));
             var cluster = directory.Load() is { } known
                 ? await LocalRing.Follow(directory, known, cancelled)
-                : ClusterLayout.New(parsed.GetValue(nodes) ?? DefaultNodes, parsed.GetValue(offset), parsed.GetValue(tls))
+                : ClusterLayout.New(size, parsed.GetValue(offset), parsed.GetValue(tls)).InSites(sites.CountIn(parsed))
                     with { Policy = parsed.GetValue(policy), Placement = parsed.GetValue(placement) };
             RequireSame(directory, policy, parsed, cluster.Policy ?? PolicyNames.Of(BucketPolicy.Siblings));
             RequireSame(directory, placement, parsed, cluster.Placement ?? PlacementNames.Of(KeyPlacement.Tag));
@@ -64,7 +67,7 @@ internal static class UpCommand
                     ExitCode.Failed, $"the cluster in {directory.Path} has no TLS; nothing was started. Use another --data.");
             var call = new Call(
                 parsed.GetValue(nodes) ?? cluster.Active.Count(), parsed.GetValue(detach), parsed.GetValue(json),
-                parsed.GetValue(data));
+                parsed.GetValue(data), sites.NetworkOf(directory, cluster, parsed));
             return await Run(directory, cluster, call, cancelled);
         });
         return command;
@@ -99,14 +102,19 @@ internal static class UpCommand
                 $"the cluster in {directory.Path} has {has} nodes, not {call.Nodes}; nothing was started. "
                 + $"Leave out --nodes, or use another --data. {Installation.Kv} join adds a node.");
 
+        if (call.Network is not null) directory.Save(call.Network);
         var missing = cluster.Active.Where(node => !NodeProcess.IsRunning(node)).ToList();
         var isFirst = !cluster.IsFounded;
         if (missing.Count == 0)
             await Console.Error.WriteLineAsync($"the cluster in {directory.Path} is already running; nothing was started");
         else cluster = await Start(directory, cluster, missing, cancelled);
 
-        await UntilConnected(directory, cluster, cancelled);
+        var network = directory.NetworkOf(cluster);
+        if (network is not { CutOff.Count: > 0 }) await UntilConnected(directory, cluster, cancelled);
         Print(cluster, directory.KeysOf(cluster).Scheme, call.WantsJson);
+        if (network is not null) await Console.Error.WriteLineAsync(DelayText.Of(network));
+        foreach (var site in network?.CutOff ?? [])
+            await Console.Error.WriteLineAsync($"site {site} is cut off; {Installation.Kv} play reconnect {site} ends that");
         if (cluster.HasTls)
             await Console.Error.WriteLineAsync(
                 $"redis-cli --tls and curl need --cacert {Path.Combine(directory.CertificateFolder, "ca.pem")}");
@@ -260,15 +268,19 @@ internal static class UpCommand
                     remoting = $"127.0.0.1:{node.RemotingPort}",
                     pid = node.Pid,
                     dynamodb = DynamoDbOf(node),
+                    site = node.Site,
                 }),
             });
             return;
         }
-        var table = new TextTable("node", "redis", "http", "console", "remoting", "pid", "dynamodb");
+        var table = new TextTable(["node", "redis", "http", "console", "remoting", "pid", "dynamodb", .. IfSites("site")]);
         foreach (var node in cluster.Active)
-            table.Add($"{node.Index}", $"127.0.0.1:{node.RespPort}", $"{scheme}://127.0.0.1:{node.HttpPort}",
-                $"127.0.0.1:{node.ConsolePort}", $"127.0.0.1:{node.RemotingPort}", $"{node.Pid}", DynamoDbOf(node) ?? "-");
+            table.Add([$"{node.Index}", $"127.0.0.1:{node.RespPort}", $"{scheme}://127.0.0.1:{node.HttpPort}",
+                $"127.0.0.1:{node.ConsolePort}", $"127.0.0.1:{node.RemotingPort}", $"{node.Pid}", DynamoDbOf(node) ?? "-",
+                .. IfSites($"{node.Site}")]);
         table.Write(Console.Out);
+
+        string[] IfSites(string cell) => cluster.Sites is null ? [] : [cell];
 
         string? DynamoDbOf(LocalNode node) => node.ServesDynamoDb ? $"{scheme}://127.0.0.1:{node.DynamoDbPort}" : null;
     }
@@ -289,5 +301,5 @@ internal static class UpCommand
         }
     }
 
-    private sealed record Call(int Nodes, bool Detach, bool WantsJson, string? Data);
+    private sealed record Call(int Nodes, bool Detach, bool WantsJson, string? Data, NetworkConditions? Network);
 }

@@ -2,13 +2,14 @@ using System.Text;
 using System.Text.Json;
 using KvStore.Cli.Certificates;
 using KvStore.Cli.Nodes;
+using KvStore.Transport.Delays;
 using KvStore.Transport.Processes;
 
 namespace KvStore.Cli.LocalCluster;
 
 /// <summary>
-/// The files of a local cluster: cluster.json (the layout), a directory i/ with node.conf and log for each node i, and tls/ with
-/// the certificates if TLS is enabled.
+/// The files of a local cluster: cluster.json (the layout), a directory i/ with node.conf and log for each node i, tls/ with
+/// the certificates if TLS is enabled, and network.json with the delays and cuts between sites.
 /// </summary>
 internal sealed class ClusterDirectory
 {
@@ -23,6 +24,8 @@ internal sealed class ClusterDirectory
     private ClusterDirectory(string path) => Path = path;
 
     public string Path { get; }
+
+    public string NetworkFile => System.IO.Path.Combine(Path, NetworkConditions.FileName);
 
     private string LayoutFile => System.IO.Path.Combine(Path, "cluster.json");
 
@@ -61,8 +64,28 @@ internal sealed class ClusterDirectory
         }
     }
 
-    /// <summary>Deletes the file in which the web UI's playground records its network partition.</summary>
-    public void HealNetworkPartition() => File.Delete(System.IO.Path.Combine(Path, "split.json"));
+    /// <summary>Ends the playground's network partition, and reconnects all sites.</summary>
+    public void HealNetworkPartition()
+    {
+        File.Delete(System.IO.Path.Combine(Path, "split.json"));
+        if (NetworkConditions.Read(NetworkFile) is { } network) (network with { CutOff = [] }).Write(NetworkFile);
+    }
+
+    /// <summary>Returns the network between the sites, or null without sites. A lost or damaged file means no delay.</summary>
+    public NetworkConditions? NetworkOf(ClusterLayout cluster)
+    {
+        if (cluster.Sites is not { } sites) return null;
+        var network = NetworkConditions.Read(NetworkFile) is { } saved && saved.Sites.SequenceEqual(sites)
+            ? saved
+            : NetworkConditions.Of(sites);
+        return network with { Ports = cluster.Nodes.ToDictionary(node => node.RemotingPort, node => node.Site ?? "") };
+    }
+
+    public void Save(NetworkConditions network)
+    {
+        if (!Directory.Exists(Path)) Create();
+        network.Write(NetworkFile);
+    }
 
     public string NodeFolder(LocalNode node) => System.IO.Path.Combine(Path, $"{node.Index}");
 
@@ -85,6 +108,7 @@ internal sealed class ClusterDirectory
     {
         if (!Directory.Exists(Path)) Create();
         if (cluster.HasTls) MakeCertificates(cluster);
+        NetworkOf(cluster)?.Write(NetworkFile);
         foreach (var node in cluster.Active)
         {
             Directory.CreateDirectory(NodeFolder(node));
@@ -122,18 +146,22 @@ internal sealed class ClusterDirectory
 
     private static string NameOf(LocalNode node) => $"node{node.Index}";
 
+    private static string RackSuffixOf(LocalNode node) => node.Site is null ? "" : $"/{node.Site}";
+
     private static string ConfigOf(LocalNode node, ClusterLayout cluster)
     {
         var text = new StringBuilder();
         text.AppendLine("# Written by kv up. Every other setting has its default: hocon/reference.conf.");
         text.AppendLine("kv-store {");
         text.AppendLine($"  node.id = \"{node.Id}\"");
+        if (node.Site is not null) text.AppendLine($"  node.rack = {node.Site}");
         if (node.IsFounder)
         {
             text.AppendLine("  cluster.members = [");
             text.AppendLine(string.Join(",\n", cluster.Nodes.Where(member => member.IsFounder)
-                .Select(member => $"    \"{member.Id}@127.0.0.1:{member.RemotingPort}\"")));
+                .Select(member => $"    \"{member.Id}@127.0.0.1:{member.RemotingPort}{RackSuffixOf(member)}\"")));
             text.AppendLine("  ]");
+            if (cluster.Sites is { } sites) text.AppendLine($"  cluster.sites = [{string.Join(", ", sites)}]");
             if (cluster.Policy is { } policy) text.AppendLine($"  cluster.policy = {policy}");
             if (cluster.Placement is { } placement) text.AppendLine($"  cluster.placement = {placement}");
         }

@@ -24,6 +24,10 @@ internal sealed record ClusterLayout(IReadOnlyList<LocalNode> Nodes, bool IsFoun
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Placement { get; init; }
 
+    /// <summary>The sites with which the cluster was created, if any. The ring has their current order.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Sites { get; init; }
+
     /// <summary>The nodes that should be running.</summary>
     [JsonIgnore]
     public IEnumerable<LocalNode> Active => Nodes.Where(node => !node.IsRetired);
@@ -34,6 +38,30 @@ internal sealed record ClusterLayout(IReadOnlyList<LocalNode> Nodes, bool IsFoun
     public static ClusterLayout New(int nodes, int portOffset, bool hasTls) =>
         new([.. Enumerable.Range(1, nodes).Select(index => NewNode(index, portOffset))]) { HasTls = hasTls };
 
+    /// <summary>Returns the layout with its nodes dealt to the sites a, b, c and so on in turn. 0 means no sites.</summary>
+    public ClusterLayout InSites(int count)
+    {
+        if (count == 0) return this;
+        if (Nodes.Count < count)
+            throw new CliException(
+                ExitCode.Usage, $"{count} sites need at least {count} nodes; nothing was started. Raise --nodes.");
+        string[] sites = [.. Enumerable.Range(0, count).Select(index => $"{(char)('a' + index)}")];
+        return this with { Sites = sites, Nodes = [.. Nodes.Select((node, at) => node with { Site = sites[at % count] })] };
+    }
+
+    /// <summary>Refuses a cluster without sites, and a name that is not one of them.</summary>
+    public void RequireSites(string? name = null)
+    {
+        if (Sites is null)
+            throw new CliException(
+                ExitCode.Usage,
+                $"this cluster was created without sites; nothing was done. {Installation.Kv} up --sites 3 with another --data "
+                + "creates one that has them.");
+        if (name is not null && !Sites.Contains(name))
+            throw new CliException(
+                ExitCode.Usage, $"there is no site '{name}'; nothing was done. The sites are {string.Join(", ", Sites)}.");
+    }
+
     public ClusterLayout With(LocalNode changed) =>
         this with { Nodes = [.. Nodes.Select(node => node.Index == changed.Index ? changed : node)] };
 
@@ -42,11 +70,14 @@ internal sealed record ClusterLayout(IReadOnlyList<LocalNode> Nodes, bool IsFoun
     public ClusterLayout Stopped() => this with { Nodes = [.. Nodes.Select(node => node with { Pid = 0, ProcessStarted = 0 })] };
 
     /// <summary>Returns the layout with an additional node that will join through the given seed.</summary>
-    public ClusterLayout WithJoiningNode(string seed, out LocalNode joiningNode)
+    /// <param name="site">Null for the site with the fewest nodes.</param>
+    public ClusterLayout WithJoiningNode(string seed, out LocalNode joiningNode, string? site = null)
     {
+        if (site is not null) RequireSites(site);
         joiningNode = NewNode(Nodes.Max(node => node.Index) + 1, Nodes[0].HttpPort - HttpBase - Nodes[0].Index) with
         {
             Seed = seed,
+            Site = site ?? Sites?.MinBy(name => Active.Count(node => node.Site == name)),
             IsAdmitted = false,
         };
         return this with { Nodes = [.. Nodes, joiningNode] };

@@ -27,6 +27,10 @@ internal sealed record LocalNode(int Index, string Id, int RemotingPort, int Res
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? StopFile { get; init; }
 
+    /// <summary>Null in a cluster that was created without sites.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Site { get; init; }
+
     /// <summary>The remoting HOST:PORT of the node through which it joins. Empty for a founder.</summary>
     public string Seed { get; init; } = "";
 

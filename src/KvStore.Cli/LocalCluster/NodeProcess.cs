@@ -34,7 +34,8 @@ internal static class NodeProcess
         if (!node.ServesDynamoDb) arguments.AddRange(["--set", "kv-store.listeners.dynamodb.enabled=off"]);
         node = node with { StopFile = Platform.UsesLinuxCalls ? null : directory.StopFile(node) };
         if (node.StopFile is not null) arguments.Add("--detached");
-        var process = ProcessControl.StartDetached(arguments, directory.LogFile(node));
+        var process = ProcessControl.StartDetached(
+            arguments, directory.LogFile(node), node.Site is null ? null : directory.NetworkFile);
         Started[process.Id] = process;
         var identity = ProcessIdentity.Of(process.Id)
             ?? throw new CliException(

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using KvStore.Transport.Delays;
 using KvStore.Transport.Processes;
 using Microsoft.Win32.SafeHandles;
 
@@ -15,7 +16,8 @@ internal static partial class ProcessControl
     /// </summary>
     /// <param name="arguments">The assembly and its arguments.</param>
     /// <param name="log">The file to which its output is appended, except on Windows; null for none.</param>
-    public static Process StartDetached(IEnumerable<string> arguments, string? log)
+    /// <param name="network">The file of the emulated network between sites; null for none.</param>
+    public static Process StartDetached(IEnumerable<string> arguments, string? log, string? network = null)
     {
         // sh and setsid both exec, so the process id is the program's.
         var script = $"exec {(Platform.UsesLinuxCalls ? "setsid " : "")}\"$@\" >>\"$0\" 2>&1 </dev/null";
@@ -24,6 +26,7 @@ internal static partial class ProcessControl
             // The web UI's playground runs this program.
             Environment = { ["KV_UP_PROGRAM"] = typeof(ProcessControl).Assembly.Location },
         };
+        if (network is not null) start.Environment[SiteNetwork.Variable] = network;
         SharedMachine.ShortenWarmUp(start.Environment);
         return OperatingSystem.IsWindows() ? StartHidden(arguments, start.Environment) : Process.Start(start)!;
     }

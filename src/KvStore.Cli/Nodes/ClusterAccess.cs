@@ -42,10 +42,11 @@ internal sealed class ClusterAccess
     public static ClusterAccess Named(string place, bool isTls, ClusterDirectory directory) =>
         new(directory, null, [new NodeTarget(place, place, null)], ClientCredentials.None with { IsTls = isTls });
 
-    /// <summary>Returns the first node that responds, and its status.</summary>
+    /// <summary>Returns the first node that responds, and its status. A local site that is cut off is asked last.</summary>
     public async Task<(NodeHttpClient Endpoint, JsonElement Status)> AnyNode(CancellationToken cancelled)
     {
-        foreach (var node in Nodes)
+        var cutOff = (Layout is null ? null : Directory.NetworkOf(Layout))?.CutOff ?? [];
+        foreach (var node in Nodes.OrderBy(node => cutOff.Contains(node.Local?.Site)))
         {
             var endpoint = new NodeHttpClient(node.Place, Keys);
             if (Nodes.Count == 1) return (endpoint, await endpoint.Get("/v1/status", cancelled));

@@ -17,6 +17,8 @@ internal static class FirstSteps
         Console.Error.WriteLine($"Try it: {kv} put fruit apple{there}, then {kv} get fruit{there}{redis}");
         Console.Error.WriteLine(
             $"{kv} status{there} shows the nodes, {kv} down{there} stops them; their data is in {directory.Path}");
+        if (cluster.Sites is [.., var site])
+            Console.Error.WriteLine($"{kv} play cut {site}{there} cuts off a site, {kv} play reconnect {site}{there} ends that");
         Console.Error.WriteLine(
             $"See it in a browser: {directory.KeysOf(cluster).Scheme}://127.0.0.1:{cluster.Nodes[0].HttpPort}/page/");
     }
