@@ -23,9 +23,13 @@ internal sealed class ClusterView
     private readonly KvNode _node;
     private readonly Playground? _playground;
     private readonly ReportCache _reports;
+    private readonly SiteView _sites;
 
-    public ClusterView(KvNode node, Playground? playground) =>
-        (_node, _playground, _reports) = (node, playground, new ReportCache(Ask, ListenerRuntime.Machine.Time));
+    public ClusterView(KvNode node, Playground? playground)
+    {
+        (_node, _playground, _sites) = (node, playground, new SiteView(node));
+        _reports = new ReportCache(Ask, ListenerRuntime.Machine.Time);
+    }
 
     /// <param name="login">The web UI's login. A change of its rights is a new epoch, so the buckets are sent again.</param>
     /// <param name="epoch">The cluster and epoch of the ring that the web UI has. An unchanged ring is not sent again.</param>
@@ -36,6 +40,7 @@ internal sealed class ClusterView
         await _reports.Refresh(_node.Ring.Members.Select(member => member.Id), looked);
         var ring = _node.Ring;
         var (rights, safety) = (login.Rights, _node.Safety);
+        var playground = rights.Allows(Access.Of(Role.Admin)) ? _playground : null;
         return WebUiResponses.Of(new
         {
             self = _node.Settings.Id,
@@ -45,9 +50,9 @@ internal sealed class ClusterView
             nodes = ring.Members.Select(member => Shown(member.Id, member.Id == looked)),
             safety = new { level = safety.Label, safety.Summary, safety.Problems },
             backups = _node.Backups.Select(backup => new { stalled = backup.IsStalled, backup.Summary, backup.Remedy }),
-            playground = rights.Allows(Access.Of(Role.Admin))
-                ? _playground?.Show(member => _node.IsReachable(member) && !_reports.Of(member).IsSilent)
-                : null,
+            sites = _sites.Show(ring),
+            network = playground?.ShowNetwork(),
+            playground = playground?.Show(member => _node.IsReachable(member) && !_reports.Of(member).IsSilent),
         });
     }
 

@@ -40,7 +40,7 @@ internal static class WebUiEndpoints
         app.MapPost(
                 $"{Root}/api/playground/{{action}}",
                 Routes.Answering(request => playground?.Do(request) ?? Task.FromResult(Playground.Absent)))
-            .Needs(RouteRule.Change("play", "action", "node"));
+            .Needs(RouteRule.Change("play", "action", "node", "site", "ms"));
         app.Map(
                 $"{Root}/api/through/{{node}}/{{**path}}",
                 Routes.Answering(request => playground?.Pass(request) ?? Task.FromResult(Playground.Absent)))

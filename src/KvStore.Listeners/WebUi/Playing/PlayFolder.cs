@@ -1,5 +1,6 @@
 using System.Text.Json;
 using KvStore.Core.Identity;
+using KvStore.Transport.Delays;
 using KvStore.Transport.Processes;
 
 namespace KvStore.Listeners.WebUi.Playing;
@@ -7,7 +8,7 @@ namespace KvStore.Listeners.WebUi.Playing;
 /// <summary>
 /// The folder of a cluster started by kv up. It contains cluster.json, which only kv writes, and split.json, which lists the
 /// numbers of the nodes that are partitioned from the rest. kv also writes ID.slow and ID.slow-disk while it slows down a node or
-/// its disk, and ID.frozen while it suspends one. Thread-safe.
+/// its disk, ID.frozen while it suspends one, and network.json if there are sites. Thread-safe.
 /// </summary>
 /// <param name="Location">The folder.</param>
 /// <param name="Kv">The path of the kv program.</param>
@@ -39,6 +40,9 @@ internal sealed record PlayFolder(string Location, string Kv)
     public bool IsFrozen(NodeId node) => File.Exists(Path.Combine(Location, $"{node}.frozen"));
 
     public bool HasSlowDisk(NodeId node) => File.Exists(Path.Combine(Location, $"{node}.slow-disk"));
+
+    /// <summary>Returns the network between the sites, or null without sites.</summary>
+    public NetworkConditions? ReadNetwork() => NetworkConditions.Read(Path.Combine(Location, NetworkConditions.FileName));
 
     public int[] ReadNetworkPartition() => Read<int[]>(NetworkPartitionFile) ?? [];
 

@@ -8,6 +8,8 @@ internal sealed record PlayNode(int Index, string Id, int HttpPort, int Pid, lon
 {
     public const string Running = "running", Frozen = "frozen", Stopped = "stopped";
 
+    public string? Site { get; init; }
+
     public NodeId Member() => NodeId.TryParse(Id, out var id) ? id : NodeId.None;
 
     public string State(PlayFolder folder)

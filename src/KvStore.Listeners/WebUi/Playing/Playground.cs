@@ -12,8 +12,8 @@ namespace KvStore.Listeners.WebUi.Playing;
 /// <summary>
 /// Injects faults into a cluster started by kv up. Thread-safe.
 /// <para>Invariants: (1) every request first checks that this process is in cluster.json; (2) this process sends no signals: it
-/// runs <c>kv play</c> with an action from a fixed list and a node number from that file; (3) it never stops, freezes or stalls
-/// itself, because its web UI must be able to undo that.</para>
+/// runs <c>kv play</c> with an action from a fixed list and a number or one of the cluster's sites; (3) it never stops,
+/// freezes or stalls itself, because its web UI must be able to undo that.</para>
 /// </summary>
 internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, string password) : IDisposable
 {
@@ -49,8 +49,20 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
         });
     }
 
+    /// <summary>Returns the emulated network between the sites, or null without sites.</summary>
+    public object? ShowNetwork() => folder.ReadNetwork() is { } network && Nodes is not null
+        ? new
+        {
+            network.Sites,
+            network.CutOff,
+            network.JitterMs,
+            paths = network.Pairs().Zip(network.RoundTripsMs, (pair, ms) => new { name = $"{pair.First}-{pair.Second}", ms }),
+        }
+        : null;
+
     public async Task<object?> ReportAcrossNetworkPartition(NodeId member) =>
-        _partitionEnforcer.IsAcross(member) && Nodes?.FirstOrDefault(other => other.Member() == member) is { } across
+        Nodes?.FirstOrDefault(other => other.Member() == member) is { } across
+        && (_partitionEnforcer.IsAcross(member) || folder.ReadNetwork()?.IsCut(node.Settings.Rack, across.Site) == true)
         && StateOf(across) == PlayNode.Running
             ? await _endpoints.Value.Ask(across, HttpMethod.Get, "page/api/report", _credentials ?? PortCredentials)
             : null;
@@ -90,6 +102,12 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
                     : await Split(nodes, [.. named.Select(other => other!.Index).Distinct()]),
                 "stop" or "start" or "freeze" or "thaw" or "slow" or "slow-disk" or "speed-up" or "join" =>
                     named is [{ } other] ? await Play(action, other) : NoSuchNode(),
+                "cut" or "reconnect" => nodes.FirstOrDefault(one => one.Site == request.Query["site"])?.Site is { } site
+                    ? await RunKv(action, site)
+                    : Invalid("This cluster has no such site. Nothing was changed. Use a site from kv status."),
+                "delay" => request.Query["ms"] is { Count: > 0 } times && times.All(IsNumber)
+                    ? await RunKv(action, string.Join(',', times.Select(time => $"{time}ms")))
+                    : Invalid("The delay is not a number. Nothing was changed. Give whole milliseconds."),
                 _ => Results.NotFound(),
             };
         }
@@ -134,8 +152,15 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
     {
         if (action is "stop" or "freeze" or "slow" && other.Pid == Environment.ProcessId)
             return NotNow($"Node {other.Index} serves this page. Nothing was changed. Do it on the page of another node.");
+        var result = await RunKv(action, $"{other.Index}");
+        if (action == "thaw" && StateOf(other) == PlayNode.Running) await HaveLook(other);
+        return result;
+    }
+
+    private async Task<IResult> RunKv(string action, string target)
+    {
         var start = new ProcessStartInfo(
-            Environment.ProcessPath!, [folder.Kv, "play", action, $"{other.Index}", "--data", folder.Location, "--json"])
+            Environment.ProcessPath!, [folder.Kv, "play", action, target, "--data", folder.Location, "--json"])
         {
             RedirectStandardOutput = true,
             Environment =
@@ -152,7 +177,6 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
         var errorText = JsonSerializer.Deserialize<JsonElement>(await kv.StandardOutput.ReadToEndAsync()).GetProperty("message")
             .GetString()!;
         await kv.WaitForExitAsync();
-        if (kv.ExitCode == 0 && action == "thaw") await HaveLook(other);
         var sentence = $"{char.ToUpperInvariant(errorText[0])}{errorText[1..].TrimEnd('.')}.";
         return kv.ExitCode == 0 ? WebUiResponses.Done(sentence) : NotNow(sentence);
     }
@@ -166,10 +190,12 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
     private static PlayNode? Find(IReadOnlyList<PlayNode> nodes, string? number) =>
         nodes.FirstOrDefault(other => $"{other.Index}" == number);
 
+    private static bool IsNumber(string? text) => text is { Length: > 0 } && text.All(char.IsAsciiDigit);
+
     private static IResult NoSuchNode() =>
-        WebUiResponses.Refused(
-            StatusCodes.Status400BadRequest,
-            "This cluster has no such node. Nothing was changed. Use a node number from kv status.");
+        Invalid("This cluster has no such node. Nothing was changed. Use a node number from kv status.");
+
+    private static IResult Invalid(string why) => WebUiResponses.Refused(StatusCodes.Status400BadRequest, why);
 
     private static IResult NotNow(string why) => WebUiResponses.Refused(StatusCodes.Status409Conflict, why);
 }

@@ -22,6 +22,9 @@ export async function readCluster(last) {
   for (const owners of ring.owners) for (const place of owners) shares[place]++;
   const hints = snapshot.nodes.flatMap(node => node.report?.healing.hints ?? []);
   const own = snapshot.playground?.find(node => node.id === snapshot.self);
+  const { version, safety, backups, sites, network, playground } = snapshot;
+  const ownSite = ring.members.find(member => member.id === snapshot.self)?.rack;
+  const isCut = (/** @type {string} */ site) => site !== ownSite && !!network?.cutOff.some(cut => cut === site || cut === ownSite);
   const members = ring.members.map((member, place) => {
     const play = snapshot.playground?.find(node => node.id === member.id);
     const label = play ? String(play.number) : member.id.slice(0, 8);
@@ -30,18 +33,21 @@ export async function readCluster(last) {
       ...member, ...snapshot.nodes[place], place, play, label,
       name: `node ${label}`,
       colour: colourOf(seen.get(member.id) ?? 0),
-      state: stateOf(snapshot.nodes[place], play, own),
+      state: stateOf(snapshot.nodes[place], play, own, isCut(member.rack)),
       share: shares[place],
       owed: sum(hints.filter(kept => kept.node === member.id).map(kept => kept.count)),
     };
   }).sort((a, b) => a.rack.localeCompare(b.rack) || (a.play?.number ?? Infinity) - (b.play?.number ?? Infinity) || a.place - b.place);
   const self = members.find(member => member.id === snapshot.self);
   if (!self) throw new Error('This node has left the ring.');
-  return { self, ring, members, version: snapshot.version, safety: snapshot.safety, backups: snapshot.backups, playground: snapshot.playground };
+  return { self, ring, members, version, safety, backups, sites, network, playground };
 }
 
 /** @param {Cluster} cluster @param {string} id A node id or a prefix of one. */
 export const memberOf = (cluster, id) => cluster.members.find(member => member.id.startsWith(id));
+
+/** Whether a node runs on the other side of a network partition of the playground. @param {Member} member */
+export const isAcross = member => member.state === 'split off' || member.state === 'cut off';
 
 /** Returns a node's display name, even if it is not currently a member. @param {Cluster} cluster @param {string} id */
 export const nameOf = (cluster, id) => `node ${cluster.playground?.find(node => node.id.startsWith(id))?.number ?? id.slice(0, 8)}`;
@@ -66,10 +72,11 @@ export function coverage({ ring, members }) {
 /** Golden-angle steps keep adjacent hues distinct for any number of nodes. @param {number} index */
 const colourOf = index => COLOURS[index] ?? `oklch(0.75 0.12 ${Math.round(index * 137.5) % 360})`;
 
-/** @param {Contact} contact @param {PlayNode | undefined} play @param {PlayNode | undefined} own @returns {NodeState} */
-function stateOf(contact, play, own) {
+/** @param {Contact} contact @param {PlayNode | undefined} play @param {PlayNode | undefined} own @param {boolean} isCut @returns {NodeState} */
+function stateOf(contact, play, own, isCut) {
   if (play && play.process !== 'running') return play.process;
   if (play && play.apart !== own?.apart) return 'split off';
+  if (isCut) return 'cut off';
   if (!contact.reachable) return 'unreachable';
   return contact.silent ? 'not answering' : 'up';
 }

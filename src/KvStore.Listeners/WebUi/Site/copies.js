@@ -1,7 +1,7 @@
 // Shows the state of one key on each of its replicas. Inspecting the replicas does not trigger read repair.
 
 import { get, messageOf } from './api.js';
-import { memberOf, nameOf } from './cluster.js';
+import { isAcross, memberOf, nameOf } from './cluster.js';
 import { h, redraw } from './dom.js';
 import { KINDS } from './items.js';
 import { badge, callout, card, nodeName, quiet } from './parts.js';
@@ -77,7 +77,7 @@ const dotsOf = text => [...text.matchAll(/([0-9a-f]+)\/([\d.]+):(\d+)/g)];
 /** @param {Cluster} cluster @param {KeyName} key @returns {Promise<Copies>} */
 async function read(cluster, key) {
   if (cluster.ring.buckets.some(bucket => bucket.name === key.bucket && bucket.strong)) return get('/page/api/accepted', { ...key });
-  const across = cluster.members.find(member => member.state === 'split off');
+  const across = cluster.members.find(isAcross);
   /** @type {[Promise<Copies>, Promise<Copies> | undefined]} */
   const asked = [get('/v1/explain', { ...key }), across && get(`/page/api/through/${across.label}/v1/explain`, { ...key })];
   const [near, far] = await Promise.all([asked[0], asked[1]?.catch(() => null)]);

@@ -118,6 +118,8 @@ function shownPlan(plan) {
         const [now, gets, gives] = [memberOf(cluster, id)?.share ?? 0, ...[gained, lost].map(ids => ids.filter(other => other === id).length)];
         return [nameOf(cluster, id), ...[now, gets, gives, now + gets - gives].map(number)];
       })),
+    plan.sites?.map(site => quiet('Afterwards, if site ', h('bdi', {}, site.name), ` is lost: ${site.if_lost.summary}`)),
+    plan.site_warnings?.map(warning => callout('warn', warning)),
     plan.warnings.map(warning => callout(plan.at_risk ? 'bad' : 'warn', warning)),
     away.length > 0 && callout('warn', `Currently unreachable: ${names(away)}. A node that is removed or replaced can never come back.`),
     plan.at_risk ? checkbox('I accept that confirmed writes may be lost', 'risk', { required: true }) : callout('good', 'No confirmed write is at risk.'),

@@ -6,6 +6,7 @@ import { h } from './dom.js';
 import { eventsCard, trafficOf } from './history.js';
 import { bar, card, nodeName, nodeState, quiet, table } from './parts.js';
 import { problemsOf, verdictOf } from './problems.js';
+import { sitesCard } from './sites.js';
 import { count, duration, number, size, sum } from './words.js';
 
 /** @type {View} */
@@ -14,6 +15,7 @@ export const overview = {
   render: cluster => [
     verdict(cluster),
     tiles(cluster),
+    sitesCard(cluster),
     h('div.halves', {},
       chart('Requests per second', [{ name: 'answered', of: 'rate', colour: 'var(--accent)' }, { name: 'failed', of: 'failed', colour: 'var(--bad)' }], number),
       chart('Latency', [{ name: 'median', of: 'median', colour: '#1fa58c' }, { name: '99th percentile', of: 'slow', colour: '#9775ee' }], duration)),

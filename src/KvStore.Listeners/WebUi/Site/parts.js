@@ -3,7 +3,9 @@
 import { h } from './dom.js';
 
 /** @type {Record<NodeState, Tone>} */
-const TONES = { 'up': 'good', 'not answering': 'warn', 'unreachable': 'bad', 'stopped': 'bad', 'frozen': 'note', 'split off': 'warn' };
+const TONES = {
+  'up': 'good', 'not answering': 'warn', 'unreachable': 'bad', 'stopped': 'bad', 'frozen': 'note', 'split off': 'warn', 'cut off': 'warn',
+};
 
 /** @param {string} title @param {string} lead */
 export const heading = (title, lead) => h('div.heading', {}, h('h1', { tabindex: -1 }, title), quiet(lead));

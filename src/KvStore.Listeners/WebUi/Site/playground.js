@@ -6,7 +6,7 @@ import { CopyWatch } from './copies.js';
 import { h } from './dom.js';
 import { eventsCard } from './history.js';
 import { addressOf } from './keys.js';
-import { button, callout, card, checkbox, form, heading, input, nodeName, nodeState, quiet, row, select, table } from './parts.js';
+import { badge, button, callout, card, checkbox, form, heading, input, nodeName, nodeState, quiet, row, select, table } from './parts.js';
 import { ringPicture } from './ring-picture.js';
 import { fromHex, fromText, inline, toHex, toText } from './stored.js';
 import { valuesOf } from './value.js';
@@ -26,6 +26,7 @@ export const playground = {
   render: cluster => !cluster.playground ? heading('No playground here', 'Only a cluster that kv up started has one, and it needs an admin account.') : [
     heading('Playground', 'These are real processes with real data. Break them, and watch the cluster heal.'),
     callout('note', h('b', {}, 'Try this: '), nextStep(cluster)),
+    cluster.network && betweenSites(cluster, cluster.network),
     h('div.play', {},
       card('The cluster', ringPicture(cluster, { key: copies.found })),
       card('Break something', processes(cluster), slowDown(cluster), split(cluster), h('h2', {}, 'Write and read'), requests(cluster)),
@@ -43,10 +44,27 @@ const isSplit = cluster => cluster.playground?.some(node => node.apart);
 /** @param {Cluster} cluster @returns {Child} */
 function nextStep(cluster) {
   const versions = Math.max(0, ...copies.found?.copies.map(copy => copy.versions.filter(version => !version.deleted).length) ?? []);
+  if (cluster.sites && (isSplit(cluster) || cluster.network?.cutOff.length)) return 'write through a node of each side. A write needs two sites.';
   if (isSplit(cluster)) return 'write one value through a node of each side. Compare the clocks, then heal the split.';
   if (cluster.members.some(member => member.state !== 'up')) return 'write while a node is down. The others store a hint, and deliver it when it is back.';
   if (versions > 1) return ['both writes were kept as siblings. ', h('a', { href: addressOf(copies.key) }, 'Merge them'), '.'];
-  return versions === 0 ? 'write a value, and see its copies appear below.' : 'stop a node, or split one off. Then write again.';
+  return versions === 0 ? 'write a value, and see its copies appear below.' : `stop a node, or ${cluster.network ? 'cut off a site' : 'split one off'}. Then write again.`;
+}
+
+/** @param {Cluster} cluster @param {PlayNetwork} network */
+function betweenSites(cluster, { sites, cutOff, paths, jitterMs }) {
+  return card('Between the sites',
+    h('div.abreast', {}, sites.map(site => {
+      const isCut = cutOff.includes(site);
+      const [verb, action] = isCut ? ['Reconnect', 'reconnect'] : ['Cut off', 'cut'];
+      return h('div.copy', {},
+        row(h('h3', {}, `Site ${site}`), cluster.sites?.ordered[0].name === site && badge('note', 'preferred'), isCut && badge('warn', 'cut off')),
+        row(cluster.members.filter(member => member.rack === site).map(nodeName)),
+        row(button(verb, () => act(() => change('POST', `/page/api/playground/${action}`, { site })), { 'aria-label': `${verb} site ${site}` })));
+    })),
+    form(typed => act(() => change('POST', '/page/api/playground/delay', { ms: Object.values(typed) })), { key: paths.map(path => path.ms).join() },
+      paths.map(({ name, ms }) => input(`Round trip ${name} (ms)`, name, { type: 'number', min: 0, max: 1000, required: true, value: ms })),
+      h('button', {}, 'Set the delay'), jitterMs > 0 && quiet(`Jitter adds up to ${jitterMs} ms in each direction.`)));
 }
 
 /** @param {Cluster} cluster */
@@ -90,7 +108,8 @@ function requests(cluster) {
     row(input('Key', 'key', { required: true, value: toText(fromHex(copies.key.hex)) ?? '' }), input('Value', 'value', { value: 'milk' }),
       select('Through', 'node', cluster.members.filter(member => member.play).map(member => [member.label, member.name]))),
     row(h('button.primary', { name: 'verb', value: 'write' }, 'Write'), h('button', { name: 'verb', value: 'read' }, 'Read'),
-      checkbox('One copy is enough (R=1, W=1)', 'one', { checked: true }), h('p', { 'aria-live': 'polite' }, lastRead)));
+      checkbox(cluster.sites ? 'R=1, W=1 (a write still needs two sites)' : 'One copy is enough (R=1, W=1)', 'one', { checked: true }),
+      h('p', { 'aria-live': 'polite' }, lastRead)));
 }
 
 /** @param {Cluster} cluster @param {Record<string, string>} typed */

@@ -16,6 +16,7 @@ const OF_NODES = [
   ['warn', node => node.state === 'stopped', 'is/are stopped.', 'Press Start in the playground, or run kv up --detach.'],
   ['warn', node => node.state === 'frozen', 'is/are frozen.', 'Press Thaw in the playground.'],
   ['warn', node => node.state === 'split off', 'is/are on the other side of a split.', 'Heal the split in the playground.'],
+  ['warn', node => node.state === 'cut off', 'is/are cut off from this site.', 'Press Reconnect in the playground.'],
   ['warn', missesOthers, 'cannot reach all nodes that this one reaches.', 'Check the network between them. The Ring view shows the broken links.'],
   ['bad', node => node.report?.disk.isFull, 'has/have a full disk, and cannot take writes.', 'Free some space there, or add a node.'],
   ['warn', lacksSpace, 'has/have less than 10 % of the disk free.', 'Free some space there, or add a node.'],
@@ -26,7 +27,7 @@ const OF_NODES = [
 
 /** @param {Cluster} cluster @returns {Problem[]} */
 export function problemsOf(cluster) {
-  return [...ofNodes(cluster), ...ofData(cluster), ...ofCopies(cluster), ...ofBackups(cluster), ...ofRequests()]
+  return [...ofNodes(cluster), ...ofData(cluster), ...ofCopies(cluster), ...ofSites(cluster), ...ofBackups(cluster), ...ofRequests()]
     .sort((a, b) => WORST_FIRST.indexOf(a.tone) - WORST_FIRST.indexOf(b.tone));
 }
 
@@ -92,6 +93,17 @@ function* ofCopies(cluster) {
     const advice = 'Requests continue. Keep all nodes running until it ends. If a node is lost permanently, remove it.';
     yield { tone: 'note', what, advice };
   }
+}
+
+/** @param {Cluster} cluster @returns {Problem[]} */
+function ofSites({ sites, members }) {
+  if (!sites) return [];
+  /** @type {Problem[]} */
+  const problems = sites.warnings.map(advice => ({ tone: 'warn', what: 'Check the layout of the sites.', advice }));
+  if (new Set(members.filter(member => member.reachable).map(member => member.rack)).size < 2) {
+    problems.push({ tone: 'bad', what: 'This site reaches no other site, and refuses writes.', advice: 'Use another site, or restore the network.' });
+  }
+  return problems;
 }
 
 /** @param {Cluster} cluster @returns {Problem[]} */

@@ -1,5 +1,6 @@
 // Draws the ring. Partitions run clockwise from the top, with one band per replica. The nodes are inside, grouped by rack.
 
+import { isAcross } from './cluster.js';
 import { h } from './dom.js';
 
 /** @typedef {{ chosen?: Member, choose?: (member: Member) => void, key?: Copies | null }} Options */
@@ -54,7 +55,7 @@ export function flowsOf(ring) {
 }
 
 /** @param {Member} member */
-const isAway = member => member.state !== 'up' && member.state !== 'split off';
+const isAway = member => member.state !== 'up' && !isAcross(member);
 
 /** @param {Member} member */
 const remarkOn = member => isAway(member) ? member.state : member.status !== 'valid' && member.status;

@@ -55,7 +55,7 @@ function details(cluster, member) {
         ['Holds', report ? `${count(report.disk.keys, 'key, item or event', 'keys, items and events')}, ${size(report.disk.bytes)}` : '–'],
         ['Heartbeat', heard.get(member.id)?.count ?? '–'],
         ['Address', member.address],
-        ['Rack', member.rack || 'none'],
+        [cluster.sites ? 'Site' : 'Rack', member.rack || 'none'],
         ['Running for', report ? `${duration(report.milliseconds * 1000)}, start ${report.start}` : '–'],
       ]),
       quiet('Id ', h('code', {}, member.id))),

@@ -49,6 +49,10 @@ interface Ring {
 /** `slow` is the reason that the node is slow, or empty. */
 interface Contact { reachable: boolean; silent: boolean; slow: string; http: string; report: NodeReport | null }
 interface PlayNode { id: string; number: number; process: 'running' | 'frozen' | 'stopped'; apart: boolean; stalls: boolean; slowDisk: boolean }
+/** The emulated network of kv up --sites. */
+interface PlayNetwork { sites: string[]; cutOff: string[]; jitterMs: number; paths: { name: string; ms: number }[] }
+/** The first site is preferred. `roundTrip` is in microseconds, and 0 if unknown. */
+interface Sites { ordered: { name: string; harmless: boolean; ifLost: string; roundTrip: number }[]; warnings: string[] }
 interface Account { name: string; role: 'read' | 'write' | 'admin' }
 interface Safety { level: string; summary: string; problems: { kind: string; node: string; what: string; remedy: string }[] }
 interface Backup { stalled: boolean; summary: string; remedy: string }
@@ -60,6 +64,8 @@ interface Snapshot {
   nodes: Contact[];
   safety: Safety;
   backups: Backup[];
+  sites?: Sites | null;
+  network?: PlayNetwork | null;
   playground: PlayNode[] | null;
 }
 
@@ -80,7 +86,10 @@ interface Version {
 interface Copy { node_id: string; role: string; answer: string; clock: string; versions: Version[] }
 interface Copies { partition: number; copies: Copy[] }
 interface Staged { staged: string[]; newcomers: { node_id: string; address: string; replaces: string }[] }
-interface Plan { changes: string[]; at_risk: boolean; warnings: string[]; moves: { from: string[]; to: string[] }[] }
+interface Plan {
+  changes: string[]; at_risk: boolean; warnings: string[]; moves: { from: string[]; to: string[] }[];
+  sites?: { name: string; if_lost: { summary: string } }[] | null; site_warnings?: string[] | null;
+}
 interface Bucket {
   name: string; policy: string; n: number; r: number; w: number; ttl_seconds: number | null;
   max_bytes: number | null; when_full: string | null;
@@ -112,7 +121,7 @@ type TableItem = Record<string, Record<string, unknown>>;
 
 // The model that the web UI derives from the responses.
 
-type NodeState = 'up' | 'not answering' | 'unreachable' | 'stopped' | 'frozen' | 'split off';
+type NodeState = 'up' | 'not answering' | 'unreachable' | 'stopped' | 'frozen' | 'split off' | 'cut off';
 /** Requests per second, and latencies in microseconds. */
 interface Traffic { rate: number; failed: number; median: number; slow: number }
 interface Member extends RingMember, Contact {
@@ -127,6 +136,6 @@ interface Member extends RingMember, Contact {
   owed: number;
   play?: PlayNode;
 }
-interface Cluster { self: Member; version: string; ring: Ring; members: Member[]; safety: Safety; backups: Backup[]; playground: PlayNode[] | null }
+interface Cluster extends Omit<Snapshot, 'self' | 'account' | 'ring' | 'nodes'> { self: Member; ring: Ring; members: Member[] }
 interface Problem { tone: Tone; what: string; advice: string }
 interface KeyName { bucket: string; hex: string }

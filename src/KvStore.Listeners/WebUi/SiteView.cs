@@ -1,0 +1,38 @@
+using System.Collections.Immutable;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Node;
+
+namespace KvStore.Listeners.WebUi;
+
+/// <summary>
+/// The sites in a <see cref="ClusterView"/>. The analysis of their loss visits every partition, so it is kept until the ring or
+/// the reachable members change. Thread-safe.
+/// </summary>
+internal sealed class SiteView(KvNode node)
+{
+    private volatile Analysis? _last;
+
+    /// <summary>Returns the sites in the order of preference, or null for a ring without sites.</summary>
+    public object? Show(Ring ring)
+    {
+        if (!ring.HasSites) return null;
+        var reachable = ring.Members.Select(member => member.Id).Where(node.IsReachable).ToHashSet();
+        if (_last is not { } analysis || !ReferenceEquals(analysis.Ring, ring) || !analysis.Reachable.SetEquals(reachable))
+            _last = analysis = new Analysis(ring, reachable, SiteLoss.Of(ring, reachable.Contains));
+        return new
+        {
+            ordered = analysis.Losses.Select(loss => new
+            {
+                name = loss.Site,
+                harmless = loss.IsHarmless,
+                ifLost = loss.Summary,
+                roundTrip = reachable.Where(member => ring.SiteOf(member) == loss.Site)
+                    .Select(member => node.Distances.RoundTripTo(member).TotalMicroseconds).DefaultIfEmpty().Max(),
+            }),
+            warnings = SiteLoss.Warnings(ring),
+        };
+    }
+
+    private sealed record Analysis(Ring Ring, HashSet<NodeId> Reachable, ImmutableArray<SiteLoss> Losses);
+}
