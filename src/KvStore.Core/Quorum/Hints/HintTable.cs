@@ -1,3 +1,4 @@
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -23,8 +24,15 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     private readonly Dictionary<HintId, LinkedListNode<HintEntry>> _entries = [];
     private readonly Dictionary<BucketKey, (int Hints, bool Counted)> _copies = [];
     private readonly HashSet<NodeId> _quotaRequested = [];
+    private readonly HintWindows _windows = new(options);
+
+    /// <summary>The quotas of distant targets that have arrived during their previous round.</summary>
+    private readonly SortedDictionary<NodeId, (int Hints, long Bytes)> _granted = [];
+
     private ulong _lastGeneration = firstGeneration;
-    private int _inFlight;
+
+    /// <summary>The distances to the targets, with which their windows grow.</summary>
+    public Distances Distances { get => _windows.Distances; set => _windows.Distances = value; }
 
     public int Count => _entries.Count;
 
@@ -103,15 +111,12 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     public void OnTick(TimeSpan now, Ring ring, Func<NodeId, bool> isReachable, List<HintEffect> effects)
     {
         Expire(now, effects);
-        var free = options.MaxInFlight - _inFlight;
-        if (free <= 0)
+        foreach (var (target, quota) in _granted.ToList())
+            OnGranted(target, quota.Hints, quota.Bytes, ring, isReachable, effects);
+        if (_windows.IsFull)
             return;
         foreach (var (target, hints) in Deliverable(ring, isReachable))
-        {
-            if (_quotaRequested.Add(target))
-                effects.Add(new HintEffect.RequestQuota(
-                    target, Math.Min(free, hints.Count), hints.Take(free).Sum(hint => (long)hint.Bytes), hints[0].Bytes));
-        }
+            RequestQuota(target, hints, effects);
     }
 
     /// <summary>
@@ -121,20 +126,31 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     public void OnGranted(
         NodeId target, int hints, long bytes, Ring ring, Func<NodeId, bool> isReachable, List<HintEffect> effects)
     {
+        if (_windows.IsBusy(target) && _quotaRequested.Contains(target))
+        {
+            _granted[target] = (hints, bytes);
+            return;
+        }
+        _granted.Remove(target);
         if (!_quotaRequested.Remove(target) || !Deliverable(ring, isReachable).TryGetValue(target, out var waiting))
             return;
+        var (sent, room) = (0, _windows.RoomFor(target));
         foreach (var hint in waiting.Take(hints))
         {
-            if (_inFlight >= options.MaxInFlight)
+            if (sent == room)
                 break;
             if (bytes < hint.Bytes)
                 continue;
             bytes -= hint.Bytes;
             hint.InFlightTo = target;
-            _inFlight++;
+            _windows.OnSent(target);
+            sent++;
             var isOnBehalf = target != hint.Id.Primary;
             effects.Add(new HintEffect.Deliver(target, hint.Id, hint.Generation, isOnBehalf));
         }
+        // The next quota travels together with this round, which saves a round trip.
+        if (sent > 0 && _windows.IsDistant(target) && Deliverable(ring, isReachable).TryGetValue(target, out var next))
+            RequestQuota(target, next, effects);
     }
 
     /// <summary>Records that the target has durably stored this generation and knows the intended primary.</summary>
@@ -158,6 +174,14 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     /// <summary>Records that a quota request timed out.</summary>
     public void OnUnanswered(NodeId target) => _quotaRequested.Remove(target);
 
+    private void RequestQuota(NodeId target, List<HintEntry> hints, List<HintEffect> effects)
+    {
+        var count = Math.Min(_windows.RoomFor(target), hints.Count);
+        if (count > 0 && _quotaRequested.Add(target))
+            effects.Add(new HintEffect.RequestQuota(
+                target, count, hints.Take(count).Sum(hint => (long)hint.Bytes), hints[0].Bytes));
+    }
+
     /// <summary>
     /// Returns a bounded number of deliverable hints for each target, oldest first. The target is the intended node if it is
     /// reachable and still a primary. If the hint is overdue or its node is no longer a primary, the target is the first
@@ -168,18 +192,17 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         var found = new SortedDictionary<NodeId, List<HintEntry>>();
         foreach (var (_, hints) in _byPrimary)
         {
-            var taken = 0;
+            var (taken, bytes) = (0, 0L);
             foreach (var hint in hints)
             {
-                if (taken == options.MaxAsk)
-                    break;
                 var target = hint.InFlightTo.IsNone ? TargetOf(hint, ring, isReachable) : NodeId.None;
                 if (target.IsNone)
                     continue;
+                if (!_windows.Fits(target, ++taken, bytes += hint.Bytes))
+                    break;
                 if (!found.TryGetValue(target, out var list))
                     found.Add(target, list = []);
                 list.Add(hint);
-                taken++;
             }
         }
 
@@ -234,8 +257,8 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     {
         if (hint.InFlightTo.IsNone)
             return;
+        _windows.OnEnded(hint.InFlightTo);
         hint.InFlightTo = NodeId.None;
-        _inFlight--;
     }
 
     private void End(HintEntry hint, List<HintEffect> effects)

@@ -173,6 +173,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     private void RequestQuota()
     {
         if (!IsReady) return;
+        _table.Distances = _context.Peers.Distances;
         _table.OnTick(Now, _context.Ring, _context.Reachability.IsReachable, _effects);
         Perform();
     }
