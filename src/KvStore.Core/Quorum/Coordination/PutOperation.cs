@@ -17,7 +17,8 @@ namespace KvStore.Core.Coordination;
 /// <para>Invariants: (1) there is at most one Reply; (2) Done requires acknowledgments for W distinct primaries, each from the
 /// primary or its fallback; PW of them must come from primaries and DW must be durable; while the partition moves, this holds for
 /// both the old and the new primaries (<see cref="Quorum.Among"/>); (3) NotDone means that no node stores the write; (4) a node
-/// is the fallback for at most one primary; (5) events after Finish, such as late replies, are ignored.</para>
+/// is the fallback for at most one primary; (5) events after Finish, such as late replies, are ignored; (6) with sites, Done
+/// requires copies in two of them (<see cref="FallbackChoice"/>).</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), sections 4.5 and 4.6.</para>
 /// </summary>
 internal sealed class PutOperation
@@ -64,6 +65,9 @@ internal sealed class PutOperation
     /// primaries could miss a write that was acknowledged by a fallback.
     /// </summary>
     public bool PrimariesFirst { get; init; }
+
+    /// <summary>Whether it is a batch of reads, which usually replicates nothing, and so may start in one site.</summary>
+    public bool OnlyReads { get; init; }
 
     /// <summary>Whether the write runs in a leader's term.</summary>
     public bool HasTerm
@@ -261,7 +265,7 @@ internal sealed class PutOperation
 
         foreach (var slot in _slots)
         {
-            slot.CarryOver(before, _slots);
+            slot.CarryOver(before, preferenceList);
             if (!slot.PrimaryAcked && !slot.FallbackAcked)
                 Replicate(slot, effects);
         }
@@ -294,7 +298,7 @@ internal sealed class PutOperation
             // The local replica needs no fallback: it has not acknowledged only because the proposal was accepted just now.
             if (wasProposed && slot.Primary == _self)
                 continue;
-            if (!slot.Filled && slot.Fallback is null && NextFallback() is { } node)
+            if (!slot.Filled && slot.Fallback is null && NextFallback(slot) is { } node)
                 SendToFallback(slot, node, effects);
         }
     }
@@ -328,21 +332,15 @@ internal sealed class PutOperation
             _slots.Add(new WriteSlot(primary));
         if (_preferenceList.IsPrimary(_self))
             return;
-        var replaced = _slots.Find(slot => !_isReachable(slot.Primary)) ?? _slots[0];
+        var replaced = _slots.Where(slot => _preferenceList.MayReplace(_self, slot.Primary))
+            .MinBy(slot => _isReachable(slot.Primary))!;
         replaced.Fallback = _self;
         _selfFallbackFor = replaced.Primary;
     }
 
     /// <summary>Whether enough primaries or fallbacks are reachable to meet the quorum.</summary>
-    private bool CanStart()
-    {
-        var fallbacks = 0;
-        foreach (var node in _preferenceList.Fallbacks)
-            fallbacks += _quorum.Sloppy && CanReach(node) ? 1 : 0;
-        return MeetsQuorum(
-            static (put, slot) => put.CanReach(slot.Primary), static quorum => Math.Max(quorum.W, quorum.DW), fallbacks)
-            && MeetsQuorum(static (put, slot) => put.CanReach(slot.Primary), static quorum => quorum.PW);
-    }
+    private bool CanStart() => _preferenceList.HasNodesFor(_quorum, _self, _isReachable)
+        && (OnlyReads || !_preferenceList.HasSites || _preferenceList.HasSitesFor(_quorum, CanReach));
 
     private bool CanReach(NodeId node) => node == _self || _isReachable(node);
 
@@ -416,7 +414,9 @@ internal sealed class PutOperation
         _quorum.Sloppy && !PrimariesFirst && proposal is { IsOutdated: false, IsWithdrawn: false }
         && (Origin == _self || (_isReachable(Origin) && !IsSlow(Origin)))
         && proposal.Awaited.All(node => IsSlow(node) || !_isReachable(node))
-        && _preferenceList.Fallbacks.Any(node => _isReachable(node) && !IsSlow(node));
+        && _preferenceList.Fallbacks.Any(node => _isReachable(node) && !IsSlow(node))
+        && _preferenceList.HasSitesFor(
+            _quorum, node => node == _self || (_isReachable(node) && !IsSlow(node) && !_failed.Contains(node)));
 
     /// <summary>Finishes because the local replica has refused the write, or has discarded the proposal.</summary>
     private void FinishWithoutLocalStore(ProposalRound proposal, Refusal refusal, List<PutEffect> effects)
@@ -432,7 +432,7 @@ internal sealed class PutOperation
     {
         if (_proposal is not null)
             return;
-        if (_quorum.Sloppy && NextFallback() is { } node)
+        if (_quorum.Sloppy && NextFallback(slot) is { } node)
         {
             SendToFallback(slot, node, effects);
         }
@@ -451,21 +451,8 @@ internal sealed class PutOperation
         effects.Add(new PutEffect.Send(node, _preferenceList.Epoch, _set!, slot.Primary));
     }
 
-    /// <summary>Returns the first unused, reachable fallback, a slow one only if there is no other.</summary>
-    private NodeId? NextFallback()
-    {
-        NodeId? slow = null;
-        foreach (var node in _preferenceList.Fallbacks)
-        {
-            if (node == _self || _failed.Contains(node) || !_isReachable(node) || _slots.Exists(slot => slot.Fallback == node))
-                continue;
-            if (!IsSlow(node))
-                return node;
-            slow ??= node;
-        }
-
-        return slow;
-    }
+    private NodeId? NextFallback(WriteSlot slot) => _preferenceList.FallbackFor(
+        slot.Primary, _slots, node => node != _self && !_failed.Contains(node) && _isReachable(node), IsSlow);
 
     private void Fail(WriteSlot slot, NodeId from, List<PutEffect> effects)
     {
@@ -508,7 +495,8 @@ internal sealed class PutOperation
 
         if (!_replied && MeetsQuorum(static (put, slot) => put.IsFilled(slot), static quorum => quorum.W)
             && MeetsQuorum(static (_, slot) => slot.PrimaryAcked, static quorum => quorum.PW)
-            && MeetsQuorum(static (put, slot) => slot.Durable && put.IsFilled(slot), static quorum => quorum.DW))
+            && MeetsQuorum(static (put, slot) => slot.Durable && put.IsFilled(slot), static quorum => quorum.DW)
+            && SpansSites(orPending: false))
             Reply(RequestResult.Done, PutReason.None, Refusal.None, effects);
         else if (!_replied && !StillPossible())
             Reply(RequestResult.Unknown, PutReason.QuorumImpossible, _lastRefusal, effects);
@@ -534,7 +522,7 @@ internal sealed class PutOperation
 
     private bool StillPossible() =>
         _awaitedEpoch > _preferenceList.Epoch
-        || (MeetsQuorum(static (put, slot) => put.MayBeFilled(slot), static quorum => quorum.W)
+        || (SpansSites(orPending: true) && MeetsQuorum(static (put, slot) => put.MayBeFilled(slot), static quorum => quorum.W)
             && MeetsQuorum(static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending, static quorum => quorum.PW)
             && MeetsQuorum(
                 static (put, slot) => slot.Durable || (put.MayBeFilled(slot) && slot.Pending), static quorum => quorum.DW));
@@ -547,6 +535,9 @@ internal sealed class PutOperation
 
     private bool MayBeFilled(WriteSlot slot) => IsFilled(slot) || (CountsFallbacks ? slot.Pending : slot.PrimaryPending);
 
+    private bool SpansSites(bool orPending) =>
+        !_preferenceList.HasSites || WriteSlot.SpanSites(_slots, _preferenceList, _quorum, orPending);
+
     private bool CountsFallbacks =>
         _quorum.Sloppy
         && (!PrimariesFirst
@@ -554,10 +545,10 @@ internal sealed class PutOperation
                 static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending || slot.PrimaryRefused, static quorum => quorum.W));
 
     /// <summary>Whether enough slots count in both the old and the new set of primaries, whose quorums may differ.</summary>
-    private bool MeetsQuorum(Func<PutOperation, WriteSlot, bool> counts, Func<Quorum, int> needed, int more = 0)
+    private bool MeetsQuorum(Func<PutOperation, WriteSlot, bool> counts, Func<Quorum, int> needed)
     {
         var (old, @new) = CountPerSet(counts);
-        return old + more >= needed(_oldQuorum) && (!_preferenceList.IsMoving || @new + more >= needed(_newQuorum));
+        return old >= needed(_oldQuorum) && (!_preferenceList.IsMoving || @new >= needed(_newQuorum));
     }
 
     private int MinAcrossSets(Func<PutOperation, WriteSlot, bool> counts)

@@ -36,7 +36,7 @@ internal struct WriteCount(PreferenceList list, Quorum quorum, bool hasTerm)
     private byte _acked;
     private byte _durable;
 
-    public readonly bool HasReplied => Acks >= _needed;
+    public readonly bool HasReplied => Acks >= _needed && list.Spans(list.Primaries, list.Primaries, _acked);
 
     public readonly int Acks => BitOperations.PopCount(_acked);
 
@@ -54,12 +54,13 @@ internal struct WriteCount(PreferenceList list, Quorum quorum, bool hasTerm)
         var bit = BitOf(from);
         if (bit == 0 || (_acked & bit) != 0 || (_needsDurable && !durable))
             return WriteSteps.HandOver;
+        var hadReplied = HasReplied;
         _acked |= bit;
         if (durable)
             _durable |= bit;
         var acks = Acks;
         return (acks == 1 && hasTerm ? WriteSteps.Accept : WriteSteps.None)
-            | (acks == _needed ? WriteSteps.Reply : WriteSteps.None)
+            | (!hadReplied && HasReplied ? WriteSteps.Reply : WriteSteps.None)
             | (acks == list.Primaries.Length ? WriteSteps.Finish : WriteSteps.None);
     }
 

@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 
 namespace KvStore.Core.Coordination;
 
@@ -44,6 +45,12 @@ internal sealed class WriteSlot(NodeId primary)
     /// <summary>Whether a reply from the primary or its fallback is pending.</summary>
     public bool Pending => PrimaryPending || FallbackPending;
 
+    /// <summary>Whether the stored copies are in two sites. If a quorum needs several durable ones, only those count.</summary>
+    public static bool SpanSites(List<WriteSlot> slots, PreferenceList list, Quorum quorum, bool orPending) =>
+        list.Spans(primary => slots.Find(slot => slot.Primary == primary) is { } own
+            && (((quorum.Sloppy ? own.Filled : own.PrimaryAcked) && (own.Durable || quorum.DW < 2))
+                || (orPending && (quorum.Sloppy ? own.Pending : own.PrimaryPending))));
+
     /// <summary>Records an acknowledgment, if it is from this slot's primary or fallback.</summary>
     public void OnAck(NodeId from, bool durable)
     {
@@ -60,7 +67,7 @@ internal sealed class WriteSlot(NodeId primary)
     /// Carries acknowledgments over from the slots of the previous preference list. A node counts for itself if it is now a
     /// primary, and otherwise for the primary that it replaces.
     /// </summary>
-    public void CarryOver(WriteSlot[] previous, List<WriteSlot> current)
+    public void CarryOver(WriteSlot[] previous, PreferenceList current)
     {
         foreach (var old in previous)
         {
@@ -70,7 +77,7 @@ internal sealed class WriteSlot(NodeId primary)
                 Hinted |= old.Hinted;
                 Durable |= old.Durable;
                 if (old is { FallbackAcked: true, Fallback: { } fallback } && (Fallback ?? fallback) == fallback
-                    && !current.Exists(other => other.Primary == fallback))
+                    && !current.IsPrimary(fallback) && current.MayReplace(fallback, Primary))
                 {
                     (Fallback, FallbackAcked) = (fallback, true);
                 }

@@ -69,6 +69,9 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     /// <inheritdoc cref="PutOperation.PrimariesFirst"/>
     protected virtual bool PrimariesFirst => false;
 
+    /// <inheritdoc cref="PutOperation.OnlyReads"/>
+    protected virtual bool OnlyReads => false;
+
     /// <inheritdoc cref="PutOperation.Origin"/>
     protected virtual NodeId Origin => Node.Self;
 
@@ -181,6 +184,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
         new PutOperation(Node.Self, PreferenceList, quorum, Node.Reaches, Deadline - Now, ReplicaTimeout)
         {
             PrimariesFirst = PrimariesFirst,
+            OnlyReads = OnlyReads,
             HasTerm = Mandate is not null,
             IsSlow = Node.IsSlow,
             IsOverdue = Node.IsOverdue,
