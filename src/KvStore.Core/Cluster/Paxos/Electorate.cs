@@ -14,6 +14,9 @@ internal sealed class Electorate
     private readonly ImmutableArray<NodeId> _new;
     private readonly bool _isUnanimous;
 
+    /// <summary>The list in two of whose sites the votes of each set must be; null if they may be in one.</summary>
+    private PreferenceList? _oldSites, _newSites;
+
     private Electorate(ImmutableArray<NodeId> old, ImmutableArray<NodeId> next, bool isUnanimous = false)
     {
         _old = old;
@@ -33,12 +36,21 @@ internal sealed class Electorate
     /// <summary>Voters of which only all count as a majority. If there are none, nothing does.</summary>
     public static Electorate OfAll(ImmutableArray<NodeId> voters) => new(voters, voters, isUnanimous: true);
 
+    /// <summary>Returns these voters, of which a majority must be in two sites in each set whose survivors are.</summary>
+    public Electorate InTwoSites(PreferenceList list, Func<NodeId, bool> survives) => new(_old, _new, _isUnanimous)
+    {
+        _oldSites = list.Spans(_old, survives) ? list : null,
+        _newSites = list.Spans(_new, survives) ? list : null,
+    };
+
     /// <summary>Whether these are a majority of each set.</summary>
-    public bool IsMajority(IReadOnlySet<NodeId> nodes) => HasMajority(_old, nodes) && HasMajority(_new, nodes);
+    public bool IsMajority(IReadOnlySet<NodeId> nodes) => HasMajority(_old, nodes) && HasMajority(_new, nodes)
+        && _oldSites?.Spans(_old, nodes.Contains) != false && _newSites?.Spans(_new, nodes.Contains) != false;
 
     /// <summary>Whether the nodes whose bits are set are a majority of each set.</summary>
     public bool IsMajority(ImmutableArray<NodeId> nodes, ulong bits) =>
-        HasMajority(_old, nodes, bits) && HasMajority(_new, nodes, bits);
+        HasMajority(_old, nodes, bits) && HasMajority(_new, nodes, bits)
+        && _oldSites?.Spans(_old, nodes, bits) != false && _newSites?.Spans(_new, nodes, bits) != false;
 
     /// <summary>Whether a majority is impossible once these nodes have refused.</summary>
     public bool IsBlockedBy(IReadOnlySet<NodeId> refusing) => IsBlocked(_old, refusing) || IsBlocked(_new, refusing);

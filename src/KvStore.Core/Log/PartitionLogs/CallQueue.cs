@@ -125,6 +125,16 @@ internal sealed class CallQueue(LogOutput output)
         static bool MayChange(LogCall call) => !call.Function.IsRead || call.Tag is null;
     }
 
+    /// <summary>Fails the waiting changes, except the log's own.</summary>
+    public void FailRequested(CommandFailure reason)
+    {
+        Unpark();
+        foreach (var call in _waiting.Where(IsRequested)) output.Reply(call, call.Failure(reason));
+        _waiting.RemoveAll(IsRequested);
+
+        static bool IsRequested(LogCall call) => call.Tag is not null && !call.Function.IsRead;
+    }
+
     public void RelayWaiting(NodeId to, bool includeRelayed)
     {
         Unpark();

@@ -125,7 +125,7 @@ internal sealed class LogLeader(
         }
         else
             Begin(
-                Stage.Confirming, new LogMessage.Confirm(_ballot, ++_confirmations), LogQuorums.ToAccept(view, member.State),
+                Stage.Confirming, new LogMessage.Confirm(_ballot, ++_confirmations), LogQuorums.ToConfirm(view, member.State),
                 bytes: 0, view);
     }
 
@@ -259,6 +259,7 @@ internal sealed class LogLeader(
         // Reads would wait behind a batch that cannot be chosen.
         var isReadOnly = !CanStore(view);
         if (isReadOnly) Calls.FailChanges(CommandFailure.TooFewPrimaries);
+        else if (LogQuorums.IsInOneSite(view, member.State)) Calls.FailRequested(CommandFailure.TooFewPrimaries);
         if (!Calls.HasWaiting) return;
         var seal = ShouldSeal || LogQuorums.IsSealed(view, member.State) ? LogQuorums.SealOf(view.List) : 0;
         _evaluation = new BatchEvaluation(Calls.BeginBatch(options.MaxBatchCalls), member, view, seal, options)

@@ -38,10 +38,23 @@ internal static class LogQuorums
         && (LacksMajority(view) || !view.List.IsPrimary(node));
 
     /// <summary>Returns the voters on the slot after the applied ones, for a batch with this seal or for a read.</summary>
-    public static Electorate ToAccept(in LogView view, LogState state, ulong seal = 0) =>
+    public static Electorate ToConfirm(in LogView view, LogState state, ulong seal = 0) =>
         IsSealed(view, state) || (seal != 0 && seal == SealOf(view.List))
             ? Surviving(view, Electorate.Of(view.List))
             : Surviving(view, Electorate.Of(view.List.OldPrimaries));
+
+    /// <summary>
+    /// Returns the voters that choose a batch, in two sites. A set that has lost all members outside one site does without a
+    /// second, or the log could never be sealed and move to their replacements.
+    /// </summary>
+    public static Electorate ToAccept(in LogView view, LogState state, ulong seal = 0) => view.List.HasSites
+        ? ToConfirm(view, state, seal).InTwoSites(view.List, SurvivesIn(view.Ring))
+        : ToConfirm(view, state, seal);
+
+    /// <summary>Whether the next batch could be chosen in one site, because members are lost.</summary>
+    public static bool IsInOneSite(in LogView view, LogState state) =>
+        view.List.HasSites && view.Ring.IsChanging && !view.List.Spans(view.List.OldPrimaries, SurvivesIn(view.Ring))
+        && !(IsSealed(view, state) && view.List.Spans(view.List.NewPrimaries, SurvivesIn(view.Ring)));
 
     /// <summary>
     /// Whether the next batch needs both majorities. Old primaries that have no log let the move proceed without a seal, so a log
@@ -56,6 +69,8 @@ internal static class LogQuorums
         view.Ring.Rewinds.Of(view.Partition) is not null && LacksMajority(view)
             ? Electorate.OfAll(usual.Voters.RemoveAll(view.Ring.IsLost))
             : usual;
+
+    private static Func<NodeId, bool> SurvivesIn(Ring ring) => node => !ring.IsLost(node);
 
     private static bool LacksMajority(in LogView view) =>
         !view.Ring.HasMajority(view.List.OldPrimaries.AsSpan()) || !view.Ring.HasMajority(view.List.NewPrimaries.AsSpan());

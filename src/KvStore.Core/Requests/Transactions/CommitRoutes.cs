@@ -55,12 +55,12 @@ internal sealed class CommitRoutes(NodeId self, Func<NodeId, bool> isReachable, 
     }
 
     private bool IsMajority(PreferenceList list, Func<NodeId, bool> matches) =>
-        new PartitionView(list, matches, isSlow, Now: default).ReachesMajority;
+        new PartitionView(list, matches, isSlow, Now: default).ReachesMajority && list.Spans(matches);
 
     private bool IsWritable(PreferenceList list, Quorum quorum, TimeSpan now)
     {
         var primaries = Math.Min(list.OldPrimaries.Count(isReachable), list.NewPrimaries.Count(isReachable));
-        return primaries >= quorum.W
+        return (primaries >= quorum.W && list.Spans(isReachable))
             || (quorum.Sloppy && primaries + list.Fallbacks.Count(isReachable) >= quorum.W && IsLasting(list, now));
     }
 
