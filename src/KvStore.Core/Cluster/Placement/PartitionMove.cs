@@ -30,7 +30,11 @@ internal sealed record PartitionMove(
             return null;
         // A lost member cannot take over a copy, so that copy goes to all surviving new primaries.
         gained = gained.RemoveAll(ring.IsLost);
-        ImmutableArray<NodeId> givenUp = [.. lost.Skip(gained.Length)];
+        // Sites may be turned off during a change, which must not change the pairs.
+        if (ring.ChosenSites is not null)
+            (gained, lost) = (ByRack(ring, gained, lost), ByRack(ring, lost, gained));
+        ImmutableArray<NodeId> givenUp =
+            [.. lost.Where((node, slot) => slot >= gained.Length || MayCollapse(ring, node, gained[slot], next))];
         var receivers = givenUp.IsEmpty ? gained : gained.AddRange(next.RemoveRange(gained).RemoveAll(ring.IsLost));
         var fills = receivers
             .Select((receiver, slot) =>
@@ -40,6 +44,21 @@ internal sealed record PartitionMove(
         return new PartitionMove(partition, old, next, fills, bytes * fills.Sum(fill => fill.Sources.Length));
     }
 
+    /// <summary>Orders one side of a move, so that a copy stays in its site where it can.</summary>
+    private static ImmutableArray<NodeId> ByRack(Ring ring, ImmutableArray<NodeId> nodes, ImmutableArray<NodeId> others)
+    {
+        return [.. nodes.OrderBy(node => !others.Select(RackOf).Contains(RackOf(node))).ThenBy(RackOf, StringComparer.Ordinal)];
+
+        string RackOf(NodeId node) => ring.Member(node)!.Rack;
+    }
+
+    /// <summary>
+    /// Whether a copy moves to a site that has another primary, which may hold the only other copy of a write. It is then
+    /// streamed to all primaries.
+    /// </summary>
+    private static bool MayCollapse(Ring ring, NodeId from, NodeId to, ImmutableArray<NodeId> next) =>
+        ring.SiteOf(from) != ring.SiteOf(to) && next.Count(node => ring.SiteOf(node) == ring.SiteOf(to)) > 1;
+
     /// <summary>
     /// Chooses the sources for one receiver. If the number of copies shrinks, the departing primaries without a successor are
     /// copied to all remaining ones, which may have missed writes that the departing ones acknowledged.
@@ -48,7 +67,7 @@ internal sealed record PartitionMove(
         Ring ring, NodeId receiver, NodeId predecessor, ImmutableArray<NodeId> old, ImmutableArray<NodeId> givenUp)
     {
         var holds = old.Contains(receiver);
-        ImmutableArray<NodeId> copied = holds || predecessor.IsNone ? givenUp : [predecessor, .. givenUp];
+        ImmutableArray<NodeId> copied = holds || predecessor.IsNone ? givenUp : [predecessor, .. givenUp.Remove(predecessor)];
         var living = copied.RemoveAll(ring.IsLost);
         if (living.Length == copied.Length && (holds || !predecessor.IsNone))
             return new ReplicaFill(receiver, predecessor, living, IsComplete: true);

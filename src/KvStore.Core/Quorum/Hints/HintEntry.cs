@@ -22,6 +22,12 @@ internal sealed class HintEntry(HintId id, TimeSpan since, bool counts)
     /// <summary>The target of the delivery in flight, or none.</summary>
     public NodeId InFlightTo { get; set; }
 
+    /// <summary>Whether the delivery in flight is the first of two, to primaries in different sites.</summary>
+    public bool IsFirstOfTwo { get; set; }
+
+    /// <summary>The target and the generation of the last such delivery that has succeeded.</summary>
+    public (NodeId Node, ulong Generation) FirstOfTwo { get; set; }
+
     /// <summary>Whether the hint is older than the window, so that it may be delivered to any primary.</summary>
     public bool IsOverdue { get; set; }
 }

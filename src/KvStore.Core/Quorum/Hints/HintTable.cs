@@ -146,6 +146,8 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
             _windows.OnSent(target);
             sent++;
             var isOnBehalf = target != hint.Id.Primary;
+            // The target may be in the site of the write's only other copy.
+            hint.IsFirstOfTwo = isOnBehalf && hint.Counts && ring.HasSites && hint.FirstOfTwo.Generation != hint.Generation;
             effects.Add(new HintEffect.Deliver(target, hint.Id, hint.Generation, isOnBehalf));
         }
         // The next quota travels together with this round, which saves a round trip.
@@ -158,8 +160,10 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     {
         if (!_entries.TryGetValue(id, out var node))
             return;
+        if (node.Value is { IsFirstOfTwo: true, InFlightTo.IsNone: false } first)
+            first.FirstOfTwo = (first.InFlightTo, generation);
         EndDelivery(node.Value);
-        if (node.Value.Generation != generation)
+        if (node.Value.Generation != generation || node.Value.IsFirstOfTwo)
             return;
         End(node.Value, effects);
     }
@@ -185,7 +189,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     /// <summary>
     /// Returns a bounded number of deliverable hints for each target, oldest first. The target is the intended node if it is
     /// reachable and still a primary. If the hint is overdue or its node is no longer a primary, the target is the first
-    /// reachable primary.
+    /// reachable primary and, for a counted copy in a ring with sites, then one in another site.
     /// </summary>
     private SortedDictionary<NodeId, List<HintEntry>> Deliverable(Ring ring, Func<NodeId, bool> isReachable)
     {
@@ -215,7 +219,16 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         var isPrimary = list.IsPrimary(hint.Id.Primary);
         if (isPrimary && isReachable(hint.Id.Primary))
             return hint.Id.Primary;
-        return isPrimary && !hint.IsOverdue ? NodeId.None : list.WriteTargets.FirstOrDefault(isReachable);
+        if (isPrimary && !hint.IsOverdue)
+            return NodeId.None;
+        var isSecond = ring.HasSites && hint.FirstOfTwo.Generation == hint.Generation;
+        foreach (var node in list.AllPrimaries)
+        {
+            if (isReachable(node) && (!isSecond || list.AreApart(node, hint.FirstOfTwo.Node)))
+                return node;
+        }
+
+        return NodeId.None;
     }
 
     private void Expire(TimeSpan now, List<HintEffect> effects)
