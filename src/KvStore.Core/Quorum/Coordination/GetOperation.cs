@@ -68,6 +68,10 @@ internal sealed class GetOperation
     /// <summary>The states that are merged into the outcome.</summary>
     public IEnumerable<SiblingSet> States => _answers.Where(known => Uses(known.Answer)).Select(known => known.Answer.Set);
 
+    /// <summary>Whether primaries in two sites have replied with the whole outcome.</summary>
+    public bool IsInTwoSites => _preferenceList.HasSites && _preferenceList.Spans(
+        node => _answers.Exists(known => known.Node == node && known.Answer.Set.Context.Covers(_merged.Context)));
+
     /// <summary>Before <see cref="Start"/>, takes over a query that a <see cref="ReadRound"/> has sent.</summary>
     public void OnAsked(NodeId node) => Set(node, State.Asked);
 

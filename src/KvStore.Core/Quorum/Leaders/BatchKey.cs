@@ -61,6 +61,12 @@ internal sealed class BatchKey(BucketKey name)
     /// <summary>Whether it is replicated even if it is unchanged.</summary>
     internal bool NeedsRepair { get; set; }
 
+    /// <summary>Whether a command that may write has run on it.</summary>
+    internal bool IsUsedByWrite { get; set; }
+
+    /// <summary>A clock of the key that two sites are known to have.</summary>
+    public VersionVector InTwoSites { get; set; } = VersionVector.Empty;
+
     /// <summary>The stored fields, elements or members (cells) of the key's collection.</summary>
     internal CellMap Cells { get; set; } = CellMap.None;
 

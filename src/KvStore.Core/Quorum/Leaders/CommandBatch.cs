@@ -42,7 +42,18 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public PartStep? Part { get; } = calls is [{ Function: PartStep step }] ? step : null;
 
     /// <summary>Whether its states are only records and repairs, which change no key.</summary>
-    public bool IsInvisible => Part is { Prepares: true } || !Any(static call => !call.Function.OnlyReads);
+    public bool IsInvisible => Part is { Prepares: true } || OnlyReads;
+
+    public bool OnlyReads => !Any(static call => !call.Function.OnlyReads);
+
+    /// <summary>
+    /// Whether the keys that a write has left unchanged are replicated unless two sites have them. An <c>SADD</c> may find its
+    /// member only because an earlier one has reached this site and then failed.
+    /// </summary>
+    public bool HasSites { get; set; }
+
+    /// <summary>Whether all its states are such unchanged keys, so that a failure to replicate them has no effect.</summary>
+    public bool OnlySpreads { get; private set; }
 
     /// <summary>The time at which the last of its senders stops waiting.</summary>
     public TimeSpan Deadline { get; } = calls is [var only] ? only.Deadline : calls.Max(static call => call.Deadline);
@@ -93,7 +104,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// </summary>
     public void RequireRead()
     {
-        (IsConditional, States, _replies) = (false, [], []);
+        (IsConditional, OnlySpreads, States, _replies) = (false, false, [], []);
         foreach (var key in Keys) key.NeedsQuorumRead = true;
         foreach (var call in Calls) (call.Result, call.Failure, call.Answer) = (RequestResult.Unknown, default, default);
     }
@@ -152,7 +163,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     private void Discard()
     {
         _replies = [];
-        foreach (var key in Keys) (key.IsChanged, key.NeedsRepair) = (false, false);
+        foreach (var key in Keys) (key.IsChanged, key.NeedsRepair, key.IsUsedByWrite) = (false, false, false);
         foreach (var call in Calls) Postpone(call, [], []);
     }
 
@@ -170,9 +181,30 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         var states = ImmutableArray.CreateBuilder<KeyState>(Keys.Length);
         for (var i = 0; i < Keys.Length; i++)
         {
-            if (Keys[i].IsChanged || Keys[i].NeedsRepair) states.Add(new KeyState(Keys[i].Name, stored[i]));
+            if (Keys[i].IsChanged || Keys[i].NeedsRepair || TrySpread(Keys[i], stored[i]))
+                states.Add(new KeyState(Keys[i].Name, stored[i]));
         }
         States = states.DrainToImmutable();
+        OnlySpreads = HasSites && !States.IsEmpty && !Keys.Any(static key => key.IsChanged || key.NeedsRepair);
+    }
+
+    /// <summary>Records that the states are acknowledged.</summary>
+    public void OnReplicated()
+    {
+        for (var (i, next) = (0, 0); HasSites && next < States.Length; i++)
+        {
+            if (Keys[i].Name == States[next].Key) Keys[i].InTwoSites = States[next++].Set.Context;
+        }
+    }
+
+    /// <summary>Returns whether an unchanged key must be replicated, and fits into the message.</summary>
+    private bool TrySpread(BatchKey key, SiblingSet state)
+    {
+        if (!key.IsUsedByWrite || key.IsRecord || key.InTwoSites.Covers(state.Context)) return false;
+        var bytes = key.Name.Key.Length + (state.Cells.IsLarge ? 0 : state.ValueBytes());
+        if (_writtenBytes + bytes > BatchLimits.MaxWrittenBytes) return false;
+        _writtenBytes += bytes;
+        return true;
     }
 
     private bool TryRun(BatchCall call, ReplicaTime time)
@@ -199,6 +231,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         {
             var key = Keys[indexes[i]];
             key.NeedsRepair |= call.Function.ReplicatesUnchangedKeys;
+            key.IsUsedByWrite |= HasSites && !call.Function.OnlyReads && Part is not { Finishes: true };
             if (_after[i] is not { } changed) continue;
             var expiresAt = !changed.Exists ? 0
                 : changed.Restored is null && !key.IsRecord ? Bucket.ExpiryOf(changed.ExpiresAt, time.WallMilliseconds)

@@ -1,5 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
+using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Leaders;
@@ -35,6 +36,9 @@ internal sealed class LeaderKey(BucketKey key)
 
     /// <summary>The time until which a batch may skip the quorum read, because R primaries answered recently.</summary>
     public TimeSpan FreshUntil { get; set; }
+
+    /// <inheritdoc cref="BatchKey.InTwoSites"/>
+    public VersionVector InTwoSites { get; set; } = VersionVector.Empty;
 }
 
 /// <summary>A queued call, with its bucket's definition at the time of arrival.</summary>

@@ -102,6 +102,7 @@ internal sealed class LeaderQueues
             // The next change can skip its read too, so remembering an idle key would only cost memory.
             if (batch.IsConditional && known.Waiting.Count == 0) known.FreshUntil = TimeSpan.Zero;
             known.IsInBatch = false;
+            if (isDone) known.InTwoSites = key.InTwoSites;
             if (key.IsRecord && !batch.IsVoid && !PartKeys.IsRecord(key.Name))
                 SetHold(key.Name, isDone ? key.Reservations.SelectMany(static held => held.BucketKeys) : [], now + HoldFor);
             if (isDone && key.AwaitedPart is { } record) AddToHold(record, known, now + HoldFor);
@@ -312,7 +313,7 @@ internal sealed class LeaderQueues
             (key.IsInBatch, key.Generation, key.BatchIndex) = (true, generation, null);
             if (!isFresh) key.FreshUntil = TimeSpan.Zero;
             key.Waiting.First?.Value.ResetScan();
-            keys[i] = new BatchKey(key.Key) { NeedsQuorumRead = !isFresh || mustRead };
+            keys[i] = new BatchKey(key.Key) { NeedsQuorumRead = !isFresh || mustRead, InTwoSites = key.InTwoSites };
             if (calls[0].Function is PartStep step) keys[i].NeedsQuorumRead = step.NeedsRead(i, keys[i].NeedsQuorumRead);
         }
         _batchKeys.Clear();

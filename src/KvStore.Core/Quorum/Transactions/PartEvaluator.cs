@@ -48,6 +48,7 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
             results[i - 1] = new KeyState(key.Name, result);
             // Nobody can serve the result of a large object yet, so whoever stores its change must have its base.
             (key.IsChanged, key.NeedsRepair) = (false, result.Cells.IsLarge);
+            key.IsUsedByWrite &= result.IsEmpty;
         }
 
         var value = PreparedPart.Encode(step.Step, firstCounter, results);

@@ -92,6 +92,7 @@ internal sealed class KeyRead(
             return;
         }
         key.ReservedBy = ReservedBy;
+        if (IsInTwoSites) key.InTwoSites = outcome.State.Context;
         key.PeerStates = outcome.State.Cells.IsLarge ? [.. States] : outcome.State.IsEmpty ? [] : [outcome.State];
         if (outcome.Result != GetResult.Done || _witnesses is null || TrySettleRepeats())
         {

@@ -54,6 +54,8 @@ internal sealed class QuorumBatch : WriteDriver
 
     protected override bool PrimariesFirst => true;
 
+    protected override bool OnlyReads => _batch.OnlyReads;
+
     private TimeSpan Remaining =>
         _batch.Deadline - Now is var left && left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
 
@@ -114,7 +116,7 @@ internal sealed class QuorumBatch : WriteDriver
             _batch.IsConditional && !IsAccepted ? ConditionalChange.Of(_batch) : new ConditionalChange(_batch.States, []);
         return new(epoch, PreferenceList.Partition, states[0].Key, states[0].Set, fallbackFor, Remaining)
         {
-            Answers = _batch.Answers,
+            Answers = _batch.OnlySpreads ? [] : _batch.Answers,
             Others = states[1..],
             ReadClocks = clocks,
             OnlyRemoves = !_batch.MayStoreValue,
@@ -133,7 +135,8 @@ internal sealed class QuorumBatch : WriteDriver
         _runsAgain = _batch.IsConditional && outcome.Result == RequestResult.NotDone;
         if (_runsAgain) return;
         if (!_batch.IsInvisible) Node.Announcements.OnBatch(_batch, outcome, PreferenceList);
-        if (outcome.Result != RequestResult.Done) Fail(outcome.Result, FailureOf(outcome));
+        if (outcome.Result != RequestResult.Done)
+            Fail(_batch.OnlySpreads ? RequestResult.NotDone : outcome.Result, FailureOf(outcome));
         else Succeed(outcome.Tally.Primaries >= Quorum.Among(PreferenceList.Primaries.Length).R ? _sentAt : null);
     }
 
@@ -206,7 +209,7 @@ internal sealed class QuorumBatch : WriteDriver
             Abort(CommandFailure.StaleRing);
             return;
         }
-        _sentAt = Now;
+        (_sentAt, _batch.HasSites) = (Now, PreferenceList.HasSites);
         StartWrite();
     }
 
@@ -239,6 +242,7 @@ internal sealed class QuorumBatch : WriteDriver
             Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Aggregate);
         }
 
+        _batch.OnReplicated();
         OnReplied(RequestResult.Done, confirmedAt);
     }
 

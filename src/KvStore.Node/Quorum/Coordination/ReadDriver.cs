@@ -44,6 +44,9 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
     /// <summary>The states that are merged into the outcome.</summary>
     protected IEnumerable<SiblingSet> States => _operation.States;
 
+    /// <inheritdoc cref="GetOperation.IsInTwoSites"/>
+    protected bool IsInTwoSites => _operation.IsInTwoSites;
+
     /// <summary>The records of the reservations that the replicas have reported for the key.</summary>
     protected ImmutableArray<BucketKey> ReservedBy { get; private set; } = [];
 

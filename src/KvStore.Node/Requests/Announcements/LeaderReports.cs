@@ -47,7 +47,7 @@ internal static class LeaderReports
             // The states are in the order of the keys.
             if (batch.Keys[index] is var key && key.Name != batch.States[next].Key) continue;
             var state = batch.States[next++].Set;
-            if (key.IsRecord) continue;
+            if (key.IsRecord || !(key.IsChanged || key.NeedsRepair)) continue;
             announcements.OnAcknowledged(key.Name, key.Content.Exists, isFinal ? state.Hash : 0, authors[index] ?? default);
         }
     }
