@@ -107,6 +107,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
             PartReplies.Of(new TransactionOutcome.NotDone(CommandFailure.TooFewPrimaries)),
         null => PartReplies.Failed(Problems.OfCommand(answer: null, onlyReads: false)),
         { IsSloppy: true } when MayBeSloppy => new PartReplies { IsSloppy = true },
+        { Refusal: { } refusal } => PartReplies.Failed(new Problem("TRYAGAIN", refusal)),
         _ => PartReplies.Of(ended.Outcome),
     };
 

@@ -10,12 +10,12 @@ namespace KvStore.Node.Tables;
 /// <summary>The errors for failures of the cluster. The SDKs retry a throttled request and an internal server error.</summary>
 internal static class TableFailures
 {
-    public static TableException NotDone(IWireMessage? reply) => reply switch
+    public static TableException NotDone(IWireMessage? reply, string? isolation = null) => reply switch
     {
         ClientProtocol.Busy => Throttled("The node has too many requests in flight."),
         ClientProtocol.BadRequest refused => Throttled($"A node has refused the request: {refused.Reason}"),
         ClientProtocol.CommandDone { Failure: CommandFailure.TooFewPrimaries } =>
-            Throttled("Too few replicas are reachable, or have disk space."),
+            Throttled(isolation ?? "Too few replicas are reachable, or have disk space."),
         // The SDKs would retry LimitExceededException as throttling.
         ClientProtocol.CommandDone { Failure: CommandFailure.OverBudget } => TableException.Validation(
             "The change is too large for one batch of the log. Nothing was changed. Use fewer indexes or projected attributes."),

@@ -72,7 +72,9 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
                 await Delay(pause);
             }
             if (reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done) return new CallReply(done.Answer);
-            throw attempts.MayHaveRun ? TableFailures.Unknown() : TableFailures.NotDone(reply);
+            throw attempts.MayHaveRun
+                ? TableFailures.Unknown()
+                : TableFailures.NotDone(reply, ExplainedRefusal.IsolationOf(context));
         }
         finally
         {

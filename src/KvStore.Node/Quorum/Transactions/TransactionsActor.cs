@@ -65,6 +65,8 @@ internal sealed class TransactionsActor : ReceiveActor
 
     private TimeSpan Now => _context.Alarms.Now;
 
+    private string? CutOff => ExplainedRefusal.CutOff(_context);
+
     /// <param name="context">The coordinator's context.</param>
     /// <param name="coordinator">Returns the coordinator, which starts later.</param>
     /// <param name="start">The node's start number.</param>
@@ -98,11 +100,11 @@ internal sealed class TransactionsActor : ReceiveActor
 
     private static void Count(string outcome) => Outcomes.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
 
-    private static void Reply(IActorRef client, TransactionOutcome outcome, TransactionCoordinator? open = null)
+    private void Reply(IActorRef client, TransactionOutcome outcome, TransactionCoordinator? open = null)
     {
         var failure = outcome is TransactionOutcome.Unknown ? "unknown" : "aborted";
         if (open is null) Count(outcome is TransactionOutcome.Done ? "committed" : failure);
-        client.Tell(new Ended(outcome) { Open = open });
+        client.Tell(new Ended(outcome) { Open = open, Refusal = outcome == Unavailable ? CutOff : null });
     }
 
     private void OnAvailabilityChanged()
@@ -145,7 +147,7 @@ internal sealed class TransactionsActor : ReceiveActor
         }
         else
         {
-            client.Tell(new Ended(Unavailable) { IsSloppy = route.IsSloppy });
+            client.Tell(new Ended(Unavailable) { IsSloppy = route.IsSloppy, Refusal = CutOff });
         }
     }
 
@@ -291,6 +293,9 @@ internal sealed class TransactionsActor : ReceiveActor
 
         /// <summary>Whether a <see cref="Run.Call"/> was refused where a whole transaction would commit without a log.</summary>
         public bool IsSloppy { get; init; }
+
+        /// <summary>The error for the client if it was not done because this site is cut off; otherwise null.</summary>
+        public string? Refusal { get; init; }
     }
 
     /// <summary>A plain read or write that met a reservation. It is returned to the coordinator once that has ended.</summary>

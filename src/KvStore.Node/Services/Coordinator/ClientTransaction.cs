@@ -58,6 +58,7 @@ internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IA
         IWireMessage reply = ended.Outcome switch
         {
             null => new ClientProtocol.Busy(id),
+            _ when ended.Refusal is { } refusal => ClientProtocol.BadRequest.Temporary(id, refusal),
             TransactionOutcome.Done done => Ran(Gather(done)),
             TransactionOutcome.Rejected rejected => Ran(rejected.Reply),
             TransactionOutcome.NotDone failed => Failed(id, RequestResult.NotDone, failed.Reason),

@@ -229,7 +229,7 @@ internal sealed class CoordinatorActor : UntypedActor
     }
 
     private Arrival ArrivalOf(ClientProtocol.ILeaderRequest request, IActorRef sender) =>
-        new(FullDiskReply.For(sender, _context, request));
+        new(ExplainedRefusal.For(sender, _context, request));
 
     private void OnGet(ClientProtocol.Get get, IActorRef client, bool hasWaited = false)
     {
