@@ -86,7 +86,9 @@ internal sealed class LogLeader(
             || accepted.Applied.Slot + 1 != accept.Slot || !_round.Vote(from))
             return;
         member.Learn(accept.Slot, _ballot, view.Now);
-        peers.AnnounceAt(accept.Batch.IsVerified || accept.Batch.IsLarge ? view.Now : view.Now + options.CommitAfter);
+        // Members in other sites serve reads, and would take over if they waited for a round trip more.
+        var isUrgent = accept.Batch.IsVerified || accept.Batch.IsLarge || view.List.HasSites;
+        peers.AnnounceAt(isUrgent ? view.Now : view.Now + options.CommitAfter);
         Invariant.Check(member.State.Applied.Slot == accept.Slot);
         _appends?.OnChosen(view.Now);
         EndBatch(view.Now);

@@ -179,6 +179,7 @@ internal sealed class CoordinatorActor : UntypedActor
             case ClientProtocol.StrongKeyRequest request: OnRegister(request, ArrivalOf(request, sender)); break;
             case ReplyThroughShard.Arrived arrived: arrived.To.Tell(arrived.Reply, ActorRefs.NoSender); break;
             case LogProtocol.RelayedRequest relayed: RunStrong(relayed.Request, sender, relayed); break;
+            case InternalCommand { Member.IsNone: false } read: RunAt(read.Member, new(read.Command), sender); break;
             case InternalCommand own: OnCommand(own.Command, new Arrival(sender)); break;
             case ClientProtocol.ListKeys list: _buckets.OnList(list, sender); break;
             case BatchProtocol.KeysUsed used: _context.Sizes.RecentIn(used.Bucket)?.Touch(used.Hashes.AsSpan()); break;
@@ -435,6 +436,12 @@ internal sealed class CoordinatorActor : UntypedActor
         else if (!TryTakeLogSlot(request)) RefuseAsBusy(request, client);
         else if (ring.PartitionOf(request.Key) is var partition)
             _outbox.Tell(_context.Logs.For(partition), new LogRequest(partition, request, relayed), client);
+    }
+
+    private void RunAt(NodeId member, LogProtocol.RelayedRequest relayed, IActorRef client)
+    {
+        if (member == _context.Self) RunStrong(relayed.Request, client, relayed);
+        else _outbox.Tell(_context.Peers.Link(member), relayed, client);
     }
 
     private bool TryTakeLogSlot(ClientProtocol.ILeaderRequest request) => _context.LogSlots.TryTake()
