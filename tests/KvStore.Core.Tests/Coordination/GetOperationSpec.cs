@@ -1,6 +1,7 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using static KvStore.Core.Tests.Nodes;
@@ -158,6 +159,25 @@ public sealed class GetOperationSpec
         _effects.Clear();
         Started(Quorum.Default, options: Plain with { InitialFanout = 2, Nearest = D });
         Assert.Equal([A, B], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
+    }
+
+    [Theory]
+    [InlineData(1, 50)]
+    [InlineData(2, 70)]
+    [InlineData(3, 130)]
+    public void A_read_asks_the_nearest_sites_and_hedges_after_their_round_trip(int r, int hedgeAfter)
+    {
+        var ms = TimeSpan.FromMilliseconds(1);
+        var (distances, quorum) = (new Distances(new() { [A] = new(80 * ms), [B] = new(20 * ms) }), Quorum.Create(3, r, 2));
+        Started(quorum, options: Plain with { InitialFanout = r, HedgeAfter = 50 * ms, Distances = distances });
+        var round = new ReadRound(D) { Distances = distances };
+        Assert.True(round.TryAdd(Settled(), quorum, AllReachable));
+
+        NodeId[] byDistance = [C, B, A];
+        Assert.Equal(byDistance[..r], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
+        Assert.Equal(hedgeAfter * ms, Assert.Single(_effects.OfType<GetEffect.StartHedgeTimer>()).After);
+        Assert.Equal(byDistance[..r], round.AskedOf(0).Reverse());
+        Assert.Equal((hedgeAfter - 50) * ms, round.AllowanceOf(0));
     }
 
     [Fact]

@@ -264,6 +264,36 @@ public sealed class HealthTableSpec
     }
 
     [Fact]
+    public void A_peer_in_another_site_is_measured_and_its_silence_is_found_without_any_request()
+    {
+        (_b.IsRemote, _b.RoundTrip) = (true, LinkDistance.MaxRoundTrip);
+        Run(seconds: 10);
+        Assert.Empty(_everSlow);
+        Assert.Equal(KeyValuePair.Create(B, new LinkDistance(_b.RoundTrip)), Assert.Single(_table.Distances.Links));
+
+        _b.IsFrozen = true;
+        Assert.InRange(RunUntil(() => _table.Slow.ContainsKey(B)), 0.25, 1.1);
+        _b.IsRemote = false;
+        Tick();
+        Assert.True(_table.Distances.IsEmpty);
+    }
+
+    [Theory]
+    [InlineData(200, false)]
+    [InlineData(1500, true)]
+    public void A_longer_route_becomes_the_distance_within_the_limit(int roundTrip, bool staysSlow)
+    {
+        (_b.IsRemote, _b.RoundTrip) = (true, TimeSpan.FromMilliseconds(20));
+        Run(seconds: 10);
+        _b.RoundTrip = TimeSpan.FromMilliseconds(roundTrip);
+        Run(seconds: 3);
+        Assert.Contains(B, _everSlow);
+
+        Run((2 * DistanceMeter.Period.TotalSeconds) + 10);
+        Assert.Equal(staysSlow, _table.Slow.ContainsKey(B));
+    }
+
+    [Fact]
     public void A_former_member_is_forgotten()
     {
         _b.Storage = FullDisk;
@@ -342,6 +372,8 @@ public sealed class HealthTableSpec
 
         public bool IsReachable { get; set; } = true;
 
+        public bool IsRemote { get; set; }
+
         public bool IsFrozen { get; set; }
 
         public bool HasRefused { get; set; }
@@ -357,6 +389,7 @@ public sealed class HealthTableSpec
 
         public Queue<TimeSpan> Unanswered { get; } = new();
 
-        public PeerActivity ActivityAt(TimeSpan now) => new(node, Process, IsReachable, now - RequestAge, HasRefused);
+        public PeerActivity ActivityAt(TimeSpan now) =>
+            new(node, Process, IsReachable, now - RequestAge, HasRefused) { IsRemote = IsRemote };
     }
 }

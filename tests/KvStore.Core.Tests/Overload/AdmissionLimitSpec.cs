@@ -87,6 +87,14 @@ public sealed class AdmissionLimitSpec
         Assert.Equal(AdmissionLimit.Initial, _limit.Limit);
     }
 
+    [Fact]
+    public void Time_between_sites_raises_the_limit_instead_of_lowering_it()
+    {
+        _limit.OnReplicas(new ReplicaLag { Transit = Ms(1200) });
+        for (var i = 0; i < 4; i++) Run(2_000, latency: 900);
+        Assert.Equal(2_000, Run(2_000, latency: 900));
+    }
+
     private static TimeSpan Ms(int count) => TimeSpan.FromMilliseconds(count);
 
     /// <summary>Runs for two seconds, and returns the rate that was reached.</summary>

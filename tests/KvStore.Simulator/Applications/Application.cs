@@ -14,8 +14,8 @@ using KvStore.Simulator.Worlds;
 namespace KvStore.Simulator.Applications;
 
 /// <summary>
-/// One process of an application, with the client, the persistence plugins and the lease. Only their contact points are
-/// configured. Code that waits only for this process pauses and dies with it.
+/// One process of an application, with the client, the persistence plugins and the lease. Only their contact points and site
+/// are configured. Code that waits only for this process pauses and dies with it.
 /// </summary>
 internal sealed class Application
 {
@@ -30,6 +30,8 @@ internal sealed class Application
         System = Process.Start("application", ConfigurationFactory.ParseString($"""
             {KvPersistence.JournalId}.contact-points = [{contacts}]
             {KvLease.ConfigPath}.contact-points = [{contacts}]
+            {KvPersistence.JournalId}.site = "{machine.Site}"
+            {KvLease.ConfigPath}.site = "{machine.Site}"
             """).WithFallback(KvPersistence.DefaultConfig()).WithFallback(KvLease.DefaultConfig()));
         SimulatedSockets.Install(world, Process);
         // A simulated process has one actor system, so the client shares it.
