@@ -34,6 +34,10 @@ public sealed class LogHistorySpec
         Seeds.Run(0, 40, fresh: 5_000, seed => Run(seed, sharesSteps: seed % 2 == 0, damages: true));
 
     [Fact]
+    public void With_two_sites_histories_are_linearizable_and_every_batch_is_in_both() =>
+        Seeds.Run(0, 12, fresh: 2_000, seed => Run(seed, damages: seed % 2 == 0, hasSites: true));
+
+    [Fact]
     [Trait("Run", "Release")]
     public void Five_hundred_histories_with_damage_are_linearizable() =>
         Seeds.Run(1_000, 500, fresh: 500, seed => Run(seed, sharesSteps: seed % 2 == 0, damages: true));
@@ -67,10 +71,11 @@ public sealed class LogHistorySpec
         Assert.Contains(Enumerable.Range(0, 3_000), seed => PlantedBug.IsDetectedBy(Record.Exception(() => Run(seed))));
     }
 
-    private static (LogWorld World, int Calls) Run(int seed, bool sharesSteps = false, bool damages = false)
+    private static (LogWorld World, int Calls) Run(
+        int seed, bool sharesSteps = false, bool damages = false, bool hasSites = false)
     {
         var level = damages ? ClusterVersion.V5 : ClusterVersion.V4;
-        var world = new LogWorld(seed, level: level) { IsLossy = true, SharesSteps = sharesSteps };
+        var world = new LogWorld(seed, level: level, hasSites: hasSites) { IsLossy = true, SharesSteps = sharesSteps };
         var (history, mover) = (new List<RegisterCall>(), new LogMover(world));
         var clients = Enumerable.Range(1, 4).Select(session => new LogClient(world, (ulong)session, history)).ToList();
         // Some logs begin during a move.

@@ -18,6 +18,7 @@ internal sealed class LogMover(LogWorld world)
     {
         var ring = world.Ring;
         var next = RingPlanner.WithMoves(ring.With(ring.Epoch.Next(), ring.Members, ring.Owners), LogWorld.OwnersOf(primaries));
+        if (ring.HasSites && !SiteRules.SpansSites(next, next.NextOwners)) return;
         if (next.PhaseOf(world.Partition) != MovePhase.None) Publish(next);
     }
 

@@ -27,13 +27,19 @@ internal sealed class LogWorld
 
     private readonly PriorityQueue<Action, (TimeSpan, long)> _events = new();
     private readonly Dictionary<ulong, string> _rowsAt = [];
+
+    /// <summary>The nodes that have proposed or accepted a batch for each slot.</summary>
+    private readonly Dictionary<ulong, NodeId[]> _voters = [];
+
     private long _scheduled;
 
     /// <param name="seed">The seed of all choices.</param>
     /// <param name="primaries">The number of nodes that own the partition at first.</param>
     /// <param name="options">Replaces the low limits.</param>
     /// <param name="level">The cluster version.</param>
-    public LogWorld(int seed, int primaries = 3, LogOptions? options = null, int level = ClusterVersion.V4)
+    /// <param name="hasSites">Whether the nodes alternate between two sites.</param>
+    public LogWorld(
+        int seed, int primaries = 3, LogOptions? options = null, int level = ClusterVersion.V4, bool hasSites = false)
     {
         Random = new Random(seed);
         Options = options ?? new LogOptions
@@ -41,6 +47,9 @@ internal sealed class LogWorld
             MaxRetainedBytes = 2000, FetchBytes = 1500, PageBytes = 200, VerifyInterval = TimeSpan.FromSeconds(20),
         };
         Ring = RingOf(Enumerable.Range(1, primaries).Select(Rings.Node), level);
+        if (hasSites)
+            Ring = Ring.With(Ring.Epoch, [.. Rings.Members(5, racks: 2).OrderBy(member => member.Id)], Ring.Owners)
+                .WithSites("r1", "r0");
         Partition = Ring.PartitionOf(KeyOf("a"));
         Nodes = [.. Enumerable.Range(1, 5).Select(number => new LogNode(this, Rings.Node(number)))];
         Destination = new OutboxDestination(this);
@@ -154,6 +163,8 @@ internal sealed class LogWorld
     public void Send(LogNode from, NodeId to, LogMessage message)
     {
         Sent++;
+        if (Ring.HasSites && message is LogMessage.Accepted { Applied.Slot: var last })
+            _voters[last + 1] = [.. _voters.GetValueOrDefault(last + 1, []), from.Id, to];
         if (Cuts.Contains((from.Id, to)) || Drops(from, to, message) || (IsLossy && Random.Next(25) == 0)) return;
         var epoch = from.Ring.EpochOf(Partition);
         Transmit(() => this[to].Receive(from.Id, epoch, message));
@@ -172,6 +183,8 @@ internal sealed class LogWorld
         var rows = string.Join('\n', disk.Listing);
         if (!_rowsAt.TryAdd(state.Applied.Slot, rows))
             Assert.True(_rowsAt[state.Applied.Slot] == rows, $"two members have different rows at slot {state.Applied.Slot}");
+        else if (Ring.HasSites && state.Applied.Slot > 0)
+            Assert.True(SiteRules.SpansSites(Ring, _voters[state.Applied.Slot]), "a batch was chosen in one site");
     }
 
     /// <summary>False while a test damages rows.</summary>
