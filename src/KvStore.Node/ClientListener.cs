@@ -83,7 +83,7 @@ internal static class ClientListener
                 guard.Login.Revoked.Register(() => Retire(connection, GuardedCoordinator.Revoked, system.Scheduler));
             connection.Channel.OnDrain = () => Retire(connection, "The node's certificate has been renewed.", system.Scheduler);
             await new ClientConnection(
-                connection, guard, accepts, system.Scheduler, () => node.Disk.Health, node.RequestMemory, log).Read();
+                connection, guard, accepts, system.Scheduler, () => node.HealthForClients, node.RequestMemory, log).Read();
         }
     }
 

@@ -49,6 +49,16 @@ public sealed class HoconSpec
     }
 
     [Fact]
+    public void The_site_of_a_separate_cluster_reaches_the_journal_and_the_lease()
+    {
+        var cluster = Bound(new KvStoreClusterOptions { ContactPoints = ["a:1"] }, "Site", "east");
+        var config = WithOwn().WithKvStorePersistence(new() { Cluster = cluster }).WithKvStoreLease(new() { Cluster = cluster })
+            .Current();
+
+        Assert.Equal(("east", "east"), (config.GetString($"{Journal}.site"), config.GetString($"{Lease}.site")));
+    }
+
+    [Fact]
     public void Defaults_that_the_application_has_added_do_not_count_as_its_settings()
     {
         var config = With(Kv.DefaultConfig()).WithKvStore().Current().GetConfig("kv-store");

@@ -132,7 +132,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>Ends all pending calls, also on a restart, because this client will never receive their replies.</summary>
     protected override void PostStop()
     {
-        foreach (var pending in _calls.Values) pending.Requester.Tell(ResultOfLost(pending));
+        foreach (var pending in _calls.Values) pending.Requester.Tell(pending.ResultIfLost());
         FailEarly(TimeSpan.MaxValue);
         _nodeRoutes.End();
     }
@@ -214,18 +214,6 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         _ => BucketResults.Busy(),
     };
 
-    private static object ResultOfLost(PendingCall pending) => pending.Call switch
-    {
-        ReadCall => ReadResults.Of(last: null, pending.Attempts, ConflictPolicy.Siblings, wallMilliseconds: 0),
-        WriteCall write => WriteResults.Of(last: null, mayBeApplied: true, write.IsRepeatable, pending.Attempts),
-        StrongCall strong =>
-            StrongResults.Of(last: null, strong.Command is RegisterCommand.Get, mayBeApplied: true, pending.Attempts),
-        CommandCall command => CommandOutcome.Of(last: null, mayBeApplied: !command.IsRead, pending.Attempts),
-        ListCall => ListResult.Of(last: null),
-        WatchCall => new WatchResult(),
-        _ => BucketResults.Of(last: null),
-    };
-
     private RequestRun NewRun(ClientCall call, TimeSpan deadline)
     {
         var limits = new RunLimits(deadline, call.Timeout, MaxAttempts: 1, HedgeAfter: null)
@@ -253,7 +241,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         var hedge = isRead && _options.HedgeReads ? (TimeSpan?)_latencies.Slow : null;
         if (_routes.Ring.HasSites)
         {
-            _sites.Sort(order, _routes.Ring, key.Key, isRead, Now);
+            var needsOne = call is ReadCall read && (read.Options.Quorum ?? QuorumOf(key.Key)).R == 1;
+            _sites.Sort(order, _routes.Ring, key.Key, isRead, needsOtherSite: !needsOne);
             if (order.Count > 1) hedge += _slow.Distances.AllowanceFor(order[1]);
         }
         limits = limits with { AttemptTimeout = _options.AttemptTimeout, MaxAttempts = _options.MaxAttempts, HedgeAfter = hedge };
@@ -274,7 +263,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     {
         var (answer, from, now) = (verdict.Answer, SendingNode, Now);
         if (from is { } node && answer is not AnnouncementProtocol.Watched) _slow.OnReply(node, now);
-        if (from is { } failed && verdict.LacksQuorum && _routes!.Ring.HasSites) _sites.OnNoQuorum(failed, now);
+        if (from is { } failed && !verdict.IsFinal && _routes!.Ring.HasSites) _slow.OnFailed(failed);
         if (!_calls.TryGetValue(verdict.Request, out var pending)) return;
         if (pending.DisagreesOnBucket(verdict, _routes!.Ring, _changedIn.Value))
         {

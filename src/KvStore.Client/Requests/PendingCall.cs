@@ -1,6 +1,8 @@
 using Akka.Actor;
+using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.StrongCalls;
 using KvStore.Wire;
 
 namespace KvStore.Client.Requests;
@@ -49,4 +51,17 @@ internal sealed class PendingCall(
         var named = (Call as KeyCall)?.Key.Bucket ?? (Call as ListCall)?.Bucket ?? (Call as WatchCall)?.Interest.Bucket;
         return named is { } bucket && (ring.Buckets.Find(bucket) is not null || changedIn > ring.Epoch);
     }
+
+    /// <summary>Returns the result for a client that stops before any reply.</summary>
+    public object ResultIfLost() => Call switch
+    {
+        ReadCall => ReadResults.Of(last: null, Attempts, ConflictPolicy.Siblings, wallMilliseconds: 0),
+        WriteCall write => WriteResults.Of(last: null, mayBeApplied: true, write.IsRepeatable, Attempts),
+        StrongCall strong =>
+            StrongResults.Of(last: null, strong.Command is RegisterCommand.Get, mayBeApplied: true, Attempts),
+        CommandCall command => CommandOutcome.Of(last: null, mayBeApplied: !command.IsRead, Attempts),
+        ListCall => ListResult.Of(last: null),
+        WatchCall => new WatchResult(),
+        _ => BucketResults.Of(last: null),
+    };
 }

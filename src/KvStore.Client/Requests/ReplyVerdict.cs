@@ -22,12 +22,6 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
     /// <summary>Whether a command was repeated, and no node has a record of it.</summary>
     public bool IsForgotten => Answer is ClientProtocol.CommandDone { Failure: CommandFailure.Forgotten };
 
-    /// <summary>Whether the node has reached too few replicas, as one in a site that is cut off does.</summary>
-    public bool LacksQuorum => Answer is ClientProtocol.GetDone { Result: GetResult.QuorumImpossible or GetResult.Timeout }
-        or ClientProtocol.PutDone { Result: not RequestResult.Done, Reason: not PutReason.Refused }
-        or ClientProtocol.CommandDone { Result: not RequestResult.Done, Failure: CommandFailure.TooFewPrimaries }
-        or ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone { Reason: RegisterFailure.NoMajority } };
-
     public RequestId Request => Answer switch
     {
         ClientProtocol.GetDone get => get.Request,

@@ -10,10 +10,6 @@ namespace KvStore.Client.Routing;
 /// </summary>
 internal sealed class SiteOrder(SlowNodes slow)
 {
-    /// <summary>How long a node that has reached no quorum is tried after the others. Its site may be cut off.</summary>
-    public static readonly TimeSpan AvoidFor = TimeSpan.FromSeconds(2);
-
-    private readonly Dictionary<NodeId, TimeSpan> _avoidedUntil = [];
     private string? _site;
     private bool _isUnknown;
 
@@ -23,19 +19,16 @@ internal sealed class SiteOrder(SlowNodes slow)
         var wasUnknown = _isUnknown;
         _site = ring.HasSites && !string.IsNullOrEmpty(site) ? site : null;
         _isUnknown = _site is not null && !ring.Members.Any(member => ring.SiteOf(member.Id) == site);
-        _avoidedUntil.Clear();
         slow.Follow(ring.Members.Select(static member => member.Id), node => ring.HasSites && ring.SiteOf(node) != site);
         return _isUnknown && !wasUnknown;
     }
-
-    public void OnNoQuorum(NodeId node, TimeSpan now) => _avoidedUntil[node] = now + AvoidFor;
 
     /// <summary>Returns a healthy node of the client's site or, if there is none, the given node.</summary>
     public NodeId OwnOr(NodeId other, Ring ring) => ring.Members.Select(static member => member.Id).Prepend(other)
         .FirstOrDefault(node => ring.SiteOf(node) == _site && !slow.Contains(node), other);
 
     /// <summary>Sorts the nodes by insertion, which keeps the order of equals.</summary>
-    public void Sort(List<NodeId> order, Ring ring, BucketKey key, bool isRead, TimeSpan now)
+    public void Sort(List<NodeId> order, Ring ring, BucketKey key, bool isRead, bool needsOtherSite)
     {
         var list = CoordinatorOrder.ListOf(ring, key);
         for (var i = 1; i < order.Count; i++)
@@ -52,7 +45,7 @@ internal sealed class SiteOrder(SlowNodes slow)
 
         Rank RankOf(NodeId node) =>
             slow.Contains(node) ? Rank.Slow
-            : _avoidedUntil.TryGetValue(node, out var until) && now < until ? Rank.Avoided
+            : needsOtherSite && slow.IsCutOff(node) ? Rank.CutOff
             : !list.Primaries.Contains(node) ? Rank.Fallback
             : ring.SiteOf(node) == _site ? Rank.OwnPrimary
             : Rank.Primary;
@@ -63,7 +56,7 @@ internal sealed class SiteOrder(SlowNodes slow)
         OwnPrimary,
         Primary,
         Fallback,
-        Avoided,
+        CutOff,
         Slow,
     }
 }

@@ -26,6 +26,9 @@ internal sealed class SlowNodes
 
     public bool Contains(NodeId node) => _table.Slow.ContainsKey(node);
 
+    /// <summary>Whether a node has reported that it reaches no other site.</summary>
+    public bool IsCutOff(NodeId node) => _members.GetValueOrDefault(node)?.IsCutOff == true;
+
     /// <summary>Sets the members to watch, and which of them are in other sites.</summary>
     public void Follow(IEnumerable<NodeId> members, Func<NodeId, bool>? isRemote = null)
     {
@@ -44,13 +47,20 @@ internal sealed class SlowNodes
             (traffic.Unanswered, traffic.SilentSince) = (traffic.Unanswered - 1, now);
     }
 
+    /// <summary>A node that is cut off refuses requests promptly, so no delay would cause a probe.</summary>
+    public void OnFailed(NodeId node)
+    {
+        if (_members.TryGetValue(node, out var traffic)) traffic.HasFailed = true;
+    }
+
     public void OnPong(NodeId node, TimeSpan sentAt, StorageHealth storage, TimeSpan now)
     {
         if (!_members.TryGetValue(node, out var traffic)) return;
         // Some requests never get a reply, and would keep a healthy node under watch for ever.
         if (sentAt > traffic.SilentSince) traffic.Unanswered = 0;
         traffic.ProbedAt = null;
-        _table.OnProbeReply(node, sentAt, storage, now);
+        (traffic.IsCutOff, traffic.HasFailed, traffic.ReportedAt) = (storage == StorageHealth.CutOff, false, now);
+        _table.OnProbeReply(node, sentAt, traffic.IsCutOff ? default : storage, now);
     }
 
     /// <summary>Records a node's ring, which is the reply to a probe on a route that has no pings.</summary>
@@ -67,8 +77,9 @@ internal sealed class SlowNodes
         _peers.Clear();
         foreach (var (node, traffic) in _members)
         {
+            var isInDoubt = (traffic.HasFailed || traffic.IsCutOff) && now - traffic.ReportedAt >= SlowAfter;
             _peers.Add(new PeerActivity(
-                node, Process: 0, IsReachable: true, traffic.Unanswered > 0 ? traffic.SilentSince : null, HasRefused: false)
+                node, Process: 0, IsReachable: true, traffic.Unanswered > 0 ? traffic.SilentSince : null, HasRefused: isInDoubt)
             {
                 IsRemote = traffic.IsRemote,
             });
@@ -83,6 +94,13 @@ internal sealed class SlowNodes
     private sealed class Traffic
     {
         public bool IsRemote { get; set; }
+
+        public bool IsCutOff { get; set; }
+
+        /// <summary>Whether a request has failed since <see cref="ReportedAt"/>, the time of the last pong.</summary>
+        public bool HasFailed { get; set; }
+
+        public TimeSpan ReportedAt { get; set; }
 
         public int Unanswered { get; set; }
 

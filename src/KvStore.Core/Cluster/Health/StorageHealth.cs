@@ -7,6 +7,11 @@ namespace KvStore.Core.Health;
 internal readonly record struct StorageHealth(TimeSpan WriteDelay, TimeSpan ReadDelay, bool IsFull)
 {
     /// <summary>
+    /// What a node that reaches no other site reports to clients. Those that know no sites see hanging writes, and avoid it too.
+    /// </summary>
+    public static readonly StorageHealth CutOff = new(TimeSpan.FromMinutes(1), default, IsFull: false);
+
+    /// <summary>
     /// The longest of the last few writes, however long ago they finished. It shows the speed of a disk that is idle now.
     /// </summary>
     public TimeSpan RecentWrite { get; init; }

@@ -1,4 +1,5 @@
 using Akka.Event;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Accounts;
@@ -47,6 +48,12 @@ internal record ClusterContext(
     public CurrentDescriptions Descriptions { get; } = new();
 
     public CurrentWaits Waits { get; } = new();
+
+    /// <summary>The state that the node reports in reply to a client's ping.</summary>
+    public StorageHealth HealthForClients => !Peers.Distances.IsEmpty && !Peers.Distances.Links.Keys.Any(
+        node => IsReachable(node) && Peers.Health.Slow.GetValueOrDefault(node) != SlowReason.NoReply)
+        ? StorageHealth.CutOff
+        : Disk.Health;
 
     /// <summary>Whether a node is this one, or is linked and not suspected by the failure detector.</summary>
     public bool IsReachable(NodeId node) => node == Settings.Id || (Peers.IsLinked(node) && Reachability.IsReachable(node));
