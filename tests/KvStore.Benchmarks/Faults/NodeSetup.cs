@@ -29,6 +29,13 @@ internal sealed record NodeSetup(string App)
         new SiteCluster(new NodeGroup(size, portOffset, directory))
             .Start(number => SettingsOf(NodePorts.Of(portOffset, number), size), Prepare);
 
+    /// <summary>Starts a further node in a site. It serves no DynamoDB port.</summary>
+    public RealNode Join(SiteCluster cluster, string site, string settings, int seed)
+    {
+        var threads = SharedMachine.LoopThreadsSetting(Environment.ProcessorCount, cluster.Group.Endpoints.Count);
+        return cluster.Join(site, string.Join('\n', threads, Settings, settings), seed, Prepare);
+    }
+
     private string SettingsOf(NodePorts ports, int size) => string.Join(
         '\n', SharedMachine.LoopThreadsSetting(Environment.ProcessorCount, size),
         ServesDynamoDb ? $"kv-store.listeners.dynamodb {{ enabled = on, port = {ports.DynamoDb} }}" : "", Settings);
