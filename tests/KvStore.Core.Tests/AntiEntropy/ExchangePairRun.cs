@@ -15,6 +15,11 @@ internal sealed class ExchangePairRun
 
     public long Messages { get; private set; }
 
+    public TimeSpan RoundTrip { get; init; }
+
+    /// <summary>The number of states that the responder has read.</summary>
+    public int ReadByResponder => _responder.Reads;
+
     public long Bytes { get; private set; }
 
     /// <summary>The largest number of keys or marks in one message.</summary>
@@ -63,7 +68,10 @@ internal sealed class ExchangePairRun
     public void Run(Action? beforeSecondLook = null)
     {
         var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
-        var session = new ExchangeSession(RingEpoch.First, _initiator.Tree, seenClaim, new ExchangeOptions());
+        var session = new ExchangeSession(RingEpoch.First, _initiator.Tree, seenClaim, new ExchangeOptions())
+        {
+            RoundTrip = RoundTrip,
+        };
         var responder = new ExchangeResponder(_responder.Tree, () => seenClaim, RingEpoch.First, 1, new ExchangeOptions());
         var (asks, answers) = (new Queue<ExchangeEffect>(), new Queue<ExchangeEffect>());
         void Ask(Action<List<ExchangeEffect>> step) => Gather(step, asks);
@@ -122,6 +130,7 @@ internal sealed class ExchangePairRun
                 then(effects => onListed(store.List(list), effects));
                 break;
             case ExchangeEffect.ReadStates read:
+                store.Reads += read.Keys.Count;
                 then(effects => onRead(store.Read(read.Keys), effects));
                 break;
             case ExchangeEffect.Merge merge:
@@ -177,6 +186,8 @@ internal sealed class ExchangePairRun
         private readonly SortedSet<BucketKey> _keys = [];
 
         public HashTree Tree { get; set; } = new(2);
+
+        public int Reads { get; set; }
 
         public void Put(BucketKey key, SiblingSet set)
         {

@@ -42,6 +42,25 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
         Assert.InRange(run.Bytes, 1, 4_000 + different * 2_500);
     }
 
+    [Theory]
+    [InlineData(4_000, 10)]
+    [InlineData(200, 40_000)]
+    public void A_distant_peer_gets_few_messages_of_bounded_size(int keys, int bytes)
+    {
+        var run = new ExchangePairRun { RoundTrip = TimeSpan.FromMilliseconds(80) };
+        for (var i = 0; i < keys; i++)
+        {
+            // A third of the keys is pushed, a third is pulled, and a third returns with a sibling.
+            if (i % 3 != 0) run.PutInitiator(ExchangePairRun.KeyOf(i), Single(A, 1));
+            if (i % 3 != 1) run.PutResponder(ExchangePairRun.KeyOf(i), Large(B, i, bytes));
+        }
+        run.Run();
+        Assert.True(run.AreEqual && run.WatermarksRaised);
+        Assert.InRange(run.Messages, 1, 30);
+        Assert.InRange(run.LargestStates, 1, new ExchangeOptions().BytesPerMessage);
+        Assert.InRange(run.ReadByResponder, 1, keys);
+    }
+
     [Fact]
     public void Both_sides_get_what_only_the_other_has()
     {

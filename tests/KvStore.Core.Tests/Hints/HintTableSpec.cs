@@ -226,6 +226,32 @@ public sealed class HintTableSpec
         Assert.Equal(new HintEffect.RequestQuota(Primary, 1, 10, First: 10), Assert.Single(_effects));
     }
 
+    [Theory]
+    [InlineData(100, 2048)]
+    [InlineData(1 << 15, 192)]
+    [InlineData(1 << 20, 64)]
+    public void A_distant_primary_gets_one_bounded_round_at_a_time_whose_quota_is_requested_ahead(int bytes, int round)
+    {
+        var book = new HintTable(new HintOptions()) { Distances = new(new() { [Primary] = new(TimeSpan.FromMilliseconds(80)) }) };
+        for (var key = 0; key < 3 * round; key++)
+        {
+            var id = new HintId(Primary, List.Partition, new BucketKey(BucketName.Default, Key.Of($"k{key}")));
+            book.TryKeep(id, bytes, counts: true, TimeSpan.Zero, _effects);
+        }
+        book.OnTick(TimeSpan.Zero, Ring, _ => true, _effects);
+        for (var grants = 0; grants < 2; grants++)
+        {
+            var asked = Assert.IsType<HintEffect.RequestQuota>(_effects[^1]);
+            book.OnGranted(Primary, asked.Hints, asked.Bytes, Ring, _ => true, _effects);
+        }
+        var sent = _effects.OfType<HintEffect.Deliver>().ToList();
+        Assert.Equal(round, sent.Count);
+
+        sent.ForEach(deliver => book.OnDelivered(deliver.Hint, deliver.Generation, _effects));
+        book.OnTick(TimeSpan.Zero, Ring, _ => true, _effects);
+        Assert.Equal(2 * round, _effects.OfType<HintEffect.Deliver>().Count());
+    }
+
     private bool Keep(string key, int bytes = 10, bool counts = true, NodeId primary = default) => _book.TryKeep(
         new HintId(primary.IsNone ? Primary : primary, List.Partition, new BucketKey(BucketName.Default, Key.Of(key))),
         bytes, counts, TimeSpan.Zero, _effects);

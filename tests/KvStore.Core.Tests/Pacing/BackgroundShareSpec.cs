@@ -6,7 +6,7 @@ namespace KvStore.Core.Tests.Pacing;
 public sealed class BackgroundShareSpec
 {
     private readonly BackgroundShare _share = new();
-    private TimeSpan _now, _latency;
+    private TimeSpan _now, _latency, _roundTrip;
     private long _requests;
     private double _value = 1;
 
@@ -47,13 +47,22 @@ public sealed class BackgroundShareSpec
         Assert.Equal([1], Run(1, _ => 2, requestsPerWindow: 0));
     }
 
+    [Fact]
+    public void Requests_that_wait_for_another_site_now_and_then_are_no_contention()
+    {
+        var window = 0;
+        _roundTrip = TimeSpan.FromMilliseconds(80);
+        Assert.Equal(1, Run(60, _ => ++window % 4 == 0 ? 13 : 1, requestsPerWindow: 13)[^1]);
+        Assert.Equal(BackgroundShare.Min, Run(10, _ => 40, requestsPerWindow: 13)[^1]);
+    }
+
     private double[] Run(int windows, Func<double, double> millisecondsAt, int requestsPerWindow = 200) =>
     [
         .. Enumerable.Range(0, windows).Select(_ =>
         {
             (_now, _requests) = (_now + BackgroundShare.Window, _requests + requestsPerWindow);
             _latency += requestsPerWindow * TimeSpan.FromMilliseconds(millisecondsAt(_value));
-            return _value = _share.At(_now, _requests, _latency);
+            return _value = _share.At(_now, _requests, _latency, _roundTrip);
         }),
     ];
 }

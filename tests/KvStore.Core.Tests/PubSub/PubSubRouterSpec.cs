@@ -15,10 +15,50 @@ public sealed class PubSubRouterSpec
     /// <summary>Snapshots take several batches and often replace the changes, and no peer is ever late.</summary>
     private static readonly PubSubOptions Small = new() { BatchBytes = 30, SpareChanges = 0, LateAfter = TimeSpan.MaxValue };
 
-    [Fact]
-    public void With_loss_reordering_restarts_and_joins_messages_are_lost_only_as_counted_and_the_counts_converge()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(400)]
+    public void With_loss_reordering_restarts_and_joins_messages_are_lost_only_as_counted_and_the_counts_converge(int roundTripMs)
     {
-        Seeds.Run(0, 300, fresh: 20_000, seed => Run(new Random(seed)));
+        Seeds.Run(0, 300, fresh: 20_000, seed => Run(new Random(seed), TimeSpan.FromMilliseconds(roundTripMs)));
+    }
+
+    [Fact]
+    public void The_window_of_a_long_link_opens_to_its_limit_and_closes_when_batches_queue()
+    {
+        var options = new PubSubOptions { BatchBytes = 1, MaxBytesInFlight = 50 * new Publication(News, new byte[4]).Size };
+        var model = new PubSubModel(options, nodes: 2) { RoundTrip = TimeSpan.FromMilliseconds(80) };
+        var (a, b) = (model.Members[0], model.Members[1]);
+        b.Router.SetSubscribers(News, 1);
+        model.Settle();
+        for (var i = 0; i < 1000; i++) model.Publish(a, News);
+        Assert.Equal(50, BatchesAfterTenRounds(model.RoundTrip));
+        Assert.Equal(1, BatchesAfterTenRounds(3 * model.RoundTrip));
+
+        int BatchesAfterTenRounds(TimeSpan each)
+        {
+            for (var round = 0; round < 10; round++)
+            {
+                model.Now += each;
+                while (model.Network.Count > 0) model.Deliver(0);
+                model.Flush(a);
+            }
+            return model.Network.Count;
+        }
+    }
+
+    [Fact]
+    public void A_node_that_has_forgotten_a_peer_receives_its_later_messages()
+    {
+        var model = new PubSubModel(new PubSubOptions(), nodes: 2);
+        var (a, b) = (model.Members[0], model.Members[1]);
+        b.Router.SetSubscribers(News, 1);
+        model.Settle();
+        b.Router.OnPeers([]);
+        model.Link(b, _ => true);
+        model.Publish(a, News);
+        model.Settle();
+        Assert.Single(b.Received);
     }
 
     [Fact]
@@ -62,9 +102,9 @@ public sealed class PubSubRouterSpec
         Assert.True(frozen.Router.MayHaveReceivers(Channel(3)));
     }
 
-    private static void Run(Random random)
+    private static void Run(Random random, TimeSpan roundTrip)
     {
-        var model = new PubSubModel(Small, nodes: 2);
+        var model = new PubSubModel(Small, nodes: 2) { RoundTrip = roundTrip };
         var expected = new List<(Member From, Member To, int Number)>();
         for (var step = 0; step < 600; step++)
         {
@@ -72,8 +112,12 @@ public sealed class PubSubRouterSpec
             AssertConfirmedAreKnown(model);
         }
         foreach (var member in model.Members) model.Link(member, _ => true);
-        model.Now += Small.MaxResendAfter;
-        model.Settle();
+        // In a window, a late acknowledgment restarts the timeout of the next batch.
+        for (var timeouts = roundTrip > TimeSpan.Zero ? 2 : 1; timeouts > 0; timeouts--)
+        {
+            model.Now += Small.MaxResendAfter + roundTrip;
+            model.Settle();
+        }
 
         foreach (var member in model.Members)
         {
