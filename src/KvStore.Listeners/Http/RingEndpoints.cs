@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
+using KvStore.Core.Sites;
 using KvStore.Node;
 using KvStore.Node.Handoff;
 using KvStore.Node.RingOwner;

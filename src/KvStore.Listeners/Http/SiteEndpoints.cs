@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using KvStore.Core.Placement;
+using KvStore.Core.Sites;
 using KvStore.Node;
 using KvStore.Node.RingOwner;
 using Microsoft.AspNetCore.Builder;
@@ -22,7 +23,7 @@ internal static class SiteEndpoints
     {
         schema = 1,
         sites = Describe(SiteLoss.Of(node.Ring, node.IsReachable)),
-        site_warnings = SiteLoss.Warnings(node.Ring),
+        site_warnings = SiteRules.Warnings(node.Ring),
     });
 
     /// <summary>Sets the sites, which <paramref name="order"/> separates by commas.</summary>

@@ -4,6 +4,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Sites;
 using KvStore.Node;
 using KvStore.Node.Clocks;
 using KvStore.Node.Health;
@@ -57,7 +58,7 @@ internal static class StatusEndpoints
         membership = node.Ring.IsAutomatic ? "automatic" : "manual",
         waits = MembershipEndpoints.WaitsOf(node),
         sites = node.Ring.HasSites ? SiteEndpoints.Describe(SiteLoss.Of(node.Ring, node.IsReachable)) : null,
-        site_warnings = node.Ring.HasSites ? SiteLoss.Warnings(node.Ring) : null,
+        site_warnings = node.Ring.HasSites ? SiteRules.Warnings(node.Ring) : null,
         partitions = node.PartitionCount,
         incomplete = node.IncompletePartitions,
         start = node.Disk.Data.StartNumber,

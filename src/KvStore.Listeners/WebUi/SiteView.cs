@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Sites;
 using KvStore.Node;
 
 namespace KvStore.Listeners.WebUi;
@@ -30,7 +31,7 @@ internal sealed class SiteView(KvNode node)
                 roundTrip = reachable.Where(member => ring.SiteOf(member) == loss.Site)
                     .Select(member => node.Distances.RoundTripTo(member).TotalMicroseconds).DefaultIfEmpty().Max(),
             }),
-            warnings = SiteLoss.Warnings(ring),
+            warnings = SiteRules.Warnings(ring),
         };
     }
 

@@ -44,7 +44,7 @@ internal static class DisasterRecovery
     public static IEnumerable<string> Consequences(Ring before, Ring after) => ConsequencesOfRewind(after).Concat(
         before.HasSites && !after.HasSites
             ? ["Only one site is left, so sites are turned off. Run kv sites when nodes of another site have joined."]
-            : SiteLoss.Warnings(after));
+            : SiteRules.Warnings(after));
 
     private static Ring Without(Ring ring, IReadOnlySet<NodeId> lost)
     {

@@ -22,8 +22,8 @@ public sealed class PreferenceList
         MovePhase phase,
         ImmutableArray<NodeId> oldOrder,
         ImmutableArray<NodeId> newOrder,
-        ImmutableArray<string> sites,
-        Dictionary<NodeId, string> racks)
+        ImmutableArray<string> sites = default,
+        Dictionary<NodeId, string>? racks = null)
     {
         Epoch = epoch;
         Partition = partition;
@@ -35,10 +35,10 @@ public sealed class PreferenceList
         var order = phase is MovePhase.WriteBothReadNew or MovePhase.Done ? newOrder : oldOrder;
         Fallbacks = [.. order.Where(node => !OldPrimaries.Contains(node) && !NewPrimaries.Contains(node))];
         AllPrimaries = IsMoving ? [.. OldPrimaries.Union(NewPrimaries)] : OldPrimaries;
-        _sites = sites.IsEmpty ? null : racks;
-        ServingCandidates = sites.IsEmpty ? Primaries : BySite(Primaries, sites, racks);
-        Candidates = sites.IsEmpty ? AllPrimaries
-            : IsMoving ? [.. BySite(OldPrimaries, sites, racks).Union(BySite(NewPrimaries, sites, racks))]
+        _sites = sites.IsDefaultOrEmpty ? null : racks;
+        ServingCandidates = _sites is null ? Primaries : BySite(Primaries, sites, _sites);
+        Candidates = _sites is null ? AllPrimaries
+            : IsMoving ? [.. BySite(OldPrimaries, sites, _sites).Union(BySite(NewPrimaries, sites, _sites))]
             : ServingCandidates;
     }
 

@@ -201,7 +201,7 @@ internal static class RingPlanner
         if (staying.Count < ring.Replicas)
             warnings.Add(FewerCopies(ring.Replicas, ring.Buckets.Find(BucketName.Default)!.Quorum.Among(staying.Count)));
         var racks = staying.Select(member => member.Rack).Distinct().Count();
-        warnings.AddRange(SiteLoss.Warnings(ring));
+        warnings.AddRange(SiteRules.Warnings(ring));
         if (racks > 1 && racks < ring.Replicas)
             warnings.Add($"There are {racks} racks for {ring.Replicas} copies. Some racks will have more than one copy.");
         var atRisk = moves.Where(move => move.IsAtRisk).DistinctBy(move => move.Partition).Count();

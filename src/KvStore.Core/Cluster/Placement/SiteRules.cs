@@ -48,6 +48,29 @@ internal static class SiteRules
         ? $"Bucket '{bucket.Name}' has N = 1, so its writes cannot be in two sites. With sites, use N = 2 or more."
         : null;
 
+    /// <summary>Returns the weaknesses in the layout of the members that stay. Empty for a ring without sites.</summary>
+    public static IEnumerable<string> Warnings(Ring ring)
+    {
+        if (!ring.HasSites) yield break;
+        var sizes = ring.Members.Where(member => member.Stays).CountBy(member => member.Rack).ToDictionary();
+        var total = sizes.Values.Sum();
+        if (sizes.Count == 2)
+            yield return "Only two sites have members. A write needs both, so losing either stops all writes, "
+                + "and one stopped node can stop some. Add a third site.";
+        foreach (var site in ring.Sites)
+        {
+            if (!sizes.TryGetValue(site, out var size))
+                yield return $"Site '{site}' has no members. Add nodes to it, or drop it with kv sites.";
+            else if (2 * size >= total)
+                yield return $"Site '{site}' has {size} of {total} members. Without it the ring has no majority, so its nodes "
+                    + "could not be removed or replaced. Keep each site below half of the members.";
+        }
+
+        if (sizes.Count > ring.Replicas)
+            yield return $"There are {sizes.Count} sites for {ring.Replicas} copies. "
+                + "Partitions without a copy in the preferred site are led from another site.";
+    }
+
     /// <summary>Whether a node may become a member.</summary>
     public static bool Admits(Ring ring, RingMember member) => !ring.HasSites || ring.Sites.Contains(member.Rack);
 

@@ -82,7 +82,7 @@ internal sealed class AutomaticMembership(
         }
         if (plan is null || rings.IsProposing) return;
         log.Info("Changing the members automatically: {Changes}", string.Join(", ", plan.Changes));
-        foreach (var warning in SiteLoss.Warnings(plan.Next)) log.Warning("After this change of the members: {0}", warning);
+        foreach (var warning in SiteRules.Warnings(plan.Next)) log.Warning("After this change of the members: {0}", warning);
         proposals.ProposeAutomatic(plan.Next);
     }
 

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 
-namespace KvStore.Core.Placement;
+namespace KvStore.Core.Sites;
 
 /// <summary>What the loss of one site would do, in addition to that of the members that are down. Immutable.</summary>
 /// <param name="Site">The site's name.</param>
@@ -44,55 +45,23 @@ internal sealed record SiteLoss(
         return Of(ring.With(ring.Epoch, staying, owners), _ => true);
     }
 
-    /// <summary>Returns the weaknesses in the layout of the members that stay. Empty for a ring without sites.</summary>
-    public static IEnumerable<string> Warnings(Ring ring)
-    {
-        if (!ring.HasSites) yield break;
-        var sizes = ring.Members.Where(member => member.Stays).CountBy(member => member.Rack).ToDictionary();
-        var total = sizes.Values.Sum();
-        if (sizes.Count == 2)
-            yield return "Only two sites have members. A write needs both, so losing either stops all writes, "
-                + "and one stopped node can stop some. Add a third site.";
-        foreach (var site in ring.Sites)
-        {
-            if (!sizes.TryGetValue(site, out var size))
-                yield return $"Site '{site}' has no members. Add nodes to it, or drop it with kv sites.";
-            else if (2 * size >= total)
-                yield return $"Site '{site}' has {size} of {total} members. Without it the ring has no majority, so its nodes "
-                    + "could not be removed or replaced. Keep each site below half of the members.";
-        }
-
-        if (sizes.Count > ring.Replicas)
-            yield return $"There are {sizes.Count} sites for {ring.Replicas} copies. "
-                + "Partitions without a copy in the preferred site are led from another site.";
-    }
-
     private static SiteLoss Of(Ring ring, string site, HashSet<NodeId> left)
     {
         var stopped = ring.Buckets.Definitions.Where(bucket => !bucket.IsStrong).GroupBy(bucket => bucket.Quorum)
             .Where(alike => !AcceptsWrites(ring, alike.Key, left)).SelectMany(alike => alike.Select(bucket => bucket.Name));
         var keepsData = ring.Partitions.All(partition => !SiteRules.SpansSites(
             ring, ring.PreferenceList(partition, ring.Replicas).Primaries.Where(node => !left.Contains(node))));
+        var logs = Quorum.OfMajorities(ring.InForce(Quorum.OfMajorities(ring.Replicas)).N, sloppy: false);
         return new SiteLoss(
             site, ring.Members.Count(member => member.Rack == site), keepsData, [.. stopped],
-            AcceptsWrites(ring, quorum: null, left), left.Count >= ring.Majority);
+            AcceptsWrites(ring, logs, left), left.Count >= ring.Majority);
     }
 
-    /// <summary>Whether the remaining nodes can acknowledge a write in every partition. Logs have no quorum.</summary>
-    private static bool AcceptsWrites(Ring ring, Quorum? quorum, HashSet<NodeId> left)
-    {
-        return ring.Partitions.Select(partition => ring.PreferenceList(partition, quorum?.N ?? ring.Replicas))
-            .All(list => Accepts(list, list.OldPrimaries) && (!list.IsMoving || Accepts(list, list.NewPrimaries)));
-
-        bool Accepts(PreferenceList list, ImmutableArray<NodeId> primaries)
-        {
-            var needed = quorum?.Among(primaries.Length) ?? Quorum.OfMajorities(primaries.Length, sloppy: false);
-            var stores = primaries.Where(left.Contains).ToList();
-            if (stores.Count < needed.PW) return false;
-            if (needed.Sloppy) stores.AddRange(list.Fallbacks.Where(left.Contains));
-            return stores.Count >= Math.Max(needed.W, needed.DW) && SiteRules.SpansSites(ring, stores);
-        }
-    }
+    /// <summary>Whether the remaining nodes can acknowledge a write in every partition.</summary>
+    private static bool AcceptsWrites(Ring ring, Quorum quorum, HashSet<NodeId> left) =>
+        ring.Partitions.Select(partition => ring.PreferenceList(partition, quorum.N)).All(list =>
+            list.HasSitesFor(quorum, left.Contains)
+            && list.Primaries.Count(left.Contains) >= quorum.Among(list.Primaries.Length).PW);
 
     private IEnumerable<string> Consequences()
     {
