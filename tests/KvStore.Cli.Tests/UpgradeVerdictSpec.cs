@@ -112,6 +112,12 @@ public sealed class UpgradeVerdictSpec
     public void A_strong_bucket_tolerates_a_stopped_node_if_a_majority_is_left(int members, int n, bool spares) =>
         Assert.Equal(spares, new BucketFacts("b", IsStrong: true, Quorum.Create(n, 1, 1)).SparesOneOf(members));
 
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void Stopping_a_node_is_a_risk_with_two_sites(int sites, bool isRisk) => Assert.Equal(
+        isRisk, UpgradeBlocker.AllOf(new ClusterFacts(5, [New, New, New], []) { Sites = sites }).Any(blocker => blocker.IsRisk));
+
     private static UpgradeVerdict Of(int clusterVersion, MemberFacts[] members, bool acceptsRisk = false) => new(
         new ClusterFacts(
             clusterVersion, [.. members.Select((member, i) => member with { Name = $"{i + 1}" })],

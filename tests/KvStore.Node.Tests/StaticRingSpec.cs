@@ -67,8 +67,30 @@ public sealed class StaticRingSpec
         Assert.True(StaticRing.Of(settings, startup, founded.Cluster).IsSameAs(founded));
     }
 
-    private static NodeSettings Settings(string[] members) => NodeSettings.Read(ConfigurationFactory.ParseString(
-        $"kv-store.node.id = \"{members[0][..32]}\"\n"
-        + $"kv-store.cluster.members = [{string.Join(", ", members.Select(m => $"\"{m}\""))}]")
+    [Fact]
+    public void Founders_must_agree_on_the_sites_but_a_member_may_change_its_setting()
+    {
+        var rings = ((string[])["a, b, c", "b, a, c", ""]).Select(sites => StaticRing.Of(WithSites(sites))).ToList();
+        Assert.Equal(["abc", "bac", ""], rings.Select(ring => string.Concat(ring.Sites)));
+        Assert.Distinct(rings.Select(ring => ring.Cluster));
+        foreach (var later in (string[])["c, b, a", "a, d", ""])
+            Assert.All(rings, ring =>
+                Assert.Equal(ring.Cluster, StaticRing.Of(WithSites(later), new NodeStartup(NodeId.None), ring.Cluster).Cluster));
+    }
+
+    [Theory]
+    [InlineData("a", "", "2 to 16 sites")]
+    [InlineData("a, b", "", "rack 'c'")]
+    [InlineData("a, b, c", "kv-store.quorum { n = 1, r = 1, w = 1 }", "at least 2 copies")]
+    public void No_cluster_is_founded_with_sites_that_it_cannot_keep(string sites, string more, string why) => Assert.Contains(
+        why, Assert.Throws<SettingsException>(() => StaticRing.Of(WithSites(sites, more))).Message, StringComparison.Ordinal);
+
+    private static NodeSettings WithSites(string sites, string more = "") =>
+        Settings([.. Members.Zip("abc", (member, rack) => $"{member}/{rack}")], $"kv-store.cluster.sites = [{sites}]\n{more}");
+
+    private static NodeSettings Settings(string[] members, string more = "") =>
+        NodeSettings.Read(ConfigurationFactory.ParseString(
+            $"{more}\nkv-store.node.id = \"{members[0][..32]}\"\n"
+            + $"kv-store.cluster.members = [{string.Join(", ", members.Select(m => $"\"{m}\""))}]")
         .WithFallback(ConfigurationFiles.Reference));
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
+using KvStore.Core.Placement;
 using KvStore.Core.StrongCalls;
 
 namespace KvStore.Wire.Tests;
@@ -158,6 +159,15 @@ public sealed class WireCodecSpec
     {
         foreach (var ring in new[] { WireSamples.Changing(), WireSamples.Raised() })
             Assert.True(ring.IsSameAs(WireCodec.DecodeRing(WireCodec.EncodeRing(ring))));
+    }
+
+    [Fact]
+    public void Sites_that_are_unset_off_or_ordered_stay_distinct()
+    {
+        var unset = WireSamples.Raised().Next(level: ClusterVersion.V5);
+        Ring[] rings = [unset, unset.WithSites([]), unset.WithSites("a", "b"), unset.WithSites("b", "a")];
+        foreach (var ring in rings)
+            Assert.Same(ring, Assert.Single(rings, WireCodec.DecodeRing(WireCodec.EncodeRing(ring)).IsSameAs));
     }
 
     /// <summary>

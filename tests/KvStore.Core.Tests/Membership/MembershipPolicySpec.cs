@@ -47,6 +47,25 @@ public sealed class MembershipPolicySpec
         Assert.Equal(Id(9), Assert.IsType<RingChange.Replace>(Commit()).Member.Id);
     }
 
+    [Fact]
+    public void A_site_is_never_given_up_even_if_enough_others_remain()
+    {
+        _ring = RingOf(4, member => member with { Rack = member.Address[..2] }).WithSites("n1", "n2", "n3", "n4");
+        Down(4, minutes: 30);
+        Waits("site 'n4' would have no node");
+        Apply(9, rack: "n4");
+        Assert.IsType<RingChange.Replace>(Commit());
+    }
+
+    [Fact]
+    public void A_node_of_another_site_is_no_successor()
+    {
+        _ring = RingOf(4, member => member with { Rack = member.Id <= Id(2) ? "a" : "b" }).WithSites("a", "b");
+        Down(4, minutes: 30);
+        Apply(9, rack: "a");
+        Assert.IsType<RingChange.Remove>(Commit());
+    }
+
     [Theory]
     [InlineData("kv-3.kv:1", 1)]
     [InlineData("127.0.0.1:1", 1)]

@@ -26,6 +26,18 @@ public sealed class RingEndpointsSpec(HttpNode node) : IClassFixture<HttpNode>
         using var reset = await node.Send("POST", "/v1/ring/membership?mode=manual");
     }
 
+    [Theory]
+    [InlineData("", 400, "2 to 16 sites")]
+    [InlineData("a,a", 400, "named twice")]
+    [InlineData("a,b", 409, "has no rack")]
+    public async Task Sites_that_the_cluster_cannot_have_are_refused(string order, int status, string why)
+    {
+        using var refused = await node.Send("PUT", $"/v1/sites?order={order}");
+        Assert.Equal(status, (int)refused.StatusCode);
+        Assert.Contains(why, await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("\"sites\":[]", (await node.Get("/v1/sites")).Body, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_last_node_does_not_leave()
     {

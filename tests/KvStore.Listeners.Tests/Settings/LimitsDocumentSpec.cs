@@ -121,6 +121,7 @@ public sealed class LimitsDocumentSpec
     public void The_manual_has_the_limits_of_the_cluster() => AssertTable("The cluster",
     [
         ("nodes", Number(Ring.MaxMembers), "the node cannot join"),
+        ("sites", $"{SiteRules.MaxSites}, at least 2", "an error"),
         ("replicas of a key (N)", Number(Ring.MaxReplicas), Error),
         ("partitions", $"{Number(PartitionId.MaxCount)}, at least {Number(Ring.MinPartitions)}", "the node does not start"),
         ("buckets", Number(BucketCatalogue.MaxBuckets), "an error. Drop one first"),

@@ -35,6 +35,18 @@ public sealed class DiscoverySpec
     }
 
     [Fact]
+    public async Task Nodes_with_sites_found_a_cluster_that_has_them_in_its_first_ring()
+    {
+        await using var group = new SeededNodes(initialNodes: 3)
+        {
+            Dns = [2, 3, 4],
+            SettingsOf = host => $"kv-store.node.rack = s{host}\nkv-store.cluster.sites = \"s4,s3,s2\"",
+        };
+        var nodes = await Task.WhenAll(group.Dns.Select(host => group.Start(host)));
+        Assert.All(nodes, node => Assert.Equal("1.1: s4 s3 s2", $"{node.Ring.Epoch}: {string.Join(' ', node.Ring.Sites)}"));
+    }
+
+    [Fact]
     public async Task A_node_that_lost_its_disk_waits_for_a_silent_seed_and_then_asks_to_join_the_old_cluster()
     {
         await using var group = new SeededNodes(initialNodes: 1) { Dns = [2, 3] };

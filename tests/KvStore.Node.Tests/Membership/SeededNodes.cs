@@ -16,6 +16,9 @@ internal sealed class SeededNodes(int initialNodes) : IAsyncDisposable
     /// <summary>The hosts to which the one seed resolves.</summary>
     public int[] Dns { get; set; } = [];
 
+    /// <summary>Returns the additional settings of a host.</summary>
+    public Func<int, string> SettingsOf { get; init; } = _ => "";
+
     public string AddressOf(int host) => $"127.0.0.{host}:{_port}";
 
     public Task<KvNode> Start(int host, MemoryFileSystem? disk = null)
@@ -26,6 +29,7 @@ internal sealed class SeededNodes(int initialNodes) : IAsyncDisposable
             akka.actor.provider = cluster
             akka.remote.dot-netty.tcp { hostname = "127.0.0.{{host}}", port = {{_port}} }
             akka.coordinated-shutdown.run-by-actor-system-terminate = off
+            {{SettingsOf(host)}}
             """));
         lock (_lookups) _lookups[host] = 0;
         var startup = new NodeStartup(NodeId.None)
