@@ -44,7 +44,7 @@ internal static class NodeHost
         var setup = ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(ConsoleListener.WithPassword(configuration.Settings, listeners)),
             new KvSetup { Settings = settings, Startup = startup }, Kv.LogFilter());
-        using var sites = SiteNetwork.FromEnvironment(settings.Rack);
+        using var sites = SiteNetwork.FromEnvironment(settings.Cluster.Rack);
         if (sites is not null) setup = setup.And(sites);
         using var system = NewSystem(
             configuration, settings.Cluster.Name, loop is null ? setup : setup.And(new EventLoopSetup(loop)));

@@ -62,7 +62,7 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
 
     public async Task<object?> ReportAcrossNetworkPartition(NodeId member) =>
         Nodes?.FirstOrDefault(other => other.Member() == member) is { } across
-        && (_partitionEnforcer.IsAcross(member) || folder.ReadNetwork()?.IsCut(node.Settings.Rack, across.Site) == true)
+        && (_partitionEnforcer.IsAcross(member) || folder.ReadNetwork()?.IsCut(node.Settings.Cluster.Rack, across.Site) == true)
         && StateOf(across) == PlayNode.Running
             ? await _endpoints.Value.Ask(across, HttpMethod.Get, "page/api/report", _credentials ?? PortCredentials)
             : null;
