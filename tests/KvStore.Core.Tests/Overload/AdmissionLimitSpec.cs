@@ -91,7 +91,8 @@ public sealed class AdmissionLimitSpec
     public void Time_between_sites_raises_the_limit_instead_of_lowering_it()
     {
         _limit.OnReplicas(new ReplicaLag { Transit = Ms(1200) });
-        for (var i = 0; i < 4; i++) Run(2_000, latency: 900);
+        _now += Ms(6000);
+        Run(2_000, latency: 900);
         Assert.Equal(2_000, Run(2_000, latency: 900));
     }
 

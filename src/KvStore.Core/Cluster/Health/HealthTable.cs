@@ -39,6 +39,9 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
     /// <summary>The distances to the peers in other sites, as of the last tick.</summary>
     public Distances Distances { get; private set; } = Distances.None;
 
+    /// <summary>Whether there are other sites, and none of their nodes replies.</summary>
+    public bool IsCutOff { get; private set; }
+
     /// <summary>The interval between probes of a healthy peer in another site.</summary>
     public TimeSpan MeasureEvery { get; init; } = TimeSpan.FromMilliseconds(250);
 
@@ -84,6 +87,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         }
         if (_peers.Count > peers.Count) RemoveFormerMembers(peers);
         if (_hasNewDistance) PublishDistances();
+        IsCutOff = !Distances.IsEmpty && _reachable.TrueForAll(health => health.Distance is null || health.IsSilent(now));
         Judge(now);
         Lag = _own.LagWith(unanswered: 0);
         for (var i = 0; i < peers.Count; i++)

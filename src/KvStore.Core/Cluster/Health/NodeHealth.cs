@@ -86,6 +86,9 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
         return new ReplicaLag(RoundTrip - Transit + _write.Value, _delay, unanswered);
     }
 
+    /// <summary>Whether a probe is so late that the node would be slow if the others replied.</summary>
+    public bool IsSilent(TimeSpan now) => now - _unansweredSince >= slowAfter + (2 * RoundTrip);
+
     /// <summary>Whether the verdict may change without any new request.</summary>
     public bool IsWatched(TimeSpan now) => Reason != SlowReason.None || _unansweredSince is not null || now < _watchedUntil;
 
@@ -114,7 +117,9 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
 
     public void OnProbeReply(TimeSpan sentAt, StorageHealth storage, TimeSpan now)
     {
-        (Storage, _unansweredSince) = (storage, null);
+        // Otherwise a late reply would pass for a prompt reply to the repeated probe.
+        var awaitsRepeat = Distance is not null && _unansweredSince is not null && sentAt < _probedAt;
+        (Storage, _unansweredSince) = (storage, awaitsRepeat ? _probedAt : null);
         // A damaged node also reports without a probe.
         if (storage.IsDamaged) return;
         _roundTrip.Add(now - sentAt, now);

@@ -25,6 +25,12 @@ internal sealed class CurrentHealth
         set => _distances = value;
     }
 
+    /// <inheritdoc cref="HealthTable.IsCutOff"/>
+    public bool IsCutOff { get; set; }
+
+    /// <inheritdoc cref="ReplicaLag.Transit"/>
+    public TimeSpan Transit { get; set; }
+
     public bool IsSlow(NodeId node) => _slow is { IsEmpty: false } slow && slow.ContainsKey(node);
 
     /// <summary>Called by a link that has unanswered requests. Wakes the health actor if it is idle.</summary>

@@ -92,6 +92,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         var distances = _current.Distances = _table.Distances;
         if (_table.Slow != _current.Slow) Publish();
         var transit = _node.Ring.Value is { } current ? Transit.Of(current, distances, _isHealthy) : default;
+        (_current.IsCutOff, _current.Transit) = (_table.IsCutOff, transit);
         (_table.IsLoaded, var seesLag) = _onLag(_table.Lag with { Transit = transit });
         if (seesLag && _node.Ring.Value is { Level: >= ClusterVersion.V5 }) ReportLag();
         _isIdle = _table.IsIdle;

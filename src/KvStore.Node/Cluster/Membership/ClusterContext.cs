@@ -50,10 +50,7 @@ internal record ClusterContext(
     public CurrentWaits Waits { get; } = new();
 
     /// <summary>The state that the node reports in reply to a client's ping.</summary>
-    public StorageHealth HealthForClients => !Peers.Distances.IsEmpty && !Peers.Distances.Links.Keys.Any(
-        node => IsReachable(node) && Peers.Health.Slow.GetValueOrDefault(node) != SlowReason.NoReply)
-        ? StorageHealth.CutOff
-        : Disk.Health;
+    public StorageHealth HealthForClients => Peers.Health.IsCutOff ? StorageHealth.CutOff : Disk.Health;
 
     /// <summary>Whether a node is this one, or is linked and not suspected by the failure detector.</summary>
     public bool IsReachable(NodeId node) => node == Settings.Id || (Peers.IsLinked(node) && Reachability.IsReachable(node));

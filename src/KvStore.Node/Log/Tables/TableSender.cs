@@ -48,7 +48,11 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
 
     public TimeSpan Now => context.Alarms.Now;
 
-    public TimeSpan NewDeadline() => Now + context.Timeouts.Request;
+    /// <summary>A table's first request to a partition makes four calls in a row, each of which travels between sites.</summary>
+    public TimeSpan NewDeadline() =>
+        Now + (context.Timeouts.Request + (2 * context.Peers.Health.Transit) is var time && time < WireLimits.MaxBudget
+            ? time
+            : WireLimits.MaxBudget);
 
     public TransactionId NewTransactionId() => new(context.Clock.Now, process, Interlocked.Increment(ref _transactions));
 
