@@ -45,13 +45,26 @@ public sealed class SiteOrderSpec
     [InlineData("abc", "abcabc")]
     [InlineData("abc", "aaabbc")]
     [InlineData("aabbcc", "ccca")]
+    [InlineData("aaabb", "ccdd")]
     public void Leaders_are_spread_evenly_over_whichever_site_is_preferred(string founders, string joiners)
     {
-        var ring = SitedRings.Of(founders);
+        var ring = SitedRings.Of(founders).WithSites("a", "b", "c", "d", "e");
         AssertEven(ring);
         foreach (var site in joiners)
             AssertEven(ring = SitedRings.After(ring, SitedRings.Join(ring.Members.Length + 1, $"{site}")));
         AssertEven(SitedRings.After(ring, new RingChange.Leave(Rings.Node(1))));
+    }
+
+    [Fact]
+    public void A_node_that_joins_or_leaves_moves_copies_only_within_its_site()
+    {
+        var ring = SitedRings.Of("aabbbcc");
+        foreach (var change in new RingChange[] { SitedRings.Join(9, "b"), new RingChange.Leave(Rings.Node(3)) })
+        {
+            var plan = SitedRings.Plan(ring, change);
+            var nodes = plan.Moves.SelectMany(move => move.Fills).SelectMany(fill => fill.Sources.Add(fill.Receiver));
+            Assert.Equal("b", Assert.Single(nodes.Select(plan.Next.SiteOf).Distinct()));
+        }
     }
 
     private static void AssertEven(Ring ring)

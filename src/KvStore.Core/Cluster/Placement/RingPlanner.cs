@@ -9,8 +9,8 @@ namespace KvStore.Core.Placement;
 /// Computes the first ring of a cluster, and the plans for ring changes. Pure and deterministic; its results take effect only
 /// through the ring log.
 /// <para>Invariants: (1) each member owns its share by weight, rounded down or up; (2) a plan moves no more partitions than that
-/// and <see cref="SiteBalance"/> require; (3) each partition has min(N, nodes) distinct replicas in every epoch of the
-/// change.</para>
+/// requires; (3) each partition has min(N, nodes) distinct replicas in every epoch of the change. With sites,
+/// <see cref="SiteClaim"/> determines the shares and the moves.</para>
 /// </summary>
 internal static class RingPlanner
 {
@@ -41,8 +41,9 @@ internal static class RingPlanner
     }
 
     /// <summary>Returns the first ring of a cluster with sites, given the one without.</summary>
-    public static Ring FoundWithSites(Ring first, ImmutableArray<string> sites) =>
-        first.With(first.Epoch, first.Members, SiteBalance.Even(first.Owners, first.Members, first.Replicas)).WithSites(sites);
+    public static Ring FoundWithSites(Ring first, ImmutableArray<string> sites) => first
+        .With(first.Epoch, first.Members, SiteClaim.Claim([.. new NodeId[first.PartitionCount]], first.Members, first.Replicas))
+        .WithSites(sites);
 
     /// <summary>Plans the changes.</summary>
     /// <param name="ring">The current ring. While it changes, only lost members can be removed.</param>
@@ -155,12 +156,10 @@ internal static class RingPlanner
         return RingClaim.Claim(owners, members, replicas, shares);
     }
 
-    /// <summary>Also evens out the copies within each site, if the ring has sites.</summary>
-    internal static ImmutableArray<NodeId> Balance(Ring ring, ImmutableArray<NodeId> owners, ImmutableArray<RingMember> members)
-    {
-        var balanced = Balance(owners, members, ring.Replicas);
-        return ring.HasSites ? SiteBalance.Even(balanced, members, ring.Replicas) : balanced;
-    }
+    /// <summary>Balances within each site, if the ring has sites.</summary>
+    internal static ImmutableArray<NodeId> Balance(
+        Ring ring, ImmutableArray<NodeId> owners, ImmutableArray<RingMember> members) =>
+        ring.HasSites ? SiteClaim.Claim(owners, members, ring.Replicas) : Balance(owners, members, ring.Replicas);
 
     /// <summary>Adds the moves that give each staying member its share. The epoch stays the same.</summary>
     internal static Ring Rebalance(Ring ring) => WithMoves(ring, Balance(ring, ring.Owners, ring.Members));

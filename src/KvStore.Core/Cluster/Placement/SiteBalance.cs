@@ -5,8 +5,8 @@ namespace KvStore.Core.Placement;
 
 /// <summary>
 /// Evens out the copies, and so the leaders, among the nodes of each site. A walk takes the first node of each site that it
-/// meets, so an owned partition brings its node a copy of every partition since the site's previous one. These gaps differ when
-/// the sites differ in size, so nodes of one site swap partitions with long gaps for partitions with short ones. Pure.
+/// meets, so an owned partition brings its node a copy of every partition since the site's previous one. These gaps differ,
+/// so nodes of one site swap partitions with long gaps for partitions with short ones. Pure.
 /// <para>Invariant: each node owns as many partitions as before, and each partition's owner stays in the same site.</para>
 /// </summary>
 internal static class SiteBalance
