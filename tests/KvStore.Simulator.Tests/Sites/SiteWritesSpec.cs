@@ -23,9 +23,11 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
     private const string Isolated = "Site 'a' reaches no other site";
 
     [Theory]
-    [InlineData("aabbcc")]
-    [InlineData("aaabb")]
-    public void A_site_that_is_cut_off_refuses_every_write_at_once_and_says_why(string layout) =>
+    [InlineData("aabbcc", false)]
+    [InlineData("aabbcc", true)]
+    [InlineData("aaabb", false)]
+    [InlineData("aaabb", true)]
+    public void A_site_that_is_cut_off_refuses_every_write_at_once_and_says_why(string layout, bool kills) =>
         SiteScript.Run(layout, async (world, sites) =>
         {
             var table = new TableRequests(sites.Nodes.Node(0)!.OpenTables(waitsForIndexes: false));
@@ -33,11 +35,12 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
             var (plain, strong) = (await sites.Redis.Connect(0), await sites.Redis.Connect(0, RedisCluster.Strong));
             await plain.Expect("HSET hash f v", ":1");
             await plain.Expect("RPUSH list v", ":1");
-            sites.Cut("a");
-            // In the later rounds, transactions may use fallbacks.
-            for (var i = 0; i < 6; i++)
+            if (kills) Array.ForEach(["b", "c"], site => sites.Kill(site, CrashKind.Reset));
+            else sites.Cut("a");
+            // After a cut, the other sites are first silent, and then unreachable.
+            for (var i = 0; i < 8; i++)
             {
-                await world.Delay(3 * Second);
+                await world.Delay(2 * Second);
                 await Refuses(plain, $"KV.PUT k{i} 1 W 1", $"LMOVE list k{i} LEFT LEFT");
                 foreach (var client in new[] { plain, strong })
                     await Refuses(client, $"SET k{i} 1", $"INCR k{i}", $"DEL k{i}", $"MSETNX k{i} 1 other 1");
@@ -46,11 +49,12 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
             }
 
             await plain.Expect("HGET hash f", "$v");
-            sites.Nodes.HealAll();
+            if (kills) await Task.WhenAll(sites.Restart("b"), sites.Restart("c"));
+            else sites.Nodes.HealAll();
             await world.Delay(15 * Second);
             foreach (var client in new[] { plain, strong })
             {
-                for (var i = 0; i < 6; i++) await client.Expect($"INCR k{i}", ":1");
+                for (var i = 0; i < 8; i++) await client.Expect($"INCR k{i}", ":1");
             }
 
             async Task Refuses(RedisConnection client, params string[] commands)
@@ -112,7 +116,7 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
         });
 
     [Fact]
-    public void A_write_takes_one_round_trip_after_a_pause_and_at_most_two_on_a_busy_key() =>
+    public void A_write_takes_one_round_trip_after_a_pause_and_waits_for_at_most_one_batch_on_a_busy_key() =>
         SiteScript.Run("abc", async (world, sites) =>
         {
             foreach (var bucket in new[] { RedisCluster.Default, RedisCluster.Strong })
@@ -127,7 +131,7 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
                         sent.Add(world.Time(clients[sent.Count % clients.Length].Ask(command)));
                     var busy = (await Task.WhenAll(sent)).Order().ElementAt(sent.Count / 2);
                     output.WriteLine($"{bucket} {command}: {idle.TotalMilliseconds:F1} ms, busy {busy.TotalMilliseconds:F1} ms");
-                    Assert.True(idle <= 1.5 * SiteCluster.Near && busy <= 2 * SiteCluster.Near);
+                    Assert.True(idle <= 1.5 * SiteCluster.Near && busy <= 2 * idle);
                 }
             }
         });

@@ -33,6 +33,9 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
     /// <summary>The slow nodes. The instance is replaced when they change. It may include unreachable nodes.</summary>
     public ImmutableDictionary<NodeId, SlowReason> Slow { get; private set; } = ImmutableDictionary<NodeId, SlowReason>.Empty;
 
+    /// <summary>The peers in other sites that have long been silent, or had when they became unreachable.</summary>
+    public ImmutableHashSet<NodeId> Silent { get; private set; } = [];
+
     /// <summary>How far the healthy nodes were behind at the last tick. A slow node gets hints instead.</summary>
     public ReplicaLag Lag { get; private set; }
 
@@ -80,6 +83,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
                 continue;
             }
             if (wasPaused) health.OnLocalPause(now);
+            if (peer.IsRemote) Silent = health.IsLongSilent(now) ? Silent.Add(peer.Node) : Silent.Remove(peer.Node);
             health.Measure(elapsed, observed, TypicalWrite(health), now);
             if (health.TakeProbe(peer, isReference: hasSuspect || IsLoaded, measureEvery, now)) probes.Add(peer.Node);
             IsIdle &= peer.OldestRequestAt is null && !health.IsWatched(now);
@@ -143,7 +147,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         foreach (var node in _peers.Keys.Except(peers.Select(static peer => peer.Node)).ToList())
         {
             _peers.Remove(node);
-            Slow = Slow.Remove(node);
+            (Slow, Silent) = (Slow.Remove(node), Silent.Remove(node));
             _hasNewDistance |= Distances.IsRemote(node);
         }
     }

@@ -92,6 +92,9 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     /// <summary>Whether the verdict may change without any new request.</summary>
     public bool IsWatched(TimeSpan now) => Reason != SlowReason.None || _unansweredSince is not null || now < _watchedUntil;
 
+    /// <summary>Whether a probe is long overdue, however the other nodes do. Unlike slowness, this ends with a reply.</summary>
+    public bool IsLongSilent(TimeSpan now) => now - _unansweredSince >= 4 * (slowAfter + RoundTrip);
+
     /// <summary>Whether the node was late recently, and is not slow yet.</summary>
     public bool IsSuspect(TimeSpan now) => Reason == SlowReason.None && now < _watchedUntil;
 

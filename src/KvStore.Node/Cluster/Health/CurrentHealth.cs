@@ -10,6 +10,7 @@ internal sealed class CurrentHealth
 {
     private volatile ImmutableDictionary<NodeId, SlowReason> _slow = ImmutableDictionary<NodeId, SlowReason>.Empty;
     private volatile Distances _distances = Distances.None;
+    private volatile ImmutableHashSet<NodeId> _silent = [];
     private IActorRef? _sleeper;
 
     /// <summary>The slow nodes, which may include this one and unreachable ones.</summary>
@@ -17,6 +18,13 @@ internal sealed class CurrentHealth
     {
         get => _slow;
         set => _slow = value;
+    }
+
+    /// <inheritdoc cref="HealthTable.Silent"/>
+    public ImmutableHashSet<NodeId> Silent
+    {
+        get => _silent;
+        set => _silent = value;
     }
 
     public Distances Distances

@@ -90,6 +90,7 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         foreach (var peer in _probes) _node.Peers.Link(peer).Tell(new HealthProtocol.Probe(_node.Self.Id, now));
         _probes.Clear();
         var distances = _current.Distances = _table.Distances;
+        _current.Silent = _table.Silent;
         if (_table.Slow != _current.Slow) Publish();
         var transit = _node.Ring.Value is { } current ? Transit.Of(current, distances, _isHealthy) : default;
         (_current.IsCutOff, _current.Transit) = (_table.IsCutOff, transit);

@@ -22,6 +22,8 @@ internal static class TableFailures
         _ => TimedOut(),
     };
 
+    public static TableException CutOff(string isolation) => Throttled(isolation);
+
     public static TableException TimedOut() => Throttled("The cluster has not replied in time.");
 
     public static TableException OutboxFull() => Throttled("The global secondary indexes or the stream are too far behind.");

@@ -58,6 +58,8 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
 
     public async Task<CallReply> Send(PartitionId partition, TableCall call, TimeSpan deadline)
     {
+        if (!call.IsRead && SiteIsolation.IsLasting(context) && SiteIsolation.Describe(context) is { } isolation)
+            throw TableFailures.CutOff(isolation);
         if (context.Ring.Buckets.Find(TableBucket.Name) is null && await ReplyWithoutBucket(call, deadline) is { } empty)
             return empty;
         var session = call is RecordedCall ? LazyInitializer.EnsureInitialized(ref _sessions[partition.Value]) : null;
@@ -78,7 +80,7 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
             if (reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done) return new CallReply(done.Answer);
             throw attempts.MayHaveRun
                 ? TableFailures.Unknown()
-                : TableFailures.NotDone(reply, ExplainedRefusal.IsolationOf(context));
+                : TableFailures.NotDone(reply, SiteIsolation.Describe(context));
         }
         finally
         {

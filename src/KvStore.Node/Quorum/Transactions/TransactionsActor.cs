@@ -65,7 +65,7 @@ internal sealed class TransactionsActor : ReceiveActor
 
     private TimeSpan Now => _context.Alarms.Now;
 
-    private string? CutOff => ExplainedRefusal.CutOff(_context);
+    private string? CutOff => SiteIsolation.RefusalOf(_context);
 
     /// <param name="context">The coordinator's context.</param>
     /// <param name="coordinator">Returns the coordinator, which starts later.</param>
@@ -116,6 +116,7 @@ internal sealed class TransactionsActor : ReceiveActor
     {
         if (run.Open is { } open) Serve(open, run, run.Call!, client, Now + run.Timeout);
         else if (_open >= _limit) client.Tell(new Ended(Outcome: null));
+        else if (SiteIsolation.IsLasting(_context)) Reply(client, Unavailable);
         else Begin(run, run.Call ?? new TransactionCall(run.Parts, [], CallEnding.Commit), client, Now + run.Timeout);
     }
 

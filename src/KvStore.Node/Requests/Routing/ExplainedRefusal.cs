@@ -23,27 +23,9 @@ internal sealed class ExplainedRefusal(IInternalActorRef client, string reason) 
     /// <summary>Returns the client itself unless there is such a reason.</summary>
     public static IActorRef For(IActorRef client, RequestContext context, ClientProtocol.ILeaderRequest request) =>
         // The node that a client is connected to explains the refusal, not one that the request was forwarded to.
-        client is not Links.ReplyRef && (CutOff(context) ?? FullDisk(context, request)) is { } why
+        client is not Links.ReplyRef && (SiteIsolation.RefusalOf(context) ?? FullDisk(context, request)) is { } why
             ? new ExplainedRefusal((IInternalActorRef)client, why)
             : client;
-
-    /// <summary>Returns a sentence that says that this node reaches no other site, or null if it does.</summary>
-    public static string? IsolationOf(RequestContext context)
-    {
-        var ring = context.Ring;
-        if (ring.SiteOf(context.Self) is not { Length: > 0 } site) return null;
-        foreach (var member in ring.Members)
-        {
-            if (member.Rack != site && context.IsReachable(member.Id)) return null;
-        }
-
-        return $"Site '{site}' reaches no other site, and a write must be stored in two.";
-    }
-
-    /// <summary>Returns the refusal of a node that reaches no other site, or null.</summary>
-    public static string? CutOff(RequestContext context) => IsolationOf(context) is { } isolation
-        ? $"{isolation} Nothing was changed. Use a node in another site, or restore the connection."
-        : null;
 
     protected override void TellInternal(object message, IActorRef sender) =>
         client.Tell(RefusedRequestOf(message) is { } id ? ClientProtocol.BadRequest.Temporary(id, reason) : message, sender);

@@ -165,6 +165,7 @@ internal sealed class CoordinatorActor : UntypedActor
             _all.Actors[owner].Tell(new MessageBatch([new Envelope(message, sender)]));
             return;
         }
+        if (SiteIsolation.TryRefuse(_context, message, sender)) return;
         switch (message)
         {
             case ClientProtocol.Get get: OnGet(get, sender); break;

@@ -1,0 +1,48 @@
+using Akka.Actor;
+using KvStore.Core.StrongCalls;
+using KvStore.Node.Calls;
+using KvStore.Wire;
+
+namespace KvStore.Node.Routing;
+
+/// <summary>
+/// Tells clients that this node reaches no other site. Heartbeats take seconds to show that, during which each write would wait
+/// for its timeout. Safety does not depend on it. Thread-safe.
+/// </summary>
+internal static class SiteIsolation
+{
+    /// <summary>Returns a sentence that says that the other sites are silent or unreachable, or null if one is not.</summary>
+    public static string? Describe(RequestContext context)
+    {
+        var (ring, silent) = (context.Ring, context.Peers.Health.Silent);
+        if (ring.SiteOf(context.Self) is not { Length: > 0 } site) return null;
+        foreach (var member in ring.Members)
+        {
+            if (member.Rack != site && context.IsReachable(member.Id) && !silent.Contains(member.Id)) return null;
+        }
+
+        return $"Site '{site}' reaches no other site, and a write must be stored in two.";
+    }
+
+    /// <summary>Like <see cref="Describe"/>, as a whole error message.</summary>
+    public static string? RefusalOf(RequestContext context) => Describe(context) is { } isolation
+        ? $"{isolation} Nothing was changed. Use a node in another site, or restore the connection."
+        : null;
+
+    /// <summary>Whether it is isolated, and not merely by links that have closed and may be about to reconnect.</summary>
+    public static bool IsLasting(RequestContext context) =>
+        context.Peers.Health.Silent is { IsEmpty: false } silent && Describe(context) is not null
+        && (silent.Any(context.Reaches) || silent.Count >= context.Peers.Distances.Links.Count);
+
+    /// <summary>Refuses a client's write during a lasting isolation. Returns false if the message must be handled.</summary>
+    public static bool TryRefuse(RequestContext context, object message, IActorRef sender)
+    {
+        if (!IsLasting(context) || sender is Links.ReplyRef || message is not ClientProtocol.ILeaderRequest request
+            || request is ClientProtocol.StrongKeyRequest { Command: RegisterCommand.Get }
+            || (request is ClientProtocol.RunCommand command && InternalBuckets.OnlyReads(command))
+            || RefusalOf(context) is not { } refusal)
+            return false;
+        sender.Tell(ClientProtocol.BadRequest.Temporary(request.Request, refusal));
+        return true;
+    }
+}
