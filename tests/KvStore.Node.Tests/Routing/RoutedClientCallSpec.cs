@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Node.Routing;
 using KvStore.Wire;
@@ -18,6 +19,35 @@ public sealed class RoutedClientCallSpec
         GC.KeepAlive(call);
     }
 
+    [Theory]
+    [InlineData(1, 0, 2000)]
+    [InlineData(1, 5, 5)]
+    [InlineData(2, 0, 0)]
+    public void A_lost_reply_is_replaced_by_the_late_reply_of_the_only_abandoned_attempt(
+        int abandoned, int lastBytes, int expectedBytes)
+    {
+        var run = new ClientProtocol.RunCommand(
+            new RequestId(1, 1), new(BucketName.Default, Key.Of("k")), new byte[1], TimeSpan.MaxValue);
+        var client = new Client(run);
+        var call = new RoutedClientCall(run, new PartitionId(0), client, TimeSpan.Zero, TimeSpan.MaxValue);
+        call.BeginAttempt(call.Term.Above(), NodeId.None);
+        while (call.Attempts <= abandoned)
+        {
+            Assert.True(call.TryEndAttempt(call.Attempts));
+            call.OnInterrupted();
+            call.BeginAttempt(call.Term.Above(), NodeId.None);
+        }
+
+        Answer(attempt: 1, bytes: 2000);
+        Assert.Empty(client.Replies);
+        Answer(call.Attempts, lastBytes);
+
+        Assert.Equal(expectedBytes, Assert.IsType<ClientProtocol.CommandDone>(Assert.Single(client.Replies)).Answer.Length);
+
+        void Answer(int attempt, int bytes) => new AttemptRef(ActorRefs.Nobody, call, attempt).Tell(
+            new ClientProtocol.CommandDone(run.Request, RequestResult.Done, default, new byte[bytes]), ActorRefs.NoSender);
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static (RoutedClientCall Call, WeakReference Value) Answered()
     {
@@ -29,10 +59,14 @@ public sealed class RoutedClientCallSpec
     }
 
     /// <summary>Refers to its request, as the listeners' reply addresses do.</summary>
-    private sealed class Client(ClientProtocol.Put request) : MinimalActorRef
+    private sealed class Client(ClientProtocol.IClientRequest request) : MinimalActorRef
     {
+        public List<object> Replies { get; } = [];
+
         public override ActorPath Path => ActorRefs.Nobody.Path / $"{request.Request.Sequence}";
 
         public override IActorRefProvider Provider => throw new NotSupportedException();
+
+        protected override void TellInternal(object message, IActorRef sender) => Replies.Add(message);
     }
 }

@@ -38,6 +38,9 @@ internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
 
     public bool MayHaveRun => !EarlierLeaders.IsEmpty;
 
+    /// <summary>The number of attempts whose outcome is unknown.</summary>
+    public int Interruptions { get; private set; }
+
     /// <summary>The number of attempts that were refused for a temporary reason.</summary>
     public int Refusals { get; set; }
 
@@ -64,6 +67,7 @@ internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
     public void OnInterrupted()
     {
         _isInterrupted = true;
+        Interruptions++;
         if (!EarlierLeaders.Contains(Term.Leader)) EarlierLeaders = EarlierLeaders.Add(Term.Leader);
     }
 }

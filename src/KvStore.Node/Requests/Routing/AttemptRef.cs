@@ -6,7 +6,7 @@ namespace KvStore.Node.Routing;
 
 /// <summary>
 /// The reply address of one attempt of a routed request. A final reply goes straight to the client, without a detour through the
-/// coordinator. The reply to an abandoned attempt is dropped. Thread-safe.
+/// coordinator. The reply to an abandoned attempt does not end the call. Thread-safe.
 /// </summary>
 internal sealed class AttemptRef(IActorRef coordinator, RoutedClientCall call, int attempt) : MinimalActorRef
 {
@@ -16,8 +16,8 @@ internal sealed class AttemptRef(IActorRef coordinator, RoutedClientCall call, i
 
     protected override void TellInternal(object message, IActorRef? sender)
     {
-        if (!call.TryEndAttempt(attempt)) return;
-        if (RoutedReplies.FailureOf(message) is not { } failure) call.Reply(message);
+        if (!call.TryEndAttempt(attempt)) call.OnLateReply(message);
+        else if (RoutedReplies.FailureOf(message) is not { } failure) call.Reply(message);
         else coordinator.Tell(new Failed(call, failure, message), ActorRefs.NoSender);
     }
 

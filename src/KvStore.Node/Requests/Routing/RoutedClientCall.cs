@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Routing;
 using KvStore.Node.Calls;
@@ -11,6 +12,8 @@ internal sealed class RoutedClientCall(
     ClientProtocol.ILeaderRequest request, PartitionId partition, IActorRef client, TimeSpan arrivedAt, TimeSpan deadline)
     : RoutedCall(arrivedAt, deadline)
 {
+    private volatile ClientProtocol.CommandDone? _lateReply;
+
     /// <summary>The request. It is released with the reply, because the route may keep the call for longer.</summary>
     public ClientProtocol.ILeaderRequest Request { get; private set; } = request;
 
@@ -27,9 +30,18 @@ internal sealed class RoutedClientCall(
     /// <summary>The reply to the last attempt that failed.</summary>
     public object? LastReply { get; set; }
 
+    /// <summary>Keeps the reply of an abandoned attempt, because the primaries remember only small ones. Thread-safe.</summary>
+    public void OnLateReply(object reply)
+    {
+        if (Request is not null && reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done) _lateReply = done;
+    }
+
     public void Reply(object reply)
     {
+        // Of several abandoned attempts, the one that has replied may have changed nothing.
+        if (Interruptions == 1 && reply is ClientProtocol.CommandDone { Result: RequestResult.Done, Answer.IsEmpty: true })
+            reply = _lateReply ?? reply;
         Client.Tell(MayHaveRun ? RoutedReplies.AfterUnknown(Request, reply) : reply, ActorRefs.NoSender);
-        (Request, Client, LastReply) = (null!, ActorRefs.Nobody, null);
+        (Request, Client, LastReply, _lateReply) = (null!, ActorRefs.Nobody, null, null);
     }
 }
