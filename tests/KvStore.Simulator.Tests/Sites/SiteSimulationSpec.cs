@@ -18,6 +18,18 @@ public sealed class SiteSimulationSpec
     [Trait("Run", "Long")]
     public void No_fresh_seed_shows_a_violation() => SimulatorProcess.CheckFreshSeeds([SiteSimulation.Scenario], count: 100);
 
+    [Theory]
+    [Trait("Run", "Planted")]
+    [InlineData("QuorumIgnoresSites")]
+    public void A_planted_bug_loses_a_write(string bug)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(
+            Enumerable.Range(1, 30).SelectMany(
+                seed => ClusterSimulation.Run(SiteSimulation.Scenario, (ulong)seed, hasPlantedBug: true).Violations),
+            violation => violation.StartsWith("lost:", StringComparison.Ordinal));
+    }
+
     private static ulong Check(ulong seed)
     {
         var result = ClusterSimulation.Run(SiteSimulation.Scenario, seed);

@@ -27,6 +27,7 @@ public sealed class SiteTargetsSpec(ITestOutputHelper output)
     public void A_write_in_the_preferred_site_takes_one_round_trip_and_a_weak_read_stays_in_any_site(string layout) =>
         Run(layout, async (world, sites, load) =>
         {
+            await load.FillTable();
             var missed = new List<string>();
             foreach (var site in SiteCluster.Names)
             {

@@ -34,6 +34,14 @@ internal sealed class SiteLoad(World world, SimulatedCluster cluster)
         await cluster.Settled();
     }
 
+    /// <summary>Puts about ten items into each partition. Its first request on a table takes the schema to its leader.</summary>
+    public async Task FillTable()
+    {
+        foreach (var numbers in Enumerable.Range(0, 10 * cluster.Ring(0)!.PartitionCount).Chunk(128))
+            await Task.WhenAll(numbers.Select(number => PutItem(node: 0, $"filler{number}")));
+        await world.Delay(TimeSpan.FromSeconds(1));
+    }
+
     /// <summary>Sends requests until a task ends, to the given nodes or else to all, and waits for their outcomes.</summary>
     public async Task<SiteRequest[]> Run(int perSecond, Task until, int[]? nodes = null)
     {

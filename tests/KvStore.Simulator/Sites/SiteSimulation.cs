@@ -114,7 +114,9 @@ internal sealed class SiteSimulation
     private async Task Check(Application reader)
     {
         var (settled, via) = (_world.Now, _sites.Serving[0]);
-        _violations.AddRange(await _load.Check(via));
+        // The checks overlap, because an idle cluster also takes steps.
+        var load = _load.Check(via);
+        var others = Task.WhenAll([_tables.Check(), .. _workloads.Select(workload => workload.Check(reader))]);
         await Task.WhenAll(
             [_plain.ReadEverything(), _strong.ReadEverything(), .. _banks.Select(bank => bank.ReadEverything(via))]);
         _violations.AddRange(HistoryChecker.Check(_plain.History, since: Cluster.Count > 3 ? settled : TimeSpan.Zero));
@@ -128,8 +130,7 @@ internal sealed class SiteSimulation
             .. _plain.History.Reads.Where(read => read.Sent >= settled && read.State is null),
         ];
         _violations.AddRange(unanswered.Select(read => $"a final read has failed: {read}"));
-        _violations.AddRange(await _tables.Check());
-        foreach (var workload in _workloads) _violations.AddRange(await workload.Check(reader));
+        _violations.AddRange([.. await load, .. (await others).SelectMany(found => found)]);
         _violations.AddRange(await LogCheck.Check(_world, Cluster));
         _violations.AddRange(await ReservationsLeft.Check(_world, Cluster));
     }
