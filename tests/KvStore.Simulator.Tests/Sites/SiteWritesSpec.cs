@@ -76,16 +76,29 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
     public void A_write_that_changes_nothing_leaves_its_key_in_two_sites(params string[] commands) =>
         SiteScript.Run("abc", async (_, sites) =>
         {
-            var (client, ring, key) = (await sites.Redis.Connect(0), sites.Nodes.Ring(0)!, KeyOf("k"));
+            var client = await sites.Redis.Connect(0);
             await client.Expect("INCR {k}n", ":1");
-            var version = Sibling.OfValue(new Dot(Incarnation.Of(new NodeId(7, 7), 1, 1), 1), "v"u8.ToArray());
-            var state = SiblingSet.Empty.Update(VersionVector.Empty, version);
-            var store = new ReplicaProtocol.StoreReplica(ring.Epoch, ring.PartitionOf(key), key, state, null, Second);
-            await sites.Nodes.Replicas(0).Ask<ReplicaProtocol.ReplicaStored>(store, Timeout.InfiniteTimeSpan);
-
+            await PlantAtLeader(sites, "k", "v"u8.ToArray(), counter: 1);
             foreach (var command in commands) Assert.Equal(RequestResult.Done, (await client.Ask(command)).Result);
             sites.Kill("a", CrashKind.Reset);
             await (await sites.Redis.Connect(1)).Expect("GET k", "$v");
+        });
+
+    [Theory]
+    [InlineData("{k}n")]
+    [InlineData("elsewhere")]
+    public void Unchanged_keys_that_exceed_a_batch_all_reach_a_second_site(string counter) =>
+        SiteScript.Run("abc", async (_, sites) =>
+        {
+            var (client, keys) = (await sites.Redis.Connect(0), Enumerable.Range(0, 18).Select(i => $"{{k}}{i}").ToList());
+            await client.Expect($"INCR {counter}", ":1");
+            for (var i = 0; i < keys.Count; i++) await PlantAtLeader(sites, keys[i], new byte[1 << 20], (ulong)i + 1);
+            foreach (var command in (string[])["MULTI", .. keys.Select(key => $"SETNX {key} v"), $"INCR {counter}", "EXEC"])
+                Assert.Equal(RequestResult.Done, (await client.Ask(command)).Result);
+            sites.Kill("a", CrashKind.Reset);
+            client = await sites.Redis.Connect(1);
+            await client.Expect($"GET {counter}", "$2");
+            foreach (var key in keys) await client.Expect($"EXISTS {key}", ":1");
         });
 
     [Theory]
@@ -135,4 +148,14 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
                 }
             }
         });
+
+    /// <summary>Stores a write that was never acknowledged on the first node only.</summary>
+    private static async Task PlantAtLeader(SiteCluster sites, string name, byte[] value, ulong counter)
+    {
+        var (ring, key) = (sites.Nodes.Ring(0)!, KeyOf(name));
+        var version = Sibling.OfValue(new Dot(Incarnation.Of(new NodeId(7, 7), 1, 1), counter), value);
+        var state = SiblingSet.Empty.Update(VersionVector.Empty, version);
+        var store = new ReplicaProtocol.StoreReplica(ring.Epoch, ring.PartitionOf(key), key, state, null, Second);
+        await sites.Nodes.Replicas(0).Ask<ReplicaProtocol.ReplicaStored>(store, Timeout.InfiniteTimeSpan);
+    }
 }

@@ -74,7 +74,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// </summary>
     public ImmutableArray<KeyState> States { get; private set; } = [];
 
-    /// <summary>Whether its results were discarded, because a command needs further keys.</summary>
+    /// <summary>Whether its results were discarded, because a command needs further keys, or keys in a second site.</summary>
     public bool IsVoid { get; private set; }
 
     /// <summary>Whether it skips its quorum read, and replicates a <see cref="ConditionalChange"/>.</summary>
@@ -120,6 +120,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         try
         {
             RunCalls(replyCache, time);
+            if (HasSites) MakeRoomToSpread(stored);
         }
         finally
         {
@@ -197,12 +198,29 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         }
     }
 
+    /// <summary>Returns the size of an unchanged key that must be replicated, or 0 for any other.</summary>
+    private static long BytesToSpread(BatchKey key, SiblingSet state) =>
+        key is { IsUsedByWrite: true, IsChanged: false, IsRecord: false } && !key.InTwoSites.Covers(state.Context)
+            ? 1 + key.Name.Key.Length + (state.Cells.IsLarge ? 0 : state.ValueBytes())
+            : 0;
+
+    /// <summary>Postpones the calls if such keys do not fit beside their changes. The batch then replicates only keys.</summary>
+    private void MakeRoomToSpread(ReadOnlySpan<SiblingSet> stored)
+    {
+        var bytes = 0L;
+        for (var i = 0; i < Keys.Length; i++) bytes += BytesToSpread(Keys[i], stored[i]);
+        if (bytes == 0 || _writtenBytes + bytes <= BatchLimits.MaxWrittenBytes) return;
+        var unchanged = Keys.RemoveAll(static key => key.IsChanged || !key.IsUsedByWrite);
+        (IsVoid, _writtenBytes) = (true, 0);
+        Discard();
+        foreach (var key in unchanged) key.IsUsedByWrite = true;
+    }
+
     /// <summary>Returns whether an unchanged key must be replicated, and fits into the message.</summary>
     private bool TrySpread(BatchKey key, SiblingSet state)
     {
-        if (!key.IsUsedByWrite || key.IsRecord || key.InTwoSites.Covers(state.Context)) return false;
-        var bytes = key.Name.Key.Length + (state.Cells.IsLarge ? 0 : state.ValueBytes());
-        if (_writtenBytes + bytes > BatchLimits.MaxWrittenBytes) return false;
+        var bytes = BytesToSpread(key, state);
+        if (bytes == 0 || (_writtenBytes > 0 && _writtenBytes + bytes > BatchLimits.MaxWrittenBytes)) return false;
         _writtenBytes += bytes;
         return true;
     }

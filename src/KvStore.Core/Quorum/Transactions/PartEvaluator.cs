@@ -31,6 +31,7 @@ internal sealed class PartEvaluator(ReplicaState state, ClientWrites writes)
         batch.Run(next, state.Replies, time, state.Reserved);
         if (batch.Calls[0] is { Result: RequestResult.Done, Postponement: null } && !step.Reply.IsEmpty)
             return Prepare(batch, step, next, time);
+        if (batch.IsVoid) batch.OnMinted(next);
         return batch.IsConditional ? Refusal.ConditionFailed : Refusal.None;
     }
 
