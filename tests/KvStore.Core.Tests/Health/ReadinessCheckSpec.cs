@@ -45,6 +45,19 @@ public sealed class ReadinessCheckSpec
     public void A_node_without_a_quorum_is_cut_off_only_if_the_lost_peers_may_have_one(string cluster, bool isFault) =>
         Assert.Equal(isFault ? ReadinessFault.CutOff : ReadinessFault.None, Check(cluster));
 
+    [Theory]
+    [InlineData("aabbcc", 2, true)]
+    [InlineData("aabbcc", 3, false)]
+    [InlineData("aabb", 2, false)]
+    public void A_site_is_cut_off_if_it_is_alone_and_two_others_may_serve(string layout, int reached, bool isFault)
+    {
+        var members = layout.Select((site, i) => RingMember.Of(Node(i), $"n{i}:1") with { Rack = $"{site}" });
+        var ring = RingPlanner.Create(new ClusterId(1, 1), members, 64, 3).WithSites("a", "b", "c");
+        var near = Enumerable.Range(0, reached).Select(Node).ToHashSet();
+        var fault = _check.Check(ring, id => near.Contains(id) ? NodeCondition.Healthy : NodeCondition.Lost, default, default);
+        Assert.Equal((isFault, isFault), (fault == ReadinessFault.CutOff, ReadinessCheck.IsIsolated(ring, near.Contains)));
+    }
+
     [Fact]
     public void A_node_that_can_serve_a_bucket_alone_is_not_cut_off() =>
         Assert.Equal(ReadinessFault.None, Check("hll", quorum: Quorum.Create(n: 3, r: 1, w: 2)));

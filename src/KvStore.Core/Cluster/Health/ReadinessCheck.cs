@@ -31,7 +31,9 @@ internal sealed class ReadinessCheck(NodeId self, TimeSpan slowAfter, bool waits
         var peers = ring.Members.Where(member => member.Id != self).ToLookup(member => conditionOf(member.Id));
         var healthy = peers[NodeCondition.Healthy].Count();
         var needed = UsualQuorum(ring);
-        if (1 + healthy + peers[NodeCondition.Slow].Count() < SmallestQuorum(ring) && peers[NodeCondition.Lost].Count() >= needed)
+        var lost = peers[NodeCondition.Lost];
+        if ((1 + healthy + peers[NodeCondition.Slow].Count() < SmallestQuorum(ring) && lost.Count() >= needed)
+            || IsSiteAlone(ring, node => conditionOf(node) is NodeCondition.Healthy or NodeCondition.Slow, lost))
             return waitsForPeers || CutOffFor(now) < MaxCutOff ? ReadinessFault.CutOff : ReadinessFault.None;
         _seenCutOff = null;
         // A node with a full disk still serves reads and deletes. Being slow means being much worse than the others.
@@ -44,8 +46,14 @@ internal sealed class ReadinessCheck(NodeId self, TimeSpan slowAfter, bool waits
     public static bool IsIsolated(Ring ring, Func<NodeId, bool> isReachable)
     {
         var (reachable, needed) = (ring.Members.Count(member => isReachable(member.Id)), UsualQuorum(ring));
-        return reachable < needed && ring.Voters().Count() - reachable >= needed;
+        return (reachable < needed && ring.Voters().Count() - reachable >= needed)
+            || IsSiteAlone(ring, isReachable, ring.Members.Where(member => !isReachable(member.Id) && !ring.IsLost(member.Id)));
     }
+
+    /// <summary>Whether the reachable members are in one site, and so cannot write, while the missing ones are in two.</summary>
+    private static bool IsSiteAlone(Ring ring, Func<NodeId, bool> isReachable, IEnumerable<RingMember> missing) =>
+        ring.HasSites && !SiteRules.SpansSites(ring, ring.Members.Select(member => member.Id).Where(isReachable))
+        && SiteRules.SpansSites(ring, missing.Select(member => member.Id));
 
     private static int UsualQuorum(Ring ring)
     {
@@ -88,6 +96,6 @@ internal enum ReadinessFault
     /// <summary>A disk operation of this node hangs.</summary>
     DiskHangs,
 
-    /// <summary>This node has lost so many peers that it has no quorum in any bucket.</summary>
+    /// <summary>This node has lost so many peers that it has no quorum in any bucket, or no second site.</summary>
     CutOff,
 }

@@ -66,7 +66,8 @@ internal sealed class NodeReadiness(ClusterContext node, Func<string?> whyClosed
     {
         ReadinessFault.DiskHangs => "This node's disk does not respond, and the other nodes can serve without it. "
             + "Use another node, and check the disk. This node is ready again when the disk responds.",
-        ReadinessFault.CutOff => "This node can reach too few nodes for any quorum. "
+        ReadinessFault.CutOff =>
+            (Ring.HasSites ? "This node reaches too few sites to write. " : "This node can reach too few nodes for any quorum. ")
             + "Use another node, and check the other nodes and the network. This node is ready again when it reconnects.",
         _ => null,
     };
