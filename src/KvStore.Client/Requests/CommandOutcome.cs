@@ -45,7 +45,7 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
             },
         var other when mayBeApplied =>
             new(WriteStatus.Unknown, $"{Why(other)} The change may have been applied. Read the key to find out.", attempts),
-        ClientProtocol.BadRequest bad => new(WriteStatus.NotDone, bad.Text, attempts) { IsRefused = true },
+        ClientProtocol.BadRequest bad => new(WriteStatus.NotDone, bad.Text, attempts) { IsRefused = !bad.IsTemporary },
         ClientProtocol.CommandDone { Failure: CommandFailure.OverBudget } =>
             new(
                 WriteStatus.NotDone, "The call reads or writes too many bytes. Nothing was changed. Take fewer items at a time.",
