@@ -16,6 +16,9 @@ public sealed class SitesCommandSpec
         await Says("sites --off", "sites are off");
         await Says("sites", "has no sites");
 
+        await cluster.Kill("c");
+        await Says("sites a b c", $"until they learn of it: {NodeGroup.IdOf(3)}");
+
         async Task Says(string command, string text, int exitCode = 0)
         {
             var ended = await Programs.Kv([.. command.Split(' '), "--node", $"127.0.0.1:{cluster.Group[1].Ports.Http}"]);

@@ -50,6 +50,7 @@ internal static class SitesCommand
             var order = Uri.EscapeDataString(string.Join(',', sites));
             var answer = await endpoint.Send(HttpMethod.Put, $"{Route}?order={order}", context.Cancelled);
             HttpVerb.Say(context, answer, _ => $"the sites are {string.Join(", ", sites)}; leaders move to the first that is up");
+            if (answer.Text("message") is { Length: > 0 } unconfirmed) HttpVerb.Remark($"warning: {unconfirmed}");
             foreach (var warning in WarningsIn(await endpoint.Get(Route, context.Cancelled))) HttpVerb.Remark(warning);
             return ExitCode.Done;
         }

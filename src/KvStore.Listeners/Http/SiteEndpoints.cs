@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Health;
 using KvStore.Core.Placement;
 using KvStore.Core.Sites;
 using KvStore.Node;
@@ -22,7 +23,7 @@ internal static class SiteEndpoints
     public static IResult Show(KvNode node) => Results.Json(new
     {
         schema = 1,
-        sites = Describe(SiteLoss.Of(node.Ring, node.IsReachable)),
+        sites = Describe(node, node.Safety),
         site_warnings = SiteRules.Warnings(node.Ring),
     });
 
@@ -36,6 +37,9 @@ internal static class SiteEndpoints
     }
 
     public static Task<IResult> TurnOff(KvNode node) => RingEndpoints.Do(node, new RingCommands.SetSites([]));
+
+    public static IEnumerable<object> Describe(KvNode node, DataSafety safety) =>
+        Describe(SiteLoss.Of(node.Ring, node.IsReachable, safety.Problems.Select(problem => problem.Node)));
 
     public static IEnumerable<object> Describe(ImmutableArray<SiteLoss> losses) => losses.Select((loss, rank) => new
     {

@@ -4,7 +4,6 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Sites;
 using KvStore.Node;
 using KvStore.Node.Clocks;
 using KvStore.Node.Health;
@@ -57,7 +56,7 @@ internal static class StatusEndpoints
         migrating = node.Ring.IsMigrating,
         membership = node.Ring.IsAutomatic ? "automatic" : "manual",
         waits = MembershipEndpoints.WaitsOf(node),
-        sites = node.Ring.HasSites ? SiteEndpoints.Describe(SiteLoss.Of(node.Ring, node.IsReachable)) : null,
+        sites = node.Ring.HasSites ? SiteEndpoints.Describe(node, safety) : null,
         site_warnings = node.Ring.HasSites ? SiteRules.Warnings(node.Ring) : null,
         partitions = node.PartitionCount,
         incomplete = node.IncompletePartitions,

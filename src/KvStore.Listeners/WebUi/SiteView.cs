@@ -8,7 +8,7 @@ namespace KvStore.Listeners.WebUi;
 
 /// <summary>
 /// The sites in a <see cref="ClusterView"/>. The analysis of their loss visits every partition, so it is kept until the ring or
-/// the reachable members change. Thread-safe.
+/// a member's state changes. Thread-safe.
 /// </summary>
 internal sealed class SiteView(KvNode node)
 {
@@ -19,8 +19,10 @@ internal sealed class SiteView(KvNode node)
     {
         if (!ring.HasSites) return null;
         var reachable = ring.Members.Select(member => member.Id).Where(node.IsReachable).ToHashSet();
-        if (_last is not { } analysis || !ReferenceEquals(analysis.Ring, ring) || !analysis.Reachable.SetEquals(reachable))
-            _last = analysis = new Analysis(ring, reachable, SiteLoss.Of(ring, reachable.Contains));
+        var impaired = node.Safety.Problems.Select(problem => problem.Node).ToHashSet();
+        if (_last is not { } analysis || !ReferenceEquals(analysis.Ring, ring) || !analysis.Reachable.SetEquals(reachable)
+            || !analysis.Impaired.SetEquals(impaired))
+            _last = analysis = new Analysis(ring, reachable, impaired, SiteLoss.Of(ring, reachable.Contains, impaired));
         return new
         {
             ordered = analysis.Losses.Select(loss => new
@@ -35,5 +37,6 @@ internal sealed class SiteView(KvNode node)
         };
     }
 
-    private sealed record Analysis(Ring Ring, HashSet<NodeId> Reachable, ImmutableArray<SiteLoss> Losses);
+    private sealed record Analysis(
+        Ring Ring, HashSet<NodeId> Reachable, HashSet<NodeId> Impaired, ImmutableArray<SiteLoss> Losses);
 }

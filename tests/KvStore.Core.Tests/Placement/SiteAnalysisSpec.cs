@@ -30,6 +30,10 @@ public sealed class SiteAnalysisSpec
         Assert.Equal("q q dqsr", Letters(SiteLoss.Of(SitedRings.Of("aabbcc"), node => node != Rings.Node(6))));
 
     [Fact]
+    public void A_node_that_lacks_data_is_no_second_copy() => Assert.Equal(
+        [false, true, false], SiteLoss.Of(SitedRings.Of("abc"), _ => true, Rings.Node(2)).Select(loss => loss.KeepsData));
+
+    [Fact]
     public void A_bucket_that_needs_every_site_is_named()
     {
         var all = new BucketChange.Create(BucketName.Create("all"), BucketPolicy.Siblings, Quorum.Create(3, 1, 3));

@@ -28,10 +28,13 @@ internal sealed record SiteLoss(
         : string.Join(' ', Consequences());
 
     /// <summary>Returns the loss of each site, in the order of preference. Empty for a ring without sites.</summary>
-    public static ImmutableArray<SiteLoss> Of(Ring ring, Func<NodeId, bool> isReachable)
+    /// <param name="ring">The ring.</param>
+    /// <param name="isReachable">Selects the members that are up.</param>
+    /// <param name="impaired">The members whose copies are not all intact.</param>
+    public static ImmutableArray<SiteLoss> Of(Ring ring, Func<NodeId, bool> isReachable, params IEnumerable<NodeId> impaired)
     {
         var up = ring.Voters().Where(isReachable).ToList();
-        return [.. ring.Sites.Select(site => Of(ring, site, [.. up.Where(node => ring.SiteOf(node) != site)]))];
+        return [.. ring.Sites.Select(site => Of(ring, site, [.. up.Where(node => ring.SiteOf(node) != site)], impaired))];
     }
 
     /// <summary>Returns the loss of each site once a ring's change has ended, with all members reachable.</summary>
@@ -45,12 +48,12 @@ internal sealed record SiteLoss(
         return Of(ring.With(ring.Epoch, staying, owners), _ => true);
     }
 
-    private static SiteLoss Of(Ring ring, string site, HashSet<NodeId> left)
+    private static SiteLoss Of(Ring ring, string site, HashSet<NodeId> left, IEnumerable<NodeId> impaired)
     {
         var stopped = ring.Buckets.Definitions.Where(bucket => !bucket.IsStrong).GroupBy(bucket => bucket.Quorum)
             .Where(alike => !AcceptsWrites(ring, alike.Key, left)).SelectMany(alike => alike.Select(bucket => bucket.Name));
-        var keepsData = ring.Partitions.All(partition => !SiteRules.SpansSites(
-            ring, ring.PreferenceList(partition, ring.Replicas).Primaries.Where(node => !left.Contains(node))));
+        // Any member may hold a write's second copy, as a primary or as a fallback.
+        var keepsData = !SiteRules.SpansSites(ring, ring.Members.Select(member => member.Id).Except(left.Except(impaired)));
         var logs = Quorum.OfMajorities(ring.InForce(Quorum.OfMajorities(ring.Replicas)).N, sloppy: false);
         return new SiteLoss(
             site, ring.Members.Count(member => member.Rack == site), keepsData, [.. stopped],
@@ -67,7 +70,7 @@ internal sealed record SiteLoss(
     {
         yield return KeepsData
             ? "No acknowledged write is lost."
-            : "Acknowledged writes may be lost, because nodes of another site are down.";
+            : "Acknowledged writes may be lost, because nodes of another site are down or lack data.";
         var more = StoppedBuckets.Length > MaxNamedBuckets ? $" and {StoppedBuckets.Length - MaxNamedBuckets} more" : "";
         yield return KeepsQuorumWrites
             ? "Quorum writes continue."
