@@ -1,5 +1,8 @@
+using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
+using KvStore.Core.Coordination;
 using KvStore.Core.Health;
+using KvStore.Core.Identity;
 using KvStore.Core.Overload;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Sites;
@@ -73,6 +76,31 @@ public sealed class DistanceSpec(ITestOutputHelper output)
         output.WriteLine($"{done} writes, lowest limit {lowest}");
         Assert.InRange(lowest, AdmissionLimit.Initial, int.MaxValue);
     });
+
+    [Theory]
+    [InlineData("abc", "a")]
+    [InlineData("aabbcc", "a")]
+    [InlineData("aabbcc", "b")]
+    public void A_bucket_without_terms_serves_within_three_seconds_of_a_cut(string layout, string site) =>
+        Run(layout, 20, 80, async (world, sites) =>
+        {
+            await sites.Redis.Create(
+                new BucketChange.Create(BucketName.Create("weak"), BucketPolicy.Siblings, Quorum.Create(3, 2, 1)));
+            int[] others = [.. sites.Serving.Except(sites.In(site))];
+            await Task.WhenAll(Enumerable.Range(0, 200).Select(Send));
+            sites.Cut(site);
+            var servesBy = world.Now + Ms(3000);
+            await world.Delay(Ms(2000));
+            Assert.DoesNotContain(false, await Task.WhenAll(Enumerable.Range(0, 100).Select(Send)));
+            output.WriteLine($"served {servesBy - world.Now} early");
+            Assert.InRange(world.Now, default, servesBy);
+
+            async Task<bool> Send(int key)
+            {
+                var redis = await sites.Redis.Connect(others[key / 2 % others.Length], "weak");
+                return (await redis.Ask(key % 2 == 0 ? $"SET k{key} 1" : $"INCR k{key}")).Result == RequestResult.Done;
+            }
+        });
 
     private static TimeSpan Ms(int count) => TimeSpan.FromMilliseconds(count);
 

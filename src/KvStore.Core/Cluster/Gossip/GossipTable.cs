@@ -76,7 +76,7 @@ internal sealed class GossipTable
             Count = _own.Count + 1,
             Suspects = [.. _reachability.Unreachable.Order().Take(Heartbeat.MaxSuspects)],
         };
-        OfferTo(Choose(random), effects);
+        OfferTo(Choose(random).Union(_peers.Keys.Where(node => _peers[node].OwesReply)), effects);
     }
 
     /// <summary>Begins an exchange with each of these peers.</summary>
@@ -134,6 +134,16 @@ internal sealed class GossipTable
             UpdateReachability(now, effects);
     }
 
+    /// <summary>Records that a peer answers no probes. It is unreachable until it replies to this node itself.</summary>
+    public void OnProbesLost(NodeId peer, TimeSpan now, List<GossipEffect> effects)
+    {
+        if (!_peers.TryGetValue(peer, out var known) || known.OwesReply)
+            return;
+        known.OwesReply = true;
+        UpdateReachability(now, effects);
+        OfferTo([peer], effects);
+    }
+
     /// <summary>Returns a peer's current phi value, for diagnostics.</summary>
     public double Phi(NodeId peer, TimeSpan now) => _peers.TryGetValue(peer, out var known) ? known.Detector.Phi(now) : 0;
 
@@ -142,6 +152,7 @@ internal sealed class GossipTable
         if (!_peers.TryGetValue(peer, out var known))
             return;
         known.Backoff.OnReply();
+        known.OwesReply = false;
         if (!_reachability.IsReachable(peer))
             UpdateReachability(now, effects);
     }
@@ -152,7 +163,7 @@ internal sealed class GossipTable
         var unreachable = ImmutableHashSet.CreateBuilder<NodeId>();
         foreach (var (node, peer) in _peers)
         {
-            if (IsSilent(peer, now) || peer.Backoff.IsActive(now))
+            if (IsSilent(peer, now) || peer.OwesReply || peer.Backoff.IsActive(now))
                 unreachable.Add(node);
         }
 
@@ -267,6 +278,8 @@ internal sealed class GossipTable
         public PhiDetector Detector { get; set; } = detector;
 
         public ConnectionBackoff Backoff { get; } = new();
+
+        public bool OwesReply { get; set; }
 
         public TimeSpan Since { get; set; } = since;
 

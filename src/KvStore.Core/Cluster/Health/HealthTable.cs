@@ -102,6 +102,9 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         Lag = Lag with { IsReported = now < _reportedUntil };
     }
 
+    /// <inheritdoc cref="NodeHealth.IsLost"/>
+    public bool IsLost(NodeId peer, TimeSpan now) => _peers.GetValueOrDefault(peer)?.IsLost(now) == true;
+
     /// <summary>To a slow node, all others may seem to lag.</summary>
     public void OnLagReport(NodeId from, TimeSpan now)
     {

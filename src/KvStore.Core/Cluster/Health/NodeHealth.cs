@@ -31,6 +31,9 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     /// <summary>The interval at which an unanswered probe is repeated, because it may have been lost.</summary>
     private static readonly TimeSpan ProbeRetry = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Longer than the time for which a leader without a term relies on the others' last replies.</summary>
+    private static readonly TimeSpan MinLostAfter = TimeSpan.FromSeconds(1.5);
+
     private readonly RecentMinimum _roundTrip = new(RoundTripPeriod), _write = new(WritePeriod);
     private TimeSpan? _unansweredSince;
     private TimeSpan _probedAt;
@@ -94,6 +97,9 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
 
     /// <summary>Whether a probe is long overdue, however the other nodes do. Unlike slowness, this ends with a reply.</summary>
     public bool IsLongSilent(TimeSpan now) => now - _unansweredSince >= 4 * (slowAfter + RoundTrip);
+
+    /// <summary>Whether a node in another site counts as unreachable, although its heartbeats are not overdue yet.</summary>
+    public bool IsLost(TimeSpan now) => Distance is not null && IsLongSilent(now) && now - _unansweredSince >= MinLostAfter;
 
     /// <summary>Whether the node was late recently, and is not slow yet.</summary>
     public bool IsSuspect(TimeSpan now) => Reason == SlowReason.None && now < _watchedUntil;

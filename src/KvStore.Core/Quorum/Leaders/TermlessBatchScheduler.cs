@@ -24,7 +24,7 @@ namespace KvStore.Core.Leaders;
 internal sealed class TermlessBatchScheduler(NodeId self)
 {
     /// <summary>
-    /// How long a quorum read or a yield stays valid, and the interval at which a request to yield is repeated. It is half the
+    /// How long a quorum read or a yield stays valid, and the interval at which a request to yield is repeated. It is below the
     /// minimum time after which a silent node is considered unreachable.
     /// </summary>
     public static readonly TimeSpan Freshness = TimeSpan.FromSeconds(1);
@@ -266,7 +266,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
 
     private bool Precedes(NodeId other, PreferenceList preferenceList)
     {
-        foreach (var node in preferenceList.AllPrimaries)
+        foreach (var node in preferenceList.Candidates)
         {
             if (node == other) return false;
             if (node == self) return true;
@@ -289,12 +289,14 @@ internal sealed class TermlessBatchScheduler(NodeId self)
 
     /// <summary>
     /// Whether a node may be running commands. The last node that this one yielded to is asked even if it appears unreachable,
-    /// because it may be back before the view shows it.
+    /// because it may be back before the view shows it. With sites, all partitions wait at once, so only for the longest
+    /// round trip.
     /// </summary>
     private bool MayBeLeading(NodeId node, in LeaderView view) =>
         view.IsReachable(node)
         || (node == _lastKnownLeader && !_isLastLeaderUnreachable
-            && !(_pendingRequests.TryGetValue((node, self), out var request) && view.Now - request.At >= Freshness));
+            && !(_pendingRequests.TryGetValue((node, self), out var request)
+                && view.Now - request.At >= (view.PreferenceList.HasSites ? Freshness / 2 : Freshness)));
 
     /// <summary>Sends a request to yield, and repeats it after a while: a request or its reply can be lost silently.</summary>
     private void RequestYield(NodeId node, NodeId @for, in LeaderView view, List<LeaderEffect> effects)

@@ -68,6 +68,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
             _table.OnConnected(m.Peer, Now, _effects);
             _table.OfferTo(_clocks.Unread.Where(peer => peer == m.Peer), _effects);
         }));
+        Receive<HealthActor.PeerLost>(m => Do(() => _table.OnProbesLost(m.Peer, Now, _effects)));
         Receive<ConnectionLost>(m => Do(() => _table.OnConnectionLost(m.Peer, Now, _effects)));
     }
 
@@ -86,6 +87,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
         _reachability.Publish(_table.Reachability); // discards the view from before a restart
         _descriptions.Publish(_table.Descriptions);
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
+        Context.System.EventStream.Subscribe(Self, typeof(HealthActor.PeerLost));
         Timers.StartPeriodicTimer(Beat.Instance, Beat.Instance, TimeSpan.Zero, _interval);
     }
 

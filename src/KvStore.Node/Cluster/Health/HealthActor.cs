@@ -91,6 +91,10 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
         _probes.Clear();
         var distances = _current.Distances = _table.Distances;
         _current.Silent = _table.Silent;
+        foreach (var peer in _peers)
+        {
+            if (peer.IsRemote && _table.IsLost(peer.Node, now)) Context.System.EventStream.Publish(new PeerLost(peer.Node));
+        }
         if (_table.Slow != _current.Slow) Publish();
         var transit = _node.Ring.Value is { } current ? Transit.Of(current, distances, _isHealthy) : default;
         (_current.IsCutOff, _current.Transit) = (_table.IsCutOff, transit);
@@ -123,6 +127,9 @@ internal sealed class HealthActor : ReceiveActor, IWithTimers
                     "Node {Node} is slow: {Reason}. Other nodes lead its partitions if they can", node, reason.Describe());
         }
     }
+
+    /// <summary>Published when a peer in another site has answered no probe for so long that it is unreachable.</summary>
+    public sealed record PeerLost(NodeId Peer) : ILocalMessage;
 
     /// <summary>Makes an idle actor tick at its short interval again.</summary>
     public sealed class Wake : ILocalMessage
