@@ -28,21 +28,21 @@ public sealed class LinkWindowSpec
     }
 
     [Theory]
-    [InlineData(1, 16)]
-    [InlineData(16, 4)]
-    [InlineData(64, 1)]
-    public void The_streams_of_a_source_share_their_window(int streams, int window) =>
-        Assert.Equal(window, new HandoffOptions().WindowOf(Far, streams));
+    [InlineData(1, 16, 224)]
+    [InlineData(16, 4, 224)]
+    [InlineData(128, 1, 112)]
+    public void The_streams_of_a_source_share_their_window(int streams, int batches, int kibibytes) =>
+        Assert.Equal((batches, kibibytes << 10), new HandoffOptions().WindowOf(Far, streams));
 
     [Theory]
     [InlineData(0, 1, 16)]
-    [InlineData(80, 500, 64)]
+    [InlineData(80, 400, 128)]
     [InlineData(80, 60_000, 16)]
     public void More_partitions_move_at_once_only_while_round_trips_dominate(int roundTripMs, int tookMs, int limit)
     {
         var window = new MoveWindow { RoundTrip = TimeSpan.FromMilliseconds(roundTripMs) };
         window.OnFilled(TimeSpan.FromMilliseconds(tookMs), concurrent: 16);
-        Assert.Equal(limit, window.Limit(16));
+        Assert.Equal(limit, window.Limit(16, isPaced: false));
     }
 
     /// <summary>Queues a message. Returns, for each batch that is sent, whether it requests an acknowledgment.</summary>

@@ -25,6 +25,10 @@ internal sealed record HandoffOptions
     public int MaxWindow => MaxScale * Window;
 
     /// <summary>Returns the window of one stream in a cluster with sites. The streams of a source share a fixed total.</summary>
-    public int WindowOf(TimeSpan roundTrip, int streams) => Math.Clamp(
-        FullStreams * Window / Math.Max(1, streams), 1, Window * LinkWindow.Scale(roundTrip, milliseconds: 10, MaxScale));
+    public (int Batches, int BytesEach) WindowOf(TimeSpan roundTrip, int streams)
+    {
+        var share = FullStreams * Window * BatchBytes / Math.Max(1, streams);
+        var most = Window * LinkWindow.Scale(roundTrip, milliseconds: 10, MaxScale);
+        return (Math.Clamp(share / BatchBytes, 1, most), Math.Min(share, BatchBytes));
+    }
 }

@@ -24,8 +24,8 @@ internal sealed class HandoffSender(HandoffId handoff, HandoffOptions options)
     private bool _isReading;
     private bool _isAtEnd;
 
-    /// <summary>The number of unacknowledged batches at which reading pauses.</summary>
-    public int Window { get; set; } = options.Window;
+    /// <summary>The number of unacknowledged batches at which reading pauses, and their size.</summary>
+    public (int Batches, int BytesEach) Window { get; set; } = (options.Window, options.BatchBytes);
 
     /// <summary>Whether the receiver has acknowledged everything.</summary>
     public bool IsComplete => _isAtEnd && _acknowledged == _sent;
@@ -108,9 +108,9 @@ internal sealed class HandoffSender(HandoffId handoff, HandoffOptions options)
 
     private void ReadNext(List<HandoffEffect> effects)
     {
-        if (_isReading || _isAtEnd || !_hasSnapshot || _sent - _acknowledged >= (ulong)Window)
+        if (_isReading || _isAtEnd || !_hasSnapshot || _sent - _acknowledged >= (ulong)Window.Batches)
             return;
         _isReading = true;
-        effects.Add(new HandoffEffect.Read(handoff, _generation, _after, options.BatchBytes));
+        effects.Add(new HandoffEffect.Read(handoff, _generation, _after, Window.BytesEach));
     }
 }

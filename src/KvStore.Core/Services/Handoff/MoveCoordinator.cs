@@ -153,7 +153,7 @@ internal sealed class MoveCoordinator(MoveOptions options)
         var filled = steps.Where(step => step.Value == MovePhase.WriteBothReadNew).Select(step => _moving[step.Key]);
         if (filled.MinBy(progress => progress.Began.At) is { Began: var began })
             _window.OnFilled(_now - began.At, began.Filling);
-        var limit = _window.Limit(IsPaced ? Math.Min(options.MaxMoving, MoveOptions.MaxPaced) : options.MaxMoving);
+        var limit = _window.Limit(IsPaced ? Math.Min(options.MaxMoving, MoveOptions.MaxPaced) : options.MaxMoving, IsPaced);
         var room = limit - _moving.Values.Count(
             progress => progress.Phase == MovePhase.WriteBothReadOld && !steps.ContainsKey(progress.Move.Partition));
         foreach (var partition in _ring!.Partitions.Where(partition => _ring.PhaseOf(partition) == MovePhase.Waiting).Take(room))

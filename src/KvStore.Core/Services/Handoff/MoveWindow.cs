@@ -9,7 +9,7 @@ namespace KvStore.Core.Handoff;
 /// </summary>
 internal sealed class MoveWindow
 {
-    private const int RoundTripsPerGroup = 50, MaxScale = 4;
+    private const int RoundTripsPerGroup = 50, MaxScale = 8, MaxPacedScale = 4;
 
     private double _wanted;
 
@@ -17,8 +17,8 @@ internal sealed class MoveWindow
     public TimeSpan RoundTrip { get; set; }
 
     /// <summary>Returns the number of partitions to fill at once, given the limit within a site.</summary>
-    public int Limit(int local) =>
-        (int)Math.Clamp(_wanted, local, local * LinkWindow.Scale(RoundTrip, milliseconds: 5, MaxScale));
+    public int Limit(int local, bool isPaced) =>
+        (int)Math.Clamp(_wanted, local, local * LinkWindow.Scale(RoundTrip, milliseconds: 5, isPaced ? MaxPacedScale : MaxScale));
 
     /// <summary>Records how long a partition took to fill, and how many were being filled when it began.</summary>
     public void OnFilled(TimeSpan took, int concurrent) =>
