@@ -49,11 +49,7 @@ internal static class HelpExamples
     private static readonly Dictionary<string, string[]> Lines = new(OfAccounts.Concat(OfJournals))
     {
         ["kv"] = ["up --detach", "put fruit apple", "get fruit", "down"],
-        ["up"] =
-        [
-            "up --detach", "up --sites 3 --delay 40ms",
-            "up --nodes 5 --port-offset 100 --data other   # a second cluster beside the first",
-        ],
+        ["up"] = ["up --detach", "up --sites 3 --delay 40ms --port-offset 100 --data other   # a second cluster, in sites"],
         ["down"] = ["down"],
         ["status"] = ["status", "status --node 127.0.0.1:8080 --json"],
         ["node"] = ["node --config node.conf", "node --config node.conf --set kv-store.quorum.r=1"],
@@ -64,10 +60,10 @@ internal static class HelpExamples
         ["cancel"] = ["cancel"],
         ["clear"] = ["clear"],
         ["join"] = ["join"],
-        ["play"] = ["play stop 2", "play start 2", "play cut a", "play reconnect a", "play delay 20ms,80ms,80ms"],
+        ["play"] = ["play stop 2", "play cut a"],
         ["leave"] = ["leave 2", "leave --self --wait --node 127.0.0.1:8080"],
         ["membership"] = ["membership", "membership automatic"],
-        ["sites"] = ["sites", "sites west east north", "sites --off"],
+        ["sites"] = ["sites", "sites west east north"],
         ["remove"] = ["remove 2"],
         ["replace"] = ["replace 2", "replace 2 --by 80f2"],
         ["transfers"] = ["transfers --watch"],
