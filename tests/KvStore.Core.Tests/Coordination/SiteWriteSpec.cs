@@ -106,6 +106,23 @@ public sealed class SiteWriteSpec
     }
 
     [Fact]
+    public void A_copy_for_a_departing_primary_waits_for_the_end_of_the_move()
+    {
+        var (ring, table, effects) = (RingOf("aabbcc"), new HintTable(new HintOptions()), new List<HintEffect>());
+        var leaver = ring.PreferenceList(Nodes.Partition, 3).Primaries[1];
+        Assert.Null(RingPlanner.Plan(ring, [new RingChange.Leave(leaver)], null, out var plan));
+        var hint = new HintId(leaver, Nodes.Partition, new BucketKey(BucketName.Default, Key.Of("k")));
+        table.TryKeep(hint, 1, counts: true, TimeSpan.Zero, effects);
+        ring = plan!.Next;
+        for (var phase = MovePhase.WriteBothReadOld; phase <= MovePhase.Done; phase++)
+        {
+            ring = RingSteps.Advance(ring, new Dictionary<PartitionId, MovePhase> { [Nodes.Partition] = phase });
+            table.OnTick(TimeSpan.Zero, ring, _ => true, effects);
+            Assert.Equal(phase == MovePhase.Done, effects.Count > 0);
+        }
+    }
+
+    [Fact]
     public void A_move_leaves_in_two_sites_what_two_primaries_had_in_two_sites() => Seeds.Run(0, 30, 3_000, seed =>
     {
         var (random, settled) = (new Random(seed), RingOf(Layouts[seed % Layouts.Length]));
@@ -122,7 +139,9 @@ public sealed class SiteWriteSpec
             Assert.All(pairs, pair => Assert.True(SiteRules.SpansSites(ring, pair.Intersect(move.New)
                 .Concat(move.Fills.Where(fill => fill.Sources.Intersect(pair).Any()).Select(fill => fill.Receiver)))));
             if (move.Old.Select(ring.SiteOf).Intersect(move.New.Select(ring.SiteOf)).Count() == 3)
-                Assert.All(move.Fills, fill => Assert.Equal(ring.SiteOf(fill.Receiver), ring.SiteOf(fill.Sources.Single())));
+                Assert.All(move.Fills, fill => Assert.Equal(ring.SiteOf(fill.Receiver), ring.SiteOf(fill.Sources[0])));
+            foreach (var fill in move.Fills.Where(fill => move.New[..2].Contains(fill.Receiver)))
+                Assert.Empty(move.Old[..2].Except(move.New[..2]).Except(fill.Sources));
         }
     });
 

@@ -39,9 +39,22 @@ internal sealed record PartitionMove(
         var fills = receivers
             .Select((receiver, slot) =>
                 FillOf(ring, receiver, slot < gained.Length && slot < lost.Length ? lost[slot] : NodeId.None, old, givenUp))
+            .Select(fill => ring.ChosenSites is null ? fill : ForSmallerBuckets(ring, fill, old, next))
             .Where(fill => !fill.Sources.IsEmpty || !fill.IsComplete)
             .ToImmutableArray();
         return new PartitionMove(partition, old, next, fills, bytes * fills.Sum(fill => fill.Sources.Length));
+    }
+
+    /// <summary>
+    /// A bucket with a smaller N uses the first primaries, which may not include the predecessor in the receiver's site. Adds the
+    /// sources that the receiver replaces in such a bucket.
+    /// </summary>
+    private static ReplicaFill ForSmallerBuckets(
+        Ring ring, ReplicaFill fill, ImmutableArray<NodeId> old, ImmutableArray<NodeId> next)
+    {
+        for (var n = Math.Max(2, next.IndexOf(fill.Receiver) + 1); n < old.Length; n++)
+            fill = fill with { Sources = [.. fill.Sources.Union(old[..n].RemoveRange(next.Take(n)).RemoveAll(ring.IsLost))] };
+        return fill;
     }
 
     /// <summary>Orders one side of a move, so that a copy stays in its site where it can.</summary>

@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 
 namespace KvStore.Core.Hints;
 
@@ -30,6 +31,10 @@ internal sealed class HintEntry(HintId id, TimeSpan since, bool counts)
 
     /// <summary>Whether the hint is older than the window, so that it may be delivered to any primary.</summary>
     public bool IsOverdue { get; set; }
+
+    /// <summary>Whether the first of two deliveries has brought the current state to a node that is still a primary.</summary>
+    public bool HasFirstOfTwo(Ring ring) =>
+        FirstOfTwo.Generation == Generation && ring.PreferenceList(id.Partition, ring.Replicas).IsPrimary(FirstOfTwo.Node);
 }
 
 /// <summary>

@@ -147,7 +147,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
             sent++;
             var isOnBehalf = target != hint.Id.Primary;
             // The target may be in the site of the write's only other copy.
-            hint.IsFirstOfTwo = isOnBehalf && hint.Counts && ring.HasSites && hint.FirstOfTwo.Generation != hint.Generation;
+            hint.IsFirstOfTwo = isOnBehalf && hint.Counts && ring.HasSites && !hint.HasFirstOfTwo(ring);
             effects.Add(new HintEffect.Deliver(target, hint.Id, hint.Generation, isOnBehalf));
         }
         // The next quota travels together with this round, which saves a round trip.
@@ -217,11 +217,15 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     {
         var list = ring.PreferenceList(hint.Id.Partition, ring.Replicas);
         var isPrimary = list.IsPrimary(hint.Id.Primary);
+        // A departing primary may have streamed its data already, and a new one may yet be canceled.
+        if (hint.Counts && list is { HasSites: true, IsMoving: true }
+            && !(list.NewPrimaries.Contains(hint.Id.Primary) && isReachable(hint.Id.Primary)))
+            return NodeId.None;
         if (isPrimary && isReachable(hint.Id.Primary))
             return hint.Id.Primary;
         if (isPrimary && !hint.IsOverdue)
             return NodeId.None;
-        var isSecond = ring.HasSites && hint.FirstOfTwo.Generation == hint.Generation;
+        var isSecond = ring.HasSites && hint.HasFirstOfTwo(ring);
         foreach (var node in list.AllPrimaries)
         {
             if (isReachable(node) && (!isSecond || list.AreApart(node, hint.FirstOfTwo.Node)))
