@@ -20,6 +20,7 @@ public sealed class LocalSitesSpec
         Assert.True(TransientErrors.Includes(refusal), refusal);
         await WritesAcrossSites(cluster, node: 2, "meanwhile");
         foreach (var key in keys) await Reads(cluster, node: 3, key);
+        Assert.StartsWith("site a is cut off", (await cluster.Kv("status")).Errors, StringComparison.Ordinal);
         (await cluster.Kv("sites", "b", "c", "a")).EnsureSuccess("kv sites");
 
         (await cluster.Kv("play", "reconnect", "a")).EnsureSuccess("kv play reconnect");

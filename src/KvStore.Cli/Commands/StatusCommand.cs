@@ -35,7 +35,11 @@ internal static class StatusCommand
             if (status is { } s) AddUp(table, node.Name, s);
             else AddDown(table, node.Name, StateOf(node.Local!), node.Local!.Id, $"127.0.0.1:{node.Local.RemotingPort}");
         table.Write(Console.Out);
-        Remark(context, statuses);
+        var cutOff = context.Cluster.CutOffSites();
+        foreach (var site in cutOff) HttpVerb.Remark(DelayText.OfCut(site));
+        // The nodes of such a site would advise kv recover, although the others are serving.
+        var connected = answers.Where(answer => !cutOff.Contains(answer.Node.Local!.Site));
+        Remark(context, [.. connected.Select(answer => answer.Answer).OfType<JsonElement>()]);
         return healthy ? ExitCode.Done : ExitCode.Failed;
     }
 

@@ -113,8 +113,7 @@ internal static class UpCommand
         if (network is not { CutOff.Count: > 0 }) await UntilConnected(directory, cluster, cancelled);
         Print(cluster, directory.KeysOf(cluster).Scheme, call.WantsJson);
         if (network is not null) await Console.Error.WriteLineAsync(DelayText.Of(network));
-        foreach (var site in network?.CutOff ?? [])
-            await Console.Error.WriteLineAsync($"site {site} is cut off; {Installation.Kv} play reconnect {site} ends that");
+        foreach (var site in network?.CutOff ?? []) await Console.Error.WriteLineAsync(DelayText.OfCut(site));
         if (cluster.HasTls)
             await Console.Error.WriteLineAsync(
                 $"redis-cli --tls and curl need --cacert {Path.Combine(directory.CertificateFolder, "ca.pem")}");

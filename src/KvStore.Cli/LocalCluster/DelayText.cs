@@ -33,5 +33,7 @@ internal static class DelayText
         + string.Join(", ", network.Pairs().Zip(network.RoundTripsMs, (pair, time) => $"{NameOf(pair)} {time} ms"))
         + (network.JitterMs > 0 ? $", plus up to {network.JitterMs} ms in each direction" : "");
 
+    public static string OfCut(string site) => $"site {site} is cut off; {Installation.Kv} play reconnect {site} ends that";
+
     private static string NameOf((string First, string Second) pair) => $"{pair.First}-{pair.Second}";
 }

@@ -42,10 +42,13 @@ internal sealed class ClusterAccess
     public static ClusterAccess Named(string place, bool isTls, ClusterDirectory directory) =>
         new(directory, null, [new NodeTarget(place, place, null)], ClientCredentials.None with { IsTls = isTls });
 
+    /// <summary>Returns the sites of a local cluster that kv play has cut off.</summary>
+    public IReadOnlyList<string> CutOffSites() => (Layout is null ? null : Directory.NetworkOf(Layout))?.CutOff ?? [];
+
     /// <summary>Returns the first node that responds, and its status. A local site that is cut off is asked last.</summary>
     public async Task<(NodeHttpClient Endpoint, JsonElement Status)> AnyNode(CancellationToken cancelled)
     {
-        var cutOff = (Layout is null ? null : Directory.NetworkOf(Layout))?.CutOff ?? [];
+        var cutOff = CutOffSites();
         foreach (var node in Nodes.OrderBy(node => cutOff.Contains(node.Local?.Site)))
         {
             var endpoint = new NodeHttpClient(node.Place, Keys);
