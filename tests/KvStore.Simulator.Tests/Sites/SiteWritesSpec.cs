@@ -61,9 +61,10 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
             {
                 foreach (var command in commands)
                 {
+                    // LMOVE reads first, which waits briefly for the silent primaries.
                     var (sent, reply) = (world.Now, await client.Ask(command));
                     Assert.True(
-                        $"{reply}".Contains($"TRYAGAIN {Isolated}", StringComparison.Ordinal) && world.Now - sent < Second / 4,
+                        $"{reply}".Contains($"TRYAGAIN {Isolated}", StringComparison.Ordinal) && world.Now - sent < Second / 2,
                         $"{command}: {reply} after {world.Now - sent}");
                 }
             }

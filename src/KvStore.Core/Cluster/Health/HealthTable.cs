@@ -26,6 +26,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
 
     private readonly NodeHealth _own = new(process: 0, slowAfter);
     private readonly Dictionary<NodeId, NodeHealth> _peers = [];
+    private readonly Dictionary<NodeId, TimeSpan> _reachedAt = [];
     private readonly List<NodeHealth> _reachable = [];
     private TimeSpan _tickedAt, _reportedUntil;
     private bool _hasNewDistance;
@@ -33,7 +34,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
     /// <summary>The slow nodes. The instance is replaced when they change. It may include unreachable nodes.</summary>
     public ImmutableDictionary<NodeId, SlowReason> Slow { get; private set; } = ImmutableDictionary<NodeId, SlowReason>.Empty;
 
-    /// <summary>The peers in other sites that have long been silent, or had when they became unreachable.</summary>
+    /// <summary>The peers in other sites that have long been silent, or have disconnected and stayed away.</summary>
     public ImmutableHashSet<NodeId> Silent { get; private set; } = [];
 
     /// <summary>How far the healthy nodes were behind at the last tick. A slow node gets hints instead.</summary>
@@ -80,9 +81,12 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
             if (!peer.IsReachable)
             {
                 health.OnUnreachable(now);
+                if (peer.IsRemote && _reachedAt.TryGetValue(peer.Node, out var last) && now - last >= 6 * slowAfter)
+                    Silent = Silent.Add(peer.Node);
                 continue;
             }
             if (wasPaused) health.OnLocalPause(now);
+            if (peer.IsRemote) _reachedAt[peer.Node] = now;
             if (peer.IsRemote) Silent = health.IsLongSilent(now) ? Silent.Add(peer.Node) : Silent.Remove(peer.Node);
             health.Measure(elapsed, observed, TypicalWrite(health), now);
             if (health.TakeProbe(peer, isReference: hasSuspect || IsLoaded, measureEvery, now)) probes.Add(peer.Node);
@@ -150,6 +154,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         foreach (var node in _peers.Keys.Except(peers.Select(static peer => peer.Node)).ToList())
         {
             _peers.Remove(node);
+            _reachedAt.Remove(node);
             (Slow, Silent) = (Slow.Remove(node), Silent.Remove(node));
             _hasNewDistance |= Distances.IsRemote(node);
         }
