@@ -18,8 +18,8 @@ internal sealed record OutboxPickup(
 
     public static readonly OutboxPickup Initial = new(ImmutableDictionary<PartitionId, ulong>.Empty, [], default, false);
 
-    /// <summary>The number of deliveries in flight.</summary>
-    public int InFlight { get; init; }
+    /// <summary>The number of deliveries that may begin.</summary>
+    public int Room { get; init; } = MaxDeliveries;
 
     /// <summary>Returns null if the outbox was empty, and still is.</summary>
     public Result? Run(BatchContext batch)
@@ -30,7 +30,7 @@ internal sealed record OutboxPickup(
         outbox.Flush();
         var (newest, deliveries, start) = (outbox.Newest, new List<OutboxDelivery>(), 0);
         while (start < newest.Length && newest[start].Destination.Value < First.Value) start++;
-        for (var i = 0; i < newest.Length && deliveries.Count < MaxDeliveries - InFlight; i++)
+        for (var i = 0; i < newest.Length && deliveries.Count < Room; i++)
         {
             var (destination, last) = newest[(start + i) % newest.Length];
             if (DeliveredTo(destination) is var delivered && last > delivered && !Busy.AsSpan().Contains(destination))

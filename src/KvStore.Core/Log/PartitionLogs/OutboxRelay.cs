@@ -17,6 +17,7 @@ internal sealed class OutboxRelay(LogMember member, LogOptions options, LogOutpu
     private LogCall? _call;
     private PartitionId _first;
     private TimeSpan _retryAt;
+    private int _window = OutboxPickup.MaxDeliveries;
 
     /// <summary>The slot as of which there was nothing more to deliver.</summary>
     private ulong? _pickedUpAt;
@@ -30,7 +31,7 @@ internal sealed class OutboxRelay(LogMember member, LogOptions options, LogOutpu
     public long Bytes { get; private set; }
 
     /// <summary>Whether entries wait for the pickup of the next batch.</summary>
-    public bool HasMoreToSend => _sentAt.Count < OutboxPickup.MaxDeliveries
+    public bool HasMoreToSend => _sentAt.Count < _window
         && _newest.Any(mark => !HasDelivered(mark) && !IsBusy(mark.Destination));
 
     public bool HasDelivered(OutboxMark mark) => _delivered.GetValueOrDefault(mark.Destination) >= mark.Sequence;
@@ -43,7 +44,7 @@ internal sealed class OutboxRelay(LogMember member, LogOptions options, LogOutpu
         ? OutboxPickup.Initial
         : new OutboxPickup(_delivered, [.. _sentAt.Keys, .. _pausedUntil.Keys], _first, MustRemove: now >= _removeAt)
         {
-            InFlight = _sentAt.Count,
+            Room = _window - _sentAt.Count,
         };
 
     /// <summary>A batch of this leader was chosen or confirmed.</summary>
@@ -86,6 +87,7 @@ internal sealed class OutboxRelay(LogMember member, LogOptions options, LogOutpu
     {
         NextTick = null;
         if (_call is not null || !member.State.Agenda.HasOutbox || !leader.IsLeading) return;
+        _window = WindowOf(view);
         foreach (var (destination, until) in _pausedUntil)
         {
             if (view.Now < until) NextTick = Times.Earliest(NextTick, until);
@@ -98,6 +100,15 @@ internal sealed class OutboxRelay(LogMember member, LogOptions options, LogOutpu
         if (dueAt < _retryAt) dueAt = _retryAt;
         if (view.Now >= dueAt) leader.Calls.Add(_call = new LogCall(NoChange.Instance, view.Now + options.LongestPause));
         else NextTick = Times.Earliest(NextTick, dueAt);
+    }
+
+    /// <summary>A delivery takes a round of the destination's log, so distant sites need more of them in flight.</summary>
+    private static int WindowOf(in LogView view)
+    {
+        const int MillisecondsPerWindow = 50, MaxWindows = 4;
+        var members = view.List.Primaries;
+        var round = view.Distances.AllowanceForNearest(members, (members.Length / 2) + 1, view.IsReachable);
+        return OutboxPickup.MaxDeliveries * Math.Min(MaxWindows, 1 + ((int)round.TotalMilliseconds / MillisecondsPerWindow));
     }
 
     private bool IsBusy(PartitionId destination) => _sentAt.ContainsKey(destination) || _pausedUntil.ContainsKey(destination);
