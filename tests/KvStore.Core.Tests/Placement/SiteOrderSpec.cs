@@ -37,6 +37,7 @@ public sealed class SiteOrderSpec
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [InlineData("aabbcc", "")]
     [InlineData("aaabc", "")]
     [InlineData("aaaabbbcc", "")]
