@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Transport.Delays;
 
@@ -9,6 +10,8 @@ namespace KvStore.Transport.Delays;
 /// </summary>
 internal sealed partial class PreciseClock : IDelayClock
 {
+    private const int CallingThread = 0, SchedOther = 0;
+
     private static readonly Lazy<PreciseClock> Instance = new(() => new PreciseClock());
 
     private readonly object _gate = new();
@@ -35,6 +38,9 @@ internal sealed partial class PreciseClock : IDelayClock
 
     private void Run()
     {
+        // Under the SCHED_BATCH that it inherits in a node, each timer would wait for the end of another thread's time slice.
+        var priority = 0;
+        if (Platform.UsesLinuxCalls) _ = SetScheduler(CallingThread, SchedOther, in priority);
         while (true)
         {
             var (timer, due) = TakeNext();
@@ -60,6 +66,9 @@ internal sealed partial class PreciseClock : IDelayClock
             }
         }
     }
+
+    [LibraryImport("libc", EntryPoint = "sched_setscheduler")]
+    private static partial int SetScheduler(int thread, int policy, in int priority);
 
     [LibraryImport("libc", EntryPoint = "usleep")]
     private static partial int SleepMicroseconds(uint microseconds);

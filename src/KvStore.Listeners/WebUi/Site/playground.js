@@ -48,7 +48,8 @@ function nextStep(cluster) {
   if (isSplit(cluster)) return 'write one value through a node of each side. Compare the clocks, then heal the split.';
   if (cluster.members.some(member => member.state !== 'up')) return 'write while a node is down. The others store a hint, and deliver it when it is back.';
   if (versions > 1) return ['both writes were kept as siblings. ', h('a', { href: addressOf(copies.key) }, 'Merge them'), '.'];
-  return versions === 0 ? 'write a value, and see its copies appear below.' : `stop a node, or ${cluster.network ? 'cut off a site' : 'split one off'}. Then write again.`;
+  if (versions === 0) return 'write a value, and see its copies appear below.';
+  return `stop a node, or ${cluster.network ? 'cut off a site' : 'split one off'}. Then write again.`;
 }
 
 /** @param {Cluster} cluster @param {PlayNetwork} network */
