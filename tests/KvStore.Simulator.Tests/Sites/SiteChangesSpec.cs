@@ -83,6 +83,23 @@ public sealed class SiteChangesSpec
         await AssertLeadersIn("b", world, sites);
     }, settings: Small + "kv-store.cluster.sites = []");
 
+    [Theory]
+    [InlineData("aab", false)]
+    [InlineData("abc", true)]
+    public void A_node_can_be_spared_unless_the_members_are_in_two_sites(string layout, bool isSafe) =>
+        SiteScript.Run(layout, async (world, sites) =>
+        {
+            var readiness = sites.Nodes.Node(2)!.Readiness;
+            await Do(sites, new RingCommands.SetSites(["b", "a", "c"]));
+            await world.Delay(TimeSpan.FromSeconds(15));
+            if (isSafe) Assert.Null(readiness.WhyNotSafe());
+            else Assert.StartsWith("A write needs both sites", readiness.WhyNotSafe(), StringComparison.Ordinal);
+
+            await Do(sites, new RingCommands.SetSites([]));
+            await sites.Nodes.Settled();
+            Assert.Null(readiness.WhyNotSafe());
+        }, settings: Small);
+
     private static async Task Do(SiteCluster sites, object command)
     {
         var answer = await sites.Nodes.Node(0)!.RingOwner.Ask<RingCommands.Answered>(command, Timeout.InfiniteTimeSpan);

@@ -40,6 +40,8 @@ internal sealed class NodeReadiness(ClusterContext node, Func<string?> whyClosed
     public string? WhyNotSafe() => WhyNotReady()
         ?? (Ring.IsChanging ? "The ring is changing. Stop no node. See kv transfers."
             : NodeSafety.Of(node).Level != SafetyLevel.Safe ? "Some copies are not intact. Stop no node. See kv status."
+            : Ring.HasSites && Ring.Members.DistinctBy(member => member.Rack).Count() == 2
+                ? "A write needs both sites, so some fail while a node is stopped. Add a third site, or run kv sites --off."
             : null);
 
     /// <summary>Returns whether the node is ready, and puts the result into its next heartbeats.</summary>
