@@ -140,8 +140,6 @@ public sealed class SiteWriteSpec
                 .Concat(move.Fills.Where(fill => fill.Sources.Intersect(pair).Any()).Select(fill => fill.Receiver)))));
             if (move.Old.Select(ring.SiteOf).Intersect(move.New.Select(ring.SiteOf)).Count() == 3)
                 Assert.All(move.Fills, fill => Assert.Equal(ring.SiteOf(fill.Receiver), ring.SiteOf(fill.Sources[0])));
-            foreach (var fill in move.Fills.Where(fill => move.New[..2].Contains(fill.Receiver)))
-                Assert.Empty(move.Old[..2].Except(move.New[..2]).Except(fill.Sources));
         }
     });
 

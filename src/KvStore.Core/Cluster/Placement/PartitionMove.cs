@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Placement;
@@ -7,7 +8,8 @@ namespace KvStore.Core.Placement;
 /// <param name="Partition">The partition.</param>
 /// <param name="Old">Its primaries before the move.</param>
 /// <param name="New">Its primaries after the move.</param>
-/// <param name="Fills">One fill for each added primary. If the number of primaries shrinks, also one for each that stays.</param>
+/// <param name="Fills">One fill for each added primary of any bucket. If the number of primaries shrinks, also one for each that
+/// stays.</param>
 /// <param name="Bytes">The estimated number of bytes to stream; 0 if the planner had no estimate.</param>
 internal sealed record PartitionMove(
     PartitionId Partition,
@@ -19,11 +21,43 @@ internal sealed record PartitionMove(
     /// <summary>Whether the sources of a fill might lack acknowledged writes.</summary>
     public bool IsAtRisk => Fills.Any(fill => !fill.IsComplete);
 
-    /// <summary>Returns a partition's move in a changing ring, or null if its primaries stay the same.</summary>
+    /// <summary>Returns a partition's move in a changing ring, or null if the primaries of all buckets stay the same.</summary>
     public static PartitionMove? Of(Ring ring, PartitionId partition, long bytes = 0)
     {
         var old = FirstOf(ring.OldOrder(partition), ring.Replicas);
         var next = FirstOf(ring.NewOrder(partition), ring.Replicas);
+        var planned = FillsOf(ring, old, next);
+        foreach (var n in PrefixLengths(ring, ring.Buckets))
+        {
+            if (FillsOf(ring, FirstOf(old, n), FirstOf(next, n)) is { } ofPrefix)
+                planned = (planned ?? []).Concat(ofPrefix.Select(fill => fill.IsComplete ? fill : FromSurvivors(fill)));
+        }
+
+        if (planned is null)
+            return null;
+        var fills = planned
+            .GroupBy(fill => fill.Receiver)
+            .Select(same => same.First() with { Sources = [.. same.SelectMany(fill => fill.Sources).Distinct()] })
+            .Where(fill => !fill.Sources.IsEmpty || !fill.IsComplete)
+            .ToImmutableArray();
+        return new PartitionMove(partition, old, next, fills, bytes * fills.Sum(fill => fill.Sources.Length));
+
+        // Anti-entropy and earlier moves copy all buckets to all primaries. A plan's risk is that of the ring's N only.
+        ReplicaFill FromSurvivors(ReplicaFill fill) =>
+            fill with { Sources = old.Remove(fill.Receiver).RemoveAll(ring.IsLost), IsComplete = true };
+    }
+
+    /// <summary>
+    /// Returns each N below the ring's that a quorum bucket has. Such a bucket uses a prefix of the primaries, which needs its
+    /// own fills. <see cref="RingSteps"/> keeps the result constant during a ring change.
+    /// </summary>
+    public static IEnumerable<int> PrefixLengths(Ring ring, BucketCatalogue buckets) => ring.Level < ClusterVersion.V5
+        ? []
+        : buckets.Definitions.Select(ring.CopiesOf).Where(n => n < ring.Replicas).Distinct().Order();
+
+    /// <summary>Returns the fills from one set of primaries to another, or null if the sets are equal.</summary>
+    private static IEnumerable<ReplicaFill>? FillsOf(Ring ring, ImmutableArray<NodeId> old, ImmutableArray<NodeId> next)
+    {
         var gained = next.RemoveRange(old);
         var lost = old.RemoveRange(next);
         if (gained.IsEmpty && lost.IsEmpty)
@@ -36,25 +70,8 @@ internal sealed record PartitionMove(
         ImmutableArray<NodeId> givenUp =
             [.. lost.Where((node, slot) => slot >= gained.Length || MayCollapse(ring, node, gained[slot], next))];
         var receivers = givenUp.IsEmpty ? gained : gained.AddRange(next.RemoveRange(gained).RemoveAll(ring.IsLost));
-        var fills = receivers
-            .Select((receiver, slot) =>
-                FillOf(ring, receiver, slot < gained.Length && slot < lost.Length ? lost[slot] : NodeId.None, old, givenUp))
-            .Select(fill => ring.ChosenSites is null ? fill : ForSmallerBuckets(ring, fill, old, next))
-            .Where(fill => !fill.Sources.IsEmpty || !fill.IsComplete)
-            .ToImmutableArray();
-        return new PartitionMove(partition, old, next, fills, bytes * fills.Sum(fill => fill.Sources.Length));
-    }
-
-    /// <summary>
-    /// A bucket with a smaller N uses the first primaries, which may not include the predecessor in the receiver's site. Adds the
-    /// sources that the receiver replaces in such a bucket.
-    /// </summary>
-    private static ReplicaFill ForSmallerBuckets(
-        Ring ring, ReplicaFill fill, ImmutableArray<NodeId> old, ImmutableArray<NodeId> next)
-    {
-        for (var n = Math.Max(2, next.IndexOf(fill.Receiver) + 1); n < old.Length; n++)
-            fill = fill with { Sources = [.. fill.Sources.Union(old[..n].RemoveRange(next.Take(n)).RemoveAll(ring.IsLost))] };
-        return fill;
+        return receivers.Select((receiver, slot) =>
+            FillOf(ring, receiver, slot < gained.Length && slot < lost.Length ? lost[slot] : NodeId.None, old, givenUp));
     }
 
     /// <summary>Orders one side of a move, so that a copy stays in its site where it can.</summary>

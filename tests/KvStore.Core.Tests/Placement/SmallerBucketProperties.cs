@@ -1,0 +1,91 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Tests.Placement;
+
+/// <summary>The planner's laws for quorum buckets whose N is below the ring's.</summary>
+public sealed class SmallerBucketProperties
+{
+    [Fact]
+    [Trait("Run", "Release")]
+    public void A_write_on_a_majority_of_a_buckets_primaries_stays_on_a_majority() => Seeds.Run(0, 24, 1_000, seed =>
+    {
+        var (random, hasSites) = (new Random(seed), seed % 2 == 0);
+        var replicas = random.Next(3, 6);
+        var ring = hasSites
+            ? SitedRings.Of("abcabcd"[..random.Next(3, 8)], replicas)
+            : Plain(random.Next(2, 8), replicas, ClusterVersion.V5);
+        int[] sizes = [.. Enumerable.Range(1, replicas).Where(n => (n > 1 || !hasSites) && random.Next(4) > 0)];
+        ring = sizes.Aggregate(ring, (before, n) => With(before, Bucket($"n{n}", n)));
+        var (join, node) = (SitedRings.Join(9, hasSites ? "b" : ""), ring.Members[random.Next(ring.Members.Length)].Id);
+        RingChange[][] changes =
+            [[join], [new RingChange.Leave(node)], [join, new RingChange.Leave(node)], [new RingChange.Remove(node)]];
+        var next = SitedRings.Plan(ring, changes[seed / 2 % changes.Length]).Next;
+        foreach (var partition in next.Partitions)
+        {
+            foreach (var n in sizes) CheckCopies(next, partition, n);
+        }
+    });
+
+    [Theory]
+    [InlineData(ClusterVersion.V4, BucketPolicy.Siblings, 1)]
+    [InlineData(ClusterVersion.V5, BucketPolicy.Siblings, 3)]
+    [InlineData(ClusterVersion.V5, BucketPolicy.Strong, 1)]
+    public void Other_buckets_and_older_versions_add_no_fill(int version, BucketPolicy policy, int n) => Assert.Equal(
+        FillsOf(Joining(Plain(4, 3, ClusterVersion.V4))),
+        FillsOf(Joining(With(Plain(4, 3, version), Bucket("other", n) with { Policy = policy }))));
+
+    [Fact]
+    public void Neither_buckets_nor_the_version_change_the_fills_of_a_move()
+    {
+        var ring = Joining(With(Plain(4, 3, ClusterVersion.V5), Bucket("two", 2)));
+        foreach (var allowed in new[] { Bucket("a", 2), Bucket("a", 3), Bucket("a", 1) with { Policy = BucketPolicy.Strong } })
+            Assert.Equal(FillsOf(ring), FillsOf(With(ring, allowed)));
+        foreach (var refused in new BucketChange[] { Bucket("a", 1), new BucketChange.Drop(BucketName.Create("two")) })
+            Assert.Equal(BucketProblem.Moving, RingSteps.ChangeBucket(ring, refused, out _)?.Problem);
+        Assert.Null(RingSteps.Raise(Joining(Plain(4, 3, ClusterVersion.V4)), _ => ClusterVersion.V5));
+    }
+
+    private static void CheckCopies(Ring ring, PartitionId partition, int n)
+    {
+        var (old, next) = (ring.OldOrder(partition).Take(n).ToList(), ring.NewOrder(partition).Take(n).ToHashSet());
+        if (next.SetEquals(old)) return;
+        Assert.Equal(MovePhase.Waiting, ring.PhaseOf(partition));
+        var move = PartitionMove.Of(ring, partition)!;
+        Assert.Distinct(move.Fills.Select(fill => fill.Receiver));
+        Assert.DoesNotContain(move.Fills, fill => fill.Sources.Contains(fill.Receiver) || fill.Sources.Any(ring.IsLost));
+        for (var chosen = 1; chosen < 1 << old.Count; chosen++)
+        {
+            var holders = old.Where((_, place) => (chosen & (1 << place)) != 0).ToList();
+            if (holders.Count <= old.Count / 2) continue;
+            // Anti-entropy may have copied the write to another of the ring's primaries.
+            if (holders.TrueForAll(ring.IsLost)) holders.Add(move.Old[^1]);
+            var filled = move.Fills.Where(fill => fill.Sources.Any(holders.Contains)).Select(fill => fill.Receiver);
+            var after = next.Intersect(holders.Concat(filled)).ToList();
+            Assert.True(after.Count > next.Count / 2, $"N = {n}: {after.Count} primaries of {partition} have the write");
+            if (ring.HasSites && SiteRules.SpansSites(ring, holders)) Assert.True(SiteRules.SpansSites(ring, after));
+        }
+    }
+
+    private static Ring Plain(int nodes, int replicas, int version) =>
+        SitedRings.WithRacks(new string(' ', nodes), replicas).Next(level: version);
+
+    private static Ring Joining(Ring ring) => SitedRings.Plan(ring, SitedRings.Join(9, "")).Next;
+
+    private static BucketChange.Create Bucket(string name, int n) =>
+        new(BucketName.Create(name), BucketPolicy.Siblings, Quorum.OfMajorities(n, sloppy: false));
+
+    private static Ring With(Ring ring, BucketChange change)
+    {
+        Assert.Null(RingSteps.ChangeBucket(ring, change, out var next));
+        return next!;
+    }
+
+    private static IEnumerable<(PartitionId, NodeId, NodeId)> FillsOf(Ring ring) =>
+        from move in RingPlanner.MovesOf(ring, partitionBytes: null)
+        from fill in move.Fills
+        from source in fill.Sources
+        select (move.Partition, fill.Receiver, source);
+}
