@@ -38,13 +38,14 @@ public sealed class SmallerBucketProperties
         FillsOf(Joining(With(Plain(4, 3, version), Bucket("other", n) with { Policy = policy }))));
 
     [Fact]
-    public void Neither_buckets_nor_the_version_change_the_fills_of_a_move()
+    public void Neither_buckets_nor_the_version_take_a_fill_from_a_move()
     {
         var ring = Joining(With(Plain(4, 3, ClusterVersion.V5), Bucket("two", 2)));
         foreach (var allowed in new[] { Bucket("a", 2), Bucket("a", 3), Bucket("a", 1) with { Policy = BucketPolicy.Strong } })
             Assert.Equal(FillsOf(ring), FillsOf(With(ring, allowed)));
-        foreach (var refused in new BucketChange[] { Bucket("a", 1), new BucketChange.Drop(BucketName.Create("two")) })
-            Assert.Equal(BucketProblem.Moving, RingSteps.ChangeBucket(ring, refused, out _)?.Problem);
+        Assert.Empty(FillsOf(ring).Except(FillsOf(With(ring, Bucket("a", 1)))));
+        var drop = new BucketChange.Drop(BucketName.Create("two"));
+        Assert.Equal(BucketProblem.Moving, RingSteps.ChangeBucket(ring, drop, out _)?.Problem);
         Assert.Null(RingSteps.Raise(Joining(Plain(4, 3, ClusterVersion.V4)), _ => ClusterVersion.V5));
     }
 

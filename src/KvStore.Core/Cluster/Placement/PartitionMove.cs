@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Placement;
@@ -27,7 +26,7 @@ internal sealed record PartitionMove(
         var old = FirstOf(ring.OldOrder(partition), ring.Replicas);
         var next = FirstOf(ring.NewOrder(partition), ring.Replicas);
         var planned = FillsOf(ring, old, next);
-        foreach (var n in PrefixLengths(ring, ring.Buckets))
+        foreach (var n in PrefixLengths(ring))
         {
             if (FillsOf(ring, FirstOf(old, n), FirstOf(next, n)) is { } ofPrefix)
                 planned = (planned ?? []).Concat(ofPrefix.Select(fill => fill.IsComplete ? fill : FromSurvivors(fill)));
@@ -49,11 +48,11 @@ internal sealed record PartitionMove(
 
     /// <summary>
     /// Returns each N below the ring's that a quorum bucket has. Such a bucket uses a prefix of the primaries, which needs its
-    /// own fills. <see cref="RingSteps"/> keeps the result constant during a ring change.
+    /// own fills. The result can only grow during a ring change, so the planned sources remain.
     /// </summary>
-    public static IEnumerable<int> PrefixLengths(Ring ring, BucketCatalogue buckets) => ring.Level < ClusterVersion.V5
+    private static IEnumerable<int> PrefixLengths(Ring ring) => ring.Level < ClusterVersion.V5
         ? []
-        : buckets.Definitions.Select(ring.CopiesOf).Where(n => n < ring.Replicas).Distinct().Order();
+        : ring.Buckets.Definitions.Select(ring.CopiesOf).Where(n => n < ring.Replicas).Distinct().Order();
 
     /// <summary>Returns the fills from one set of primaries to another, or null if the sets are equal.</summary>
     private static IEnumerable<ReplicaFill>? FillsOf(Ring ring, ImmutableArray<NodeId> old, ImmutableArray<NodeId> next)

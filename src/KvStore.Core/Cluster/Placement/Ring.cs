@@ -13,7 +13,7 @@ namespace KvStore.Core.Placement;
 /// <para>Immutable and thread-safe. Created by <see cref="RingPlanner"/> and decided by the ring log; gossip only spreads
 /// it.</para>
 /// <para>Invariants: (1) every owner is a member; (2) members are distinct and sorted by id; (3) a partition has a phase other
-/// than <see cref="MovePhase.None"/> exactly when it has a <see cref="PartitionMove"/>.</para>
+/// than <see cref="MovePhase.None"/> exactly when it had a <see cref="PartitionMove"/> in the plan.</para>
 /// </summary>
 public sealed class Ring
 {

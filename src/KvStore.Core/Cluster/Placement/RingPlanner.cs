@@ -182,7 +182,8 @@ internal static class RingPlanner
         var moves = new List<(PartitionMove Move, int Rotation)>();
         foreach (var partition in ring.Partitions)
         {
-            if (PartitionMove.Of(ring, partition, partitionBytes?[partition.Value] ?? 0) is not { } move)
+            if (ring.PhaseOf(partition) == MovePhase.None
+                || PartitionMove.Of(ring, partition, partitionBytes?[partition.Value] ?? 0) is not { } move)
                 continue;
             var rotation = 0;
             foreach (var receiver in move.Fills.Select(fill => fill.Receiver))

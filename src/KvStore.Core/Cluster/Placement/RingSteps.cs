@@ -108,13 +108,6 @@ internal static class RingSteps
                     : "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.");
         if (ring.HasSites && buckets.Find(change.Name) is { } changed && SiteRules.ProblemOf(ring, changed) is { } problem)
             return new BucketRefusal(BucketProblem.Invalid, $"{problem} Nothing was changed.");
-        // The moves were planned for the values of N that were in use.
-        if (ring.IsChanging
-            && !PartitionMove.PrefixLengths(ring, buckets).SequenceEqual(PartitionMove.PrefixLengths(ring, ring.Buckets)))
-            return new BucketRefusal(
-                BucketProblem.Moving,
-                "Partitions are moving, and no bucket has this N yet. Nothing was changed. "
-                + $"Wait until the ring change is done, or use N = {ring.Replicas}.");
         var isFirstStrong = ring.Level >= ClusterVersion.V4 && buckets.HasStrong && ring.LogsSince is null;
         next = ring.Next(
             buckets: buckets,
