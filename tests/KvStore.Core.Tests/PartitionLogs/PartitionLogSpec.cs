@@ -74,6 +74,19 @@ public sealed class PartitionLogSpec
     }
 
     [Fact]
+    public void A_member_catches_up_without_a_request_although_the_leader_that_it_missed_is_down()
+    {
+        _world.Isolate(C);
+        Add(A, 2);
+        _world.Run(5);
+        _world.Heal();
+        A.Crash();
+        B.Do((log, view) => log.OnAvailabilityChanged(view));
+        _world.Run(15);
+        Assert.Equal(1UL, C.Disk.State?.Applied.Slot);
+    }
+
+    [Fact]
     public void A_member_that_needs_a_copy_relays_its_calls()
     {
         A.Crash();

@@ -220,6 +220,8 @@ internal sealed class PartitionLog
 
     public void OnTick(in LogView view) => Step(view);
 
+    public void OnAvailabilityChanged(in LogView view) => _isStepDue |= _peers.TryTakeOver(view);
+
     /// <summary>Stores the batches that are applied in memory only, for a reader of the disk.</summary>
     public void Flush() => _member.Flush();
 

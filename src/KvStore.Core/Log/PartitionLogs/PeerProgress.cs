@@ -87,6 +87,14 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
             output.Send(peer, new LogMessage.Commit(slot, member.ChosenAt));
     }
 
+    /// <summary>Takes over from an unreachable member that may have been announcing. The delay spares the failover.</summary>
+    public bool TryTakeOver(in LogView view)
+    {
+        if (NextTick is not null || member.State.IsEmpty || view.List.AllPrimaries.All(view.IsReachable)) return false;
+        AnnounceAt(view.Now + options.LongestPause / 2);
+        return true;
+    }
+
     public void Advance(in LogView view)
     {
         if (_members != view.List.AllPrimaries) OnMembers(view.List.AllPrimaries, view.Now);

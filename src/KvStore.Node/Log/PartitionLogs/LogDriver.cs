@@ -184,6 +184,7 @@ internal sealed class LogDriver
                 break;
             case AvailabilityChanged:
                 foreach (var call in _relayed.TakeBack(_view).Where(_clients.TryResume)) OnCall(call);
+                _log?.OnAvailabilityChanged(_view);
                 break;
             case CurrentRing.RingChanged:
                 _counter.Update();
