@@ -18,6 +18,7 @@ public sealed class SitesCommandSpec
 
         await cluster.Kill("c");
         await Says("sites a b c", $"until they learn of it: {NodeGroup.IdOf(3)}");
+        await Says("sites --off", $"until they learn of it: {NodeGroup.IdOf(3)}");
 
         async Task Says(string command, string text, int exitCode = 0)
         {

@@ -22,8 +22,8 @@ internal static class SitesCommand
             context => (context.Parsed.GetValue(names) ?? [], context.Parsed.GetValue(off)) switch
             {
                 ([], false) => HttpVerb.Show(context, Route, Write),
-                ([], true) => HttpVerb.Do(
-                    context, HttpMethod.Delete, Route, _ => "sites are off: an acknowledged write may now be in one site only"),
+                ([], true) => Change(
+                    context, HttpMethod.Delete, Route, "sites are off: an acknowledged write may now be in one site only"),
                 (var sites, false) => Set(context, sites),
                 _ => throw new CliException(ExitCode.Usage, "give either the sites or --off; nothing was changed."),
             },
@@ -39,17 +39,23 @@ internal static class SitesCommand
     private static IEnumerable<string> WarningsIn(JsonElement reply) =>
         reply.Items("site_warnings").Select(warning => $"warning: {warning}");
 
-    private static async Task<int> Set(VerbContext context, string[] sites)
+    private static Task<int> Set(VerbContext context, string[] sites)
     {
         // A site may have no members, so the cluster would accept a mistyped option as one.
         if (Array.Find(sites, site => site.StartsWith('-')) is { } option)
             throw new CliException(ExitCode.Usage, $"{option} is not an option; nothing was changed. See kv sites --help.");
+        return Change(
+            context, HttpMethod.Put, $"{Route}?order={Uri.EscapeDataString(string.Join(',', sites))}",
+            $"the sites are {string.Join(", ", sites)}; leaders move to the first that is up");
+    }
+
+    private static async Task<int> Change(VerbContext context, HttpMethod method, string path, string result)
+    {
         var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
         using (endpoint)
         {
-            var order = Uri.EscapeDataString(string.Join(',', sites));
-            var answer = await endpoint.Send(HttpMethod.Put, $"{Route}?order={order}", context.Cancelled);
-            HttpVerb.Say(context, answer, _ => $"the sites are {string.Join(", ", sites)}; leaders move to the first that is up");
+            var answer = await endpoint.Send(method, path, context.Cancelled);
+            HttpVerb.Say(context, answer, _ => result);
             if (answer.Text("message") is { Length: > 0 } unconfirmed) HttpVerb.Remark($"warning: {unconfirmed}");
             foreach (var warning in WarningsIn(await endpoint.Get(Route, context.Cancelled))) HttpVerb.Remark(warning);
             return ExitCode.Done;
