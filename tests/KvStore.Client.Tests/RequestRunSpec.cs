@@ -145,6 +145,18 @@ public sealed class RequestRunSpec
             words, WriteResults.Of(null, mayBeApplied: true, isRepeatable, attempts: 1).Problem, StringComparison.Ordinal);
 
     [Fact]
+    public void A_refusal_after_an_unanswered_attempt_does_not_say_that_nothing_has_changed()
+    {
+        var refusal = new ReplyVerdict(ClientProtocol.BadRequest.Temporary(Id, "Cut off. Nothing was changed."), false, false);
+        Assert.Equal(
+            "Cut off. The write may have been applied. Read the key to find out.",
+            WriteResults.Of(refusal, mayBeApplied: true, isRepeatable: false, attempts: 2).Problem);
+        Assert.Equal(
+            "Cut off. The change may have been applied. Read the key to find out.",
+            StrongResults.Of(refusal, isRead: false, mayBeApplied: true, attempts: 2).Problem);
+    }
+
+    [Fact]
     public void A_write_is_safe_to_retry_unless_it_is_a_put_without_a_context()
     {
         WriteCall Call(byte[]? value, WriteMode mode, CausalToken context) =>

@@ -38,6 +38,10 @@ internal sealed record ReplyVerdict(IWireMessage Answer, bool IsFinal, bool MayB
         _ => RequestId.None,
     };
 
+    /// <summary>Returns why an attempt was refused, without the claim that nothing has changed, which covers no other.</summary>
+    public static string CauseOf(ClientProtocol.BadRequest refusal) =>
+        $"{(refusal.IsTemporary ? refusal.Reason : refusal.Text).Split([". ", ";"], StringSplitOptions.None)[0].TrimEnd('.')}.";
+
     /// <summary>Classifies a message. Returns null if it is not a reply to a request.</summary>
     public static ReplyVerdict? Of(IWireMessage answer) => answer switch
     {

@@ -38,7 +38,7 @@ internal static class StrongResults
         {
             Status = mayBeApplied && !isRead ? StrongStatus.Unknown : StrongStatus.NotDone,
             Attempts = attempts,
-            Problem = $"{Why(answer)} {After(isRead, mayBeApplied)}",
+            Problem = $"{Why(answer, mayBeApplied && !isRead)} {After(isRead, mayBeApplied)}",
         },
     };
 
@@ -52,7 +52,7 @@ internal static class StrongResults
         ? "The state of the key is unknown. Try again."
         : mayBeApplied ? "The change may have been applied. Read the key to find out." : "Nothing was changed.";
 
-    private static string Why(IWireMessage? answer) => answer switch
+    private static string Why(IWireMessage? answer, bool mayBeApplied) => answer switch
     {
         ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone not } => Why(not.Reason),
         ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.Unknown unknown } => Why(unknown.Reason),
@@ -60,7 +60,7 @@ internal static class StrongResults
             $"The key has version {mismatch.Value.Version}, and an earlier attempt got no reply.",
         ClientProtocol.Busy => "The nodes have too many requests. Try again a little later.",
         ClientProtocol.BadRequest { IsWrongType: true } => "The key holds another type, and an earlier attempt got no reply.",
-        ClientProtocol.BadRequest bad => bad.Text,
+        ClientProtocol.BadRequest bad => mayBeApplied ? ReplyVerdict.CauseOf(bad) : bad.Text,
         _ => "No node answered in time.",
     };
 

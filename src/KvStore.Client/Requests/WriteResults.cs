@@ -27,7 +27,7 @@ internal static class WriteResults
                 Attempts = attempts,
                 Problem = ObjectTypes.NoValue(wrong.Mismatch?.Type),
             };
-        var why = Why(last?.Answer);
+        var why = Why(last?.Answer, mayBeApplied);
         return new WriteResult
         {
             Status = mayBeApplied ? WriteStatus.Unknown : WriteStatus.NotDone,
@@ -45,7 +45,7 @@ internal static class WriteResults
         Problem = "This client has too many requests in flight (MaxInFlight). Nothing was sent. Try again a little later.",
     };
 
-    private static string Why(IWireMessage? answer) => answer switch
+    private static string Why(IWireMessage? answer, bool mayBeApplied) => answer switch
     {
         ClientProtocol.PutDone { Reason: PutReason.Refused } put => put.Refusal switch
         {
@@ -59,7 +59,7 @@ internal static class WriteResults
         ClientProtocol.PutDone put => $"Too few replicas answered in time ({put.Tally}).",
         ClientProtocol.Busy => "The nodes have too many requests. Try again a little later.",
         ClientProtocol.BadRequest { IsWrongType: true } => "The key holds another type, and an earlier attempt got no reply.",
-        ClientProtocol.BadRequest bad => bad.Text,
+        ClientProtocol.BadRequest bad => mayBeApplied ? ReplyVerdict.CauseOf(bad) : bad.Text,
         _ => "No node answered in time.",
     };
 }
