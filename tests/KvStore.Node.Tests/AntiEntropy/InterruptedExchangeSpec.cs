@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
@@ -79,7 +80,29 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
         Assert.IsType<ExchangeMessage.Open>(Assert.IsType<ReplicaProtocol.ExchangeStep>(host.Sent[1]).Step);
     }
 
-    /// <summary>Records the listing requests and the messages, and returns nothing.</summary>
+    [Fact]
+    public void A_paced_reply_that_takes_many_reads_is_sent_before_its_peer_times_out()
+    {
+        var (host, settings) = (new Host { Pace = new(Sys.Scheduler) }, NodeSettings.Read(Sys.Settings.Config).AntiEntropy);
+        var (exchanges, peer, waited) = (new ReplicaExchanges(host, settings), new NodeId(1, 1), TimeSpan.Zero);
+        BucketKey[] keys = [.. Enumerable.Range(0, 2048).Select(i => new BucketKey(BucketName.Default, Key.Of($"{i}")))];
+        var open = new ExchangeMessage.Open(host.Replica.ConfirmedFence, 1, 0, host.Replica.SeenClaim) { Step = 1 };
+        exchanges.OnStep(new(peer, Partition, 1, open));
+        exchanges.OnStep(new(peer, Partition, 1, new ExchangeMessage.Pull(keys) { Step = 2, Responder = 1 }));
+        while (host.Calls.TryDequeue(out var read))
+        {
+            host.Pace.Take(BackgroundWork.Transfer, 1 << 30);
+            read(new ReplicaEffect.Answered(CallId.None, ReadReply.NotFound));
+            if (host.LastTimer.After == settings.Timeout) continue;
+            waited += host.LastTimer.After;
+            host.LastTimer.Action();
+        }
+
+        Assert.IsType<ExchangeMessage.Pulled>(Assert.IsType<ReplicaProtocol.ExchangeStep>(host.Sent[^1]).Step);
+        Assert.InRange(waited, BackgroundPace.MaxDelay, settings.Timeout / 2);
+    }
+
+    /// <summary>Records the listing requests, calls, timers and messages, and returns nothing.</summary>
     private sealed class Host : IReplicaHost
     {
         public int Listings { get; private set; }
@@ -98,12 +121,16 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
 
         public IEnumerable<NodeId> SurvivingPeers => [];
 
-        public BackgroundPace Pace => throw new NotSupportedException();
+        public Queue<Action<ReplicaEffect>> Calls { get; } = [];
+
+        public (TimeSpan After, Action Action) LastTimer { get; private set; }
+
+        public BackgroundPace Pace { get; init; } = null!;
 
         public Replica Replica { get; } =
             new(InterruptedExchangeSpec.Partition, ReplicaMeta.New, stoppedCleanly: true, new HashTree(1), new ReplicaOptions());
 
-        public List<ReplicaEffect> Effects => throw new NotSupportedException();
+        public List<ReplicaEffect> Effects { get; } = [];
 
         public void List(ListingFilter wanted, Action<IReadOnlyList<KeyHash>> done) => throw new NotSupportedException();
 
@@ -113,9 +140,13 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
 
         public void RemoveDue(DueKey entry) => throw new NotSupportedException();
 
-        public ulong NewNumber() => throw new NotSupportedException();
+        public ulong NewNumber() => 1;
 
-        public CallId Call(Action<ReplicaEffect> done) => throw new NotSupportedException();
+        public CallId Call(Action<ReplicaEffect> done)
+        {
+            Calls.Enqueue(done);
+            return CallId.None;
+        }
 
         public void Send(NodeId node, IWireMessage message) => Sent.Add(message);
 
@@ -133,9 +164,7 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
 
         public void Publish(object fact) => throw new NotSupportedException();
 
-        public void StartTimer(object timer, TimeSpan after, Action action)
-        {
-        }
+        public void StartTimer(object timer, TimeSpan after, Action action) => LastTimer = (after, action);
 
         public void StopTimer(object timer) => throw new NotSupportedException();
     }

@@ -125,6 +125,7 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
                 host.SendPartsFirst(side.Peer, () => Send(side.Peer, side.Session, first.Message));
                 break;
             case ExchangeEffect.Send send:
+                side.PacedFor = TimeSpan.Zero;
                 Send(side.Peer, side.Session, send.Message);
                 break;
             case ExchangeEffect.StartRecheck recheck:
@@ -157,7 +158,9 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
     private void SendPaced(Side side, IReadOnlyList<KeyState>? states)
     {
         var delay = host.Pace.Take(BackgroundWork.Transfer, states?.Sum(StateBatchLimit.SizeOf) ?? 0);
-        if (delay == TimeSpan.Zero || delay >= settings.Timeout / 2) Continue();
+        // One message to another site takes many reads, and the peer's timeout covers them all.
+        side.PacedFor += delay;
+        if (delay == TimeSpan.Zero || side.PacedFor >= settings.Timeout / 2) Continue();
         else host.StartTimer(new object(), delay, Continue);
 
         void Continue() => Run(side, effects => side.OnRead(states, effects));
@@ -235,6 +238,9 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
         public bool IsInitiator { get; init; }
 
         public bool HasEnded { get; set; }
+
+        /// <summary>The sum of the pace's delays since the last message was sent.</summary>
+        public TimeSpan PacedFor { get; set; }
 
         public required Action<ExchangeMessage, List<ExchangeEffect>> OnMessage { get; init; }
 
