@@ -49,6 +49,31 @@ public sealed class SmallerBucketProperties
         Assert.Null(RingSteps.Raise(Joining(Plain(4, 3, ClusterVersion.V4)), _ => ClusterVersion.V5));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_bucket_that_is_created_during_a_change_adds_its_moves(int n)
+    {
+        var ring = Plain(3, 3, ClusterVersion.V5);
+        var reordering = RingPlanner.WithMoves(ring, [.. ring.Owners.Reverse()]);
+        var next = With(reordering, Bucket("small", n));
+        Assert.NotEqual(reordering.Phases.ToList(), next.Phases.ToList());
+        foreach (var partition in next.Partitions) CheckCopies(next, partition, n);
+    }
+
+    [Theory]
+    [InlineData(3, 2, 1)]
+    [InlineData(6, 3, 1)]
+    [InlineData(6, 3, 2)]
+    public void A_recovery_keeps_the_surviving_primaries_of_a_bucket(int nodes, int survivors, int n)
+    {
+        var ring = With(Plain(nodes, 3, ClusterVersion.V5), Bucket("small", n));
+        var lost = ring.Members.Skip(survivors).Select(member => member.Id).ToHashSet();
+        var recovered = DisasterRecovery.Recover(ring, lost);
+        Assert.All(ring.Partitions, partition => Assert.Empty(
+            ring.PreferenceList(partition, n).Primaries.Except(lost).Except(recovered.PreferenceList(partition, n).Primaries)));
+    }
+
     private static void CheckCopies(Ring ring, PartitionId partition, int n)
     {
         var (old, next) = (ring.OldOrder(partition).Take(n).ToList(), ring.NewOrder(partition).Take(n).ToHashSet());

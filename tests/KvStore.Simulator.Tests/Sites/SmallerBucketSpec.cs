@@ -1,7 +1,10 @@
+using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Node.RingOwner;
 using KvStore.Simulator.Redis;
+using KvStore.Simulator.Sites;
 using KvStore.Simulator.Tests.Redis;
 
 namespace KvStore.Simulator.Tests.Sites;
@@ -29,7 +32,7 @@ public sealed class SmallerBucketSpec
             {
                 // The logs take part in a move that only reorders their members.
                 string[] buckets = [RedisCluster.Strong, Small];
-                foreach (var bucket in buckets) await ForAllKeys(0, bucket, key => $"SET k{key} {value}", "+OK");
+                foreach (var bucket in buckets) await ForAllKeys(sites, 0, bucket, key => $"SET k{key} {value}", "+OK");
                 await stage();
                 await nodes.CommitStaged(0, ring => ring.IsChanging || ring.Members.Length == members);
                 await nodes.Settled();
@@ -37,14 +40,27 @@ public sealed class SmallerBucketSpec
                 await Task.WhenAll(
                     from node in sites.Serving
                     from bucket in buckets
-                    select ForAllKeys(node, bucket, key => $"GET k{key}", $"${value}"));
-            }
-
-            async Task ForAllKeys(int node, string bucket, Func<int, string> command, string reply)
-            {
-                var client = await sites.Redis.Connect(node, bucket);
-                for (var key = 0; key < Keys; key++) client.Send(command(key));
-                for (var key = 0; key < Keys; key++) Assert.Equal(reply, await client.Next());
+                    select ForAllKeys(sites, node, bucket, key => $"GET k{key}", $"${value}"));
             }
         }, settings: $"kv-store.cluster.partitions = 64\n{settings}");
+
+    [Fact]
+    public void Reads_see_every_write_of_a_bucket_that_was_created_during_a_leave() => SiteScript.Run("abca", async (_, sites) =>
+    {
+        await sites.Nodes.StageLeave(via: 0, leaver: 1);
+        await sites.Nodes.CommitStaged(0, ring => ring.IsChanging);
+        var create = new BucketChange.Create(BucketName.Create(Small), BucketPolicy.Siblings, Quorum.Create(1, r: 1, w: 1));
+        await sites.Nodes.Node(0)!.RingOwner.Ask(new RingCommands.ChangeBucket(create), Timeout.InfiniteTimeSpan);
+        await ForAllKeys(sites, 0, Small, key => $"SET k{key} v", "+OK");
+        Assert.True(sites.Nodes.Ring(0)!.IsChanging);
+        await sites.Nodes.Settled();
+        await ForAllKeys(sites, 0, Small, key => $"GET k{key}", "$v");
+    }, settings: $"kv-store.cluster.partitions = 256\n{NoSites}");
+
+    private static async Task ForAllKeys(SiteCluster sites, int node, string bucket, Func<int, string> command, string reply)
+    {
+        var client = await sites.Redis.Connect(node, bucket);
+        for (var key = 0; key < Keys; key++) client.Send(command(key));
+        for (var key = 0; key < Keys; key++) Assert.Equal(reply, await client.Next());
+    }
 }

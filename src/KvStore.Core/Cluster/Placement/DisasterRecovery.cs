@@ -56,9 +56,15 @@ internal static class DisasterRecovery
         var (owners, next) = (Inherit(ring.Owners, lost), Inherit(ring.NextOwners, lost));
         var settled = ring.With(epoch, valid, owners ?? next ?? Unowned(ring, valid));
 
-        // Every survivor becomes a primary of every partition, so no data has to move.
+        // Every survivor becomes a primary of every partition, so no data has to move. Balancing reorders the primaries, which
+        // would separate a bucket with fewer copies from its keys.
         if (survivors.Length <= ring.Replicas)
-            return ring.With(epoch, valid, RingPlanner.Balance(settled.Owners, valid, ring.Replicas));
+        {
+            var keepsOrder = PartitionMove.PrefixLengths(ring).Any(n => n < survivors.Length)
+                && valid.All(member => settled.Owners.Contains(member.Id));
+            return keepsOrder ? settled : ring.With(epoch, valid, RingPlanner.Balance(settled.Owners, valid, ring.Replicas));
+        }
+
         if (!ring.IsChanging || owners is null || next is null || !survivors.Any(member => member.Stays))
             return RingPlanner.Rebalance(settled);
 

@@ -50,7 +50,7 @@ internal sealed record PartitionMove(
     /// Returns each N below the ring's that a quorum bucket has. Such a bucket uses a prefix of the primaries, which needs its
     /// own fills. The result can only grow during a ring change, so the planned sources remain.
     /// </summary>
-    private static IEnumerable<int> PrefixLengths(Ring ring) => ring.Level < ClusterVersion.V5
+    public static IEnumerable<int> PrefixLengths(Ring ring) => ring.Level < ClusterVersion.V5
         ? []
         : ring.Buckets.Definitions.Select(ring.CopiesOf).Where(n => n < ring.Replicas).Distinct().Order();
 

@@ -165,12 +165,17 @@ internal static class RingPlanner
     internal static Ring Rebalance(Ring ring) => WithMoves(ring, Balance(ring, ring.Owners, ring.Members));
 
     /// <summary>Adds the next owners, with every move waiting. The epoch stays the same.</summary>
-    internal static Ring WithMoves(Ring ring, ImmutableArray<NodeId> nextOwners)
+    internal static Ring WithMoves(Ring ring, ImmutableArray<NodeId> nextOwners) =>
+        WithMissingMoves(ring.With(ring.Epoch, ring.Members, ring.Owners, nextOwners));
+
+    /// <summary>Marks as waiting each partition that must move, and has no phase yet. The epoch stays the same.</summary>
+    internal static Ring WithMissingMoves(Ring ring)
     {
-        var bare = ring.With(ring.Epoch, ring.Members, ring.Owners, nextOwners);
-        var phases = bare.Partitions.Select(
-            partition => PartitionMove.Of(bare, partition) is null ? MovePhase.None : MovePhase.Waiting);
-        return ring.With(ring.Epoch, ring.Members, ring.Owners, nextOwners, [.. phases]);
+        var phases = ring.Partitions.Select(partition =>
+            ring.PhaseOf(partition) == MovePhase.None && PartitionMove.Of(ring, partition) is not null
+                ? MovePhase.Waiting
+                : ring.PhaseOf(partition));
+        return ring.With(ring.Epoch, ring.Members, ring.Owners, ring.NextOwners, [.. phases]);
     }
 
     /// <summary>

@@ -112,6 +112,8 @@ internal static class RingSteps
         next = ring.Next(
             buckets: buckets,
             strongEpochs: isFirstStrong ? ring.StrongEpochs with { FirstBucket = ring.Epoch.Next(), Rewinds = null } : null);
+        // A smaller N can turn a new order of the primaries into a move. A move that has begun needs no fill of an empty bucket.
+        if (ring.IsChanging && PartitionMove.PrefixLengths(next).Any()) next = RingPlanner.WithMissingMoves(next);
         return null;
     }
 
