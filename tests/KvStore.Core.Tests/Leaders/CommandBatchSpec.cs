@@ -4,6 +4,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Replication;
@@ -120,6 +121,46 @@ public sealed class CommandBatchSpec
         Assert.Equal(101, Run(replica, Calls(2)).Calls[0].Answer.Span[0]);
     }
 
+    [Fact]
+    public void A_reply_without_effect_is_cached_only_once_it_is_acknowledged()
+    {
+        var replica = Ready(A);
+        var batch = Run(replica, [new BatchCall(new RequestId(1, 7), new NoChange(), TimeSpan.MaxValue)]);
+        Assert.Equal(0, replica.CachedReplies.Count);
+        batch.OnAcknowledged();
+        Assert.Equal(1, replica.CachedReplies.Count);
+    }
+
+    [Theory]
+    [InlineData(true, new byte[] { 1 })]
+    [InlineData(false, new byte[0])]
+    public void A_reply_without_effect_never_replaces_that_of_a_later_attempt(bool hasChange, byte[] reply)
+    {
+        var (first, request) = (Ready(A), new RequestId(1, 7));
+        Run(first, [new BatchCall(request, new NoChange(), TimeSpan.MaxValue)]).OnAcknowledged();
+        var applied = Run(Ready(B), Calls(7));
+        if (hasChange) Merge(first, applied);
+
+        var repeat = new BatchCall(request, Count.One, TimeSpan.MaxValue) { IsRepeat = true };
+        var batch = new CommandBatch([new(SomeKey)], Bucket, [repeat]);
+        batch.Keys[0].PeerReplies.AddRange(applied.Answers);
+        Run(first, batch);
+        Assert.Equal(hasChange ? RequestResult.Done : RequestResult.Unknown, repeat.Result);
+        Assert.Equal(reply, repeat.Answer.ToArray());
+    }
+
+    [Fact]
+    public void Only_a_majority_of_the_primaries_confirms_the_term_of_unchanged_keys()
+    {
+        var replica = Ready(A);
+        Run(replica, Calls(1));
+        var mandate = new Mandate(new Term(1, A), Placement.SitedRings.Of("abc", 3).PreferenceList(Partition, 3));
+        var call = new BatchCall(new RequestId(1, 2), new NoChange(), TimeSpan.MaxValue) { Mandate = mandate };
+        var batch = Run(replica, new CommandBatch([new(SomeKey)], Bucket, [call]) { HasSites = true });
+        Assert.True(batch.IsUnconfirmed(acknowledged: 1, primaries: 3));
+        Assert.False(batch.IsUnconfirmed(acknowledged: 2, primaries: 3));
+    }
+
     private static BatchCall[] Calls(params ulong[] numbers) =>
         [.. numbers.Select(number => new BatchCall(new RequestId(1, number), Count.One, TimeSpan.MaxValue))];
 
@@ -167,6 +208,12 @@ public sealed class CommandBatchSpec
             _held[replica] = store.Set;
             replica.OnStored(store.Ticket, Now, _effects);
         }
+    }
+
+    /// <summary>A write that finds nothing to do, like a pop from an empty list.</summary>
+    private sealed class NoChange : IKeyFunction
+    {
+        public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time) => new byte[1];
     }
 
     /// <summary>Increments a one-byte number and returns it.</summary>

@@ -23,6 +23,8 @@ namespace KvStore.Core.Leaders;
 internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition bucket, IReadOnlyList<BatchCall> calls)
 {
     private CachedReply[] _replies = [];
+    private (ReplyCache Cache, TimeSpan At) _run;
+    private bool _hasNoEffect;
     private KeyContent[] _before = [];
     private KeyContent?[] _after = [];
     private long _writtenBytes;
@@ -53,7 +55,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public bool HasSites { get; set; }
 
     /// <summary>Whether all its states are such unchanged keys, so that a failure to replicate them has no effect.</summary>
-    public bool OnlySpreads { get; private set; }
+    public bool OnlySpreads => _hasNoEffect && !States.IsEmpty;
 
     /// <summary>The time at which the last of its senders stops waiting.</summary>
     public TimeSpan Deadline { get; } = calls is [var only] ? only.Deadline : calls.Max(static call => call.Deadline);
@@ -66,8 +68,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// <inheritdoc cref="IKeyFunction.ReadsAllPrimaries"/>
     public bool ReadsAllPrimaries => Any(static call => call.Function.ReadsAllPrimaries);
 
-    /// <summary>The replies that are replicated with the change.</summary>
-    public ImmutableArray<CachedReply> Answers => ImmutableCollectionsMarshal.AsImmutableArray(_replies);
+    /// <summary>The replies that are replicated with the change, and cached by each replica that stores it.</summary>
+    public ImmutableArray<CachedReply> Answers => _hasNoEffect ? [] : ImmutableCollectionsMarshal.AsImmutableArray(_replies);
 
     /// <summary>
     /// The states to replicate atomically after the commands have run. Empty if there is nothing to acknowledge.
@@ -104,7 +106,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// </summary>
     public void RequireRead()
     {
-        (IsConditional, OnlySpreads, States, _replies) = (false, false, [], []);
+        (IsConditional, _hasNoEffect, States, _replies) = (false, false, [], []);
         foreach (var key in Keys) key.NeedsQuorumRead = true;
         foreach (var call in Calls) (call.Result, call.Failure, call.Answer) = (RequestResult.Unknown, default, default);
     }
@@ -115,7 +117,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         for (var i = 0; i < Keys.Length; i++)
             (Keys[i].Content, Keys[i].Cells, Keys[i].ReadClock, Keys[i].IsChanged) =
                 (KeyContent.Of(stored[i], Keys[i].PolicyIn(Bucket), time.ExpiryTime), stored[i].Cells, stored[i].Context, false);
-        (_readBudget, _reservations, IsVoid) = (null, ReservationCheck.Of(this, reserved), false);
+        (_readBudget, _reservations, IsVoid, _run) = (null, ReservationCheck.Of(this, reserved), false, (replyCache, time.Now));
         foreach (var key in Keys) key.Cells.Pages?.ReadBudget = _readBudget ??= new PageReadBudget(BatchLimits.MaxRead);
         try
         {
@@ -186,12 +188,24 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
                 states.Add(new KeyState(Keys[i].Name, stored[i]));
         }
         States = states.DrainToImmutable();
-        OnlySpreads = HasSites && !States.IsEmpty && !Keys.Any(static key => key.IsChanged || key.NeedsRepair);
+        _hasNoEffect = !Keys.Any(static key => key.IsChanged || key.NeedsRepair);
     }
 
-    /// <summary>Records that the states are acknowledged.</summary>
-    public void OnReplicated()
+    /// <summary>
+    /// Whether the acknowledgments of this many primaries leave the term in doubt. Unchanged keys are not proposed, so fallbacks,
+    /// which know no terms, could otherwise complete the quorum of a deposed leader.
+    /// </summary>
+    public bool IsUnconfirmed(int acknowledged, int primaries) =>
+        OnlySpreads && Mandate is not null && acknowledged <= primaries / 2;
+
+    /// <summary>
+    /// Records that the batch is acknowledged. The replies of one without effect are cached only now, because a deposed leader
+    /// computes them from an outdated state.
+    /// </summary>
+    public void OnAcknowledged()
     {
+        if (_hasNoEffect && Mandate is not { IsRevoked: true })
+            _run.Cache.Remember(ImmutableCollectionsMarshal.AsImmutableArray(_replies), _run.At);
         for (var (i, next) = (0, 0); HasSites && next < States.Length; i++)
         {
             if (Keys[i].Name == States[next].Key) Keys[i].InTwoSites = States[next++].Set.Context;
@@ -331,12 +345,17 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     {
         var isCacheReliable = !NamesOf(call).Any(key => call.MayBeInConflict(replyCache.RecentConflicts.AgeOf(key, now), now));
         var isCached = TryFind(ofBatch, call.Request, out var cached)
-            || (isCacheReliable && (replyCache.TryFind(call.Request, out cached) || TryFindPeerReply(call, out cached)));
+            || (isCacheReliable && (replyCache.TryFind(call.Request, out cached) || TryFindPeerReply(call, out cached))
+                && !IsContradicted(call, cached));
         if (isCached && ReplyWithKeys.Decode(cached) is var (undeclared, reply))
             ReplyWith(call, undeclared, reply);
         else
             (call.Result, call.Failure) = (RequestResult.Unknown, CommandFailure.Forgotten);
     }
+
+    /// <summary>Two replies exist if an attempt without effect has lost its reply, and the command has run again.</summary>
+    private bool IsContradicted(BatchCall call, ReadOnlyMemory<byte> reply) => call.KeyIndexes.Any(index =>
+        Keys[index].PeerReplies.Exists(other => other.Request == call.Request && !other.Answer.Span.SequenceEqual(reply.Span)));
 
     private void ReplyWith(BatchCall call, Key[] undeclared, ReadOnlyMemory<byte> reply)
     {

@@ -40,8 +40,11 @@ internal sealed class ReplyQueue
         return length;
     }
 
+    /// <summary>Finds the latest reply, because a command runs again only if its earlier attempts had no effect.</summary>
     public bool TryFind(ulong sequence, out ReadOnlyMemory<byte> reply)
     {
+        reply = default;
+        var isFound = false;
         var longReplies = _long.GetEnumerator();
         foreach (var entry in _entries)
         {
@@ -49,10 +52,9 @@ internal sealed class ReplyQueue
             if (entry.Sequence != sequence) continue;
             var bytes = entry.Bytes;
             reply = isLong ? longReplies.Current : bytes[..entry.Length].ToArray();
-            return true;
+            isFound = true;
         }
-        reply = default;
-        return false;
+        return isFound;
     }
 
     /// <summary>Releases memory if most of it is unused.</summary>

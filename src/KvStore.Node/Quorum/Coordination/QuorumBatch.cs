@@ -116,7 +116,7 @@ internal sealed class QuorumBatch : WriteDriver
             _batch.IsConditional && !IsAccepted ? ConditionalChange.Of(_batch) : new ConditionalChange(_batch.States, []);
         return new(epoch, PreferenceList.Partition, states[0].Key, states[0].Set, fallbackFor, Remaining)
         {
-            Answers = _batch.OnlySpreads ? [] : _batch.Answers,
+            Answers = _batch.Answers,
             Others = states[1..],
             ReadClocks = clocks,
             OnlyRemoves = !_batch.MayStoreValue,
@@ -135,9 +135,11 @@ internal sealed class QuorumBatch : WriteDriver
         _runsAgain = _batch.IsConditional && outcome.Result == RequestResult.NotDone;
         if (_runsAgain) return;
         if (!_batch.IsInvisible) Node.Announcements.OnBatch(_batch, outcome, PreferenceList);
+        var quorum = Quorum.Among(PreferenceList.Primaries.Length);
         if (outcome.Result != RequestResult.Done)
             Fail(_batch.OnlySpreads ? RequestResult.NotDone : outcome.Result, FailureOf(outcome));
-        else Succeed(outcome.Tally.Primaries >= Quorum.Among(PreferenceList.Primaries.Length).R ? _sentAt : null);
+        else if (_batch.IsUnconfirmed(outcome.Tally.Primaries, quorum.N)) Fail(RequestResult.NotDone, CommandFailure.Unreachable);
+        else Succeed(outcome.Tally.Primaries >= quorum.R ? _sentAt : null);
     }
 
     protected override void OnWriteEnded()
@@ -233,6 +235,7 @@ internal sealed class QuorumBatch : WriteDriver
     private void Succeed(TimeSpan? confirmedAt)
     {
         if (_hasReplied) return;
+        _batch.OnAcknowledged();
         for (var i = 0; i < _batch.Calls.Count; i++)
         {
             if (_batch.Calls[i] is not LeaderCall { Postponement: null } call) continue;
@@ -242,7 +245,6 @@ internal sealed class QuorumBatch : WriteDriver
             Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Aggregate);
         }
 
-        _batch.OnReplicated();
         OnReplied(RequestResult.Done, confirmedAt);
     }
 
