@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Causality;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Routing;
@@ -55,5 +56,9 @@ internal static class LeaderProtocol
     /// <summary>
     /// The replica's highest promise. If that is the requested term, it is durable, and no write of a lower term is in flight.
     /// </summary>
-    public sealed record TermPromised(NodeId Node, PartitionId Partition, Term Term) : IWireMessage;
+    public sealed record TermPromised(NodeId Node, PartitionId Partition, Term Term) : IWireMessage
+    {
+        /// <summary>The latest timestamp that the replica has seen since it started. None below cluster version 5.</summary>
+        public HybridTimestamp Latest { get; init; }
+    }
 }

@@ -129,6 +129,25 @@ public sealed class WrongClockSpec
             await AssertKept(test, leader, bucket);
         });
 
+    [Theory]
+    [InlineData("siblings")]
+    [InlineData("lww")]
+    public void A_new_leader_overwrites_a_value_that_it_has_missed_although_its_clock_is_behind(string bucket) =>
+        ExpiryCluster.Run(async test =>
+        {
+            var (ring, key, budget) = (test.Cluster.Ring(0)!, ExpiryCluster.KeyOf(bucket, "k"), TimeSpan.FromSeconds(3));
+            var ahead = HybridTimestamp.AtMilliseconds(NodeClock.Get(test.Cluster.System(0)).Now + 900);
+            var old = Sibling.OfValue(new Dot(Incarnation.Of(new NodeId(7, 7), 1, 1), 1), "old"u8.ToArray());
+            var state = SiblingSet.Empty.Update(VersionVector.Empty, old.With(new RequestId(999, 1), ahead, 0));
+            var store = new ReplicaProtocol.StoreReplica(ring.Epoch, ring.PartitionOf(key), key, state, null, budget);
+            foreach (var node in test.PrimariesOf(key).Skip(1))
+                await test.Cluster.Replicas(node).Ask<ReplicaProtocol.ReplicaStored>(store, Timeout.InfiniteTimeSpan);
+
+            var put = new ClientProtocol.Put(new RequestId(999, 2), key, "new"u8.ToArray(), budget);
+            await test.Cluster.Coordinator(0)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan);
+            Assert.Equal("new", await test.Send(0, bucket, "GETDEL k"));
+        });
+
     /// <summary>Writes a hash, a counter and a lock that expire in an hour, and returns their leader.</summary>
     private static async Task<int> Fill(ExpiryCluster test, string bucket)
     {

@@ -29,6 +29,7 @@ public sealed class LaterReleaseSpec
             ReplicaProtocol.StoreReplica store => (store.Term.IsNone ? 1 + NodeId.Size : 0) + 1,
             ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 3,
             ClientProtocol.RunCommand or ClientProtocol.StrongKeyRequest or ReplicaProtocol.ReplicaRefused => 1,
+            LeaderProtocol.TermPromised => 1,
             ClientProtocol.Get get => get.KnowsStreams ? 1 : 2,
             BatchProtocol.ReadKeys reads => reads.Count,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,

@@ -182,6 +182,7 @@ public sealed class WireCodecSpec
     /// <summary>Returns the message without the trailing fields that are omitted when they are empty.</summary>
     private static IWireMessage WithoutTermFields(IWireMessage message) => message switch
     {
+        LeaderProtocol.TermPromised promised => promised with { Latest = default },
         ReplicaProtocol.StoreReplica store => store with { Term = Term.None },
         ReplicaProtocol.ReadReplica read => read with { Term = Term.None },
         ReplicaProtocol.ReplicaRead read =>

@@ -404,6 +404,7 @@ internal static class WireSamples
                 new LeaderProtocol.PreVoteCast(A, Partition, 300, new PreVote(term, [B], [A, B]) { IsDiskStalled = true })),
             ("promise-term", new LeaderProtocol.PromiseTerm(Partition, term)),
             ("term-promised", new LeaderProtocol.TermPromised(A, Partition, term)),
+            ("term-promised-with-timestamp", new LeaderProtocol.TermPromised(A, Partition, term) { Latest = new(1UL << 56) }),
             ("store-in-term", new ReplicaProtocol.StoreReplica(Epoch, Partition, Key, State, null, Budget) { Term = term }),
             ("read-in-term", new ReplicaProtocol.ReadReplica(Epoch, Partition, Key, Budget) { Term = term }),
             ("answer-of-witness", new ReplicaProtocol.ReplicaRead(A, ReadReply.NotFound) { IntactFor = timeout }),

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
@@ -108,8 +109,12 @@ internal static class LeaderFormats
                 writer.Node(message.Node);
                 writer.Partition(message.Partition);
                 writer.Term(message.Term);
+                if (message.Latest != HybridTimestamp.None) writer.Number(message.Latest.Value);
             },
-            static (ref WireReader reader) => new(reader.Node(), reader.Partition(), reader.Term())),
+            static (ref WireReader reader) => new(reader.Node(), reader.Partition(), reader.Term())
+            {
+                Latest = reader.HasMore ? new HybridTimestamp(reader.Number()) : HybridTimestamp.None,
+            }),
     ];
 
     private static void Nodes(this WireWriter writer, ImmutableArray<NodeId> nodes) =>

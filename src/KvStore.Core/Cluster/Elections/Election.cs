@@ -1,3 +1,4 @@
+using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -35,6 +36,7 @@ internal sealed class Election(NodeId self)
     private NodeId? _first;
 
     private Term _minTerm;
+    private HybridTimestamp _latest;
     private ulong _round;
     private TimeSpan _askedAt;
     private TimeSpan _sentAt;
@@ -87,8 +89,9 @@ internal sealed class Election(NodeId self)
         }
     }
 
-    /// <summary>Handles a primary's reply to a request for a promise: the highest term that it has promised.</summary>
-    public void OnPromised(NodeId from, Term promised, in PartitionView view, List<ElectionEffect> effects)
+    /// <summary>Handles a primary's reply to a request for a promise: its highest term, and its latest timestamp.</summary>
+    public void OnPromised(
+        NodeId from, Term promised, in PartitionView view, List<ElectionEffect> effects, HybridTimestamp latest = default)
     {
         if (_voters is not { } voters || _proposed.IsNone || promised < _proposed) return;
         if (promised > _proposed || !voters.HasSamePrimaries(view.PreferenceList))
@@ -98,12 +101,13 @@ internal sealed class Election(NodeId self)
             return;
         }
         if (!_promised.Add(from)) return;
+        if (_promised.Count == 1 || latest > _latest) _latest = latest;
         if (_promised.Contains(self) && view.IsMajority(_promised.Contains))
         {
             Invariant.Check(_proposed.Leader == self && voters.IsPrimary(self), "a primary wins only its own term");
             Invariant.Check(Mandate is null || _proposed > Mandate.Term, "a term is never won twice");
             Mandate?.Revoke();
-            Mandate = new Mandate(_proposed, voters);
+            Mandate = new Mandate(_proposed, voters) { Latest = _latest };
             effects.Add(new ElectionEffect.Won());
             End(new ElectionResult(Candidacy.Leads, _proposed), effects);
         }

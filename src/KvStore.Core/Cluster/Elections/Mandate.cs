@@ -1,3 +1,4 @@
+using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -17,6 +18,12 @@ internal sealed class Mandate(Term term, PreferenceList electedBy)
     private ulong _newestRing;
 
     public Term Term => term;
+
+    /// <summary>
+    /// The latest timestamp that the voters had seen. A plain write reads no other primary, so it must follow this one to win
+    /// against the acknowledged writes of an earlier leader whose clock was ahead.
+    /// </summary>
+    public HybridTimestamp Latest { get; init; }
 
     /// <summary>
     /// Whether a higher term is known to exist. Safety does not depend on this: the replicas refuse a superseded term.

@@ -17,6 +17,8 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     private readonly HybridClock _clock = new(HybridTimestamp.None);
     private readonly FastestClock _fastest = new();
 
+    public HybridTimestamp LatestTimestamp => _clock.Last;
+
     /// <summary>Records the request ids of both states of a merge, and observes the incoming timestamps.</summary>
     public void Observe(SiblingSet held, SiblingSet arriving, ReplicaTime time)
     {

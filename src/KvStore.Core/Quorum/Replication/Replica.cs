@@ -124,6 +124,9 @@ internal sealed class Replica
     /// <summary>The replies of the commands whose changes are stored here.</summary>
     public ReplyCache CachedReplies => _state.Replies;
 
+    /// <inheritdoc cref="HybridClock.Last"/>
+    public HybridTimestamp LatestTimestamp => _writes.LatestTimestamp;
+
     /// <summary>The reservations that are stored here. The driver loads them whenever it opens the replica.</summary>
     public ReservedKeys Reserved => _state.Reserved;
 

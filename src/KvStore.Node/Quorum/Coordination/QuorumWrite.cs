@@ -114,7 +114,7 @@ internal sealed class QuorumWrite(
         IsDelete = Put.Value is null,
         Mode = Put.Mode,
         RefusesObjects = !Put.ReplacesObjects,
-        Context = write.Context,
+        Context = Mandate?.Latest > write.Context.Latest ? write.Context with { Latest = Mandate.Latest } : write.Context,
         Policy = write.Bucket.Conflicts,
         StartBy = Put.StartBy ?? Deadline,
         ExpiresAt = write.Bucket.DefaultTtl is null ? Put.ExpiresAt : write.Bucket.ExpiryOf(Put.ExpiresAt, Node.Clock.Now),

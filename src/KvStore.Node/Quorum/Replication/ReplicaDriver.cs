@@ -263,7 +263,10 @@ internal sealed class ReplicaDriver(
                 break;
             case ReplicaEffect.Promised promised:
                 if (calls.TryCallBack(promised.Call, result)) break;
-                calls.Reply(promised.Call, new LeaderProtocol.TermPromised(context.Self, Partition, promised.Term));
+                calls.Reply(promised.Call, new LeaderProtocol.TermPromised(context.Self, Partition, promised.Term)
+                {
+                    Latest = context.Ring.Level >= ClusterVersion.V5 ? Replica.LatestTimestamp : default,
+                });
                 break;
             default:
                 throw new UnreachableException();

@@ -83,7 +83,7 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
     public void OnPromised(LeaderProtocol.TermPromised promised)
     {
         if (!_partitions.TryGetValue(promised.Partition, out var known)) return;
-        known.Election.OnPromised(promised.Node, promised.Term, views.Of(promised.Partition), _effects);
+        known.Election.OnPromised(promised.Node, promised.Term, views.Of(promised.Partition), _effects, promised.Latest);
         Perform(promised.Partition);
     }
 
