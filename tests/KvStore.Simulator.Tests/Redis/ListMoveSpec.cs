@@ -70,6 +70,29 @@ public sealed class ListMoveSpec
     });
 
     [Fact]
+    public void A_colocated_move_that_only_one_primary_has_is_repaired_soon() => Run(async (world, cluster) =>
+    {
+        var (nodes, ring, client) = (cluster.Nodes, cluster.Nodes.Ring(A)!, await cluster.Connect(C));
+        var from = KeysApart(ring, "list", 20).First(key => ring.PreferenceList(KeyOf(key), 3).Primaries[0] == nodes.Id(A));
+        var to = $"{{{from}}}taken";
+        await world.Delay(30 * Second);
+        await client.Expect($"RPUSH {from} first second", ":2");
+        await client.Expect($"LMOVE {from} {to} LEFT RIGHT", "$first");
+        world.Network.CutOneWay(nodes.Machine(A), [nodes.Machine(C)]);
+        client.Send($"LMOVE {from} {to} LEFT RIGHT");
+        world.Network.CutOneWay(nodes.Machine(B), [nodes.Machine(A)]);
+        while (await LengthOn(cluster, B, to) < 2) await world.Delay(Second / 1000);
+        // Without its origin, the move is not repeated.
+        nodes.Crash(C, CrashKind.Reset);
+        await world.Delay(10 * Second);
+        Assert.Equal(1, await LengthOn(cluster, A, to));
+
+        nodes.HealAll();
+        await world.Delay(20 * Second);
+        Assert.Equal(2, await LengthOn(cluster, A, to));
+    });
+
+    [Fact]
     public void Opposite_moves_of_equal_elements_all_succeed() => Run(async (_, cluster) =>
     {
         var lists = KeysApart(cluster.Nodes.Ring(A)!, "list", 2);

@@ -85,6 +85,9 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// <summary>Whether the last run has changed a key.</summary>
     public bool HasChanges => Keys.Any(static key => key.IsChanged);
 
+    /// <summary>Whether a command has several changed keys. A transaction's step has its own recovery.</summary>
+    public bool ChangesKeysTogether => Part is null && Any(call => call.KeyIndexes.Count(index => Keys[index].IsChanged) > 1);
+
     /// <summary>Whether the batch may store a value. Other batches still run when the disk is full.</summary>
     public bool MayStoreValue => Any(static call => call.Function.MayStoreValue);
 

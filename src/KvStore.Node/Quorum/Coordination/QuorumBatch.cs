@@ -10,6 +10,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
+using KvStore.Node.AntiEntropy;
 using KvStore.Node.Calls;
 using KvStore.Node.Hints;
 using KvStore.Node.Leaders;
@@ -135,6 +136,7 @@ internal sealed class QuorumBatch : WriteDriver
         _runsAgain = _batch.IsConditional && outcome.Result == RequestResult.NotDone;
         if (_runsAgain) return;
         if (!_batch.IsInvisible) Node.Announcements.OnBatch(_batch, outcome, PreferenceList);
+        if (outcome.Result == RequestResult.Unknown && Mandate is not null && !IsAccepted && _batch.ChangesKeysTogether) Repair();
         var quorum = Quorum.Among(PreferenceList.Primaries.Length);
         if (outcome.Result != RequestResult.Done)
             Fail(_batch.OnlySpreads ? RequestResult.NotDone : outcome.Result, FailureOf(outcome));
@@ -146,6 +148,16 @@ internal sealed class QuorumBatch : WriteDriver
     {
         if (_runsAgain) RunAgain();
         else IsFinished = true;
+    }
+
+    /// <summary>
+    /// A discarded proposal leaves no hints, but one primary may have it. Reads would spread only some of its keys, such as the
+    /// source of a move, and the rest would wait for the next periodic exchange.
+    /// </summary>
+    private void Repair()
+    {
+        foreach (var primary in PreferenceList.AllPrimaries.Where(primary => primary != Node.Self))
+            Node.AntiEntropy.Tell(new AntiEntropyActor.MarkDirty(PreferenceList.Partition, primary));
     }
 
     /// <summary>Replies to a batch that has changed nothing, once its term, if it has one, is known to be current.</summary>
