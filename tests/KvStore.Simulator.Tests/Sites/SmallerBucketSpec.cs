@@ -44,17 +44,18 @@ public sealed class SmallerBucketSpec
             }
         }, settings: $"kv-store.cluster.partitions = 64\n{settings}");
 
-    [Fact]
-    public void Reads_see_every_write_of_a_bucket_that_was_created_during_a_leave() => SiteScript.Run("abca", async (_, sites) =>
+    [Theory]
+    [InlineData("aabbc")]
+    public void A_bucket_created_during_a_leave_keeps_its_writes(string layout) => SiteScript.Run(layout, async (_, sites) =>
     {
         await sites.Nodes.StageLeave(via: 0, leaver: 1);
         await sites.Nodes.CommitStaged(0, ring => ring.IsChanging);
-        var create = new BucketChange.Create(BucketName.Create(Small), BucketPolicy.Siblings, Quorum.Create(1, r: 1, w: 1));
+        var create = new BucketChange.Create(BucketName.Create(Small), BucketPolicy.Siblings, Quorum.Create(2, r: 1, w: 2));
         await sites.Nodes.Node(0)!.RingOwner.Ask(new RingCommands.ChangeBucket(create), Timeout.InfiniteTimeSpan);
         await ForAllKeys(sites, 0, Small, key => $"SET k{key} v", "+OK");
         Assert.True(sites.Nodes.Ring(0)!.IsChanging);
         await sites.Nodes.Settled();
-        await ForAllKeys(sites, 0, Small, key => $"GET k{key}", "$v");
+        await Task.WhenAll(sites.Serving.Select(node => ForAllKeys(sites, node, Small, key => $"GET k{key}", "$v")));
     }, settings: $"kv-store.cluster.partitions = 256\n{NoSites}");
 
     private static async Task ForAllKeys(SiteCluster sites, int node, string bucket, Func<int, string> command, string reply)
