@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using KvStore.Commands;
 using KvStore.Core.Identity;
 
@@ -35,6 +36,22 @@ public sealed class GlobPatternSpec
     [InlineData("**", "ab", true)]
     public void A_pattern_matches_as_in_Redis(string pattern, string text, bool matches) =>
         Assert.Equal(matches, GlobPattern.Matches(Encoding.Latin1.GetBytes(pattern), Encoding.Latin1.GetBytes(text)));
+
+    [Fact]
+    public void A_pattern_that_backtracks_much_matches_like_its_regular_expression()
+    {
+        string[] items = ["a", "b", "?", "*", "**", "[ab]", "[^a]", "[b-c]"];
+        var (random, matched) = (new Random(1), 0);
+        for (var i = 0; i < 500; i++)
+        {
+            var pattern = $"*{new string('a', random.Next(120, 130))}b{string.Concat(random.GetItems(items, random.Next(6)))}";
+            var text = $"{new string('a', random.Next(250, 600))}b{random.GetString("abc", random.Next(6))}";
+            var expected = Regex.IsMatch(text, $"^{pattern.Replace('?', '.').Replace("*", ".*", StringComparison.Ordinal)}$");
+            A_pattern_matches_as_in_Redis(pattern, text, expected);
+            if (expected) matched++;
+        }
+        Assert.InRange(matched, 50, 450);
+    }
 
     [Fact]
     public void Many_stars_cost_no_more_than_the_product_of_the_lengths()

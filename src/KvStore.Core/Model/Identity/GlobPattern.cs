@@ -3,18 +3,20 @@ namespace KvStore.Core.Identity;
 /// <summary>
 /// Matches the glob patterns of KEYS and SCAN as Redis does: <c>*</c> matches any bytes, <c>?</c> one byte, <c>[ab] [a-z]
 /// [^a]</c> a class, and <c>\</c> escapes the next byte. An unclosed class extends to the end of the pattern.
-/// <para>Invariant: the number of steps is at most the product of the two lengths, because only the last star is
-/// backtracked.</para>
+/// <para>Backtracking to the last star is fastest for usual patterns, but can take the product of the two lengths. If it takes
+/// long, a bit-parallel match continues with one step for each byte and 64 items of the pattern.</para>
 /// </summary>
 internal static class GlobPattern
 {
     /// <summary>The longest pattern that a command takes: four times the longest key.</summary>
     public const int MaxBytes = 8192;
 
+    private const int BacktrackingStepsPerByte = 32, ItemsPerPass = 64;
+
     public static bool Matches(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text)
     {
         int p = 0, t = 0, star = -1, from = 0;
-        while (true)
+        for (var steps = BacktrackingStepsPerByte * ((long)pattern.Length + text.Length); steps >= 0;)
         {
             if (p < pattern.Length && pattern[p] == '*')
             {
@@ -33,11 +35,57 @@ internal static class GlobPattern
             }
             // Backtrack: the last star consumes one more byte.
             if (star < 0 || from >= text.Length) return false;
+            steps -= p - star;
             (p, t) = (star, ++from);
         }
+        return MatchesBitParallel(pattern[(star - 1)..], text[from..]);
     }
 
-    /// <summary>Returns whether the next pattern item matches a byte, and if so advances past the item.</summary>
+    /// <summary>Matches a pattern that starts with a star by the shift-and method (Baeza-Yates and Gonnet, 1992).</summary>
+    private static bool MatchesBitParallel(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> text)
+    {
+        // For each length, whether the items of the earlier passes match that much of the text.
+        var matches = new bool[text.Length + 1];
+        Array.Fill(matches, true);
+        Span<ulong> itemsOfByte = stackalloc ulong[256];
+        for (pattern = pattern.TrimStart((byte)'*'); !pattern.IsEmpty;)
+        {
+            var first = Array.IndexOf(matches, true);
+            if (first < 0) return false;
+            var (lastItem, beforeStars) = ReadItems(ref pattern, itemsOfByte);
+            var matched = 0UL;
+            for (var t = first; t < text.Length; t++)
+            {
+                var candidates = (matched << 1) | (matches[t] ? 1UL : 0);
+                matches[t] = (matched & lastItem) != 0;
+                matched = (candidates & itemsOfByte[text[t]]) | (matched & beforeStars);
+            }
+            matches[^1] = (matched & lastItem) != 0;
+        }
+        return matches[^1];
+    }
+
+    /// <summary>Gives each item of one pass a bit, and sets it for the bytes that the item matches.</summary>
+    private static (ulong LastItem, ulong BeforeStars) ReadItems(ref ReadOnlySpan<byte> pattern, scoped Span<ulong> itemsOfByte)
+    {
+        itemsOfByte.Clear();
+        var (item, beforeStars) = (0UL, 0UL);
+        for (var count = 0; count < ItemsPerPass && !pattern.IsEmpty; count++)
+        {
+            item = 1UL << count;
+            var end = 0;
+            for (var b = 0; b < itemsOfByte.Length; b++)
+            {
+                end = 0;
+                if (TakesOne(pattern, ref end, (byte)b)) itemsOfByte[b] |= item;
+            }
+            if (pattern[end..] is [(byte)'*', ..]) beforeStars |= item;
+            pattern = pattern[end..].TrimStart((byte)'*');
+        }
+        return (item, beforeStars);
+    }
+
+    /// <summary>Returns whether the next pattern item matches a byte, and advances past the item.</summary>
     private static bool TakesOne(ReadOnlySpan<byte> pattern, ref int p, byte b)
     {
         var at = p;
@@ -48,7 +96,7 @@ internal static class GlobPattern
             (byte)'\\' when at + 1 < pattern.Length => pattern[++at] == b,
             var other => other == b,
         };
-        if (takes) p = at + 1;
+        p = at + 1;
         return takes;
     }
 
