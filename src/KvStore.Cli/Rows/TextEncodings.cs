@@ -76,7 +76,7 @@ internal static class TextEncodings
     private static bool IsUtf8(Stream file)
     {
         using var text = new BoundedText(file, Named("utf-8")!);
-        var (part, isValid) = (new char[64 * 1024], true);
+        var (part, isValid) = (new char[Math.Clamp(file.Length, 1, 64 * 1024)], true);
         while (text.Read(part, 0, part.Length) is > 0 and var length)
         {
             if (part.AsSpan(0, length).ContainsAnyInRange('\u0080', (char)(Undecodable - 1))) return true;
