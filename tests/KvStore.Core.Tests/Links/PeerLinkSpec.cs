@@ -216,6 +216,18 @@ public sealed class PeerLinkSpec
     }
 
     [Fact]
+    public void A_handshake_times_out_although_the_peer_repeats_its_hello()
+    {
+        var world = new LinkWorld(1);
+        world.Silence(world.Left);
+        world.Left.Start();
+        world.Right.Start();
+        world.Left.Ask(1, 10 * Second);
+        world.RunFor(3.5 * Second);
+        Assert.Equal(["undone"], world.Left.Fates[1]);
+    }
+
+    [Fact]
     public void A_second_process_with_the_same_start_number_is_rejected()
     {
         var world = Started();

@@ -135,9 +135,13 @@ internal sealed class PeerLink<TAsk>(
             return false;
         }
 
+        var isRepeated = _state == State.Handshake && _peer?.Process == other.Process;
         SetPeer(other, now, effects);
         effects.Add(new LinkEffect<TAsk>.Welcome());
-        if (!IsOpen)
+        // A peer that receives nothing repeats its hello forever, which must not extend the timeout.
+        if (isRepeated)
+            effects.Add(new LinkEffect<TAsk>.SendHello());
+        else if (!IsOpen)
             SendHello(now, effects);
         return true;
     }
