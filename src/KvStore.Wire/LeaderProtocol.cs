@@ -58,7 +58,7 @@ internal static class LeaderProtocol
     /// </summary>
     public sealed record TermPromised(NodeId Node, PartitionId Partition, Term Term) : IWireMessage
     {
-        /// <summary>The latest timestamp that the replica has seen since it started. None below cluster version 5.</summary>
+        /// <summary>The replica's time, or a later timestamp that it has seen. None below cluster version 5.</summary>
         public HybridTimestamp Latest { get; init; }
     }
 }

@@ -148,6 +148,27 @@ public sealed class WrongClockSpec
             Assert.Equal("new", await test.Send(0, bucket, "GETDEL k"));
         });
 
+    [Fact]
+    public void A_leader_whose_clock_is_behind_overwrites_a_value_that_only_a_restarted_voter_has() =>
+        ExpiryCluster.Run(async test =>
+        {
+            var primaries = test.PrimariesOf(ExpiryCluster.KeyOf("lww", "k"));
+            var (late, former, voter) = (primaries[0], primaries[1], primaries[2]);
+            await test.Cluster.Stop(late);
+            Assert.Equal("OK", await test.Send(former, "lww", "SET k old"));
+            test.Cluster.Crash(former, CrashKind.Reset);
+            test.Cluster.Crash(voter, CrashKind.Reset);
+            test.Cluster.Machine(late).ClockOffset = TimeSpan.FromSeconds(-30);
+            await test.Cluster.Start(voter);
+            await test.Cluster.Start(late);
+            await test.Wait(3);
+
+            var put = new ClientProtocol.Put(
+                new RequestId(999, 1), ExpiryCluster.KeyOf("lww", "k"), "new"u8.ToArray(), TimeSpan.FromSeconds(3));
+            await test.Cluster.Coordinator(late)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan);
+            Assert.Equal("new", await test.Send(late, "lww", "GETDEL k"));
+        });
+
     /// <summary>Writes a hash, a counter and a lock that expire in an hour, and returns their leader.</summary>
     private static async Task<int> Fill(ExpiryCluster test, string bucket)
     {

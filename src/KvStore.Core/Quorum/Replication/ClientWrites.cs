@@ -17,7 +17,9 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     private readonly HybridClock _clock = new(HybridTimestamp.None);
     private readonly FastestClock _fastest = new();
 
-    public HybridTimestamp LatestTimestamp => _clock.Last;
+    /// <summary>Returns the latest timestamp seen, or the time if that is later: a restart forgets the timestamps.</summary>
+    public HybridTimestamp LatestTimestamp(ReplicaTime time) =>
+        HybridTimestamp.AtMilliseconds(time.WallMilliseconds) is var now && now > _clock.Last ? now : _clock.Last;
 
     /// <summary>Records the request ids of both states of a merge, and observes the incoming timestamps.</summary>
     public void Observe(SiblingSet held, SiblingSet arriving, ReplicaTime time)

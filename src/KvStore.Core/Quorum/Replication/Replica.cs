@@ -124,8 +124,8 @@ internal sealed class Replica
     /// <summary>The replies of the commands whose changes are stored here.</summary>
     public ReplyCache CachedReplies => _state.Replies;
 
-    /// <inheritdoc cref="HybridClock.Last"/>
-    public HybridTimestamp LatestTimestamp => _writes.LatestTimestamp;
+    /// <inheritdoc cref="ClientWrites.LatestTimestamp"/>
+    public HybridTimestamp LatestTimestamp(ReplicaTime time) => _writes.LatestTimestamp(time);
 
     /// <summary>The reservations that are stored here. The driver loads them whenever it opens the replica.</summary>
     public ReservedKeys Reserved => _state.Reserved;

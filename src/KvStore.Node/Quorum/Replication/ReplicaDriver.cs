@@ -265,7 +265,7 @@ internal sealed class ReplicaDriver(
                 if (calls.TryCallBack(promised.Call, result)) break;
                 calls.Reply(promised.Call, new LeaderProtocol.TermPromised(context.Self, Partition, promised.Term)
                 {
-                    Latest = context.Ring.Level >= ClusterVersion.V5 ? Replica.LatestTimestamp : default,
+                    Latest = context.Ring.Level >= ClusterVersion.V5 ? Replica.LatestTimestamp(Now) : default,
                 });
                 break;
             default:
