@@ -131,6 +131,19 @@ public sealed class CommandBatchSpec
         Assert.Equal(1, replica.CachedReplies.Count);
     }
 
+    [Fact]
+    public void A_reply_without_effect_is_not_replayed_in_a_later_term()
+    {
+        var replica = Ready(A);
+        RequestId[] requests = [new(1, 1), new(1, 2), new(1, 3), new(1, 4)];
+        Run(replica, Calls(1, 2));
+        Run(replica, [new BatchCall(requests[2], new NoChange(), TimeSpan.MaxValue)]).OnAcknowledged();
+        replica.OnPromise(default, new Term(1, B), []);
+        Run(replica, [new BatchCall(requests[3], new NoChange(), TimeSpan.MaxValue)]).OnAcknowledged();
+        replica.CachedReplies.Settle(session: 1, upTo: 1);
+        Assert.Equal([requests[1], requests[3]], replica.CachedReplies.FindAll([.. requests]).Select(reply => reply.Request));
+    }
+
     [Theory]
     [InlineData(true, new byte[] { 1 })]
     [InlineData(false, new byte[0])]

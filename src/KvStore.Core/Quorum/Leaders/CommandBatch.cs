@@ -208,7 +208,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public void OnAcknowledged()
     {
         if (_hasNoEffect && Mandate is not { IsRevoked: true })
-            _run.Cache.Remember(ImmutableCollectionsMarshal.AsImmutableArray(_replies), _run.At);
+            _run.Cache.Remember(ImmutableCollectionsMarshal.AsImmutableArray(_replies), _run.At, hasEffect: false);
         for (var (i, next) = (0, 0); HasSites && next < States.Length; i++)
         {
             if (Keys[i].Name == States[next].Key) Keys[i].InTwoSites = States[next++].Set.Context;

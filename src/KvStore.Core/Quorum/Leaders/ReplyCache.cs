@@ -70,7 +70,7 @@ internal sealed class ReplyCache(ReplyBudget budget)
     }
 
     /// <summary>Caches copies of the replies, because a slice would keep its whole message in memory.</summary>
-    public void Remember(ImmutableArray<CachedReply> answers, TimeSpan now)
+    public void Remember(ImmutableArray<CachedReply> answers, TimeSpan now, bool hasEffect = true)
     {
         if (answers.IsEmpty) return;
         using var locked = budget.Gate.EnterScope();
@@ -84,13 +84,20 @@ internal sealed class ReplyCache(ReplyBudget budget)
                 _sessions.Add(request.Session, session = new ReplyQueue());
                 budget.Used += SessionBytes;
             }
-            session.Enqueue(request.Sequence, kept, now);
+            session.Enqueue(request.Sequence, kept, now, hasEffect);
             Count++;
             _bytes += kept.Length;
             budget.Used += kept.Length + ReplyBytes;
         }
         if (now - _sweptAt >= SweepEvery || Count > MaxReplies || _bytes > MaxBytes) Sweep(now);
         budget.Enforce(now);
+    }
+
+    /// <summary>Hides the replies without effect. No other primary has them, so a new leader may run those commands.</summary>
+    public void OnNewTerm()
+    {
+        using var locked = budget.Gate.EnterScope();
+        foreach (var session in _sessions.Values) session.OnNewTerm();
     }
 
     /// <summary>Clears the cache, because the changes may not have been stored.</summary>

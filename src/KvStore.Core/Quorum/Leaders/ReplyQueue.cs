@@ -15,14 +15,20 @@ internal sealed class ReplyQueue
     /// <summary>The bytes of the longer replies, in the same order.</summary>
     private readonly Queue<byte[]> _long = new();
 
+    /// <summary>The number of entries that precede the current term.</summary>
+    private int _older;
+
     public int Count => _entries.Count;
 
-    public void Enqueue(ulong sequence, ReadOnlySpan<byte> reply, TimeSpan now)
+    public void OnNewTerm() => _older = Count;
+
+    public void Enqueue(ulong sequence, ReadOnlySpan<byte> reply, TimeSpan now, bool hasEffect)
     {
         var bytes = default(ShortBytes);
         if (reply.Length > MaxShortBytes) _long.Enqueue(reply.ToArray());
         else reply.CopyTo(bytes);
-        _entries.Enqueue(new Entry { Sequence = sequence, At = now, Length = reply.Length, Bytes = bytes });
+        _entries.Enqueue(
+            new Entry { Sequence = sequence, At = now, Length = (short)reply.Length, HasEffect = hasEffect, Bytes = bytes });
     }
 
     public bool TryPeek(out (ulong Sequence, TimeSpan At) oldest)
@@ -37,6 +43,7 @@ internal sealed class ReplyQueue
     {
         var length = _entries.Dequeue().Length;
         if (length > MaxShortBytes) _long.Dequeue();
+        if (_older > 0) _older--;
         return length;
     }
 
@@ -44,12 +51,13 @@ internal sealed class ReplyQueue
     public bool TryFind(ulong sequence, out ReadOnlyMemory<byte> reply)
     {
         reply = default;
-        var isFound = false;
+        var (isFound, index) = (false, 0);
         var longReplies = _long.GetEnumerator();
         foreach (var entry in _entries)
         {
             var isLong = entry.Length > MaxShortBytes && longReplies.MoveNext();
-            if (entry.Sequence != sequence) continue;
+            var isOutdated = index++ < _older && !entry.HasEffect;
+            if (entry.Sequence != sequence || isOutdated) continue;
             var bytes = entry.Bytes;
             reply = isLong ? longReplies.Current : bytes[..entry.Length].ToArray();
             isFound = true;
@@ -68,7 +76,8 @@ internal sealed class ReplyQueue
     {
         public ulong Sequence;
         public TimeSpan At;
-        public int Length;
+        public short Length;
+        public bool HasEffect;
         public ShortBytes Bytes;
     }
 

@@ -164,6 +164,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
     {
         if (!Terms.Raise(term))
             return;
+        Replies.OnNewTerm();
         Meta = Meta with { Term = term };
         effects.Add(new ReplicaEffect.SaveTerm(term));
     }
