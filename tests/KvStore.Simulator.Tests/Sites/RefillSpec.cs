@@ -64,7 +64,8 @@ public sealed class RefillSpec(ITestOutputHelper output)
 
         async Task<TimeSpan> ReplaceUnderLoad(int node)
         {
-            var replaced = Replace(node);
+            // The share of background work starts low unless other such work ran recently, which would decide the comparison.
+            var replaced = Replace(node, () => Running.Min(source => Nodes.Node(source)!.Disk.Pace.Share) >= 1);
             await load.Run(perSecond: 200, replaced, Running);
             return await replaced;
         }
@@ -146,8 +147,10 @@ public sealed class RefillSpec(ITestOutputHelper output)
         await _world.Delay(TimeSpan.FromSeconds(1));
     }
 
+    private Task<TimeSpan> Replace(int node) => Replace(node, () => true);
+
     /// <summary>Returns the time from the commit until the ring has settled.</summary>
-    private async Task<TimeSpan> Replace(int node)
+    private async Task<TimeSpan> Replace(int node, Func<bool> mayCommit)
     {
         var lost = Nodes.Node(node)!.Settings.Id;
         Nodes.Crash(node, CrashKind.Reset);
@@ -156,6 +159,7 @@ public sealed class RefillSpec(ITestOutputHelper output)
         var seed = ring.Member(Nodes.Node(via)!.Settings.Id)!.Address;
         Nodes.Add($"kv-store.cluster.seeds = [\"{seed}\"]", site: ring.SiteOf(lost));
         await _world.Delay(TimeSpan.FromSeconds(8));
+        await TimeUntil(mayCommit);
         var status = await owner.Ask<RingCommands.RingStatus>(RingCommands.GetStatus.Instance, Timeout.InfiniteTimeSpan);
         var joining = Assert.IsType<RingChange.Join>(Assert.Single(status.Staged)).Member.Id;
         await owner.Ask(new RingCommands.StageReplace(lost, joining), Timeout.InfiniteTimeSpan);
