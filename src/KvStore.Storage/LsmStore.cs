@@ -404,6 +404,9 @@ public sealed class LsmStore : IDisposable
     /// <returns>The corruption found; empty if there is none.</returns>
     public IReadOnlyList<CorruptionException> Verify() => StoreVerifier.Run(_context, _catalog);
 
+    /// <inheritdoc cref="StoreViews.UncompressedBytes"/>
+    internal long UncompressedBytes => _views.UncompressedBytes;
+
     public StoreStatistics Statistics()
     {
         lock (_context.Gate)

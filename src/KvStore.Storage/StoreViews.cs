@@ -39,6 +39,11 @@ internal sealed class StoreViews
 
     internal long MemoryBytes => Active.ReservedBytes + _immutables.Sum(table => table.ReservedBytes);
 
+    /// <summary>The approximate size of all data, or 0 once closed. Reading it never waits for the disk.</summary>
+    internal long UncompressedBytes => Volatile.Read(ref _view) is { } view
+        ? view.Immutables.Append(view.Active).Sum(table => table.ReservedBytes) + view.Tables.All.Sum(table => table.RawBytes)
+        : 0;
+
     /// <summary>Acquires the newest view, which the caller must release.</summary>
     internal ReadView Take()
     {

@@ -45,6 +45,21 @@ public sealed class LinkWindowSpec
         Assert.Equal(limit, window.Limit(16, isPaced: false));
     }
 
+    [Theory]
+    [InlineData(null, 16)]
+    [InlineData(0L, 128)]
+    [InlineData(1L << 20, 64)]
+    [InlineData(1L << 30, 16)]
+    public void The_first_group_of_a_move_grows_only_for_small_partitions(long? bytes, int limit) =>
+        Assert.Equal(limit, new MoveWindow { RoundTrip = Far, PartitionBytes = bytes }.Limit(16, isPaced: false));
+
+    [Theory]
+    [InlineData(0, 144, 144)]
+    [InlineData(0, 145, 128)]
+    [InlineData(1L << 30, 17, 16)]
+    public void A_group_that_has_grown_includes_a_small_remainder(long bytes, int unfilled, int limit) =>
+        Assert.Equal(limit, new MoveWindow { RoundTrip = Far, PartitionBytes = bytes }.Limit(16, isPaced: false, unfilled));
+
     /// <summary>Queues a message. Returns, for each batch that is sent, whether it requests an acknowledgment.</summary>
     private static List<bool> Send(OutboundQueue<int> queue, int bytes)
     {

@@ -1,3 +1,4 @@
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
@@ -27,6 +28,19 @@ public sealed class DistantFetchSpec
     }
 
     [Fact]
+    public void A_source_whose_distance_is_not_measured_yet_does_not_count_as_the_nearest()
+    {
+        var output = new LogOutput(Self);
+        var member = new LogMember(new LogState(Ring.Epoch), null, Options, output);
+        var catchUp = new CatchUp(member, new FetchBudget(1), Options, output);
+        catchUp.OnAhead(Near, slot: 5);
+        catchUp.OnAhead(Far, slot: 5);
+        var distances = new Distances(new() { [Near] = new(TimeSpan.FromMilliseconds(20)), [Far] = default });
+        catchUp.Advance(View(0, 0) with { Distances = distances });
+        Assert.Equal(Near, catchUp.Source);
+    }
+
+    [Fact]
     public void Pages_grow_only_for_a_distant_member_that_keeps_fetching_while_few_others_do()
     {
         var served = new ServedFetches(limit: 8);
@@ -36,6 +50,20 @@ public sealed class DistantFetchSpec
 
         int Scale(NodeId node, int partition, int second = 0) =>
             served.LimitsFor(node, Options, View(partition, second)).PageBytes / Options.PageBytes;
+    }
+
+    [Theory]
+    [InlineData(0, 8)]
+    [InlineData(1, 16)]
+    [InlineData(2, 32)]
+    public void More_logs_fetch_at_once_from_a_distant_member_and_share_the_same_bytes(int member, int fetches)
+    {
+        var (budget, served, node) = (new FetchBudget(8), new ServedFetches(limit: 8), Ring.Members[member].Id);
+        var replies = new List<LogOptions>();
+        while (budget.TryTake(View(0, 0).Distances.RoundTripTo(node), out _))
+            replies.Add(served.LimitsFor(node, Options, View(replies.Count, 0)));
+        Assert.Equal((fetches, 8 * Options.FetchBytes), (replies.Count, fetches * replies[^1].FetchBytes));
+        Assert.InRange(replies.Sum(reply => reply.FetchBytes), 0, 2 * 8 * Options.FetchBytes);
     }
 
     private static LogView View(int partition, int second) =>

@@ -20,6 +20,10 @@ internal sealed class Distances(Dictionary<NodeId, LinkDistance> links)
 
     public bool IsRemote(NodeId node) => !IsEmpty && links.ContainsKey(node);
 
+    /// <summary>Like <see cref="RoundTripTo"/>, but a link to another site counts as the longest until it is measured.</summary>
+    public TimeSpan PresumedRoundTripTo(NodeId node) =>
+        RoundTripTo(node) is var measured && measured == TimeSpan.Zero && IsRemote(node) ? LinkDistance.MaxRoundTrip : measured;
+
     /// <summary>Returns the round trip without queueing, by which windows are sized. Zero until it is measured.</summary>
     public TimeSpan RoundTripTo(NodeId node) => !IsEmpty && links.TryGetValue(node, out var link) ? link.RoundTrip : default;
 

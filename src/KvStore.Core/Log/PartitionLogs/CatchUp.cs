@@ -12,7 +12,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     private TimeSpan _nextAt;
     private TimeSpan _pause = options.ResendAfter;
     private TimeSpan _timeout = 4 * options.ResendAfter;
-    private bool _holdsBudget;
+    private int _heldBudget;
     private long _replyStore;
     private NodeId _targetNode;
 
@@ -56,7 +56,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     public bool AwaitsLastBatch => IsFetching && _target == member.State.Applied.Slot + 1;
 
     public TimeSpan? NextTick =>
-        IsFetching ? Times.Earliest(_nextAt, RedirectAt) : !_holdsBudget && (IsBehind || IsDamaged) ? _nextAt : null;
+        IsFetching ? Times.Earliest(_nextAt, RedirectAt) : _heldBudget == 0 && (IsBehind || IsDamaged) ? _nextAt : null;
 
     private TimeSpan? RedirectAt =>
         IsFetching && CopyFrom is null && _alternative.Slot > member.State.Applied.Slot && _alternative.Node != Source
@@ -131,17 +131,20 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         }
         if (view.Now >= RedirectAt) Redirect(view);
         if (!IsFetching && member.Stores.Completed >= _replyStore) Release();
-        if (_holdsBudget || !(IsBehind || IsDamaged) || view.Now < _nextAt) return;
+        if (_heldBudget > 0 || !(IsBehind || IsDamaged) || view.Now < _nextAt) return;
         if (Source.IsNone || !view.IsReachable(Source)) ChooseNextSource(view);
         if (Source.IsNone) (_nextAt, _pause) = (view.Now + _pause, options.Doubled(_pause));
         else if (view.IsDiskFull && (member.State.Applied.Slot >= _needed || CopyFrom is not null))
             _nextAt = view.Now + options.TakeOverAfter;
-        else if (member.IsDiskBehind(view) || !budget.TryTake()) _nextAt = view.Now + options.ResendAfter / 5;
+        else if (member.IsDiskBehind(view)
+            || !budget.TryTake(view.Distances.PresumedRoundTripTo(NearestSource(view)), out _heldBudget))
+            _nextAt = view.Now + options.ResendAfter / 5;
         else
         {
-            PreferNearest(view);
+            if (NearestSource(view) is var nearest && nearest != Source) (_alternative, Source) = ((Source, _target), nearest);
+            _atTarget.Clear();
             var earliest = view.Now + view.Distances.AllowanceFor(Source);
-            (IsFetching, _holdsBudget, _nextAt, _redirectAt) = (true, true, earliest + _timeout, earliest + options.RelayAfter);
+            (IsFetching, _nextAt, _redirectAt) = (true, earliest + _timeout, earliest + options.RelayAfter);
             output.Send(Source, Request);
         }
     }
@@ -149,8 +152,8 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     /// <summary>Returns the node's budget. The driver calls it when it discards the log.</summary>
     public void Release()
     {
-        if (_holdsBudget) budget.Release();
-        _holdsBudget = false;
+        if (_heldBudget > 0) budget.Release(_heldBudget);
+        _heldBudget = 0;
     }
 
     /// <summary>Repeats the request at the alternative. A late reply of the former source is still applied.</summary>
@@ -164,16 +167,17 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         _alternative = default;
     }
 
-    /// <summary>Turns to a much nearer member, except after a failure, which that member may have caused.</summary>
-    private void PreferNearest(in LogView view)
+    /// <summary>Prefers a much nearer member, except after a failure, which that member may have caused.</summary>
+    private NodeId NearestSource(in LogView view)
     {
+        var nearest = Source;
         foreach (var node in _atTarget)
         {
-            if (_pause == options.ResendAfter && _timeout == 4 * options.ResendAfter
-                && view.Distances.RoundTripTo(node) < view.Distances.RoundTripTo(Source) / 2 && view.IsHealthy(node))
-                (_alternative, Source) = ((Source, _target), node);
+            if (_pause == options.ResendAfter && _timeout == 4 * options.ResendAfter && view.IsHealthy(node)
+                && view.Distances.PresumedRoundTripTo(node) < view.Distances.PresumedRoundTripTo(nearest) / 2)
+                nearest = node;
         }
-        _atTarget.Clear();
+        return nearest;
     }
 
     private void ChooseNextSource(in LogView view)

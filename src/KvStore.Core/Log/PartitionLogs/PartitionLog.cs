@@ -344,8 +344,7 @@ internal sealed class PartitionLog
             case LogMessage.Fetched fetched:
                 var hasProgressed = _catchUp.OnFetched(from, fetched, _peers.KeepAfter(State.Previous, view.Now), view);
                 _follower.Resume(view);
-                if (hasProgressed && State.IsComplete)
-                    _output.Send(from, new LogMessage.Progress(State.Applied, IsComplete: true));
+                if (hasProgressed && State.IsComplete) ReportProgress(from, view);
                 break;
             case LogMessage.Checksum checksum:
                 if (_checksums.Add(from, checksum, view.List) is not { } difference) break;
@@ -354,6 +353,18 @@ internal sealed class PartitionLog
                 break;
             default:
                 throw new UnreachableException();
+        }
+    }
+
+    /// <summary>In a move, the member that waits to seal the log need not be the source.</summary>
+    private void ReportProgress(NodeId source, in LogView view)
+    {
+        var progress = new LogMessage.Progress(State.Applied, IsComplete: true);
+        _output.Send(source, progress);
+        if (!view.List.IsMoving) return;
+        foreach (var node in view.List.OldPrimaries)
+        {
+            if (node != source && node != _output.Self && view.IsReachable(node)) _output.Send(node, progress);
         }
     }
 

@@ -1,13 +1,12 @@
 using System.Collections.Concurrent;
 using KvStore.Core.Identity;
-using KvStore.Core.Links;
 
 namespace KvStore.Core.PartitionLogs;
 
 /// <summary>
 /// Sizes a node's replies to fetches. A log gets one reply per round trip, so one that keeps fetching from another site gets
-/// larger replies while few others do. Together they are about as large as those of a full <see cref="FetchBudget"/>.
-/// Thread-safe.
+/// larger replies while few others do, and smaller ones while many do. Together they are about as large as those of a full
+/// <see cref="FetchBudget"/> within a site. Thread-safe.
 /// </summary>
 internal sealed class ServedFetches(int limit)
 {
@@ -19,7 +18,7 @@ internal sealed class ServedFetches(int limit)
     /// <summary>Records a fetch, and returns the limits of its reply.</summary>
     public LogOptions LimitsFor(NodeId requester, LogOptions options, in LogView view)
     {
-        var most = LinkWindow.Scale(view.Distances.RoundTripTo(requester), milliseconds: 10, most: 4);
+        var most = FetchBudget.ScaleOf(view.Distances.PresumedRoundTripTo(requester));
         if (most == 1) return options;
         foreach (var served in _servedAt)
         {
@@ -27,7 +26,13 @@ internal sealed class ServedFetches(int limit)
         }
         var continues = _servedAt.ContainsKey((view.Partition, requester));
         _servedAt[(view.Partition, requester)] = view.Now;
-        var scale = continues ? Math.Clamp(limit / Math.Max(1, _servedAt.Count), 1, most) : 1;
+        var fetching = Math.Max(1, _servedAt.Count);
+        if (fetching > limit)
+        {
+            var share = options.FetchBytes / most;
+            return options with { FetchBytes = share, PageBytes = Math.Min(options.PageBytes, share) };
+        }
+        var scale = continues ? Math.Min(limit / fetching, most) : 1;
         return options with { FetchBytes = scale * options.FetchBytes, PageBytes = scale * options.PageBytes };
     }
 }

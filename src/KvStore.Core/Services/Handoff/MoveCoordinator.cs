@@ -31,6 +31,13 @@ internal sealed class MoveCoordinator(MoveOptions options)
     /// <summary>Sets the time of the next events, and the longest round trip to a member in another site.</summary>
     public void Observe(TimeSpan now, TimeSpan roundTrip) => (_now, _window.RoundTrip) = (now, roundTrip);
 
+    /// <summary>Estimates the size of a partition from the bytes that this node stores.</summary>
+    public void ObserveSize(Ring ring, NodeId self, long storedBytes)
+    {
+        var held = ring.Partitions.Count(partition => ring.PreferenceList(partition, ring.Replicas).OldPrimaries.Contains(self));
+        _window.PartitionBytes = held > 0 ? storedBytes / held : null;
+    }
+
     /// <summary>Handles a new ring, or the current ring when this node becomes the coordinator.</summary>
     public void OnRing(Ring ring, Func<NodeId, bool> isLive, List<MoveEffect> effects)
     {
@@ -153,10 +160,11 @@ internal sealed class MoveCoordinator(MoveOptions options)
         var filled = steps.Where(step => step.Value == MovePhase.WriteBothReadNew).Select(step => _moving[step.Key]);
         if (filled.MinBy(progress => progress.Began.At) is { Began: var began })
             _window.OnFilled(_now - began.At, began.Filling);
-        var limit = _window.Limit(IsPaced ? Math.Min(options.MaxMoving, MoveOptions.MaxPaced) : options.MaxMoving, IsPaced);
-        var room = limit - _moving.Values.Count(
+        var filling = _moving.Values.Count(
             progress => progress.Phase == MovePhase.WriteBothReadOld && !steps.ContainsKey(progress.Move.Partition));
-        foreach (var partition in _ring!.Partitions.Where(partition => _ring.PhaseOf(partition) == MovePhase.Waiting).Take(room))
+        var waiting = _ring!.Partitions.Where(partition => _ring.PhaseOf(partition) == MovePhase.Waiting).ToList();
+        var local = IsPaced ? Math.Min(options.MaxMoving, MoveOptions.MaxPaced) : options.MaxMoving;
+        foreach (var partition in waiting.Take(_window.Limit(local, IsPaced, filling + waiting.Count) - filling))
             steps.Add(partition, MovePhase.WriteBothReadOld);
         return steps;
     }

@@ -39,6 +39,7 @@ internal sealed class AutomaticRingChanges(
         Run(effects =>
         {
             moves.IsPaced = context.MoveStepInterval() > TimeSpan.Zero;
+            if (context.LongestRoundTrip() > TimeSpan.Zero) moves.ObserveSize(ring, members.Self, context.StoredBytes());
             if (moves.Epoch != ring.Epoch) moves.OnRing(ring, members.IsLive, effects);
             else moves.OnTick(members.IsLive, effects);
         });

@@ -88,6 +88,9 @@ internal sealed record RingOwnerContext(
 
     public MoveOptions Moves { get; init; } = new();
 
+    /// <summary>Returns the size of this node's tables and memtables.</summary>
+    public Func<long> StoredBytes { get; init; } = () => 0;
+
     /// <summary>Returns the longest round trip to a member in another site.</summary>
     public Func<TimeSpan> LongestRoundTrip { get; init; } = () => TimeSpan.Zero;
 }

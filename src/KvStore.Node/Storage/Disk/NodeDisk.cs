@@ -106,6 +106,9 @@ public sealed class NodeDisk : IExtension
     /// <summary>The keys of the replicas, including tombstones, and the strong keys.</summary>
     internal long AllKeys => Keys.Sum() + Rows.Keys;
 
+    /// <summary>The size of the tables and memtables, before compression.</summary>
+    internal long StoredBytes => _data?.Store.UncompressedBytes ?? 0;
+
     /// <summary>Whether each replica last reported that it may lack keys, indexed by partition.</summary>
     internal bool[] Incomplete { get; } = new bool[PartitionId.MaxCount];
 
