@@ -1,5 +1,6 @@
 using KvStore.Core.Identity;
 using KvStore.Listeners.Resp.Slots;
+using KvStore.Simulator.Redis;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
 
 namespace KvStore.Simulator.Tests.Redis;
@@ -39,6 +40,30 @@ public sealed class ClusterPubSubSpec
             await world.Delay(0.1 * Second);
             Assert.False(cluster.Nodes.Node(0)!.PubSub.MayHaveSubscribers("news"u8.ToArray()));
         });
+
+    [Theory]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void A_script_that_changes_no_key_publishes_once_if_its_reply_is_lost(string bucket) => Run(async (world, cluster) =>
+    {
+        var primaries = cluster.Nodes.Ring(0)!.PreferenceList(new BucketKey(BucketName.Create(bucket), Key.Of("k")), 3).Primaries;
+        var leader = Enumerable.Range(0, 3).Single(node => cluster.Nodes.Id(node) == primaries[0]);
+        var origin = (leader + 1) % 3;
+        var (publisher, subscriber) = (await cluster.Connect(origin, bucket), await cluster.Connect((leader + 2) % 3));
+        await subscriber.Ask("SUBSCRIBE news");
+        await publisher.Expect("DEL k", ":0");
+        await world.Delay(3 * Second);
+
+        world.Network.CutOneWay(cluster.Nodes.Machine(leader), [cluster.Nodes.Machine(origin)]);
+        var reply = publisher.Ask("EVAL redis.call('PUBLISH','news','once');return(7) 1 k");
+        Assert.Equal(Message("news", "once"), await subscriber.Next());
+        cluster.Nodes.Crash(leader, Machines.CrashKind.Reset);
+        Assert.Equal(":7", $"{await reply}");
+
+        await world.Delay(Second);
+        await publisher.Expect("PUBLISH news next", ":1");
+        Assert.Equal(Message("news", "next"), await subscriber.Next());
+    });
 
     [Fact]
     public void On_the_cluster_port_PUBSUB_counts_only_the_subscribers_of_its_node() => Run(async (_, cluster) =>

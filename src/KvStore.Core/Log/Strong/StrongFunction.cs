@@ -178,7 +178,8 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
             keys[i].Set(change.Exists ? change : new StrongValue(change.Version, Exists: false));
             isChanged = true;
         }
-        if (!isChanged && (IsRead || !call.MayHaveRun || !decision.IsRecordable)) return LogResult.Done(decision.Answer);
+        if (!isChanged && (IsRead || !(call.MayHaveRun || decision.Publishes) || !decision.IsRecordable))
+            return LogResult.Done(decision.Answer);
         var first = keys[0];
         var version = Math.Max(first.Value.Version, 1);
         first.Set(first.Value);
@@ -196,6 +197,9 @@ internal readonly record struct StrongDecision(LogAnswer Answer, ReadOnlyMemory<
 
     /// <summary>Whether the commands, as a transaction's part, have not run. The reply says why.</summary>
     public bool RejectsPart { get; init; }
+
+    /// <inheritdoc cref="IKeyFunction.Publishes"/>
+    public bool Publishes { get; init; }
 
     /// <inheritdoc cref="IKeyFunction.MissingKeys"/>
     public ImmutableArray<BucketKey> MissingKeys { get; init; } = [];

@@ -281,6 +281,8 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             key.IsChanged = true;
             _reservations?.OnChanged(key);
         }
+        // A reply reaches the other primaries only with a state.
+        if (call.Function.Publishes && !HasChanges) Keys[0].NeedsRepair = true;
         (call.Result, call.Answer) = (RequestResult.Done, answer);
         return true;
     }

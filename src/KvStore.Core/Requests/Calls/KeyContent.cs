@@ -87,6 +87,9 @@ internal interface IKeyFunction
     /// <summary>Whether the last run also needs the keys that it has not changed to be replicated.</summary>
     bool ReplicatesUnchangedKeys => false;
 
+    /// <summary>Whether the last run has published messages, so that it must not run again even if it changed no key.</summary>
+    bool Publishes => false;
+
     /// <summary>
     /// The keys that the last run used but was not given. That run is void. The next one gets them after the present keys.
     /// </summary>

@@ -72,6 +72,7 @@ internal sealed class StrongCommandFunction(
         return new StrongDecision(answer, result.Answer)
         {
             MissingKeys = result.MissingKeys,
+            Publishes = result.Effects is { Messages.Count: > 0 },
             RejectsPart = result.Reply is not Reply.List,
         };
     }

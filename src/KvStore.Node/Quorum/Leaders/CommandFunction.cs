@@ -46,6 +46,8 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
     /// <summary>The effects of the last run; null if there are none.</summary>
     public CommandEffects? Effects { get; private set; }
 
+    public bool Publishes => Effects is { Messages.Count: > 0 };
+
     public long Time { get; private set; }
 
     /// <summary>Returns the command of a call or of its transaction's part, if it has one.</summary>
