@@ -20,7 +20,13 @@ public sealed class ElectionModelSpec
     public void Once_the_views_are_stable_elections_stop_and_every_call_is_served_however_the_views_differ()
     {
         List<string> failures = [];
-        Seeds.Run(1, 500, fresh: 5_000, seed =>
+        Seeds.Run(1, 500, fresh: 5_000, Check);
+        // In these, two nodes promise each other's terms, and then their link fails.
+        Check(70022888);
+        Check(70023967);
+        Assert.True(failures.Count == 0, string.Join('\n', failures));
+
+        void Check(int seed)
         {
             var world = new ElectionWorld(seed);
             world.Run(seconds: 1, hasFaults: true);
@@ -29,7 +35,6 @@ public sealed class ElectionModelSpec
             world.Run(seconds: 2, hasFaults: false);
             if (world.Won.Count > terms) failures.Add($"seed {seed}: elections continue; {world}");
             failures.AddRange(world.Unserved.Distinct().Select(node => $"seed {seed}: node {node.Low} is not served; {world}"));
-        });
-        Assert.True(failures.Count == 0, string.Join('\n', failures));
+        }
     }
 }

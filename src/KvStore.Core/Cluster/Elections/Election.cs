@@ -79,7 +79,8 @@ internal sealed class Election(NodeId self)
         var highest = _votes.Values.Max(static known => known.Promised);
         var incumbent = highest.Leader;
         if (incumbent == self || !view.PreferenceList.IsPrimary(incumbent) || HasYielded(incumbent, view)
-            || view.IsMajority(node => _votes.GetValueOrDefault(node)?.Prefers(self, incumbent) == true))
+            || view.IsMajority(node => _votes.GetValueOrDefault(node)?.Prefers(self, incumbent) == true)
+            || IsStranded(highest, view))
         {
             Propose(highest, view, effects);
         }
@@ -131,6 +132,13 @@ internal sealed class Election(NodeId self)
         return isSlow || !view.IsMajority(node => !vote.Unreachable.Contains(node))
             || view.PreferenceList.Candidates.First(node => node == self || node == incumbent) == self;
     }
+
+    /// <summary>
+    /// Whether the term's leader is unreachable, and a majority lacks the term except for this node. Two nodes that have promised
+    /// each other's terms just before their link failed would otherwise defer to each other forever.
+    /// </summary>
+    private bool IsStranded(Term highest, in PartitionView view) => !view.IsReachable(highest.Leader) && view.IsMajority(
+        node => node == self || (_votes.TryGetValue(node, out var vote) && vote.Promised < highest));
 
     /// <summary>
     /// Returns a voter that finds the incumbent healthy or, if this node cannot reach it, any voter that can. Returns the
