@@ -51,12 +51,15 @@ public sealed class RefillSpec(ITestOutputHelper output)
     public void One_large_partition_moves_at_half_the_rate_or_more(string bucket) =>
         Compare("abc", "c", Replace, () => Write(bucket, "{tag}", keys: 4096, bytes: 16_000));
 
-    [Fact]
+    /// <summary>The share of background work decides the time, so the compared refills must start with the same one.</summary>
+    [Theory]
     [Trait("Run", "Long")]
-    public void A_node_is_replaced_under_load_at_half_the_rate_or_more()
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_is_replaced_under_load_at_half_the_rate_or_more(bool hasFullShare)
     {
         SiteLoad load = null!;
-        Compare("abc", "ac", ReplaceUnderLoad, async () =>
+        Compare("abc", "ac", hasFullShare ? ReplaceUnderLoad : ReplaceAsLoadBegins, async () =>
         {
             await Write(RedisCluster.Default, "key", keys: 4096, bytes: 16_000);
             await (load = new SiteLoad(_world, Nodes)).Prepare();
@@ -64,9 +67,18 @@ public sealed class RefillSpec(ITestOutputHelper output)
 
         async Task<TimeSpan> ReplaceUnderLoad(int node)
         {
-            // The share of background work starts low unless other such work ran recently, which would decide the comparison.
             var replaced = Replace(node, () => Running.Min(source => Nodes.Node(source)!.Disk.Pace.Share) >= 1);
             await load.Run(perSecond: 200, replaced, Running);
+            return await replaced;
+        }
+
+        // A new load resets the share to its minimum.
+        async Task<TimeSpan> ReplaceAsLoadBegins(int node)
+        {
+            var commits = new TaskCompletionSource();
+            var (replaced, sources) = (Replace(node, commits.TrySetResult), Running);
+            await commits.Task;
+            await load.Run(perSecond: 200, replaced, sources);
             return await replaced;
         }
     }
