@@ -20,6 +20,7 @@ public sealed class CommandBatchSpec
 
     private readonly List<ReplicaEffect> _effects = [];
     private readonly Dictionary<Replica, SiblingSet> _held = [];
+    private readonly Mandate _mandate = new(new Term(1, A), Placement.SitedRings.Of("abc", 3).PreferenceList(Partition, 3));
     private long _calls;
 
     private ReplicaTime Now { get; set; } = new(TimeSpan.FromSeconds(1), 1_000_000);
@@ -58,6 +59,42 @@ public sealed class CommandBatchSpec
         Assert.Equal((RequestResult.Done, 1), (again.Calls[0].Result, again.Calls[0].Answer.Span[0]));
         Assert.True(again.Keys[0].NeedsRepair);
         Assert.Equal(2, Run(next, Calls(8)).Calls[0].Answer.Span[0]);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_reply_of_a_script_that_only_publishes_needs_one_state_and_marks_no_key(bool changesOtherKey)
+    {
+        var other = SomeKey with { Key = Key.Of("other") };
+        var script = new BatchCall(new RequestId(1, 1), new NoChange { Publishes = true }, TimeSpan.MaxValue);
+        var write = new BatchCall(new RequestId(1, 2), Count.One, TimeSpan.MaxValue) { KeyIndexes = [1] };
+        var batch = new CommandBatch([new(SomeKey), new(other)], Bucket, changesOtherKey ? [script, write] : [script]);
+        Run(Ready(A), batch);
+
+        Assert.Equal(changesOtherKey ? other : SomeKey, Assert.Single(batch.States).Key);
+        Assert.Equal(script.Request, batch.Answers[0].Request);
+        Assert.False(batch.Keys[0].NeedsRepair);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    [InlineData(2, false)]
+    public void A_script_that_only_publishes_takes_effect_only_if_another_primary_accepts_it(int keys, bool isAccepted)
+    {
+        var (replica, script) = (Ready(A), new NoChange { Publishes = true });
+        Run(replica, new CommandBatch(
+            [.. Enumerable.Range(0, keys).Select(key => new BatchKey(SomeKey with { Key = Key.Of($"{key}") }))], Bucket,
+            [new BatchCall(new RequestId(1, 1), script, TimeSpan.MaxValue) { Mandate = _mandate }]));
+        Assert.Empty(_effects.OfType<ReplicaEffect.Stored>());
+
+        var proposal = Assert.Single(_effects.OfType<ReplicaEffect.Minted>()).Proposal!;
+        _effects.Clear();
+        replica.OnVerdict(proposal, isAccepted ? ProposalVerdict.Accepted : ProposalVerdict.Rejected, Now, _effects);
+        Carry(replica);
+        Assert.Equal((isAccepted ? 1 : 0, 0), (replica.CachedReplies.Count, replica.PendingCalls));
     }
 
     [Fact]
@@ -132,6 +169,16 @@ public sealed class CommandBatchSpec
     }
 
     [Fact]
+    public void A_reply_without_effect_is_not_cached_if_its_term_ends_before_it_is_acknowledged()
+    {
+        var replica = Ready(A);
+        var batch = Run(replica, [new BatchCall(new RequestId(1, 7), new NoChange(), TimeSpan.MaxValue) { Mandate = _mandate }]);
+        replica.OnPromise(default, new Term(2, B), []);
+        batch.OnAcknowledged();
+        Assert.Equal(0, replica.CachedReplies.Count);
+    }
+
+    [Fact]
     public void A_reply_without_effect_is_not_replayed_in_a_later_term()
     {
         var replica = Ready(A);
@@ -167,8 +214,7 @@ public sealed class CommandBatchSpec
     {
         var replica = Ready(A);
         Run(replica, Calls(1));
-        var mandate = new Mandate(new Term(1, A), Placement.SitedRings.Of("abc", 3).PreferenceList(Partition, 3));
-        var call = new BatchCall(new RequestId(1, 2), new NoChange(), TimeSpan.MaxValue) { Mandate = mandate };
+        var call = new BatchCall(new RequestId(1, 2), new NoChange(), TimeSpan.MaxValue) { Mandate = _mandate };
         var batch = Run(replica, new CommandBatch([new(SomeKey)], Bucket, [call]) { HasSites = true });
         Assert.True(batch.IsUnconfirmed(acknowledged: 1, primaries: 3));
         Assert.False(batch.IsUnconfirmed(acknowledged: 2, primaries: 3));
@@ -226,6 +272,8 @@ public sealed class CommandBatchSpec
     /// <summary>A write that finds nothing to do, like a pop from an empty list.</summary>
     private sealed class NoChange : IKeyFunction
     {
+        public bool Publishes { get; init; }
+
         public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time) => new byte[1];
     }
 

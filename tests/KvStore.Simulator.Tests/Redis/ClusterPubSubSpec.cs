@@ -65,6 +65,25 @@ public sealed class ClusterPubSubSpec
         Assert.Equal(Message("news", "next"), await subscriber.Next());
     });
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2000)]
+    public void A_script_that_only_publishes_leaves_its_keys_as_they_are(int members) => Run(async (_, cluster) =>
+    {
+        var (publisher, watcher) = (await cluster.Connect(0), await cluster.Connect(1));
+        if (members > 0) await publisher.Expect($"SADD {{t}}k {string.Join(' ', Enumerable.Range(0, members))}", $":{members}");
+        await watcher.Expect("WATCH {t}k", "+OK");
+
+        await publisher.Expect("EVAL return(redis.call('PUBLISH','news','x')) 1 {t}k", ":0");
+        await publisher.Expect("EVAL return(redis.call('PUBLISH','news','x')) 2 {t}k {t}other", ":0");
+
+        await watcher.Expect("MULTI", "+OK");
+        await watcher.Expect("SCARD {t}k", "+QUEUED");
+        await watcher.Expect("EXEC", $"*[:{members}]");
+        await watcher.Expect("DBSIZE", $":{Math.Min(members, 1)}");
+    });
+
     [Fact]
     public void On_the_cluster_port_PUBSUB_counts_only_the_subscribers_of_its_node() => Run(async (_, cluster) =>
     {

@@ -85,6 +85,9 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// <summary>Whether the last run has changed a key.</summary>
     public bool HasChanges => Keys.Any(static key => key.IsChanged);
 
+    /// <summary>Whether the last run has messages to publish. They are an effect even if no key has changed.</summary>
+    public bool Publishes { get; private set; }
+
     /// <summary>Whether a command has several changed keys. A transaction's step has its own recovery.</summary>
     public bool ChangesKeysTogether => Part is null && Any(call => call.KeyIndexes.Count(index => Keys[index].IsChanged) > 1);
 
@@ -147,6 +150,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     {
         (_replies, _before, _after, _writtenBytes) =
             (new CachedReply[Calls.Count], new KeyContent[Keys.Length], new KeyContent?[Keys.Length], 0);
+        Publishes = false;
         var ran = 0;
         for (var i = 0; i < Calls.Count; i++)
         {
@@ -168,7 +172,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// </summary>
     private void Discard()
     {
-        _replies = [];
+        (_replies, Publishes) = ([], false);
         foreach (var key in Keys) (key.IsChanged, key.NeedsRepair, key.IsUsedByWrite) = (false, false, false);
         foreach (var call in Calls) Postpone(call, [], []);
     }
@@ -190,8 +194,10 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             if (Keys[i].IsChanged || Keys[i].NeedsRepair || TrySpread(Keys[i], stored[i]))
                 states.Add(new KeyState(Keys[i].Name, stored[i]));
         }
+        // A reply reaches the other primaries only with a state.
+        if (Publishes && states.Count == 0) states.Add(new KeyState(Keys[0].Name, stored[0]));
         States = states.DrainToImmutable();
-        _hasNoEffect = !Keys.Any(static key => key.IsChanged || key.NeedsRepair);
+        _hasNoEffect = !Publishes && !Keys.Any(static key => key.IsChanged || key.NeedsRepair);
     }
 
     /// <summary>
@@ -208,7 +214,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public void OnAcknowledged()
     {
         if (_hasNoEffect && Mandate is not { IsRevoked: true })
-            _run.Cache.Remember(ImmutableCollectionsMarshal.AsImmutableArray(_replies), _run.At, hasEffect: false);
+            _run.Cache.RememberWithoutEffect(ImmutableCollectionsMarshal.AsImmutableArray(_replies), _run.At, Mandate?.Term);
         for (var (i, next) = (0, 0); HasSites && next < States.Length; i++)
         {
             if (Keys[i].Name == States[next].Key) Keys[i].InTwoSites = States[next++].Set.Context;
@@ -281,8 +287,7 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             key.IsChanged = true;
             _reservations?.OnChanged(key);
         }
-        // A reply reaches the other primaries only with a state.
-        if (call.Function.Publishes && !HasChanges) Keys[0].NeedsRepair = true;
+        Publishes |= call.Function.Publishes;
         (call.Result, call.Answer) = (RequestResult.Done, answer);
         return true;
     }

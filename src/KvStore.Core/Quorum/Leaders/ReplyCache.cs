@@ -30,6 +30,7 @@ internal sealed class ReplyCache(ReplyBudget budget)
     private readonly Dictionary<ulong, ReplyQueue> _sessions = [];
     private TimeSpan _sweptAt;
     private long _bytes;
+    private Term _term;
 
     /// <summary>The time up to which unsettled replies may be missing; null after a loss whose time is not known yet.</summary>
     private TimeSpan? _lostUpTo;
@@ -69,11 +70,18 @@ internal sealed class ReplyCache(ReplyBudget budget)
         while (known.TryPeek(out var first) && first.Sequence <= upTo) EvictOldest(known);
     }
 
+    public void Remember(ImmutableArray<CachedReply> answers, TimeSpan now) => Add(answers, now, hasEffect: true, term: null);
+
+    /// <summary>Caches replies until the next term, unless the term in which they were computed has already ended.</summary>
+    public void RememberWithoutEffect(ImmutableArray<CachedReply> answers, TimeSpan now, Term? term) =>
+        Add(answers, now, hasEffect: false, term);
+
     /// <summary>Caches copies of the replies, because a slice would keep its whole message in memory.</summary>
-    public void Remember(ImmutableArray<CachedReply> answers, TimeSpan now, bool hasEffect = true)
+    private void Add(ImmutableArray<CachedReply> answers, TimeSpan now, bool hasEffect, Term? term)
     {
         if (answers.IsEmpty) return;
         using var locked = budget.Gate.EnterScope();
+        if (term < _term) return;
         _lostUpTo ??= now;
         if (Count == 0) budget.Track(this);
         foreach (var (request, answer) in answers)
@@ -94,9 +102,10 @@ internal sealed class ReplyCache(ReplyBudget budget)
     }
 
     /// <summary>Hides the replies without effect. No other primary has them, so a new leader may run those commands.</summary>
-    public void OnNewTerm()
+    public void OnNewTerm(Term term)
     {
         using var locked = budget.Gate.EnterScope();
+        _term = term;
         foreach (var session in _sessions.Values) session.OnNewTerm();
     }
 

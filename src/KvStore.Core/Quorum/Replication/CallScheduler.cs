@@ -167,7 +167,7 @@ internal sealed class CallScheduler
         pending.Waiting.RemoveRange(parked, taken - parked);
         if (parked > 0)
             incarnation.RequestNew(effects);
-        if (!ReferenceEquals(next, held) || pending.IsHinted)
+        if (!ReferenceEquals(next, held) || pending.IsHinted || pending.InFlight is [{ ProposesMessages: true }])
             _stores.Store(pending, next, lastMinted, effects);
         else
             _stores.AcknowledgeUnchanged(pending, time, effects);

@@ -49,6 +49,8 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         var keys = call.Keys!;
         int[] changed = [.. Enumerable.Range(0, keys.Length)
             .Where(i => call.FallbackFor is not null || !ReferenceEquals(next[i], keys[i].StoredState))];
+        if (changed.Length == 0 && call.ProposesMessages)
+            changed = [0];
         var last = keys[changed.LastOrDefault()];
         last.InFlight.Add(call);
         if (changed.Length == 0)
@@ -174,9 +176,9 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         TrackReservations(pending);
         foreach (var other in pending.StoredWith)
             TrackReservations(other);
-        var hasMinted = state.Incarnation.LastMinted > mintedBefore;
-        var isProposal = hasMinted && pending.InFlight is [{ IsProposal: true }, ..];
-        if (!(hasMinted || MayOvertakePart(pending)) || (!isProposal && Proposals.IsEmpty))
+        var hasEffect = state.Incarnation.LastMinted > mintedBefore || pending.InFlight is [{ ProposesMessages: true }];
+        var isProposal = hasEffect && pending.InFlight is [{ IsProposal: true }, ..];
+        if (!(hasEffect || MayOvertakePart(pending)) || (!isProposal && Proposals.IsEmpty))
         {
             Write(ticket, pending, effects);
             return;

@@ -36,6 +36,9 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     /// <summary>Whether its change is stored only after another primary has stored it.</summary>
     public bool IsProposal => Kind == CallKind.Coordinate && !Term.IsNone;
 
+    /// <summary>Whether it is proposed even without a change, so that a deposed leader publishes and caches nothing.</summary>
+    public bool ProposesMessages => Batch is { Publishes: true } && IsProposal;
+
     /// <summary>The time at which the coordinator of a write or batch stops waiting.</summary>
     public TimeSpan Deadline => Write?.Deadline ?? Write?.StartBy ?? Batch?.Deadline ?? TimeSpan.MaxValue;
 

@@ -164,7 +164,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
     {
         if (!Terms.Raise(term))
             return;
-        Replies.OnNewTerm();
+        Replies.OnNewTerm(term);
         Meta = Meta with { Term = term };
         effects.Add(new ReplicaEffect.SaveTerm(term));
     }
