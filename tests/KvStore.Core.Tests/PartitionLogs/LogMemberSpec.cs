@@ -8,10 +8,24 @@ namespace KvStore.Core.Tests.PartitionLogs;
 public sealed class LogMemberSpec
 {
     private readonly LogNode _node = new LogWorld(seed: 1).Members[0];
+    private readonly LogOutput _output;
     private readonly LogMember _member;
 
-    public LogMemberSpec() =>
-        _member = new LogMember(new LogState(RingEpoch.First), open: null, new LogOptions(), new LogOutput(_node.Id));
+    public LogMemberSpec()
+    {
+        _output = new LogOutput(_node.Id);
+        _member = new LogMember(new LogState(RingEpoch.First), open: null, new LogOptions(), _output);
+    }
+
+    [Fact]
+    public void The_distrust_of_rows_and_the_end_of_their_copy_are_synced()
+    {
+        _member.Distrust();
+        foreach (var page in (RowPage[])[new([], [], Next: [1]), new([1], [], Next: null)])
+            _member.Apply(new LogMessage.Fetched(default, [], SourceSlot: 0, page), page.From, keepAfter: default);
+
+        Assert.Equal([true, false, true], _output.Effects.OfType<LogEffect.Store>().Select(store => store.Synced));
+    }
 
     [Fact]
     public void A_copy_keeps_the_promise()

@@ -91,7 +91,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     {
         // A source without batches has no rows, and those of a member that has lost its state may be the only ones.
         if (fetched.SourceSlot == 0 && State.Abstains) return false;
-        var before = RowsVersion;
+        var (before, endsCopy) = (RowsVersion, false);
         if (fetched.Start.Slot > State.Applied.Slot)
         {
             // Only a batch brings the agenda and the history. The reply to a fetch from before a loss of state may have none.
@@ -109,11 +109,13 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
             && page.From.AsSpan().SequenceEqual(copyFrom))
         {
             Apply(page);
+            endsCopy = State.IsComplete;
             if (isDamaged && page.From is [] && fetched.Batches is [.., var last]) Renew(last);
         }
         if (RowsVersion == before) return false;
         State = State with { Trimmed = Trim(keepAfter) };
-        Store();
+        // A power failure must not undo the copy: the member may soon be the only one with these rows.
+        Store(synced: endsCopy);
         return true;
     }
 
@@ -121,7 +123,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     public void Distrust()
     {
         (State, RowsVersion) = (State with { CopyFrom = [] }, RowsVersion + 1);
-        Store();
+        Store(synced: true);
     }
 
     /// <summary>Replaces all that is stored of a log that has applied no batch, and so has no rows.</summary>
