@@ -147,6 +147,21 @@ public sealed class HintTableSpec
     }
 
     [Fact]
+    public void An_overdue_hint_that_gains_a_write_during_its_last_delivery_leaves_its_partition_dirty_again()
+    {
+        Keep("a", counts: false);
+        var last = Deliver(Primary);
+        _book.OnTick(TimeSpan.FromHours(4), Ring, _ => true, _effects);
+        _effects.Clear();
+        Keep("a", counts: false);
+        _book.OnUndelivered(last.Hint);
+
+        _book.OnTick(TimeSpan.FromHours(4), Ring, _ => true, _effects);
+        Assert.Equal(0, _book.Count);
+        Assert.Contains(new HintEffect.MarkDirty(Primary, List.Partition), _effects);
+    }
+
+    [Fact]
     public void Past_the_window_a_counted_copy_goes_to_another_primary_and_is_never_just_dropped()
     {
         Keep("a");

@@ -244,10 +244,12 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
             {
                 if (now - hint.Since < options.Window)
                     break;
-                if (!hint.IsOverdue)
+                var isDropped = !hint.Counts && hint.InFlightTo.IsNone;
+                // A hint that was in flight at its first mark may have gained a write since the exchange.
+                if (!hint.IsOverdue || isDropped)
                     Dirty(hint, effects);
                 hint.IsOverdue = true;
-                if (!hint.Counts && hint.InFlightTo.IsNone)
+                if (isDropped)
                     ended.Add(hint);
             }
         }
