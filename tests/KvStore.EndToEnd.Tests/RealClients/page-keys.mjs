@@ -41,6 +41,7 @@ export async function storedValues(site) {
     for (const [text] of ODD) await put(text, text);
     await put('k'.repeat(2048), large);
     await view('Keys');
+    await sees('The search is complete.');
     for (const [, shown] of ODD) {
       await page.getByRole('link', { name: shown, exact: true }).click();
       await sees(shown, page.locator('h3.key'));
@@ -51,6 +52,21 @@ export async function storedValues(site) {
     await press('Show all 1 MiB');
     assert.ok(await value.textContent() === large);
     assert.deepEqual(await page.evaluate(() => ['ran' in window, document.documentElement.scrollWidth - innerWidth]), [false, 0]);
+  });
+
+  await step('a focused key stays focused while the search finds others', async () => {
+    const link = page.getByRole('link', { name: 'z', exact: true }), searches = /\/page\/api\/keys\?/;
+    await page.route(searches, async route => {
+      const isFirst = new URL(route.request().url()).searchParams.get('from') === '0';
+      if (!isFirst) await link.focus();
+      await route.fulfill({ json: { keys: [isFirst ? '7a' : '61'], next: isFirst ? '1' : null, searched: 1 } });
+    });
+    await press('Find');
+    await sees(/^2 keys/);
+    assert.equal(await page.evaluate(() => document.activeElement?.textContent), 'z');
+    await page.unroute(searches);
+    await press('Find');
+    await sees('The search is complete.');
   });
 
   await step('an edit keeps bytes and the time to live, and replaces nothing unseen', async () => {

@@ -36,6 +36,12 @@ async function changeIsOver(members) {
   await page.locator('main', { hasText: members, hasNotText: 'The ring is changing' }).getByText('All is well').waitFor({ timeout: 400_000 });
 }
 
+/** Uses the keyboard, because the link moves while the search finds other keys. */
+async function openCart() {
+  await view('Keys');
+  await page.getByRole('link', { name: 'cart' }).press('Enter');
+}
+
 await step('a browser is redirected to the web UI, which reports a healthy cluster and counts requests', async () => {
   await page.goto(site);
   await sees('All is well', card('Verdict'));
@@ -68,8 +74,7 @@ await step('a killed node is shown as down in every view, and gets its hints whe
   await view('Operations');
   await page.getByRole('button', { name: 'Replace: node 3' }).waitFor();
   await isAccessible();
-  await view('Keys');
-  await page.getByRole('link', { name: 'cart' }).click();
+  await openCart();
   await sees('2 of 3 nodes answered');
   await sees(/^dot node [12] · \d+/, card('Copies'));
   await sees(/^clock node [12] · \d+/, card('Copies'));
@@ -85,8 +90,7 @@ await step('a killed node is shown as down in every view, and gets its hints whe
   await page.getByRole('row', { name: /^node 3 (?!unreachable)/ }).waitFor();
   await view('Operations');
   await page.getByRole('button', { name: 'Leave: node 3' }).waitFor();
-  await view('Keys');
-  await page.getByRole('link', { name: 'cart' }).click();
+  await openCart();
   await sees('3 of 3 nodes answered');
   await view('Playground');
 });
@@ -170,8 +174,7 @@ await step('a node joins after its plan, and the ring shows what moves', async (
   await sees('The ring is changing');
   await view('Buckets');
   await page.getByRole('row', { name: /^default siblings/ }).waitFor();
-  await view('Keys');
-  await page.getByRole('link', { name: 'cart' }).click();
+  await openCart();
   await sees('tea', card('Value'));
   await view('Playground');
   await page.getByRole('button', { name: 'Thaw node 4' }).waitFor();

@@ -39,6 +39,9 @@ export function redraw() {
   isDue = true;
 }
 
+/** @param {Child} child @returns {string} */
+export const textOf = child => flat(child).map(part => typeof part === 'string' ? part : textOf(part.children)).join('');
+
 /** @param {Child} child @returns {(Sketch | string)[]} */
 function flat(child) {
   if (Array.isArray(child)) return child.flatMap(flat);
@@ -48,14 +51,31 @@ function flat(child) {
 /** @param {Element} parent @param {(Sketch | string)[]} children */
 function fill(parent, children) {
   const nodes = [...parent.childNodes];
+  const reused = children.every(child => keyOf(child) !== undefined) ? matchByKey(nodes, children) : nodes.slice(0, children.length);
+  const kept = new Set(reused);
+  for (const node of nodes) if (!kept.has(node)) node.remove();
   children.forEach((child, place) => {
-    const old = nodes.at(place);
+    const old = reused.at(place);
     const node = update(parent, old, child);
     drawn.set(node, child);
-    if (!old) parent.append(node);
-    else if (node !== old) old.replaceWith(node);
+    if (node !== old) old?.replaceWith(node);
+    const present = parent.childNodes.item(place);
+    if (present !== node) parent.insertBefore(node, present);
   });
-  for (const rest of nodes.slice(children.length)) rest.remove();
+}
+
+/** @param {Sketch | string | undefined} child */
+const keyOf = child => typeof child === 'object' ? child.attributes.key : undefined;
+
+/**
+ * Finds the node of each entry of a list, so that a focused link or button keeps its target when other entries come and go.
+ * @param {ChildNode[]} nodes @param {(Sketch | string)[]} children Those with equal keys are matched in order.
+ */
+function matchByKey(nodes, children) {
+  /** @type {Map<unknown, ChildNode[]>} */
+  const unused = new Map(children.map(child => [keyOf(child), []]));
+  for (const node of nodes) unused.get(keyOf(drawn.get(node)))?.push(node);
+  return children.map(child => unused.get(keyOf(child))?.shift());
 }
 
 /** @param {Element} parent @param {Node | undefined} node @param {Sketch | string} next @returns {Node} */

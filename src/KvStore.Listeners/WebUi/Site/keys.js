@@ -103,7 +103,7 @@ function finder(cluster) {
       input('Search', 'match', { placeholder: 'text, or cart:*', value: search.match }), h('button', {}, 'Find')),
     search.problem && callout('bad', search.problem),
     h('ul.keys', {}, [...found].sort().map(hex =>
-      h('li', {}, h('a', { href: addressOf({ bucket, hex }), 'aria-current': hex === open?.key.hex && 'true' }, inline(fromHex(hex), 80))))),
+      h('li', { key: hex }, h('a', { href: addressOf({ bucket, hex }), 'aria-current': hex === open?.key.hex && 'true' }, inline(fromHex(hex), 80))))),
     quiet(next === null ? `${total}. The search is complete.` : `${total}. Searched ${percent(search.searched)}.`),
     next !== null && button(search.isRunning ? 'Searching…' : 'Find more', () => find(search)));
 }

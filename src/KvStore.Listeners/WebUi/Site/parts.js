@@ -1,6 +1,6 @@
 // The components that the views share.
 
-import { h } from './dom.js';
+import { h, textOf } from './dom.js';
 
 /** @type {Record<NodeState, Tone>} */
 const TONES = {
@@ -72,7 +72,7 @@ export function table(label, columns, rows) {
   return h('div.scroll', { tabindex: 0, role: 'group', 'aria-label': label }, h('table', {},
     h('thead', {}, h('tr', {}, columns.map((column, place) => h('th', { scope: 'col', class: sides[place] }, column.replace('>', ''))))),
     h('tbody', {}, rows.map(([first, ...cells]) =>
-      h('tr', {}, h('th', { scope: 'row' }, first), cells.map((cell, place) => h('td', { class: sides[place + 1] }, cell)))))));
+      h('tr', { key: textOf(first) }, h('th', { scope: 'row' }, first), cells.map((cell, place) => h('td', { class: sides[place + 1] }, cell)))))));
 }
 
 /** @param {Member} member */
