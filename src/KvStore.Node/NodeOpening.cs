@@ -63,6 +63,7 @@ internal static class NodeOpening
         var context = new NodeContext(settings, self, new NodeStart(data.StartNumber), disk, peers, network)
         {
             StartedAt = system.Scheduler.Now,
+            DataSetId = data.Identity.DataSet,
             FileSystem = startup.FileSystem,
             First = first,
             Seeds = () => discovery?.Members is [_, ..] found ? Array.ConvertAll(found, HostAndPortOf) : settings.Cluster.Seeds,

@@ -54,6 +54,29 @@ public sealed class LostDataSpec
         Assert.Null(shown);
     }
 
+    [Fact]
+    public void A_node_that_lost_its_data_is_rejected_by_a_peer_that_knows_it_only_from_gossip()
+    {
+        using var world = new World(new SimulationOptions { Seed = 1 });
+        var cluster = new SimulatedCluster(world, nodes: 3);
+        world.Run(async () =>
+        {
+            world.Network.Partition([cluster.Machine(0)], [cluster.Machine(2)]);
+            await cluster.StartAll();
+            await world.Delay(TimeSpan.FromSeconds(5));
+            await cluster.Stop(0);
+            await cluster.Stop(1);
+            cluster.Crash(2, CrashKind.Reset);
+            cluster.Wipe(2);
+            cluster.HealAll();
+
+            await cluster.Start(0);
+            await cluster.TryStart(2, init: true);
+            await world.Delay(TimeSpan.FromSeconds(10));
+            Assert.Null(cluster.Coordinator(2));
+        });
+    }
+
     /// <summary>Returns null on failure or timeout. A request that is forwarded to a silent node gets no reply.</summary>
     private async Task<string?> Do(World world, SimulatedCluster cluster, int node, RegisterCommand command)
     {

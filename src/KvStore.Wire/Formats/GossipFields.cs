@@ -138,18 +138,20 @@ internal static class GossipFields
         writer.Text(beat.Description.Redis);
         writer.Text(beat.Description.Http);
         writer.Text(beat.Description.RedisCluster);
-        var (copies, disk) = (beat.Description.Copies, beat.Description.Disk);
-        if (copies.Faults == CopyFaults.None && !beat.Description.IsUnready && disk is null)
+        var (copies, disk, dataSet) = (beat.Description.Copies, beat.Description.Disk, beat.Description.DataSet);
+        if (copies.Faults == CopyFaults.None && !beat.Description.IsUnready && disk is null && dataSet == 0)
             return;
         writer.Bytes(copies.Keys.ToByteArray(isUnsigned: true));
         writer.Bytes(copies.Logs.ToByteArray(isUnsigned: true));
         writer.Count((int)copies.Faults);
         writer.Flag(beat.Description.IsUnready);
         writer.Flag(disk is not null);
-        if (disk is null)
-            return;
-        writer.Number((ulong)disk.DataBytes);
-        writer.Number((ulong)disk.FreeBytes);
+        if (disk is not null)
+        {
+            writer.Number((ulong)disk.DataBytes);
+            writer.Number((ulong)disk.FreeBytes);
+        }
+        writer.Number(dataSet);
     }
 
     private static Heartbeat Heartbeat(this ref WireReader reader) => new(
@@ -169,6 +171,7 @@ internal static class GossipFields
             Disk = reader.HasMore && reader.Flag()
                 ? new DiskUse((long)reader.Number(long.MaxValue), (long)reader.Number(long.MaxValue))
                 : null,
+            DataSet = reader.HasMore ? reader.Number() : 0,
         },
     };
 

@@ -34,4 +34,7 @@ public sealed record NodeDescription
 
     /// <summary>Reported while membership is automatic, or a bucket evicts.</summary>
     internal DiskUse? Disk { get; init; }
+
+    /// <summary>The id of its data set, from cluster version 5; otherwise 0.</summary>
+    internal ulong DataSet { get; init; }
 }

@@ -54,8 +54,11 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
         Receive<CurrentRing.RingChanged>(changed => _table.OnRing(changed.Ring, Now));
         Receive<Beat>(_ => Do(() =>
         {
-            var copies = node.Ring.Value!.Level >= ClusterVersion.V5 ? NodeSafety.OwnCopies(node) : default;
-            _table.OnDescribed(_descriptions.Own with { Copies = copies, Disk = _descriptions.OwnDisk }, _effects);
+            var own = _descriptions.Own with { Disk = _descriptions.OwnDisk };
+            if (node.Ring.Value!.Level >= ClusterVersion.V5)
+                own = own with { Copies = NodeSafety.OwnCopies(node), DataSet = node.DataSetId };
+            _table.OnDescribed(own, _effects);
+            foreach (var beat in _table.Heartbeats) ReportDataSet(beat.Node);
             _table.OnTick(Now, NextRandom(), _effects);
             _reachability.Absent = Absences.Find(node.Ring.Value!, _table.Reachability, _table.Heartbeats);
             _table.OfferTo(_clocks.Unread, _effects);
@@ -103,6 +106,13 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
         _clocks.OnMessage(gossip.From, gossip.Clock, _table.Reachability);
     }
 
+    /// <summary>A link that has never met its peer would admit it even after the loss of its data.</summary>
+    private void ReportDataSet(NodeId peer)
+    {
+        if (_peers.Find(peer) is { StartRecord: null } && _table.Descriptions.GetValueOrDefault(peer) is { DataSet: > 0 } known)
+            _peers.Link(peer).Tell(new PeerLinkActor.DataSetReported(known.DataSet));
+    }
+
     private void Do(Action step, ClockStamp? answered = null)
     {
         step();
@@ -130,6 +140,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
             case GossipEffect.PeerStarted started:
                 _log.Info("Node {Node} has started ({Start}) at {Address}", started.Peer, started.Start, started.Address);
                 Context.System.EventStream.Publish(new PeerStarted(started.Peer, started.Start, started.Address));
+                ReportDataSet(started.Peer);
                 break;
             case GossipEffect.NewerRingSeen seen:
                 _ringOwner.Tell(new RingCommands.EpochSeen(seen.Peer, seen.Epoch));

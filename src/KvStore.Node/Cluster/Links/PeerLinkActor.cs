@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
+using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Core.Placement;
@@ -158,6 +159,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             case ConnectionEvent connectionEvent:
                 if (_router.On(connectionEvent)) OnConnectionLost();
                 break;
+            case DataSetReported reported:
+                OnDataSetReported(reported.DataSet);
+                break;
             case Relocated:
                 _router.Stop();
                 _router = NewRouter(_network);
@@ -171,6 +175,13 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 Unhandled(message);
                 break;
         }
+    }
+
+    /// <summary>Start 0 precedes every real start, so it never replaces what a handshake has shown.</summary>
+    private void OnDataSetReported(ulong dataSet)
+    {
+        if (_peer.StartRecord is null && _peer.Starts.Admit(_peer.Node, dataSet, start: 0, process: 0) != PeerAdmission.OtherData)
+            SavePeerStart(new PeerStartRecord(dataSet, Start: 0, Process: 0));
     }
 
     private void OnConnectionLost()
@@ -310,7 +321,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 _dispatcher.PubSub?.Tell(PeersChanged.Instance);
                 _log.Info(
                     "Connected to node {Node} at {Address} (its start {Start})", _peer.Node, _peer.Address, opened.Peer.Start);
-                SavePeerStart(opened.Peer);
+                SavePeerStart(new PeerStartRecord(opened.Peer.DataSet, opened.Peer.Start, opened.Peer.Process));
                 break;
             case LinkEffect<PendingRequest>.Closed closed:
                 _router.OnClosed();
@@ -327,10 +338,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     /// Persists the peer's data set ID, start number and process ID, so that an older process or a copy of its data is rejected
     /// even after this node restarts.
     /// </summary>
-    private void SavePeerStart(PeerIdentity peer) =>
+    private void SavePeerStart(PeerStartRecord start) =>
         _dispatcher.Storage?.Tell(new StorageProtocol.WriteRecord(new StorageProtocol.DataWrite(
-            DataKeys.PeerStart(peer.Node),
-            _peer.StartRecord = new PeerStartRecord(peer.DataSet, peer.Start, peer.Process).ToBytes())));
+            DataKeys.PeerStart(_peer.Node), _peer.StartRecord = start.ToBytes())));
 
     private static PeerIdentity IdentityOf(NodeProtocol.Hello m) =>
         new(m.Cluster, m.Node, m.DataSet, m.Start, m.Process, m.MaxClusterVersion, m.Features);
@@ -346,6 +356,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     {
         public static readonly Relocated Instance = new();
     }
+
+    /// <summary>Sent by the gossip actor, with the id of the peer's data set.</summary>
+    public sealed record DataSetReported(ulong DataSet) : ILocalMessage;
 
     /// <summary>This node's reply to a request from the peer.</summary>
     internal sealed record Answer(ReplyRef To, IWireMessage Message, EncodedMessage? Encoded) : ILocalMessage;

@@ -26,6 +26,9 @@ internal record ClusterContext(
     /// <summary>Whether the node, rather than the application, joins the actor system to the Akka cluster.</summary>
     public bool JoinsByItself { get; init; } = true;
 
+    /// <summary>The id of this node's data set.</summary>
+    public ulong DataSetId { get; init; }
+
     /// <summary>The file system that holds the data directory.</summary>
     public IFileSystem FileSystem { get; init; } = RealFileSystem.Instance;
 
