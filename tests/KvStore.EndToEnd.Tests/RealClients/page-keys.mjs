@@ -69,6 +69,23 @@ export async function storedValues(site) {
     await sees('The search is complete.');
   });
 
+  await step('a row keeps the focus when it moves, and when its text is expanded', async () => {
+    assert.deepEqual(await page.evaluate(`(async () => {
+      const [{ h, mount, redraw }, { table }] = await Promise.all([import('/page/dom.js?separate'), import('/page/parts.js')]);
+      const root = document.body.appendChild(document.createElement('div')), long = 'b'.repeat(5000), kept = [];
+      let names = ['a', long];
+      mount(root, () => table('Rows', ['Name'], names.map(name => [h('button', {}, name)])), () => {});
+      const focused = root.querySelectorAll('button')[1];
+      focused.focus();
+      for (names of [[long, 'a'], [long + long, 'a']]) {
+        await redraw();
+        kept.push(document.activeElement === focused && focused.textContent === names[0]);
+      }
+      root.remove();
+      return kept;
+    })()`), [true, true]);
+  });
+
   await step('an edit keeps bytes and the time to live, and replaces nothing unseen', async () => {
     const bytes = Buffer.from([0xff, 0, 13, 10]);
     await put('bytes', bytes, '&ttl=5000');

@@ -27,8 +27,9 @@ export function mount(root, render, after) {
     const focused = document.activeElement;
     const around = focused?.closest('section');
     fill(root, flat(render()));
-    // Otherwise keyboard focus would jump to the top when the focused button is removed or disabled.
+    // Otherwise keyboard focus would jump to the top when the focused button is removed, disabled or moved.
     if (!focused?.isConnected || focused.matches(':disabled')) around?.focus({ preventScroll: true });
+    else if (focused !== document.activeElement && focused instanceof HTMLElement) focused.focus({ preventScroll: true });
     after();
   };
   draw();

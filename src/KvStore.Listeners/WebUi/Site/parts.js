@@ -66,13 +66,16 @@ export function form(submit, attributes, ...content) {
   return h('form', { class: 'row', ...attributes, onsubmit }, content);
 }
 
+/** Uses only the start of the first cell, so that expanding a long text keeps its row. @param {Child} cell */
+const rowKey = cell => textOf(cell).slice(0, 256);
+
 /** @param {string} label @param {string[]} columns A leading > right-aligns the column. @param {Child[][]} rows */
 export function table(label, columns, rows) {
   const sides = columns.map(column => column.startsWith('>') && 'right');
   return h('div.scroll', { tabindex: 0, role: 'group', 'aria-label': label }, h('table', {},
     h('thead', {}, h('tr', {}, columns.map((column, place) => h('th', { scope: 'col', class: sides[place] }, column.replace('>', ''))))),
     h('tbody', {}, rows.map(([first, ...cells]) =>
-      h('tr', { key: textOf(first) }, h('th', { scope: 'row' }, first), cells.map((cell, place) => h('td', { class: sides[place + 1] }, cell)))))));
+      h('tr', { key: rowKey(first) }, h('th', { scope: 'row' }, first), cells.map((cell, place) => h('td', { class: sides[place + 1] }, cell)))))));
 }
 
 /** @param {Member} member */
