@@ -33,7 +33,9 @@ async function write(through, value) {
 /** @param {string} members */
 async function changeIsOver(members) {
   await view('Overview');
-  await page.locator('main', { hasText: members, hasNotText: 'The ring is changing' }).getByText('All is well').waitFor({ timeout: 400_000 });
+  // The verdict counts copies in the same words.
+  const nodesUp = page.locator('.tiles').getByText(members, { exact: true });
+  await page.locator('main', { has: nodesUp, hasNotText: 'The ring is changing' }).getByText('All is well').waitFor({ timeout: 400_000 });
 }
 
 /** Uses the keyboard, because the link moves while the search finds other keys. */
