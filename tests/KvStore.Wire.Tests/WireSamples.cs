@@ -307,6 +307,17 @@ internal static class WireSamples
                 RedisCluster = "a.example:5380",
             },
         };
+        var report = beat with
+        {
+            Description = beat.Description with
+            {
+                Level = 5,
+                Copies = new CopyReport(Keys: 0x101, Logs: 0x80, CopyFaults.Incomplete | CopyFaults.Abstaining),
+                IsUnready = true,
+                Disk = new DiskUse(DataBytes: 1_000_000, FreeBytes: 5_000_000_000),
+                DataSet = 0xDA7A,
+            },
+        };
         return
         [
             ("hello", new NodeProtocol.Hello(Cluster, A, 0xDA7A, 3, 0xFEED, 1, 5, "Akka 1.5.67")),
@@ -325,6 +336,7 @@ internal static class WireSamples
             ("offer", new GossipProtocol.Gossip(A, new GossipMessage.Offer(Cluster, [beat.Digest]))),
             ("exchange", new GossipProtocol.Gossip(A, new GossipMessage.Exchange(Cluster, [beat], [B]))),
             ("rest", new GossipProtocol.Gossip(A, new GossipMessage.Rest(Cluster, [beat]))),
+            ("rest-with-health", new GossipProtocol.Gossip(A, new GossipMessage.Rest(Cluster, [report]))),
             ("offer-with-clock", new GossipProtocol.Gossip(A, new GossipMessage.Offer(Cluster, []))
             {
                 Clock = new ClockStamp(1_900_000_000_000, 70, null),
