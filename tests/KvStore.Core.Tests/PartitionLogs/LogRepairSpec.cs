@@ -23,6 +23,16 @@ public sealed class LogRepairSpec : LogScenario
     }
 
     [Fact]
+    public void A_copy_is_reported_intact_only_when_it_is_on_disk()
+    {
+        Settle(A, 2, times: 5);
+        B.MaxDiskDelay = TimeSpan.FromMilliseconds(200);
+        B.Revert(B.Disk.With(new LogEffect.Store([], B.Disk.State! with { CopyFrom = [] }, Synced: true)));
+        for (var step = 0; step < 40_000 && B.Log!.Health != LogHealth.Intact; step++) World.Run(0.001);
+        Assert.Equal((LogHealth.Intact, true), (B.Log!.Health, B.Disk.State!.IsComplete));
+    }
+
+    [Fact]
     public void The_only_copy_continues_with_damage_if_the_operator_accepts_the_risk()
     {
         World = WorldOf(primaries: 1);

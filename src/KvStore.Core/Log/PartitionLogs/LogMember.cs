@@ -17,6 +17,9 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     private LogState _lastStored = state;
     private LogBatch? _open = open;
 
+    /// <summary>The number of the store with the last page of the latest copy.</summary>
+    private long _copiedBy;
+
     public LogState State { get; private set; } = state;
 
     public LogBatch? Open => _open;
@@ -34,6 +37,8 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     public TimeSpan? StoreAt { get; private set; }
 
     public (long Issued, long Completed) Stores => _writer.Stores;
+
+    public bool IsSyncingCopy => Stores.Completed < _copiedBy;
 
     /// <summary>The size of its open batch or of its unstored changes, which may be the same bytes.</summary>
     public long HeldBytes => Math.Max(_open?.Encoded.Length ?? 0, _writer.UnstoredBytes);
@@ -116,6 +121,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         State = State with { Trimmed = Trim(keepAfter) };
         // A power failure must not undo the copy: the member may soon be the only one with these rows.
         Store(synced: endsCopy);
+        if (endsCopy) _copiedBy = Stores.Issued;
         return true;
     }
 

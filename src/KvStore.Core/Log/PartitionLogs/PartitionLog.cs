@@ -79,16 +79,19 @@ internal sealed class PartitionLog
     /// <inheritdoc cref="LogMember.HeldBytes"/>
     public long HeldBytes => _member.HeldBytes;
 
-    public LogHealth Health => _standings.IsDisputed || _checksums.IsSplit ? LogHealth.Diverged
-        : State.Abstains ? LogHealth.Abstaining
-        : _catchUp.IsDamaged ? LogHealth.Damaged
-        : State.IsComplete ? LogHealth.Intact
-        : LogHealth.Copying;
+    /// <summary>A copy is intact only once it would survive a power failure.</summary>
+    public LogHealth Health => _member.IsSyncingCopy && HealthInMemory == LogHealth.Intact ? LogHealth.Copying : HealthInMemory;
 
     /// <summary>Whether a majority has another history than this member.</summary>
     public bool IsOutvoted => _standings.IsOutvoted;
 
     public bool HasWaitingCalls => _leader.Calls.HasWaiting;
+
+    private LogHealth HealthInMemory => _standings.IsDisputed || _checksums.IsSplit ? LogHealth.Diverged
+        : State.Abstains ? LogHealth.Abstaining
+        : _catchUp.IsDamaged ? LogHealth.Damaged
+        : State.IsComplete ? LogHealth.Intact
+        : LogHealth.Copying;
 
     private bool TakesPart => !State.Abstains && !IsOutvoted;
 
@@ -132,7 +135,7 @@ internal sealed class PartitionLog
         _member.OnStored();
         // At a follower that is up to date, only its vote has waited for the disk.
         if (!_leader.IsActive && _output.ToSelf.Count == 0 && !_follower.HasDeferred && !_catchUp.IsBehind
-            && !_catchUp.IsStoringReply && _containsAfter is null && Health == LogHealth.Intact && TakesPart)
+            && !_catchUp.IsStoringReply && _containsAfter is null && HealthInMemory == LogHealth.Intact && TakesPart)
             return;
         if (!_catchUp.IsBehind) _follower.Resume(view);
         _isStepDue = true;
@@ -401,7 +404,7 @@ internal sealed class PartitionLog
         while (_output.ToRead.TryDequeue(out var call)) _reads.Start(call, view);
         _held.Advance(view.Now);
         _peers.Advance(view);
-        _verification.Advance(Health, view);
+        _verification.Advance(HealthInMemory, view);
         if (view.Now >= _member.StoreAt) _member.Flush();
         var relayAt = _leader.Calls.HasWaiting ? _catchUp.BehindSince + _options.RelayAfter : null;
         NextTick = Times.Earliest(
