@@ -24,8 +24,7 @@ namespace KvStore.Node.Coordination;
 /// replicates the change, and replies to all callers after W acknowledgments.
 /// <para>Where it may, it skips the read and sends a <see cref="ConditionalChange"/>. It reads and runs the commands again only
 /// if that write ends as not done, which means that no node stores it.</para>
-/// <para>It notifies its leader when the callers have their replies, and finishes when every primary has the change or a
-/// hint.</para>
+/// <para>It notifies its leader when the outcome is known, and finishes when every primary has the change or a hint.</para>
 /// </summary>
 internal sealed class QuorumBatch : WriteDriver
 {
@@ -243,7 +242,9 @@ internal sealed class QuorumBatch : WriteDriver
         IsFinished = true;
     }
 
-    /// <summary>Sends each caller the result of its command. The leader queues the postponed calls again.</summary>
+    /// <summary>
+    /// Sends each caller the result of its command. The leader queues the postponed calls again, and replies to a part's step.
+    /// </summary>
     private void Succeed(TimeSpan? confirmedAt)
     {
         if (_hasReplied) return;
@@ -254,7 +255,7 @@ internal sealed class QuorumBatch : WriteDriver
             if (call.TakeEffects() is { } effects) Node.OnAcknowledged(_batch.Bucket.Name, effects);
             if (!_changesNothing && CommandFunction.CommandOf(call.Function)?.TakeLargeWrite() is { } charge)
                 (_charges ??= []).Add(charge);
-            Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Aggregate);
+            if (_batch.Part is null) Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Aggregate);
         }
 
         OnReplied(RequestResult.Done, confirmedAt);
@@ -283,7 +284,7 @@ internal sealed class QuorumBatch : WriteDriver
         Owner.Outbox.Tell(_leader, new Ended(_batch, result == RequestResult.Done, confirmedAt), sender: null);
     }
 
-    /// <summary>To the leader: the callers have their replies, and the next batch on these keys may start.</summary>
+    /// <summary>To the leader: the outcome is known, and the next batch on these keys may start.</summary>
     /// <param name="Batch">The batch.</param>
     /// <param name="IsDone">Whether its change, if any, was acknowledged.</param>
     /// <param name="ConfirmedAt">The time at which it sent its quorum read, or a write that R primaries acknowledged; otherwise

@@ -250,10 +250,17 @@ internal sealed class PartitionLeader
         var ended = 0;
         for (var i = 0; i < batch.Calls.Count; i++) ended += isDone && batch.Calls[i].Postponement is not null ? 0 : 1;
         _slots.Release(ended);
+        if (isDone && ended > 0 && batch.Part is { } part) OnPartDone(part, (LeaderCall)batch.Calls[0]);
         for (var i = 0; i < batch.Calls.Count; i++) CommandFunction.CommandOf(batch.Calls[i].Function)?.ReleaseMemory();
-        if (isDone && ended > 0 && batch.Part is { } part) _parts.OnDone(part, Now);
         if (batch.Mandate is null) _termless.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
         else _inTerm.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
+    }
+
+    /// <summary>If the batch replied, the transaction's next step could arrive before this one is recorded.</summary>
+    private void OnPartDone(PartStep part, LeaderCall call)
+    {
+        _parts.OnDone(part, Now);
+        call.Client.Tell(call.Reply());
     }
 
     private void Reply(in LeaderRun run, StepOutcome outcome)
