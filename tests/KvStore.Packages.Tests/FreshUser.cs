@@ -28,6 +28,8 @@ internal sealed class FreshUser : IDisposable
         environment["DOTNET_CLI_HOME"] = Home;
         environment["XDG_DATA_HOME"] = Path.Combine(_everything, "share");
         environment["NUGET_PACKAGES"] = Path.Combine(_everything, "cache");
+        // An MSBuild worker keeps its first home. If reused, it would restore the packages of other builds into this one.
+        environment["MSBUILDDISABLENODEREUSE"] = "1";
         environment["DOTNET_NOLOGO"] = environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1";
         environment["DOTNET_GENERATE_ASPNET_CERTIFICATE"] = "false";
         environment["PATH"] = $"{Path.Combine(Home, ".dotnet", "tools")}:{environment["PATH"]}";
