@@ -17,6 +17,9 @@ internal sealed class DistanceMeter
 
     public LinkDistance Value { get; private set; }
 
+    /// <summary>The time by which the longest recent round trip exceeds the shortest.</summary>
+    public TimeSpan Spread { get; private set; }
+
     public void Add(TimeSpan roundTrip, TimeSpan now)
     {
         _shortest.Add(roundTrip, now);
@@ -25,6 +28,7 @@ internal sealed class DistanceMeter
         _recent.AsSpan(0, sorted.Length).CopyTo(sorted);
         sorted.Sort();
         var (shortest, median) = (_shortest.Value.Ticks, sorted[(sorted.Length - 1) / 2]);
+        Spread = new TimeSpan(sorted[^1] - shortest);
         Value = new LinkDistance(
             new TimeSpan(Math.Clamp(shortest, 1, LinkDistance.MaxRoundTrip.Ticks)),
             new TimeSpan(Math.Clamp(2 * (median - shortest), 0, LinkDistance.MaxJitter.Ticks)));

@@ -68,9 +68,10 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
         var wasPaused = elapsed > PauseTicks * TickInterval;
         var observed = wasPaused ? TimeSpan.Zero : elapsed;
         _tickedAt = now;
+        var margin = TypicalMargin();
         // A pause of this process also delays its disk operations.
         _own.Storage = wasPaused ? own with { WriteDelay = default, ReadDelay = default } : own;
-        _own.Measure(elapsed, observed, TypicalWrite(_own), now);
+        _own.Measure(elapsed, observed, TypicalWrite(_own), margin, now);
         IsIdle = own.Delay <= TickInterval && !_own.IsWatched(now) && !IsLoaded && now >= _reportedUntil;
         var hasSuspect = _own.IsSuspect(now) || _reachable.Exists(health => health.IsSuspect(now));
         var measureEvery = MeasureEvery * Math.Max(1, Distances.Links.Count / MeasuredPerInterval);
@@ -88,7 +89,7 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
             if (wasPaused) health.OnLocalPause(now);
             if (peer.IsRemote) _reachedAt[peer.Node] = now;
             if (peer.IsRemote) Silent = health.IsLongSilent(now) ? Silent.Add(peer.Node) : Silent.Remove(peer.Node);
-            health.Measure(elapsed, observed, TypicalWrite(health), now);
+            health.Measure(elapsed, observed, TypicalWrite(health), margin, now);
             if (health.TakeProbe(peer, isReference: hasSuspect || IsLoaded, measureEvery, now)) probes.Add(peer.Node);
             IsIdle &= peer.OldestRequestAt is null && !health.IsWatched(now);
             _reachable.Add(health);
@@ -148,6 +149,11 @@ internal sealed class HealthTable(NodeId self, TimeSpan slowAfter)
             .Where(static duration => duration > TimeSpan.Zero).Order().ToList();
         return others.ElementAtOrDefault(others.Count / 2);
     }
+
+    /// <summary>Returns the median among the peers with which the nearest one is compared.</summary>
+    private TimeSpan TypicalMargin() => Distances.IsEmpty
+        ? TimeSpan.Zero
+        : _reachable.Select(static health => health.UsedMargin).Order().Skip(1).ElementAtOrDefault((_reachable.Count - 1) / 2);
 
     private void RemoveFormerMembers(IReadOnlyList<PeerActivity> peers)
     {

@@ -70,6 +70,12 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     /// <summary>The normal round trip. Until it is known, it is zero within a site, and the limit between sites.</summary>
     public TimeSpan RoundTrip => Distance?.Value.Allowance ?? _roundTrip.Value;
 
+    /// <summary>The part of the <see cref="Margin"/> that recent pauses needed. A probe sees half a pause on average.</summary>
+    public TimeSpan UsedMargin => 2 * Distance?.Spread is { } pause && pause < Margin ? pause : Margin;
+
+    /// <summary>How much longer than a node in this site the node can pause without being late.</summary>
+    private TimeSpan Margin => Distance?.Value is { IsKnown: true } link ? link.Jitter + (link.Allowance / 2) : TimeSpan.Zero;
+
     private TimeSpan Transit => Distance?.Value.Allowance ?? TimeSpan.Zero;
 
     private TimeSpan LateAfter => (slowAfter / 10) + (RoundTrip / 2);
@@ -149,8 +155,9 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
     /// <param name="elapsed">The time since the last tick.</param>
     /// <param name="observed">The part of it to which the current delay applies.</param>
     /// <param name="typicalWrite">The duration of a write on the other nodes. A comparable one is no delay.</param>
+    /// <param name="typicalMargin">The median <see cref="UsedMargin"/> of the peers.</param>
     /// <param name="now">The monotonic clock.</param>
-    public void Measure(TimeSpan elapsed, TimeSpan observed, TimeSpan typicalWrite, TimeSpan now)
+    public void Measure(TimeSpan elapsed, TimeSpan observed, TimeSpan typicalWrite, TimeSpan typicalMargin, TimeSpan now)
     {
         var storage = Storage.WriteDelay < OutlierFactor * typicalWrite ? Storage with { WriteDelay = default } : Storage;
         if (Storage.RecentWrite > TimeSpan.Zero) _write.Add(Storage.RecentWrite, now);
@@ -161,6 +168,9 @@ internal sealed class NodeHealth(ulong process, TimeSpan slowAfter)
         UsualLateShare *= Math.Exp(-elapsed / LongMemory);
         PeakDelay = _delay > PeakDelay * decay ? _delay : PeakDelay * decay;
         if (_delay <= LateAfter && !Storage.IsFull && !Storage.IsDamaged) return;
+        // A pause that is tolerated in more distant peers must not count here, or an overload would single out the nearest.
+        var isExcused = _delay > LateAfter && storage.Delay <= LateAfter && silence <= LateAfter + typicalMargin - Margin;
+        if (isExcused) observed = TimeSpan.Zero;
         LateShare += 1 - Math.Exp(-observed / Memory);
         if (Reason == SlowReason.None) UsualLateShare += 1 - Math.Exp(-observed / LongMemory);
         _watchedUntil = now + Memory;
