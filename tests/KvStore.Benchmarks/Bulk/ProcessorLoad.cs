@@ -5,10 +5,21 @@ namespace KvStore.Benchmarks.Bulk;
 /// <summary>Measures the share of the machine's processor time that has been used since its creation.</summary>
 internal sealed class ProcessorLoad
 {
-    private readonly (long Idle, long All) _start = Read();
+    private readonly (long Idle, long All, long Stolen) _start = Read();
 
     public double Busy =>
-        Read() is var (idle, all) && all > _start.All ? 1 - ((double)(idle - _start.Idle) / (all - _start.All)) : 0;
+        Read() is var (idle, all, _) && all > _start.All ? 1 - ((double)(idle - _start.Idle) / (all - _start.All)) : 0;
+
+    /// <summary>The share of the time for which the host of a virtual machine has withheld its processors.</summary>
+    public double Stolen
+    {
+        get
+        {
+            var now = Read();
+            var stolen = now.Stolen - _start.Stolen;
+            return (double)stolen / Math.Max(1, stolen + now.All - _start.All);
+        }
+    }
 
     /// <summary>Waits until the compactions of earlier work have ended, for at most 20 seconds.</summary>
     public static void AwaitIdle()
@@ -21,11 +32,11 @@ internal sealed class ProcessorLoad
         }
     }
 
-    /// <summary>The fields are user, nice, system, idle, iowait, irq and softirq.</summary>
-    private static (long Idle, long All) Read()
+    /// <summary>The fields are user, nice, system, idle, iowait, irq, softirq and steal.</summary>
+    private static (long Idle, long All, long Stolen) Read()
     {
-        var fields = File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..8];
+        var fields = File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..9];
         var ticks = Array.ConvertAll(fields, field => long.Parse(field, CultureInfo.InvariantCulture));
-        return (ticks[3] + ticks[4], ticks.Sum());
+        return (ticks[3] + ticks[4], ticks[..7].Sum(), ticks[7]);
     }
 }

@@ -1,3 +1,4 @@
+using KvStore.Benchmarks.Bulk;
 using KvStore.Benchmarks.Faults;
 
 namespace KvStore.Benchmarks.Sites;
@@ -9,8 +10,13 @@ internal static class SiteLatencyPart
     {
         var cluster = await testbed.WarmCluster();
         var requests = new List<SiteRequest>();
+        var loads = new List<string>();
         foreach (var site in SiteCluster.Sites)
+        {
+            var processors = new ProcessorLoad();
             requests.AddRange(await testbed.StartLoad(cluster.NodesOf(site), testbed.Seconds).Finish());
+            loads.Add($"{processors.Busy:P0} ({processors.Stolen:P0})");
+        }
 
         Console.WriteLine($"\n| {testbed.Nodes} nodes: p50 (p99), ms | in a, preferred | in b | in c | errors |");
         Console.WriteLine("|---|--:|--:|--:|---|");
@@ -19,6 +25,7 @@ internal static class SiteLatencyPart
             var cells = kind.GroupBy(request => cluster.SiteOf(request.Node.Number)).Select(Cell);
             Console.WriteLine($"| {kind.First().Title} | {string.Join(" | ", cells)} | {SiteRequest.Errors(kind)} |");
         }
+        Console.WriteLine($"| CPU use (steal time) | {string.Join(" | ", loads)} | |");
     }
 
     /// <summary>A write in the preferred site may take 1.5 round trips to the nearest site, and a read none.</summary>
