@@ -20,7 +20,6 @@ public sealed class ClusterClientsSpec
     private static readonly RedisKey[] Keys = [.. Enumerable.Range(0, KeysOfEach).Select(i => (RedisKey)$"dotnet:{i}")];
 
     [Fact]
-    [Trait("Run", "Smoke")]
     public async Task Redis_cli_follows_the_redirections_of_the_cluster_port()
     {
         await using var group = await NodeGroup.Up(nodes: 3, TestPorts.OffsetOf(nameof(ClusterClientsSpec)), Settings);

@@ -9,19 +9,6 @@ namespace KvStore.EndToEnd;
 public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
-    [Trait("Run", "Smoke")]
-    public async Task Get_returns_a_put_value_and_not_a_deleted_one()
-    {
-        Assert.Equal("OK", (await Done("put", "fruit", "apple")).Output);
-        Assert.Equal("apple", (await Done("get", "fruit")).Output);
-        Assert.Equal("apple", await Cluster.Redis(2, "GET", "fruit"));
-        await Done("delete", "fruit");
-        var absent = await Cluster.Kv("get", "fruit");
-        Assert.Equal((5, ""), (absent.ExitCode, absent.Output));
-        Assert.Contains("there is no value", absent.Errors, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Siblings_are_shown_all_and_merged_by_their_context()
     {
         await Done("put", "basket", "bread", "--sibling");

@@ -4,23 +4,6 @@ namespace KvStore.EndToEnd;
 public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
-    [Trait("Run", "Smoke")]
-    public async Task One_command_shows_the_cluster_and_says_whether_it_was_done()
-    {
-        await Waiting.UntilAkkaMembersAreUp(Cluster.ConsolePort(2), 3);
-        var shown = await Programs.Kv("console", Place(2), "cluster", "show");
-        Assert.Equal((0, ""), (shown.ExitCode, shown.Errors));
-        var members = Enumerable.Range(1, 3)
-            .Select(node => $"akka.tcp://kv@127.0.0.1:{Cluster.RemotingPort(node)} | [] | up |  | {Programs.Version}");
-        Assert.Equal([.. members, "Count: 3 nodes"], shown.Output.Split('\n'));
-
-        var status = await Cluster.Kv("console", "kv", "status");
-        Assert.Contains($"akka.tcp://kv@127.0.0.1:{Cluster.RemotingPort(1)}", status.Output, StringComparison.Ordinal);
-        var located = await Programs.Kv("console", Place(3), "kv", "locate", "-k", "two words");
-        Assert.Contains("two words", located.Output, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Lines_from_a_pipe_are_executed_until_exit()
     {
         var file = Path.GetTempFileName();

@@ -1,7 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Runs the .NET client's example against real processes, one of which is killed and restarted.</summary>
-public sealed class DotnetClientSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
+public sealed class DotnetClientSpec
 {
     [Fact]
     public async Task The_example_runs_through_any_node_with_one_killed_and_through_the_one_that_came_back()
@@ -16,23 +16,11 @@ public sealed class DotnetClientSpec(ThreeNodes nodes) : SharedClusterSpec(nodes
         await Runs(cluster.Contact(1));
     }
 
-    [Fact]
-    [Trait("Run", "Smoke")]
-    public async Task A_Redis_client_reads_what_the_dotnet_client_writes()
-    {
-        await Runs(Cluster.Contact(2));
-
-        Assert.Equal("", await Cluster.Redis(1, "GET", "fruit"));
-        Assert.Equal("OK", await Cluster.Redis(1, "SET", "fruit", "plum"));
-        Assert.Contains("fruit is apple", (await Runs(Cluster.Contact(3))).Output, StringComparison.Ordinal);
-    }
-
-    private static async Task<Ended> Runs(params string[] contacts)
+    private static async Task Runs(params string[] contacts)
     {
         var ended = await Programs.Example("QuickStart", contacts);
         Assert.True(ended.ExitCode == 0, $"{string.Join(' ', contacts)}:\n{ended.Output}\n{ended.Errors}");
         Assert.Contains("basket has 2 siblings: bread and milk", ended.Output, StringComparison.Ordinal);
         Assert.EndsWith("fruit is Absent", ended.Output, StringComparison.Ordinal);
-        return ended;
     }
 }

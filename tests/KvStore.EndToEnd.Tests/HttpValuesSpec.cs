@@ -8,7 +8,6 @@ namespace KvStore.EndToEnd;
 public sealed class HttpValuesSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
-    [Trait("Run", "Smoke")]
     public async Task A_value_that_curl_writes_at_one_node_is_read_at_another_and_by_Redis_clients()
     {
         Assert.Equal("204", await Status(1, "cart", "-X", "PUT", "--data-binary", "milk"));

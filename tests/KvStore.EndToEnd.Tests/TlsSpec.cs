@@ -10,7 +10,6 @@ public sealed class TlsSpec(TlsSpec.ThreeNodes nodes) : IClassFixture<TlsSpec.Th
     private readonly RealCluster _cluster = nodes.Cluster;
 
     [Fact]
-    [Trait("Run", "Smoke")]
     public async Task Redis_clients_are_served_in_TLS_by_every_node()
     {
         Assert.Equal("OK", (await Redis(1, "SET", "fruit", "apple")).Output);

@@ -138,7 +138,7 @@ public sealed partial class UndoSpec : IAsyncLifetime
     }
 
     private Task<string> Table(string operation, string table, string members = "") =>
-        DynamoDbPortsSpec.Send(_cluster, operation, members, table);
+        DynamoDbRequest.Send(_cluster, operation, members, table);
 
     [GeneratedRegex(@"kv( [\w-]+)+")]
     private static partial Regex Command();

@@ -47,7 +47,8 @@ public sealed class StopRequestSpec
 
     private static async Task Send(string signal)
     {
-        using var kill = Process.Start("kill", [$"-{signal}", $"{Environment.ProcessId}"]);
+        // The shell's own kill, because not every system has the program.
+        using var kill = Process.Start("bash", ["-c", $"kill -{signal} {Environment.ProcessId}"]);
         await kill.WaitForExitAsync();
         Assert.Equal(0, kill.ExitCode);
     }

@@ -101,7 +101,7 @@ public sealed class StoreInspectionSpec : IDisposable
         Assert.Contains("  #4 range-delete [a, b)", Lines());
     }
 
-    private string[] Lines() => _output.ToString().TrimEnd().Split('\n');
+    private string[] Lines() => _output.ToString().TrimEnd().Split(_output.NewLine);
 
     // If there are several files, returns the newest, which has the highest number.
     private string PathOf(StoreFileKind wanted) => _files.List(Directory)

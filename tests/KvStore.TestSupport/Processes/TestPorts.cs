@@ -1,4 +1,4 @@
-namespace KvStore.EndToEnd;
+namespace KvStore.TestSupport.Processes;
 
 /// <summary>
 /// Assigns ports to test clusters. Each class gets the next block, whose offset is added to all ports of its nodes. A block is

@@ -1,4 +1,4 @@
-namespace KvStore.EndToEnd;
+namespace KvStore.TestSupport.Processes;
 
 /// <summary>Reads a node's metrics.</summary>
 internal static class NodeMetrics

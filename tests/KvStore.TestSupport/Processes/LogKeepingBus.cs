@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
-namespace KvStore.EndToEnd;
+namespace KvStore.TestSupport.Processes;
 
 /// <summary>
 /// Saves the <see cref="NodeLogs"/> of each failed test in node-logs/TEST under KV_TEST_RESULTS, and adds the path to the test's
@@ -38,7 +38,7 @@ internal sealed partial class LogKeepingBus(IMessageBus inner) : IMessageBus
     /// <summary>Returns a line for the test's output. An error here must not hide the test's own.</summary>
     private static string Save(string test)
     {
-        var name = UnsafeInPaths().Replace(test.Replace("KvStore.EndToEnd.", "", StringComparison.Ordinal), "-").Trim('-');
+        var name = UnsafeInPaths().Replace(test, "-").Trim('-');
         var folder = Path.Combine(Programs.Root, Results, "node-logs", name[..Math.Min(name.Length, MaxNameLength)]);
         try
         {

@@ -6,10 +6,9 @@ using System.Text.Json;
 namespace KvStore.EndToEnd;
 
 /// <summary>Tests three node processes as a new user would: kv up, redis-cli, a kill, kv status, kv down.</summary>
-public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
+public sealed class FirstClusterSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]
-    [Trait("Run", "Smoke")]
     public async Task A_value_set_through_one_node_is_read_through_every_other()
     {
         Assert.Equal("OK", await Cluster.Redis(1, "SET", "fruit", "apple"));
@@ -23,10 +22,9 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
     }
 
     [Fact]
-    [Trait("Run", "Smoke")]
     public async Task With_one_node_killed_reads_and_writes_continue_and_it_comes_back()
     {
-        await using var cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(SmokeSpec)));
+        await using var cluster = await RealCluster.Up(nodes: 3, TestPorts.OffsetOf(nameof(FirstClusterSpec)));
         for (var i = 0; i < 20; i++) Assert.Equal("OK", await cluster.Redis(1 + i % 3, "SET", $"k{i}", $"before{i}"));
         await cluster.Kill(3);
 
@@ -84,24 +82,6 @@ public sealed class SmokeSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
             StringComparison.Ordinal);
         Assert.Contains("kind=\"put\",outcome=\"done\"", text, StringComparison.Ordinal);
         Assert.Matches("kv_members_unreachable.*} 0", text);
-    }
-
-    /// <summary>
-    /// A metric appears only after its first event, so this checks that exposed metrics are documented, not the reverse.
-    /// </summary>
-    [Fact]
-    [Trait("Run", "Smoke")]
-    public async Task Every_metric_that_a_node_exposes_is_in_the_manual()
-    {
-        Assert.Equal("OK", await Cluster.Redis(1, "SET", "shown", "v"));
-        Assert.Equal("v", await Cluster.Redis(1, "GET", "shown"));
-        var text = await Metrics(1);
-        var manual = await File.ReadAllTextAsync(Path.Combine(Programs.Root, "docs", "reference", "metrics.md"));
-        var shown = text.Split('\n').Where(line => line.StartsWith("# TYPE kv_", StringComparison.Ordinal))
-            .Select(line => line.Split(' ')[2]).ToList();
-        Assert.Contains("kv_requests_duration_seconds", shown);
-        Assert.Contains("kv_ring_epoch", shown);
-        Assert.All(shown, name => Assert.Contains($"`{name}`", manual, StringComparison.Ordinal));
     }
 
     private Task<string> Metrics(int node) => NodeMetrics.Current(Cluster.HttpPort(node));

@@ -3,7 +3,7 @@ using KvStore.TestSupport.InProcess;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
-namespace KvStore.EndToEnd;
+namespace KvStore.Smoke;
 
 /// <summary>Runs a failing test in this assembly's test framework.</summary>
 public sealed class LogKeepingSpec
@@ -11,7 +11,6 @@ public sealed class LogKeepingSpec
     private const string InProcessLine = "a line of a node in this process", Pointer = "The nodes' logs are in ";
 
     [Fact]
-    [Trait("Run", "Smoke")]
     public async Task A_failed_test_keeps_the_logs_of_its_nodes_although_it_has_deleted_their_folders()
     {
         var failed = await Run(typeof(Sample).GetMethod(nameof(Sample.Fails))!);
@@ -31,9 +30,9 @@ public sealed class LogKeepingSpec
         var test = new TestMethod(new TestClass(collection, Reflector.Wrap(method.DeclaringType)), Reflector.Wrap(method));
         using var testCase = new XunitTestCase(run, TestMethodDisplay.ClassAndMethod, TestMethodDisplayOptions.None, test);
         var installed = assembly.CustomAttributes.Single(attribute => attribute.AttributeType == typeof(TestFrameworkAttribute));
+        var frameworkType = Type.GetType(string.Join(", ", installed.ConstructorArguments.Select(argument => argument.Value)))!;
         // Not disposed, because that would release state that it shares with the outer run.
-        var framework = (ITestFramework)Activator.CreateInstance(
-            assembly.GetType((string)installed.ConstructorArguments[0].Value!)!, run)!;
+        var framework = (ITestFramework)Activator.CreateInstance(frameworkType, run)!;
         await Task.Run(() => framework.GetExecutor(assembly.GetName()).RunTests([testCase], run, run));
         return Assert.IsAssignableFrom<ITestFailed>(await run.Result.Task.WaitAsync(Waiting.HangGuard));
     }

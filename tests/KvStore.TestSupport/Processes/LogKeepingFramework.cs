@@ -2,9 +2,7 @@ using KvStore.TestSupport.InProcess;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
-[assembly: TestFramework("KvStore.EndToEnd.LogKeepingFramework", "KvStore.EndToEnd.Tests")]
-
-namespace KvStore.EndToEnd;
+namespace KvStore.TestSupport.Processes;
 
 /// <summary>Installs the <see cref="LogKeepingBus"/>, because xunit 2 tells neither a test nor a fixture the result.</summary>
 public sealed class LogKeepingFramework(IMessageSink messageSink) : NodeLogFramework(messageSink)
