@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using KvStore.Cli.Commands;
+using KvStore.Cli.Demo;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Output;
 using KvStore.Cli.ShellCompletion;
@@ -13,6 +14,8 @@ internal static class Program
     public static async Task<int> Main(string[] args)
     {
         if (args is [Slowdowns.HelperArgument, var pid, var started]) return Slowdowns.Stall(pid, started);
+        if (args is [DemoWatchdog.Argument, var demoPid, var demoStarted, var directory])
+            return DemoWatchdog.Watch(demoPid, demoStarted, directory);
         using var console = OperatingSystem.IsWindows() ? new WindowsConsole() : null;
         var root = AllCommands.Create();
         if (Suggestions.AreAsked(args))
@@ -28,8 +31,9 @@ internal static class Program
                 return ending.Say(
                     ExitCode.Usage, $"{string.Join(' ', parsed.Errors.Select(error => error.Message))} Nothing was done.");
             var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false };
-            // In the console, Ctrl-C cancels only the running command.
-            if (parsed.CommandResult.Command.Name == ConsoleCommand.Name) invocation.ProcessTerminationTimeout = null;
+            // In the console, Ctrl-C cancels only the running command. The demo handles signals itself, to clean up.
+            if (parsed.CommandResult.Command.Name is ConsoleCommand.Name or DemoCommand.Name)
+                invocation.ProcessTerminationTimeout = null;
             // A foreground node or cluster needs time to finish its clients' requests before it exits.
             if (parsed.CommandResult.Command.Name is NodeCommand.Name or UpCommand.Name)
                 invocation.ProcessTerminationTimeout = NodeCommand.StopsWithin;

@@ -13,6 +13,7 @@ internal static class AllCommands
         {
             HelpWithExamples.Option(),
             VersionAction.Option(),
+            DemoCommand.Create(),
             UpCommand.Create(),
             DownCommand.Create(),
             StatusCommand.Create(),

@@ -11,8 +11,6 @@ namespace KvStore.Cli.Commands;
 /// </summary>
 internal static class PlayCommand
 {
-    private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
-
     public static Command Create()
     {
         var action = new Argument<string>("action")
@@ -119,8 +117,7 @@ internal static class PlayCommand
     private static void Kill(ClusterDirectory directory, LocalNode node)
     {
         Slowdowns.EndStalls(directory, node);
-        ProcessControl.Kill(node.Pid);
-        SpinWait.SpinUntil(() => !NodeProcess.IsRunning(node), EndsWithin);
+        NodeProcess.Kill(node);
     }
 
     private static string Apply(

@@ -9,7 +9,7 @@ internal static class CommandOverview
 
     private static readonly (string Title, string[] Commands)[] Groups =
     [
-        ("Run a cluster or a node", ["up", "down", "play", "node"]),
+        ("Run a cluster or a node", ["demo", "up", "down", "play", "node"]),
         ("Read and write data", ["put", "get", "delete", "increment", "watch", "bucket", "journal"]),
         ("Monitor", ["status", "stats", "ring", "locate", "explain", "hints", "anti-entropy", "console"]),
         ("Add and remove nodes",

@@ -49,6 +49,7 @@ internal static class HelpExamples
     private static readonly Dictionary<string, string[]> Lines = new(OfAccounts.Concat(OfJournals))
     {
         ["kv"] = ["up --detach", "put fruit apple", "get fruit", "down"],
+        ["demo"] = ["demo"],
         ["up"] = ["up --detach", "up --sites 3 --delay 40ms --port-offset 100 --data other   # a second cluster, in sites"],
         ["down"] = ["down"],
         ["status"] = ["status", "status --node 127.0.0.1:8080 --json"],

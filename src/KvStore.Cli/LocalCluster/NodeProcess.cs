@@ -13,6 +13,7 @@ namespace KvStore.Cli.LocalCluster;
 internal static class NodeProcess
 {
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan KilledWithin = TimeSpan.FromSeconds(5);
 
     /// <summary>The processes started by this command. Only the parent process can read an exit code.</summary>
     private static readonly ConcurrentDictionary<int, Process> Started = new();
@@ -129,7 +130,18 @@ internal static class NodeProcess
         return false;
     }
 
-    private static bool IsFree(int port)
+    /// <summary>
+    /// Kills the node, and waits for its exit. Only the parent process sees when the last thread has ended, which releases the
+    /// node's ports and files.
+    /// </summary>
+    public static void Kill(LocalNode node)
+    {
+        if (IsRunning(node)) ProcessControl.Kill(node.Pid);
+        if (Started.TryGetValue(node.Pid, out var process)) process.WaitForExit(ReadyWithin);
+        else SpinWait.SpinUntil(() => !IsRunning(node), KilledWithin);
+    }
+
+    public static bool IsFree(int port)
     {
         try
         {

@@ -6,7 +6,7 @@ namespace KvStore.TestSupport.Processes;
 /// <summary>Signals, and a sleep that is more precise than a millisecond.</summary>
 internal static partial class Posix
 {
-    public const int SigKill = 9, SigTerm = 15, SigCont = 18, SigStop = 19;
+    public const int SigHup = 1, SigInt = 2, SigKill = 9, SigTerm = 15, SigCont = 18, SigStop = 19;
 
     /// <summary>The result is ignored, because the process may have just exited.</summary>
     public static void Signal(int pid, int signal) => _ = Kill(pid, signal);
