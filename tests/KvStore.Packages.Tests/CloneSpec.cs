@@ -4,14 +4,15 @@ namespace KvStore.Packages;
 public sealed class CloneSpec
 {
     [Fact]
-    public async Task A_fresh_clone_starts_with_one_command()
+    public async Task A_fresh_clone_runs_the_demo_and_starts_a_cluster()
     {
         using var freshUser = new FreshUser();
         var folder = freshUser.NewFolder("clone");
         await freshUser.Does(folder, $"git clone --quiet 'file://{FreshUser.Repository}' kvstore");
         var checkout = Path.Combine(folder, "kvstore");
-        var (_, progress) = await Shell.Run(
-            checkout, $"./kv up --nodes 1 --detach --port-offset {Readme.PortOffset + 200}", freshUser.SetUp);
+        var (demo, progress) = await Shell.Run(checkout, Readme.FirstCommand, freshUser.SetUp);
+        Assert.Contains("Hints delivered:", demo, StringComparison.Ordinal);
+        await freshUser.Does(checkout, $"./kv up --nodes 1 --detach --port-offset {Readme.PortOffset + 200}");
         Assert.Equal("1 nodes stopped", await freshUser.Does(checkout, "./kv down"));
         Assert.Matches(@"(?s)building\n.* KvStore.Server\n.*precompiling", progress);
         Assert.DoesNotContain("KvStore.Hosting", progress, StringComparison.Ordinal);

@@ -15,6 +15,9 @@ internal static partial class Readme
 
     private static readonly string Install = File.ReadAllText(Path.Combine(FreshUser.Repository, "docs", "start", "install.md"));
 
+    /// <summary>The first command line that the README shows.</summary>
+    public static string FirstCommand => Text.Split('\n').First(line => line.StartsWith("$ ", StringComparison.Ordinal))[2..];
+
     /// <summary>Returns the command lines of the block that contains the given one.</summary>
     public static IReadOnlyList<string> Commands(string one) =>
         [.. Block(Install, one).Split('\n').Where(line => line.StartsWith("$ ", StringComparison.Ordinal))
