@@ -10,9 +10,19 @@ permissions:
 
 jobs:
   release-tests:
-    uses: ./.github/workflows/suite.yml
-    with:
-      arguments: --release
+    uses: ./.github/workflows/release-tests.yml
+
+  # Fails if a package, or one of its dependencies, has a known vulnerability. No other build checks that.
+  audit:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: dotnet restore KvStore.sln -p:NuGetAudit=true -p:NuGetAuditMode=all
 
   projects:
     runs-on: ubuntu-24.04

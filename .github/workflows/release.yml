@@ -17,15 +17,14 @@ jobs:
 
   test:
     needs: check
-    strategy:
-      matrix:
-        arguments: ['', --release]
     uses: ./.github/workflows/suite.yml
-    with:
-      arguments: ${{ matrix.arguments }}
+
+  release-tests:
+    needs: check
+    uses: ./.github/workflows/release-tests.yml
 
   publish:
-    needs: test
+    needs: [test, release-tests]
     runs-on: ubuntu-24.04
     environment: release
     permissions:

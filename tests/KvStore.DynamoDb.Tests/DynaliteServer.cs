@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using KvStore.TestSupport.Processes;
 
 namespace KvStore.DynamoDb.Tests;
 
@@ -20,7 +21,7 @@ internal sealed class DynaliteServer(Process process, Endpoint port) : IDisposab
 
     public static async Task<DynaliteServer> Start()
     {
-        var process = Process.Start(new ProcessStartInfo("node", ["-e", Script])
+        var process = Process.Start(new ProcessStartInfo(InstalledPrograms.Require("node"), ["-e", Script])
         {
             WorkingDirectory = InRepository("artifacts/real-clients"),
             RedirectStandardInput = true,

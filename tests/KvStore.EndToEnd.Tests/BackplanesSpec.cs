@@ -1,6 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Libraries that connect an application's servers through Redis deliver between servers at different nodes.</summary>
+[Trait("Part", "programs")]
 public sealed class BackplanesSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]

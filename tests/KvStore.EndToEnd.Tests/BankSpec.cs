@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Runs examples/Bank, with no settings but its own.</summary>
+[Trait("Part", "programs")]
 public sealed class BankSpec(ITestOutputHelper output)
 {
     private static readonly int Ports = TestPorts.OffsetOf(nameof(BankSpec));

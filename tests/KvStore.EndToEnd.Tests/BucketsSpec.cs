@@ -7,6 +7,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Tests buckets on a real cluster: they are created, changed, flushed and dropped over HTTP, and used through redis-cli.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class BucketsSpec(BucketsSpec.Cluster cluster) : IClassFixture<BucketsSpec.Cluster>, IDisposable
 {
     private readonly HttpClient _http = new();

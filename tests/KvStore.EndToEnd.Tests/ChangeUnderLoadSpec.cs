@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>A node joins and another leaves while clients read and write at a fixed rate, R=2 and W=2 of N=3, strict.</summary>
+[Trait("Part", "faults")]
 public sealed class ChangeUnderLoadSpec(ITestOutputHelper output)
 {
     private const string Strict = "kv-store.quorum.sloppy = off";

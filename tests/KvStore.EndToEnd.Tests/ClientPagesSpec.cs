@@ -7,6 +7,7 @@ namespace KvStore.EndToEnd;
 /// dependencies.
 /// </summary>
 [Collection(nameof(OneNode))]
+[Trait("Part", "programs")]
 public sealed partial class ClientPagesSpec(OneNode node)
 {
     [Theory]

@@ -5,6 +5,7 @@ using KvStore.Core.Coordination;
 namespace KvStore.EndToEnd;
 
 /// <summary>Runs the .NET client in one of three sites, against real processes.</summary>
+[Trait("Part", "faults")]
 public sealed class ClientSitesSpec
 {
     private static readonly GetOptions FromOne = new() { Quorum = Quorum.Create(3, 1, 2) };

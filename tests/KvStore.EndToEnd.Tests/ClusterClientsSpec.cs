@@ -8,6 +8,7 @@ namespace KvStore.EndToEnd;
 /// Tests StackExchange.Redis, ioredis and redis-py in cluster mode. Each client is given one node, connects once, and increments
 /// its keys in rounds.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class ClusterClientsSpec
 {
     /// <summary>

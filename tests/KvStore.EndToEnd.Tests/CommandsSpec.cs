@@ -6,6 +6,7 @@ namespace KvStore.EndToEnd;
 /// Tests the commands of kv against three node processes, as a script calls them: with piped, tab-separated output or with
 /// --json.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class CommandsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]

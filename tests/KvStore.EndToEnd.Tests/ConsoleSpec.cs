@@ -1,6 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Tests the operator console of real nodes, using kv console interactively and from scripts.</summary>
+[Trait("Part", "programs")]
 public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]

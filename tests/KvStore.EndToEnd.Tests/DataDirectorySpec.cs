@@ -1,6 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Tests how three node processes treat a data directory that is foreign, in use or missing.</summary>
+[Trait("Part", "faults")]
 public sealed class DataDirectorySpec : IAsyncLifetime
 {
     private RealCluster _cluster = null!;

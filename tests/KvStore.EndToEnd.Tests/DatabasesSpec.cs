@@ -4,6 +4,7 @@ namespace KvStore.EndToEnd;
 /// Tests numbered databases and the largest string on three real nodes, as an operator uses them. The long run also saves and
 /// restores them.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class DatabasesSpec : IAsyncLifetime
 {
     private static readonly string Largest = new('v', 8 << 20);

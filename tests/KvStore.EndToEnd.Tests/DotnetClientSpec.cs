@@ -1,6 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Runs the .NET client's example against real processes, one of which is killed and restarted.</summary>
+[Trait("Part", "programs")]
 public sealed class DotnetClientSpec
 {
     [Fact]

@@ -5,6 +5,7 @@ using System.Text.Json;
 namespace KvStore.EndToEnd;
 
 /// <summary>The DynamoDB ports of a cluster that kv up starts.</summary>
+[Trait("Part", "programs")]
 public sealed class DynamoDbPortsSpec
 {
     [Fact]

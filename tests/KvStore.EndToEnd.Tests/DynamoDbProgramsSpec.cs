@@ -8,6 +8,7 @@ namespace KvStore.EndToEnd;
 /// Programs written for DynamoDB keep working while a node that leads a third of the partitions is killed. They are connected to
 /// the other two nodes, which check their signatures.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class DynamoDbProgramsSpec(ITestOutputHelper output)
 {
     private static readonly int Rounds = TestLength.Of(2, 30);

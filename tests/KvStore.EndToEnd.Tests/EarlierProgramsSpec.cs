@@ -5,6 +5,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Checks that programs written for an earlier release (tests/Releases) behave the same when built against the current sources.
 /// </summary>
+[Trait("Part", "upgrades")]
 public sealed class EarlierProgramsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]

@@ -6,6 +6,7 @@ using System.Text.Json;
 namespace KvStore.EndToEnd;
 
 /// <summary>Tests three node processes as a new user would: kv up, redis-cli, a kill, kv status, kv down.</summary>
+[Trait("Part", "programs")]
 public sealed class FirstClusterSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]

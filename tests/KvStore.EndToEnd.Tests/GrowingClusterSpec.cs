@@ -7,6 +7,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// A cluster starts with one node, which serves alone. Other nodes join and leave under load, and one of three is killed.
 /// </summary>
+[Trait("Part", "faults")]
 public sealed class GrowingClusterSpec(ITestOutputHelper output)
 {
     private const string Bucket = "strong";

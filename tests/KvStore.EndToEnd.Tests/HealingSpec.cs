@@ -4,6 +4,7 @@ using System.Text;
 namespace KvStore.EndToEnd;
 
 /// <summary>One node process is down while thousands of keys are written, and must receive them all when it returns.</summary>
+[Trait("Part", "faults")]
 public sealed class HealingSpec
 {
     private const int Clients = 8;

@@ -3,6 +3,7 @@ using StackExchange.Redis;
 namespace KvStore.EndToEnd;
 
 /// <summary>A node that is cut off from its peers, but not from its clients.</summary>
+[Trait("Part", "faults")]
 public sealed class HealthChecksSpec
 {
     [Fact]

@@ -5,6 +5,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Values of a real cluster, written and read by curl at one node and another, as docs/clients/http.md shows it.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class HttpValuesSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]

@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace KvStore.EndToEnd;
 
 /// <summary>A joining node is killed after some partitions have moved to it.</summary>
+[Trait("Part", "faults")]
 public sealed class InterruptedJoinSpec
 {
     private const int Keys = 60;

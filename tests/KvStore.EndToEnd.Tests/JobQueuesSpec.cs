@@ -6,6 +6,7 @@ namespace KvStore.EndToEnd;
 /// Job queues written for Redis keep working while the node that leads their queues is killed, and a new node joins in its place.
 /// Their processes are connected to the other two nodes, so each library's promise for an intact connection to Redis applies.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class JobQueuesSpec(ITestOutputHelper output)
 {
     private static readonly int Jobs = TestLength.Of(100, 10_000);

@@ -15,6 +15,7 @@ using static KvStore.EndToEnd.JournalApplication;
 namespace KvStore.EndToEnd;
 
 /// <summary>Uses kv journal, the console and the web UI beside a running application.</summary>
+[Trait("Part", "programs")]
 public sealed class JournalToolsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     private const string Markup = "<img src=x onerror=window.ran=1>", Escapes = "\u001b[2J\u009b\r";

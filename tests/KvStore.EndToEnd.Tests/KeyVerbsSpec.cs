@@ -5,6 +5,7 @@ namespace KvStore.EndToEnd;
 
 /// <summary>Increments, conditions and objects of kv, as a script uses them.</summary>
 [Collection(nameof(OneNode))]
+[Trait("Part", "programs")]
 public sealed class KeyVerbsSpec(OneNode node)
 {
     [Theory]

@@ -5,6 +5,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// One of three nodes is killed with SIGKILL and restarted, while clients read and write at a fixed rate through all nodes.
 /// </summary>
+[Trait("Part", "faults")]
 public sealed class KilledUnderLoadSpec(ITestOutputHelper output)
 {
     private static readonly int Rate = TestLength.Of(300, 1_000);

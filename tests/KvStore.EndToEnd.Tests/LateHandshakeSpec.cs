@@ -4,6 +4,7 @@ namespace KvStore.EndToEnd;
 /// Two nodes connect to each other simultaneously, and one handshake exceeds remoting's timeout. Remoting can then be left with
 /// an open connection that delivers nothing.
 /// </summary>
+[Trait("Part", "faults")]
 public sealed class LateHandshakeSpec
 {
     private static readonly TimeSpan LongerThanRemotingWaits = TimeSpan.FromSeconds(2.2);

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Locks and counters of real clients in three node processes, which are restarted and killed.</summary>
+[Trait("Part", "faults")]
 public sealed class LocksAndCountersSpec(LocksAndCountersSpec.Cluster cluster, ITestOutputHelper output)
     : IClassFixture<LocksAndCountersSpec.Cluster>
 {

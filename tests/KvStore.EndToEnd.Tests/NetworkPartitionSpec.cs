@@ -1,6 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Five node processes, partitioned two to three. Traffic between the sides is silently blocked.</summary>
+[Trait("Part", "faults")]
 public sealed class NetworkPartitionSpec
 {
     private static readonly int[] Few = [1, 2];

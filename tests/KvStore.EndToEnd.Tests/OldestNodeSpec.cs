@@ -4,6 +4,7 @@ namespace KvStore.EndToEnd;
 /// The node that formed the Akka.NET cluster dies and is not removed. It hosted the shard coordinator of the partition timers, so
 /// their shards no longer move. The data must still converge, because repair does not depend on those timers.
 /// </summary>
+[Trait("Part", "faults")]
 public sealed class OldestNodeSpec
 {
     /// <summary>

@@ -8,6 +8,7 @@ namespace KvStore.EndToEnd;
 /// KV_TEST_REMOVE_AFTER=default, with which a run takes over an hour. Progress and logs are in artifacts/test-results.
 /// </summary>
 [Trait("Run", "Long")]
+[Trait("Part", "faults")]
 public sealed class OrchestratorSpec(ITestOutputHelper output)
 {
     private static readonly TimeSpan? RemoveAfter =

@@ -10,6 +10,7 @@ namespace KvStore.EndToEnd;
 /// Tests the web UI in Chromium, and access to its playground. With KV_REWRITE=1 the first test regenerates the manual's
 /// screenshots.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class PageSpec(ITestOutputHelper output)
 {
     private static readonly string Clients = Path.Combine(Programs.Root, "artifacts", "real-clients");

@@ -6,6 +6,7 @@ namespace KvStore.EndToEnd;
 /// Job queues run with the usual rules of an application in database 1, which inherits all but the size limit from the cache in
 /// database 0.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class QueuesBesideCacheSpec(ITestOutputHelper output)
 {
     private const string User = "app", Password = "a-long-password-of-the-application";

@@ -4,6 +4,7 @@ namespace KvStore.EndToEnd;
 /// Checks that pinned versions of common Redis clients, and redis-benchmark, work as they do with redis-server.
 /// eng/install-test-tools installs them.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class RealClientsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]

@@ -5,6 +5,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Three of five node processes are lost permanently, and the remaining two continue in a new generation of the ring.
 /// </summary>
+[Trait("Part", "faults")]
 public sealed class RecoverSpec : IAsyncLifetime
 {
     private const int Keys = 30;

@@ -6,6 +6,7 @@ namespace KvStore.EndToEnd;
 /// Sends the same commands to a real redis-server and to a three-node cluster, rotating through the nodes. The replies must be
 /// byte-identical.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class RedisParitySpec : IClassFixture<RedisParitySpec.Both>, IDisposable
 {
     private readonly RawRedis _theirs;

@@ -2,6 +2,7 @@ namespace KvStore.EndToEnd;
 
 /// <summary>Tests the parts of automatic membership that belong to the server's process and to kv.</summary>
 [Trait("Run", "Long")]
+[Trait("Part", "faults")]
 public sealed class RejoinSpec
 {
     [Fact]

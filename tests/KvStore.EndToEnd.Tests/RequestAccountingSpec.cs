@@ -6,6 +6,7 @@ namespace KvStore.EndToEnd;
 /// Compares the nodes' counters of requests, messages and allocations with the requests sent. Timers add to them as time
 /// passes, so the upper limits are in the simulator's <c>RequestCostSpec</c>.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class RequestAccountingSpec
 {
     private static readonly int Requests = TestLength.Of(500, 5_000);

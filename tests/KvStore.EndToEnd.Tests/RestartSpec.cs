@@ -3,6 +3,7 @@ using System.Net;
 namespace KvStore.EndToEnd;
 
 /// <summary>Tests nodes that restart after something has changed since their first start.</summary>
+[Trait("Part", "faults")]
 public sealed class RestartSpec
 {
     private static readonly int Offset = TestPorts.OffsetOf(nameof(RestartSpec));

@@ -3,6 +3,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Three node processes and a fourth that joins them: partitions move while requests go on, and nothing is lost.
 /// </summary>
+[Trait("Part", "faults")]
 public sealed class RingChangeSpec : IAsyncLifetime
 {
     private const int Keys = 120;

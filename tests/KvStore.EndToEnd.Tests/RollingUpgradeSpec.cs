@@ -9,6 +9,7 @@ namespace KvStore.EndToEnd;
 /// Upgrades three nodes from release 0.3.0 to the current build under load, one at a time, each when kv upgrade --check allows
 /// it.
 /// </summary>
+[Trait("Part", "upgrades")]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     /// <summary>The highest cluster version of release 0.3.0.</summary>

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Client libraries in Sentinel mode, with TLS, an account and default timeouts. Each writes every 0.1 s.</summary>
+[Trait("Part", "programs")]
 public sealed class SentinelClientsSpec(ITestOutputHelper output)
 {
     private const string User = "shop", Password = "a-long-random-password";

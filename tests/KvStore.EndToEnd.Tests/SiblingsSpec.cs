@@ -7,6 +7,7 @@ namespace KvStore.EndToEnd;
 /// Two clients write with the same context through different nodes, and both values are kept. A third client that has read both
 /// resolves them. Tested through the Redis port and the .NET client of one cluster.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class SiblingsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     [Fact]

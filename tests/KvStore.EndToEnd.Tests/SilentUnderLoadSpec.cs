@@ -5,6 +5,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// One of three nodes goes silent because it is frozen or partitioned away, while clients read and write through the others.
 /// </summary>
+[Trait("Part", "faults")]
 public sealed class SilentUnderLoadSpec(ITestOutputHelper output)
 {
     private static readonly int Rate = TestLength.Of(300, 1_000);

@@ -1,5 +1,6 @@
 namespace KvStore.EndToEnd;
 
+[Trait("Part", "programs")]
 public sealed class SitesCommandSpec
 {
     [Fact]

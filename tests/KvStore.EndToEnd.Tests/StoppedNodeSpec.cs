@@ -1,6 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Stops nodes that are still starting, are waiting to join, or keep their data in memory.</summary>
+[Trait("Part", "faults")]
 public sealed class StoppedNodeSpec
 {
     /// <summary>The signal may arrive before the node's data exists, while it is created, or after the node is serving.</summary>

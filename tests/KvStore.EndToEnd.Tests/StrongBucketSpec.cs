@@ -7,6 +7,7 @@ namespace KvStore.EndToEnd;
 /// Tests strong keys on five node processes: one is killed with SIGKILL, one is paused, and then they are partitioned two to
 /// three.
 /// </summary>
+[Trait("Part", "faults")]
 public sealed class StrongBucketSpec(ITestOutputHelper output)
 {
     private const string Bucket = "strong";

@@ -10,6 +10,7 @@ namespace KvStore.EndToEnd;
 /// take a lock and count. Whether the kill interrupts the migration depends on timing; <see cref="UpgradeSpec"/> starts from one
 /// that is known to be interrupted.
 /// </summary>
+[Trait("Part", "upgrades")]
 public sealed class StrongMigrationSpec(ITestOutputHelper output)
 {
     private const string Bucket = "strong";

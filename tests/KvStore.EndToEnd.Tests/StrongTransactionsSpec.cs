@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Tests transactions, queues and large objects on three node processes whose default bucket is strong.</summary>
+[Trait("Part", "faults")]
 public sealed class StrongTransactionsSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     /// <summary>The number of tags, which is enough for every node to lead some.</summary>

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Tests DynamoDB's transactions and streams on node processes. The program also uses the nodes that fail.</summary>
+[Trait("Part", "programs")]
 public sealed class TableTransactionsSpec(ITestOutputHelper output)
 {
     private static readonly int Rounds = TestLength.Of(3, 50);

@@ -1,6 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Tests how the output on a terminal differs from the piped output of the same commands.</summary>
+[Trait("Part", "programs")]
 public sealed class TerminalSpec : IDisposable
 {
     private const string Colour = "\e[38;5;2mup";

@@ -17,6 +17,7 @@ namespace KvStore.EndToEnd;
 /// Runs programs written for Redis's data types concurrently on three nodes. They connect to two nodes, and the third is killed.
 /// Each program has enough keys for that node to be the leader of some.
 /// </summary>
+[Trait("Part", "programs")]
 public sealed class TypeProgramsSpec(ITestOutputHelper output)
 {
     private const int Users = 10;

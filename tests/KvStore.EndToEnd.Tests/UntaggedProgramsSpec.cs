@@ -1,6 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Programs whose scripts use keys without a common tag work on a new cluster, through all of its nodes.</summary>
+[Trait("Part", "programs")]
 public sealed class UntaggedProgramsSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
 {
     private static readonly string[][] Commands =

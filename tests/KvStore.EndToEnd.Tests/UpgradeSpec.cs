@@ -6,6 +6,7 @@ using KvStore.Releases;
 namespace KvStore.EndToEnd;
 
 /// <summary>Checks that current nodes work with the data, pending hints and backups of earlier releases.</summary>
+[Trait("Part", "upgrades")]
 public sealed partial class UpgradeSpec : IAsyncLifetime
 {
     /// <summary>The bucket and the table in which release 0.3.0 left transactions open.</summary>

@@ -14,9 +14,8 @@ public sealed class CloneSpec
         Assert.Contains("Hints delivered:", demo, StringComparison.Ordinal);
         await freshUser.Does(checkout, $"./kv up --nodes 1 --detach --port-offset {Readme.PortOffset + 200}");
         Assert.Equal("1 nodes stopped", await freshUser.Does(checkout, "./kv down"));
-        Assert.Matches(@"(?s)building\n.* KvStore.Server\n.*precompiling", progress);
+        Assert.Matches(@"(?s)building\n.* KvStore.Server\n", progress);
         Assert.DoesNotContain("KvStore.Hosting", progress, StringComparison.Ordinal);
-        using var node = File.OpenRead(Path.Combine(checkout, "artifacts", "app", "KvStore.Server.dll"));
-        Assert.NotEqual(PrecompiledSpec.Portable, PrecompiledSpec.TargetOf(node));
+        Assert.DoesNotContain("precompiling", progress, StringComparison.Ordinal);
     }
 }

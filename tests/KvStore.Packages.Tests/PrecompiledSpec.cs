@@ -9,7 +9,7 @@ namespace KvStore.Packages;
 [Collection(PackedPackages.Collection)]
 public sealed class PrecompiledSpec(PackedPackages packages)
 {
-    internal const Machine Portable = Machine.I386;
+    private const Machine Portable = Machine.I386;
 
     /// <summary>A ReadyToRun image for Linux has its architecture XOR this value in the machine field.</summary>
     private const Machine Linux = (Machine)0x7B79;
@@ -59,7 +59,7 @@ public sealed class PrecompiledSpec(PackedPackages packages)
         Assert.Equal(await File.ReadAllBytesAsync(original), await File.ReadAllBytesAsync(copy));
     }
 
-    internal static Machine TargetOf(Stream assembly)
+    private static Machine TargetOf(Stream assembly)
     {
         using var bytes = new MemoryStream();
         assembly.CopyTo(bytes);

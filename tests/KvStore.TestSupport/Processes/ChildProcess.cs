@@ -12,12 +12,13 @@ internal sealed class ChildProcess : IDisposable
     /// <summary>Starts a program whose output and errors are appended to a file.</summary>
     public ChildProcess(string[] command, string logFile, Action<ProcessStartInfo>? configure = null)
         // The shell uses exec, so the process id is the program's.
-        : this(new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >>\"$0\" 2>&1", logFile, .. command]), configure) =>
+        : this(command[0], new("/bin/sh", ["-c", "exec \"$@\" >>\"$0\" 2>&1", logFile, .. command]), configure) =>
         _logFile = logFile;
 
     /// <summary>Starts a program whose output and errors go to a handler line by line, on any thread.</summary>
     public ChildProcess(string[] command, Action<string> onLine, Action<ProcessStartInfo>? configure = null)
-        : this(new(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true }, configure)
+        : this(
+            command[0], new(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true }, configure)
     {
         _process.OutputDataReceived += Forward;
         _process.ErrorDataReceived += Forward;
@@ -30,8 +31,9 @@ internal sealed class ChildProcess : IDisposable
         }
     }
 
-    private ChildProcess(ProcessStartInfo start, Action<ProcessStartInfo>? configure)
+    private ChildProcess(string program, ProcessStartInfo start, Action<ProcessStartInfo>? configure)
     {
+        InstalledPrograms.Require(program);
         start.RedirectStandardInput = true;
         configure?.Invoke(start);
         _process = Process.Start(start)!;

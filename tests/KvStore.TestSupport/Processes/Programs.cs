@@ -41,7 +41,7 @@ internal static class Programs
     private static string FindRoot(DirectoryInfo folder) =>
         File.Exists(Path.Combine(folder.FullName, "KvStore.sln")) ? folder.FullName : FindRoot(folder.Parent!);
 
-    /// <summary>Returns the path of a precompiled program, which ./kv also runs.</summary>
+    /// <summary>Returns the path of a program that ./kv also runs.</summary>
     private static string InApp(string project) => Path.GetFullPath($"{AppContext.BaseDirectory}/../../../app/{project}.dll");
 
     public static string Beside(string project) => Path.GetFullPath(Path.Combine(
@@ -66,7 +66,7 @@ internal static class Programs
         TimeSpan? timeout = null)
     {
         encoding ??= new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
-        using var process = Process.Start(new ProcessStartInfo(program, arguments)
+        using var process = Process.Start(new ProcessStartInfo(InstalledPrograms.Require(program), arguments)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

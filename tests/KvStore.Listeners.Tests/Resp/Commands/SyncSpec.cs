@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using KvStore.TestSupport.Processes;
 
 namespace KvStore.Listeners.Tests.Resp.Commands;
 
@@ -30,7 +31,8 @@ public sealed class SyncSpec(RespNode node) : IClassFixture<RespNode>, IDisposab
         ];
         Assert.All(writes, line => Assert.NotEqual('-', _ours.Ask(line.Split(' '))[0]));
         string[] arguments = ["-p", $"{node.Port.Port}", "--rdb", Path.Combine(_folder, "dump.rdb")];
-        using (var cli = Process.Start(new ProcessStartInfo("redis-cli", arguments) { RedirectStandardError = true })!)
+        var program = InstalledPrograms.Require("redis-cli");
+        using (var cli = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!)
         {
             Assert.Contains("Transfer finished with success", await cli.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
             await cli.WaitForExitAsync();

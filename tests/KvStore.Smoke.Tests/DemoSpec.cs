@@ -1,9 +1,8 @@
 using System.Text.RegularExpressions;
 
-namespace KvStore.EndToEnd;
+namespace KvStore.Smoke;
 
 /// <summary>Runs kv demo from its start to its end, as a new user does.</summary>
-[Trait("Run", "Smoke")]
 public sealed partial class DemoSpec
 {
     /// <summary>The output without the clocks, which depend on the elections that a busy machine may cause.</summary>

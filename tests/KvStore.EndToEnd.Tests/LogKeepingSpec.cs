@@ -3,9 +3,10 @@ using KvStore.TestSupport.InProcess;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
-namespace KvStore.Smoke;
+namespace KvStore.EndToEnd;
 
 /// <summary>Runs a failing test in this assembly's test framework.</summary>
+[Trait("Part", "faults")]
 public sealed class LogKeepingSpec
 {
     private const string InProcessLine = "a line of a node in this process", Pointer = "The nodes' logs are in ";

@@ -1,0 +1,95 @@
+# Which tests belong to which run. Sourced by eng/test, which sets mode, parts, only and name from its arguments.
+
+# The projects, by how they use the machine. The longest come first.
+simulator=KvStore.Simulator.Tests
+# These only compute.
+computing=(KvStore.Core.Tests KvStore.Storage.Tests KvStore.Commands.Tests KvStore.Wire.Tests KvStore.Conventions.Tests
+  KvStore.Tables.Tests KvStore.Data.Tests)
+# These run actors in their own process, and often wait for timers and sockets.
+waiting=(KvStore.Listeners.Tests KvStore.Cli.Tests KvStore.Client.Tests KvStore.Node.Tests KvStore.Hosting.Tests
+  KvStore.DynamoDb.Tests KvStore.Transport.Tests KvStore.Persistence.Tests KvStore.Compatibility.Tests KvStore.Console.Tests)
+# These start node processes, one cluster at a time.
+exclusive=(KvStore.Smoke.Tests KvStore.EndToEnd.Tests KvStore.Packages.Tests)
+
+# The parts of --release. Each end-to-end test names its part in a trait, which ReleasePartsSpec checks.
+end_to_end_parts=(faults programs upgrades)
+all_parts=(components "${end_to_end_parts[@]}" packages planted-bugs)
+
+# is_in WORD WORDS...
+is_in() { [[ " ${*:2} " == *" $1 "* ]]; }
+
+is_chosen() { is_in "$1" "${chosen[@]}"; }
+
+has_part() { [[ ${#parts[@]} -eq 0 ]] || is_in "$1" "${parts[@]}"; }
+
+has_release_tests() {
+  local part
+  case $1 in
+    KvStore.EndToEnd.Tests)
+      for part in "${end_to_end_parts[@]}"; do ! has_part "$part" || return 0; done
+      return 1 ;;
+    KvStore.Packages.Tests) has_part packages ;;
+    *) has_part components && grep -rqF '[Trait("Run", "Release")]' "tests/$1" ;;
+  esac
+}
+
+# is_in_mode PROJECT: whether the run includes it if no project is named.
+is_in_mode() {
+  case $mode in
+    long) true ;;
+    release) has_release_tests "$1" ;;
+    fast) ! is_in "$1" "${exclusive[@]}" ;;
+    usual) ! is_in "$1" KvStore.EndToEnd.Tests KvStore.Packages.Tests ;;
+  esac
+}
+
+# Sets chosen to the projects to run. It may also contain planted-bugs.
+choose_projects() {
+  local directory project all=("$simulator" "${computing[@]}" "${waiting[@]}" "${exclusive[@]}")
+  for directory in tests/*.Tests; do
+    is_in "${directory#tests/}" "${all[@]}" || refuse "add $directory to a list in eng/test-selection.sh"
+  done
+  chosen=()
+  for project in "${all[@]}"; do
+    if [[ ${#only[@]} -eq 0 ]]; then
+      ! is_in_mode "$project" || chosen+=("$project")
+    elif is_in "$project" "${only[@]}"; then
+      [[ $mode != release ]] || has_release_tests "$project" || refuse "$project has no tests for --release${parts[0]:+ ${parts[*]}}"
+      chosen+=("$project")
+    fi
+  done
+  if has_planted_bugs; then chosen+=(planted-bugs); fi
+}
+
+# A run of named projects includes the planted bugs with Core, which has most of them.
+has_planted_bugs() {
+  [[ $mode =~ release|long && -z $name ]] || return 1
+  has_part planted-bugs || return 1
+  [[ ${#only[@]} -eq 0 ]] || is_in KvStore.Core.Tests "${only[@]}"
+}
+
+# Some projects, such as the Aspire example, are referenced by no test. One part compiles them, so that they stay correct.
+builds_solution() { [[ $mode =~ release|long && ${#only[@]} -eq 0 ]] && has_part components; }
+
+# Whether the chosen tests may run programs other than the .NET SDK and git.
+needs_programs() {
+  local project
+  for project in "${chosen[@]}"; do
+    case $project in
+      KvStore.EndToEnd.Tests | KvStore.Packages.Tests) return 0 ;;
+      planted-bugs | "$simulator" | KvStore.Core.Tests | KvStore.Storage.Tests | KvStore.Smoke.Tests) ;;
+      *) [[ ! $mode =~ release|long ]] || return 0 ;;
+    esac
+  done
+  return 1
+}
+
+# filter_of PROJECT: prints the filter for dotnet test.
+filter_of() {
+  case $mode:$1 in
+    long:* | *:KvStore.Packages.Tests) echo 'Run!=Planted' ;;
+    *:KvStore.EndToEnd.Tests) (IFS='|'; echo "Run!=Long${parts[0]:+&(${parts[*]/#/Part=})}") ;;
+    release:*) echo 'Run=Release&Run!=Long' ;;
+    *) echo 'Run!=Release&Run!=Planted&Run!=Long' ;;
+  esac
+}
