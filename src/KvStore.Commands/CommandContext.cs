@@ -2,7 +2,6 @@ using KvStore.Commands.Objects;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Clocks;
-using KvStore.Core.Placement;
 using KvStore.Core.PubSub;
 
 namespace KvStore.Commands;
@@ -14,9 +13,6 @@ namespace KvStore.Commands;
 /// <param name="Clock">A monotonic clock, used only to abort a late command or a script, which then changes nothing.</param>
 internal readonly record struct CommandContext(long Now, ulong Random, int MaxValueBytes, Func<TimeSpan>? Clock = null)
 {
-    /// <summary>The cluster version. Commands produce nothing that a node of this version cannot read.</summary>
-    public int Level { get; init; } = ClusterVersion.Highest;
-
     /// <summary>The time that the clocks of a majority of the keys' primaries have reached.</summary>
     public MajorityTime Majority { get; init; }
 

@@ -58,6 +58,7 @@ public sealed class StaticRingSpec
     [InlineData(ClusterVersion.Commands)]
     [InlineData(ClusterVersion.Objects)]
     [InlineData(ClusterVersion.V4)]
+    [InlineData(ClusterVersion.V5)]
     public void A_cluster_founded_at_a_lower_cluster_version_keeps_its_first_ring_when_its_nodes_are_upgraded(int version)
     {
         var (settings, startup) = (Settings(Members), new NodeStartup(NodeId.None));

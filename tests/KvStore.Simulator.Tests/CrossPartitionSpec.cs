@@ -27,7 +27,8 @@ public sealed class CrossPartitionSpec : IDisposable
     private SimulatedCluster _cluster = null!;
     private SingleAttempts _client = null!;
     private CrossPartitionSession _session = null!;
-    private int _prefixes, _level = ClusterVersion.Highest;
+    private int _prefixes;
+    private bool _isSloppy;
 
     [Theory]
     [InlineData(true)]
@@ -310,7 +311,7 @@ public sealed class CrossPartitionSpec : IDisposable
     [InlineData("pause")]
     public void Transactions_without_a_log_are_isolated_and_atomic_too(string rival)
     {
-        _level = ClusterVersion.V4;
+        _isSloppy = true;
         if (rival == "write") A_plain_write_does_not_pass_between_the_check_of_a_watched_key_and_the_commit();
         else if (rival == "read") A_client_that_sees_one_part_sees_the_others();
         else A_transaction_is_atomic_whenever_its_coordinator_fails(crashes: false);
@@ -326,7 +327,7 @@ public sealed class CrossPartitionSpec : IDisposable
     public void A_planted_bug_is_found(string bug)
     {
         using var planted = PlantedBug.Enable(bug);
-        _level = ClusterVersion.V4;
+        _isSloppy = true;
         Assert.Throws<SimulationException>(bug switch
         {
             "WriteIgnoresReservation" => A_plain_write_does_not_pass_between_the_check_of_a_watched_key_and_the_commit,
@@ -343,17 +344,16 @@ public sealed class CrossPartitionSpec : IDisposable
 
     private long Batches => Enumerable.Range(0, _cluster.Count).Sum(node => _cluster.Node(node)!.Requests.Started);
 
-    /// <summary>Runs at the last cluster version whose decisions are ordinary keys.</summary>
+    /// <summary>Runs with the sloppy commit, whose decisions are ordinary keys.</summary>
     private void RunWithoutLog(Func<Task> test, int nodes = 3, string settings = "")
     {
-        _level = ClusterVersion.V4;
+        _isSloppy = true;
         Run(test, nodes, settings);
     }
 
     private void Run(Func<Task> test, int nodes = 3, string settings = "")
     {
-        _cluster = new SimulatedCluster(_world, nodes, settings);
-        for (var node = 0; node < nodes; node++) _cluster.Install(node, _level);
+        _cluster = new SimulatedCluster(_world, nodes, settings) { ForcesSloppyCommit = _isSloppy };
         (_client, _session) = (new SingleAttempts(_world, _cluster), new CrossPartitionSession(_world, _cluster));
         _world.Run(async () =>
         {

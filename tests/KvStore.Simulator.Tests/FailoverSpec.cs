@@ -71,34 +71,28 @@ public sealed class FailoverSpec : IDisposable
 
     /// <summary>The first attempt reaches only the leader and the primary at one position of the preference list.</summary>
     [Theory]
-    [InlineData(ClusterVersion.V5, "3")]
-    [InlineData(ClusterVersion.V5, "3", 1)]
-    [InlineData(ClusterVersion.V5, "3", 2)]
-    [InlineData(ClusterVersion.V4, "3")]
-    [InlineData(ClusterVersion.V4, null, 2)]
-    public void A_command_survives_a_failover_after_an_earlier_conflict_on_its_key(int version, string? reply, int reached = 0) =>
-        Run(
-            async () =>
-            {
-                var key = KeyOfA();
-                int[] primaries = [.. _cluster.Ring(A)!.PreferenceList(key, 3).Primaries.Select(IndexOf)];
-                (await _client.Set(A, key, "1")).Done();
-                var sibling = new ClientProtocol.Put(new RequestId(99, 1), key, "1"u8.ToArray(), TimeSpan.FromSeconds(5));
-                await _cluster.Coordinator(A)!.Ask(sibling with { Mode = WriteMode.WithContext }, Timeout.InfiniteTimeSpan);
-                Assert.Equal(["1", "1"], (await _client.Get(A, key)).Done());
-                Assert.Equal(["2"], (await _client.Run(B, key, "APPEND", "a")).Done());
-                await Wait(5);
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_command_survives_a_failover_after_an_earlier_conflict_on_its_key(int reached) => Run(async () =>
+    {
+        var key = KeyOfA();
+        int[] primaries = [.. _cluster.Ring(A)!.PreferenceList(key, 3).Primaries.Select(IndexOf)];
+        (await _client.Set(A, key, "1")).Done();
+        var sibling = new ClientProtocol.Put(new RequestId(99, 1), key, "1"u8.ToArray(), TimeSpan.FromSeconds(5));
+        await _cluster.Coordinator(A)!.Ask(sibling with { Mode = WriteMode.WithContext }, Timeout.InfiniteTimeSpan);
+        Assert.Equal(["1", "1"], (await _client.Get(A, key)).Done());
+        Assert.Equal(["2"], (await _client.Run(B, key, "APPEND", "a")).Done());
+        await Wait(5);
 
-                var missed = primaries.Skip(1).Where(node => node != primaries[reached]).Select(_cluster.Machine);
-                _world.Network.CutOneWay(_cluster.Machine(A), [.. missed]);
-                _cluster.Machine(A).SyncDelay = TimeSpan.FromSeconds(3);
-                var repeated = await _client.Run(B, key, "APPEND", "b");
-                if (reply is null) Assert.Equal(RequestResult.Unknown, repeated.Result);
-                else Assert.Equal([reply], repeated.Done());
-                Assert.NotEqual(A, IndexOf((await PromisedBy(B, key)).Leader));
-                Assert.Equal(["1ab"], (await _client.Get(B, key)).Done());
-            },
-            highest: version);
+        var missed = primaries.Skip(1).Where(node => node != primaries[reached]).Select(_cluster.Machine);
+        _world.Network.CutOneWay(_cluster.Machine(A), [.. missed]);
+        _cluster.Machine(A).SyncDelay = TimeSpan.FromSeconds(3);
+        var repeated = await _client.Run(B, key, "APPEND", "b");
+        Assert.Equal(["3"], repeated.Done());
+        Assert.NotEqual(A, IndexOf((await PromisedBy(B, key)).Leader));
+        Assert.Equal(["1ab"], (await _client.Get(B, key)).Done());
+    });
 
     [Fact]
     public void A_deposed_leader_does_not_reply_from_its_own_copy() => Run(async () =>
@@ -240,11 +234,10 @@ public sealed class FailoverSpec : IDisposable
 
     public void Dispose() => _world.Dispose();
 
-    private void Run(Func<Task> test, int nodes = 3, string settings = "", int highest = ClusterVersion.Highest)
+    private void Run(Func<Task> test, int nodes = 3, string settings = "")
     {
         _cluster = new SimulatedCluster(_world, nodes, settings);
         _client = new SingleAttempts(_world, _cluster);
-        for (var node = 0; node < nodes; node++) _cluster.Install(node, highest);
         _world.Run(async () =>
         {
             await _cluster.StartAll();

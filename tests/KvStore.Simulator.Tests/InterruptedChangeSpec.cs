@@ -166,7 +166,6 @@ public sealed class InterruptedChangeSpec
             using var thrown = new BugExceptionMonitor();
             await cluster.StartAll();
             await cluster.Connected();
-            while (cluster.Ring(0)!.Level < ClusterVersion.V4) await world.Delay(TimeSpan.FromMilliseconds(200));
             for (var key = 0; key < Keys; key++) await Write(cluster, key);
             await world.Delay(TimeSpan.FromSeconds(1));
             var run = scenario(world, cluster);

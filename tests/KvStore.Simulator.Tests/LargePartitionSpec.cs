@@ -71,7 +71,7 @@ public sealed class LargePartitionSpec : IDisposable
         Assert.Equal((0, 0), (Records(DataKeys.NamesOf(Partition, BucketName.Default)), Records(DataKeys.TotalsOf(Partition))));
 
         await _cluster.UpgradeAll();
-        while (_cluster.Ring(0)!.Level < ClusterVersion.V4) await _world.Delay(TimeSpan.FromSeconds(1));
+        while (!VersionGate.IsOpen(_cluster.Ring(0)!)) await _world.Delay(TimeSpan.FromSeconds(1));
         await Write(0, 1);
         await _world.Delay(TimeSpan.FromSeconds(1));
         await Listed([.. Enumerable.Range(0, 2 * IndexedFrom)]);

@@ -4,11 +4,9 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.RingOwner;
-using KvStore.Simulator.Tables;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
 
@@ -88,7 +86,7 @@ public sealed class MixedVersionSpec
     public void A_node_that_restarts_with_a_version_cap_keeps_the_cluster_version_down_despite_its_earlier_report(
         int seed)
     {
-        // The ring is at version 4, so 1 to 3 are treated as 4.
+        // The ring is at version 5, so any lower value is treated as 5.
         var held = $"kv-store.node.max-cluster-version = {seed}";
         using var world = new World(SimulationOptions.Draw((ulong)seed, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3, settings: "kv-store.timeouts.gossip-interval = 5s");
@@ -124,7 +122,8 @@ public sealed class MixedVersionSpec
     [InlineData(ClusterVersion.First)]
     [InlineData(ClusterVersion.Commands)]
     [InlineData(ClusterVersion.Objects)]
-    public void A_new_node_waits_and_changes_nothing_while_another_is_held_below_version_4(int version)
+    [InlineData(ClusterVersion.V4)]
+    public void A_new_node_waits_and_changes_nothing_while_another_is_held_below_version_5(int version)
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3);
@@ -150,7 +149,8 @@ public sealed class MixedVersionSpec
     [InlineData(ClusterVersion.First, "", Later)]
     [InlineData(ClusterVersion.Commands, "", Later)]
     [InlineData(ClusterVersion.Objects, "", Later)]
-    [InlineData(ClusterVersion.First, "kv-store.node.max-cluster-version = 4", ClusterVersion.Lowest)]
+    [InlineData(ClusterVersion.V4, "", Later)]
+    [InlineData(ClusterVersion.First, "kv-store.node.max-cluster-version = 5", ClusterVersion.Lowest)]
     public void A_request_waits_until_an_old_ring_is_raised(int version, string settings, int raisedTo)
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
@@ -169,14 +169,16 @@ public sealed class MixedVersionSpec
         });
     }
 
-    [Fact]
-    public void An_old_ring_with_a_lost_member_is_raised_once_that_member_is_removed()
+    [Theory]
+    [InlineData(ClusterVersion.First)]
+    [InlineData(ClusterVersion.V4)]
+    public void An_old_ring_with_a_lost_member_is_raised_once_that_member_is_removed(int version)
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 4);
         world.Run(async () =>
         {
-            await Found(cluster, ClusterVersion.First);
+            await Found(cluster, version);
             var lost = cluster.Node(3)!.Settings.Id;
             cluster.Crash(3, Machines.CrashKind.Reset);
             for (var node = 0; node < 3; node++) await Restart(cluster, node, Later);
@@ -193,7 +195,8 @@ public sealed class MixedVersionSpec
     [Theory]
     [InlineData(ClusterVersion.First)]
     [InlineData(ClusterVersion.Objects)]
-    public void A_node_that_is_held_below_version_4_refuses_to_start_and_keeps_its_ring(int version)
+    [InlineData(ClusterVersion.V4)]
+    public void A_node_that_is_held_below_version_5_refuses_to_start_and_keeps_its_ring(int version)
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 3);
@@ -215,42 +218,11 @@ public sealed class MixedVersionSpec
         });
     }
 
-    [Fact]
-    public void A_recovery_that_accepts_the_risk_raises_the_version_and_keeps_the_survivors_tables()
-    {
-        using var world = new World(SimulationOptions.Draw(1, "levels"));
-        var cluster = new SimulatedCluster(world, nodes: 3);
-        world.Run(async () =>
-        {
-            await Found(cluster, ClusterVersion.V4);
-            await world.Delay(TimeSpan.FromSeconds(10));
-            await Table().Create();
-            await Table().Put(TableRequests.Key("old"));
-            await world.Delay(TimeSpan.FromSeconds(3));
-            for (var node = 0; node < 3; node++) await cluster.Stop(node);
-            cluster.Install(0, Later);
-            await cluster.Start(0);
-            var (ring, self) = (cluster.Ring(0)!, cluster.Node(0)!.Settings.Id);
-            var lost = ring.Members.Select(member => member.Id).Where(node => node != self).ToHashSet();
-
-            Assert.Null(RingRecovery.Refusal(ring, self, lost, acceptsRisk: true));
-            cluster.Node(0)!.RingOwner.Tell(
-                new NodeProtocol.RingLogEnvelope(self, new RingLogMessage.Learned(DisasterRecovery.RecoverAtRisk(ring, lost))));
-            await world.Delay(TimeSpan.FromSeconds(10));
-
-            Assert.Equal((ClusterVersion.V4, ClusterVersion.V5), (ring.Level, DisasterRecovery.RecoverAtRisk(ring, lost).Level));
-            await Table().Put(TableRequests.Key("new"));
-            Assert.Equal(2, (await Table().Scan()).Count);
-        });
-
-        TableRequests Table() => new(cluster.Node(0)!.OpenTables(waitsForIndexes: false));
-    }
-
     [Theory]
-    [InlineData(ClusterVersion.Objects, 1, true)]
-    [InlineData(ClusterVersion.Objects, 3, true)]
-    [InlineData(Earlier, 3, false)]
-    public void A_refusal_because_of_a_strong_bucket_says_how_to_save_its_data(int version, int copies, bool needsRollback)
+    [InlineData(ClusterVersion.Objects, 1)]
+    [InlineData(ClusterVersion.Objects, 3)]
+    [InlineData(ClusterVersion.V4, 3)]
+    public void A_refusal_because_of_a_strong_bucket_says_how_to_save_its_data(int version, int copies)
     {
         using var world = new World(SimulationOptions.Draw(1, "levels"));
         var cluster = new SimulatedCluster(world, nodes: 5);
@@ -267,7 +239,7 @@ public sealed class MixedVersionSpec
             if (copies == 1) refusal = (await Ask(new RingCommands.Commit(false))).Message;
 
             Assert.Contains("drop", refusal, StringComparison.OrdinalIgnoreCase);
-            Assert.Equal(needsRollback, refusal.Contains("export the bucket first", StringComparison.Ordinal));
+            Assert.Contains("export the bucket first", refusal, StringComparison.Ordinal);
             Assert.Contains(
                 "Back up the survivors", RingRecovery.Refusal(cluster.Ring(0)!, ids[0], ids.Skip(1).ToHashSet()),
                 StringComparison.Ordinal);

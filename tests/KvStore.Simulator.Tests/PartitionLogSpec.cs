@@ -74,16 +74,36 @@ public sealed class PartitionLogSpec : IDisposable
     [Fact]
     public void Version_4_deletes_the_logs_with_the_last_strong_bucket_even_on_a_node_that_misses_the_drop() => Run(async () =>
     {
-        foreach (var name in Names) await Send(Strong, "SET", name, "old");
+        await BeginMigrationAtVersion4();
+        await Until(() => !_cluster.Ring(0)!.IsMigrating);
+        Assert.True(HasRows(2));
+
         _cluster.Crash(2, CrashKind.Reset);
         await Change(new BucketChange.Drop(Strong));
         await Change(new BucketChange.Create(Strong, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false)));
-        await Send(Strong, "SET", "new", "v");
         await _cluster.Start(2);
         Assert.Empty(await LogCheck.Check(_world, _cluster));
-        var node = _cluster.Node(2)!;
-        Assert.Single(node.Ring.Partitions, partition => LogCheck.LogOf(node, partition).Scan(RowRange.All).Any());
-    }, ClusterVersion.V4);
+        Assert.False(HasRows(2));
+    }, ClusterVersion.Objects);
+
+    /// <summary>The version cannot rise until the member is removed, which is refused during the migration.</summary>
+    [Fact]
+    public void A_migration_at_version_4_ends_although_a_member_is_lost_and_no_request_is_served() => Run(async () =>
+    {
+        var lost = _cluster.Id(3);
+        await BeginMigrationAtVersion4();
+        for (var node = 0; node < 4; node++) _cluster.Crash(node, CrashKind.Reset);
+        for (var node = 0; node < 3; node++) _cluster.Install(node, ClusterVersion.Highest);
+        for (var node = 0; node < 3; node++) await _cluster.Start(node);
+        Assert.True(_cluster.Ring(0)!.IsMigrating);
+
+        await Until(() => !_cluster.Ring(0)!.IsMigrating);
+        Assert.NotNull(_cluster.Node(0)!.WhyNotServing);
+        await _cluster.Node(0)!.RingOwner.Ask(new RingCommands.Stage(new RingChange.Remove(lost)), Timeout.InfiniteTimeSpan);
+        await _cluster.CommitStaged(0, ring => ring.IsLost(lost) || !ring.Contains(lost));
+        await Until(() => _cluster.Ring(0)!.Level == ClusterVersion.Highest);
+        foreach (var name in Names) Assert.Equal([name], await Send(Strong, "GET", name));
+    }, ClusterVersion.Objects, nodes: 4);
 
     [Fact]
     public void Keys_with_one_copy_are_migrated_from_their_own_primary_and_then_move_with_the_ring() => Run(async () =>
@@ -188,6 +208,20 @@ public sealed class PartitionLogSpec : IDisposable
             await _cluster.Connected();
             await test();
         });
+    }
+
+    /// <summary>Stores registers, and restarts all nodes with a release whose highest cluster version is 4.</summary>
+    private async Task BeginMigrationAtVersion4()
+    {
+        foreach (var name in Names) await Registers.Write(KeyOf(Strong, name), name);
+        await _cluster.UpgradeAll(ClusterVersion.V4);
+        await Until(() => _cluster.Ring(0)!.IsMigrating);
+    }
+
+    private bool HasRows(int index)
+    {
+        var node = _cluster.Node(index)!;
+        return node.Ring.Partitions.Any(partition => LogCheck.LogOf(node, partition).Scan(RowRange.All).Any());
     }
 
     private int IndexOf(NodeId id) => Enumerable.Range(0, 3).First(node => _cluster.Node(node)!.Settings.Id == id);

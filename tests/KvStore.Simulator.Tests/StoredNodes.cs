@@ -1,8 +1,10 @@
 using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Node;
 using KvStore.Node.Actors;
+using KvStore.Node.Disk;
 using KvStore.Node.Settings;
 using KvStore.Releases;
 using KvStore.Simulator.Machines;
@@ -15,9 +17,13 @@ namespace KvStore.Simulator.Tests;
 internal static class StoredNodes
 {
     private const int Port = 4053;
+    private const int FirstPort = Port + StoredCluster.PortOffset;
+
+    public static Task<KvNode[]> Start(World world, StoredCluster stored) =>
+        Task.WhenAll(Load(world, stored).Select(node => node.Start()));
 
     /// <summary>The clocks continue a minute after the cluster stopped, so its data never ages.</summary>
-    public static async Task<KvNode[]> Start(World world, StoredCluster stored)
+    public static List<Member> Load(World world, StoredCluster stored)
     {
         var directory = Directory.CreateTempSubdirectory("kv-stored-").FullName;
         try
@@ -27,8 +33,7 @@ internal static class StoredNodes
             var stoppedAt = stored.StoppedAt
                 ?? Directory.GetFiles(directory, "*", SearchOption.AllDirectories).Max(file => File.GetLastWriteTimeUtc(file));
             foreach (var machine in machines) machine.ClockOffset += stoppedAt.AddMinutes(1) - World.Epoch;
-            return await Task.WhenAll(
-                machines.Select(machine => Start(world, machine.Process, Path.Combine(directory, $"{machine.Index + 1}"))));
+            return machines.ConvertAll(machine => Load(world, machine, Path.Combine(directory, $"{machine.Index + 1}")));
         }
         finally
         {
@@ -36,32 +41,66 @@ internal static class StoredNodes
         }
     }
 
-    private static Task<KvNode> Start(World world, SimulatedProcess process, string folder)
+    /// <summary>Returns a new node without data, which asks the first node to join when it starts.</summary>
+    public static Member NewMember(World world)
+    {
+        var machine = world.AddMachine($"n{world.Machines.Count + 1}");
+        machine.ClockOffset = world.Machines[0].ClockOffset;
+        return new Member(world, machine, new MemoryFileSystem(), $$"""
+            kv-store.node.id = "{{new NodeId(1, (ulong)machine.Index)}}"
+            kv-store.cluster.seeds = ["127.0.0.1:{{FirstPort}}"]
+            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{FirstPort + machine.Index}} }
+            """);
+    }
+
+    private static Member Load(World world, SimulatedMachine machine, string folder)
     {
         var files = new MemoryFileSystem();
         files.CreateDirectory("/data");
         foreach (var file in Directory.GetFiles(Path.Combine(folder, "data")).Order(StringComparer.Ordinal))
             files.Put($"/data/{Path.GetFileName(file)}", File.ReadAllBytes(file));
-        var config = ConfigurationFactory.ParseString($$"""
-            {{File.ReadAllText(Path.Combine(folder, "node.conf"))}}
-            kv-store.node.shards = 2
-            kv-store.cluster { partitions = 64, secret = "{{StoredCluster.Secret}}" }
-            kv-store.storage { directory = "/data", memtable-bytes = 1 MiB, cache-bytes = 1 MiB, reserve-bytes = 0 b }
-            """).WithFallback(ConfigurationFiles.Reference).WithFallback(ConfigurationFactory.Default());
-        return KvNode.Start(process.Start("kv", config), NodeSettings.Read(config), new NodeStartup(NodeId.None)
+        return new Member(world, machine, files, File.ReadAllText(Path.Combine(folder, "node.conf")));
+    }
+
+    /// <summary>A machine with a node's files and settings.</summary>
+    internal sealed class Member(World world, SimulatedMachine machine, MemoryFileSystem files, string settings)
+    {
+        private MemoryFileSystem _files = files;
+
+        /// <param name="highest">The highest cluster version that the node's release supports.</param>
+        public Task<KvNode> Start(int highest = ClusterVersion.Highest)
         {
-            StartTimeout = Timeout.InfiniteTimeSpan,
-            FileSystem = files,
-            Scheduler = () => new SimulatedEngineScheduler(process),
-            Network = _ => new Loopback(world, process.Machine, world.Network.RouteOf(process, Port)),
-        });
+            if (!machine.IsUp) machine.Restart();
+            var process = machine.Process;
+            var config = ConfigurationFactory.ParseString($$"""
+                {{settings}}
+                kv-store.node.shards = 2
+                kv-store.cluster { partitions = 64, secret = "{{StoredCluster.Secret}}" }
+                kv-store.storage { directory = "/data", memtable-bytes = 1 MiB, cache-bytes = 1 MiB, reserve-bytes = 0 b }
+                """).WithFallback(ConfigurationFiles.Reference).WithFallback(ConfigurationFactory.Default());
+            return KvNode.Start(process.Start("kv", config), NodeSettings.Read(config), new NodeStartup(NodeId.None)
+            {
+                StartTimeout = Timeout.InfiniteTimeSpan,
+                Highest = highest,
+                FileSystem = _files,
+                Scheduler = () => new SimulatedEngineScheduler(process),
+                Network = _ => new Loopback(world, machine, world.Network.RouteOf(process, Port)),
+            });
+        }
+
+        public void Kill()
+        {
+            var disk = NodeDisk.Get(machine.Process.System!);
+            machine.Crash(CrashKind.Reset);
+            // The dead process's engine keeps the old files.
+            _files = _files.Clone();
+            disk.Close();
+        }
     }
 
     /// <summary>The stored ring tells nodes apart by their ports, and the simulated network by their hosts.</summary>
     private sealed class Loopback(World world, SimulatedMachine machine, IPeerNetwork network) : IPeerNetwork
     {
-        private const int FirstPort = Port + StoredCluster.PortOffset;
-
         public Address Self => network.Self.WithHost("127.0.0.1").WithPort(FirstPort + machine.Index);
 
         public void Introduce(ClusterId cluster, NodeId node, bool restrictsNonMembers) =>

@@ -187,12 +187,15 @@ public sealed class TableSimulationSpec : IDisposable
         Assert.Equal(RingCommands.Outcome.Refused, answer.Outcome);
     });
 
-    [Fact]
-    public void An_older_cluster_version_refuses_tables() => Run(
-        async () => Assert.StartsWith(
-            "Tables need cluster version 4", (await Assert.ThrowsAsync<TableException>(() => On(0).Create())).Message,
-            StringComparison.Ordinal),
-        ClusterVersion.Objects);
+    [Theory]
+    [InlineData(ClusterVersion.Objects)]
+    [InlineData(ClusterVersion.V4)]
+    public void An_older_cluster_version_refuses_tables_and_creates_no_bucket(int version) => Run(async () =>
+    {
+        var refusal = await Assert.ThrowsAsync<TableException>(() => On(0).Create());
+        Assert.Contains(VersionGate.Requirement(version), refusal.Message, StringComparison.Ordinal);
+        Assert.Null(_cluster.Ring(0)!.Buckets.Find(TableBucket.Name));
+    }, version);
 
     private static void Check(string name, ulong seed)
     {

@@ -56,6 +56,9 @@ internal sealed class SimulatedCluster
 
     public LogOptions LogOptions { get; init; } = new();
 
+    /// <summary>Whether transactions take the sloppy commit although a log could decide them.</summary>
+    public bool ForcesSloppyCommit { get; init; }
+
     /// <summary>Called when a process has its actor system, before its node starts.</summary>
     public Action<SimulatedProcess>? OnProcessStarted { get; init; }
 
@@ -176,13 +179,13 @@ internal sealed class SimulatedCluster
     /// </summary>
     public void Install(int index, int highest) => _nodes[index].Highest = highest;
 
-    /// <summary>Restarts one node after the other with the current release.</summary>
-    public async Task UpgradeAll()
+    /// <summary>Restarts one node after the other with the release that supports a cluster version.</summary>
+    public async Task UpgradeAll(int highest = ClusterVersion.Highest)
     {
         for (var node = 0; node < Count; node++)
         {
             await Stop(node);
-            Install(node, ClusterVersion.Highest);
+            Install(node, highest);
             await Start(node);
         }
     }
@@ -321,6 +324,7 @@ internal sealed class SimulatedCluster
             Highest = node.Highest,
             ReplicaOptions = ReplicaOptions,
             LogOptions = LogOptions,
+            ForcesSloppyCommit = ForcesSloppyCommit,
             FileSystem = new TracedFileSystem(node.Files, _world, node.Machine.Index),
             Scheduler = () => new SimulatedEngineScheduler(process),
             Network = _ => _world.Network.RouteOf(process, Port),

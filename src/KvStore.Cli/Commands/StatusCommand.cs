@@ -3,7 +3,6 @@ using System.Text.Json;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
-using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Commands;
 
@@ -148,7 +147,7 @@ internal static class StatusCommand
     private static bool IsReady(JsonElement status) => status.Text("ready") != "no";
 
     private static string StateOf(JsonElement status) =>
-        IsReady(status) ? "up" : status.Number("level") < ClusterVersion.Lowest ? "waiting" : "unheard";
+        IsReady(status) ? "up" : RequiredVersion.IsMissingIn(status) ? "waiting" : "unheard";
 
     private static string StateOf(LocalNode node) => !node.IsAdmitted && NodeProcess.IsRunning(node) ? "asks to join" : "down";
 }

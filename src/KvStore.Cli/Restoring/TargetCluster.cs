@@ -31,9 +31,10 @@ internal sealed class TargetCluster : IDisposable
     public static async Task<TargetCluster> Open(ClusterAccess cluster, CancellationToken cancelled)
     {
         var nodes = await FailoverClient.Open(cluster, Timeout, cancelled);
-        if (nodes.Status.Number("level") < ClusterVersion.Lowest) nodes.Dispose();
-        RequiredVersion.Check(nodes.Status.Number("level"));
-        return new TargetCluster(nodes);
+        if (!RequiredVersion.IsMissingIn(nodes.Status)) return new TargetCluster(nodes);
+        var refusal = RequiredVersion.Refusal(nodes.Status.Number("level"));
+        nodes.Dispose();
+        throw refusal;
     }
 
     /// <param name="whole">Whether to also look for existing keys and a restore marker.</param>

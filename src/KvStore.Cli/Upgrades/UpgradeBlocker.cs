@@ -67,7 +67,7 @@ internal sealed record UpgradeBlocker(string Kind, string Message)
             yield return new(
                 "level",
                 $"the cluster version is {cluster.Level}, and a rolling upgrade starts from version {ClusterVersion.Lowest}. "
-                + "First run every node on release 0.3.0, without kv-store.node.max-level.");
+                + "First bring all nodes to release 0.4.0, one release at a time, without kv-store.node.max-level.");
     }
 
     private static IEnumerable<UpgradeBlocker> OfBuckets(ClusterFacts cluster) =>

@@ -42,11 +42,10 @@ internal sealed class UpgradeVerdict
     {
         get
         {
-            if (Obstacles is [{ Kind: "level" }]
-                && Cluster.Members.FirstOrDefault(member => member.HighestClusterVersion < ClusterVersion.Lowest) is { } low)
+            if (Obstacles is [{ Kind: "level" }] && LowestMemberBelowStart() is { } low)
                 return low.IsHeld
                     ? $"restart node {low.Name} on its current release without {Hold}, and check again."
-                    : $"upgrade node {low.Name} to release 0.3.0, with the kv of that release, and check again.";
+                    : $"upgrade node {low.Name} to release {ReleaseAfter(low)}, with the kv of that release, and check again.";
             if (!IsReady)
                 return "stop no node. Check again when this is "
                     + $"fixed{(Obstacles.All(obstacle => obstacle.IsRisk) ? ", or add --accept-risk" : "")}.";
@@ -68,6 +67,15 @@ internal sealed class UpgradeVerdict
 
     public bool IsBehind(MemberFacts member) =>
         member.Reported is { } reported && (reported.Release, reported.ReleaseClusterVersion).CompareTo(_newest) < 0;
+
+    /// <summary>Release 0.4.0 serves no requests below version 4, so an older node must run 0.3.0 first.</summary>
+    private static string ReleaseAfter(MemberFacts member) =>
+        member.HighestClusterVersion < ClusterVersion.V4 ? "0.3.0" : "0.4.0";
+
+    /// <summary>Returns the member that is furthest below the version from which a rolling upgrade starts, or null.</summary>
+    private MemberFacts? LowestMemberBelowStart() => Cluster.Members
+        .Where(member => member.HighestClusterVersion < ClusterVersion.Lowest)
+        .MinBy(member => member.HighestClusterVersion);
 
     private IEnumerable<string> Unchecked()
     {

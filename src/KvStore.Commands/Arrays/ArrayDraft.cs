@@ -1,19 +1,15 @@
 using KvStore.Commands.Objects;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Arrays;
 
 /// <summary>
 /// A command's working copy of a sparse array. Ranges include both ends, and run backward if the first is higher. One owner; not
 /// thread-safe.
-/// <para>Invariants: (1) removing the last element removes the cursor, and so the key; (2) nothing is written below cluster
-/// version 5.</para>
+/// <para>Invariant: removing the last element removes the cursor, and so the key.</para>
 /// </summary>
 internal sealed class ArrayDraft(ObjectDraft cells)
 {
-    public const string NeedsUpgrade = "Arrays need cluster version 5. Nothing was changed. Finish the upgrade of all nodes.";
-
     public WorkBudget Work => cells.Work;
 
     public bool Exists => cells.Count > 0;
@@ -33,9 +29,7 @@ internal sealed class ArrayDraft(ObjectDraft cells)
     public Reply Get(ulong index) => cells.Find(ArrayCells.NameOf(index)) is { } found ? MemberReplies.Value(found) : Reply.None;
 
     /// <summary>Returns whether the position was empty.</summary>
-    public bool Put(ulong index, ReadOnlyMemory<byte> value) => cells.At.Level >= ClusterVersion.V5
-        ? cells.Put(ArrayCells.Element(index, value))
-        : throw new RefusedException(NeedsUpgrade);
+    public bool Put(ulong index, ReadOnlyMemory<byte> value) => cells.Put(ArrayCells.Element(index, value));
 
     public long CountIn(ulong first, ulong last) => RanksOf(first, last).Count;
 

@@ -1,11 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using KvStore.Commands.Arrays;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Objects;
 using KvStore.Commands.Streams;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Dumps;
 
@@ -58,7 +56,6 @@ internal static class Payload
     {
         var type = RdbValue.ReadType(reader, reader.Byte(), version);
         var value = new RdbValue(reader, type);
-        if (value.Type == ObjectType.Array && at.Level < ClusterVersion.V5) throw new RefusedException(ArrayDraft.NeedsUpgrade);
         var members = value.Type == ObjectType.Bytes
             ? []
             : MemberBuffer.Sorted(

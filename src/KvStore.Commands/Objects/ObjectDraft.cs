@@ -1,6 +1,5 @@
 using KvStore.Commands.Codecs;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Objects;
 
@@ -96,12 +95,9 @@ internal sealed class ObjectDraft
     /// <summary>Sets a member with its expiry, and returns whether it is new.</summary>
     public bool Put(Member member) => SetMembers(_members.With(member), member.Name.Length + member.Value.Length);
 
-    /// <summary>Changes the expiry of an existing field. Before cluster version 5, this writes the field again.</summary>
-    public void SetExpiry(Member field, long expiresAt) => SetMembers(
-        At.Level >= ClusterVersion.V5
-            ? _members.WithExpiry(field.Name, expiresAt, At.Now)
-            : _members.With(field with { ExpiresAt = expiresAt }),
-        field.Name.Length + field.Value.Length);
+    /// <summary>Changes the expiry of an existing field.</summary>
+    public void SetExpiry(Member field, long expiresAt) =>
+        SetMembers(_members.WithExpiry(field.Name, expiresAt, At.Now), field.Name.Length + field.Value.Length);
 
     /// <summary>Removes a member, and returns whether it existed.</summary>
     public bool Remove(ReadOnlyMemory<byte> name) =>

@@ -16,13 +16,12 @@ internal sealed class IdempotentAdds
 
     private static readonly byte[] StateName = [IdempotenceKind];
 
-    private readonly StreamDraft _stream;
     private readonly ObjectDraft _cells;
     private long _seconds = DefaultSeconds, _size = DefaultSize, _added, _duplicates;
 
     public IdempotentAdds(StreamDraft stream)
     {
-        (_stream, _cells) = (stream, stream.Cells);
+        _cells = stream.Cells;
         if (_cells.Find(StateName) is not { } state) return;
         var reader = new FieldReader(state.Value);
         (_seconds, _size) = (reader.Count(MaxSeconds), reader.Count(MaxSize));
@@ -142,7 +141,6 @@ internal sealed class IdempotentAdds
 
     private void WriteState()
     {
-        _stream.RequireVersion5("IDMP");
         var fields = new FieldBuffer();
         foreach (var number in new[] { _seconds, _size, _added, _duplicates }) fields.Count(number);
         _cells.Put(StateName, fields.Written);

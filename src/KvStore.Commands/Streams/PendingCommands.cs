@@ -70,7 +70,6 @@ internal static class PendingCommands
         var (group, mode, released) = (GroupOf(cells, arguments), arguments.Option(2), 0);
         if (mode is not ("SILENT" or "FAIL" or "FATAL")) throw new RefusedException("mode must be SILENT, FAIL, or FATAL");
         var (ids, deliveries, isForced) = ReleaseOptionsOf(arguments);
-        group.Stream.RequireVersion5(arguments.Name);
         foreach (var id in ids)
         {
             var pending = group.FindPending(id);

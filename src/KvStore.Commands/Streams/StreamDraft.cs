@@ -1,5 +1,4 @@
 using KvStore.Commands.Objects;
-using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Streams;
 
@@ -42,13 +41,6 @@ internal sealed class StreamDraft(ObjectDraft cells)
 
     /// <summary>The ranges that have entries, in ascending order.</summary>
     private uint[] Ranges => _ranges ??= [.. FindRanges()];
-
-    /// <summary>Refuses a feature whose cells release 0.3.0 cannot dump or export.</summary>
-    public void RequireVersion5(string feature)
-    {
-        if (cells.At.Level < ClusterVersion.V5)
-            throw new RefusedException($"{feature} needs cluster version 5; nothing was changed. Finish the upgrade first.");
-    }
 
     /// <summary>Writes the header, which creates the stream if it does not exist.</summary>
     public void Write(StreamHeader header)

@@ -170,7 +170,7 @@ internal sealed class TableEndpoints(KvNode node, ITableService tables, TableImp
     private Task<IResult> Create(HttpRequest request, string name) => WithBody(request, async json =>
     {
         var (wanted, isDryRun) = (TableDocument.Parse(name, json, protection), Flag(request, "dry_run"));
-        if (node.Ring.Level < ClusterVersion.V4) throw TableFailures.OldCluster(node.Ring.Level);
+        if (!VersionGate.IsOpen(node.Ring)) throw TableFailures.NotServing(node.Ring);
         var existing = await Find(name);
         if (existing?.Status == TableStatus.Deleting) throw TableFailures.BeingDeleted(name);
         if (existing is not null && existing.Key != wanted.Key)

@@ -18,7 +18,6 @@ internal sealed class JournalPurge(JournalSession session)
     {
         var journal = await session.Open(bucket);
         var epoch = session.Spaces.Ring.Buckets.Find(journal.Bucket)?.CreatedAt;
-        session.RequireVersion5("A purge");
         if (journal.Layout.Restoring is not null)
             throw new JournalException(
                 new Problem(KeyUpdates.Unfit, "The journal is being restored. Nothing was changed. Finish kv restore first."));

@@ -43,13 +43,6 @@ internal sealed class JournalSession(KeySpaces spaces, Login login, Cancellation
             JournalException.Missing, $"There is no journal in bucket '{name}'. kv journal list shows the journals."));
     }
 
-    public void RequireVersion5(string action)
-    {
-        if (spaces.Ring.Level < ClusterVersion.V5)
-            throw new JournalException(new Problem(
-                KeyUpdates.Unfit, $"{action} needs cluster version 5. Nothing was done. Finish the upgrade of all nodes."));
-    }
-
     public Task<ReadOnlyMemory<byte>> Send(SortedRequest request) => Send(request.PartitionKey, request);
 
     public Task<ReadOnlyMemory<byte>> Send(PartitionId partition, RowRequest request) =>

@@ -59,7 +59,6 @@ internal sealed class JournalViews(JournalSession session, JournalQuery query)
     public async Task<JournalPage> Tags()
     {
         var (bucket, ring, limit) = ((await session.Open(query.Bucket)).Bucket, session.Spaces.Ring, query.Limit);
-        session.RequireVersion5("Listing tags");
         var after = query.Cursor(JournalKeys.MaxNameBytes) is [_, ..] name ? Key.Create(name) : default;
         var first = after.IsNone ? 0 : ring.PartitionOf(new BucketKey(bucket, JournalKeys.Tag(after))).Value;
         var found = new List<(Key Tag, long LastOffset)>();

@@ -67,7 +67,7 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
 
     private CommandContext ContextOf(BucketDefinition bucket) => gateway.CurrentContext() with
     {
-        Level = ring().Level, Placement = bucket.Placement, Database = Databases.NumberOf(bucket.Name), Cursors = _cursors,
+        Placement = bucket.Placement, Database = Databases.NumberOf(bucket.Name), Cursors = _cursors,
         ReceiversOf = gateway.PubSub.ReceiversOf, RecordsChanges = gateway.Announcements.Events.WantsChanges(bucket.Name),
     };
 

@@ -1,7 +1,6 @@
 using KvStore.Commands;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
-using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
 
 namespace KvStore.Listeners.Keys;
@@ -13,8 +12,7 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
     /// Whether keys that share a partition by chance need no transaction. In an available bucket, a command with an unknown
     /// outcome can appear later, and a guarantee must not depend on the hashes of the keys.
     /// </summary>
-    public static bool RunsOnePartAsCommand(Ring ring, BucketDefinition bucket) =>
-        bucket.IsStrong || ring.Level < ClusterVersion.V5;
+    public static bool RunsOnePartAsCommand(BucketDefinition bucket) => bucket.IsStrong;
 
     public async Task<Outcome<Reply>> Run(
         SplitTransaction transaction, IEnumerable<TransactionPart> parts, int decider, CancellationToken cancelled)

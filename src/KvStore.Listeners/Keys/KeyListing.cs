@@ -58,9 +58,6 @@ internal sealed class KeyListing(KeySpaces spaces, Key? pattern = null)
     public async ValueTask<Outcome<(IReadOnlyList<Key> Keys, ScanPosition? Next)>> ScanPage(
         ScanReadAhead ahead, BucketName bucket, ScanPosition from, int max, ObjectType? only, CancellationToken cancelled)
     {
-        // Nodes of earlier releases cannot read a request for this type.
-        if (only == ObjectType.Array && spaces.Ring.Level < ClusterVersion.V5)
-            return new ValueTuple<IReadOnlyList<Key>, ScanPosition?>([], null);
         if (!spaces.Bucket(bucket).TryGet(out var rules, out _)) return await Page(bucket, from, max, cancelled, only);
         return await ahead.Page(new(rules, pattern, only, max), from, keys => Page(bucket, from, keys, cancelled, only));
     }

@@ -48,7 +48,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
         {
             Clock = NodeClock.Get(node.Disk.ActorSystem),
             Memory = node.RequestMemory,
-            FirstReplyLimit = () => node.Ring.Level >= ClusterVersion.V5 ? node.RequestMemory.FirstReplyBytes : 0,
+            FirstReplyLimit = () => node.RequestMemory.FirstReplyBytes,
             Admission = node.Admission,
             PubSub = node.PubSub,
             Announcements = node.Announcements,

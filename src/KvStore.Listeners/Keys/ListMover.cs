@@ -18,7 +18,7 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
     {
         var (source, destination) = (KeyOf(bucket, move.Source), KeyOf(bucket, move.Destination));
         var isOnePart = ring().PartitionOf(source) == ring().PartitionOf(destination);
-        if (isOnePart && CrossPartitionRunner.RunsOnePartAsCommand(ring(), bucket))
+        if (isOnePart && CrossPartitionRunner.RunsOnePartAsCommand(bucket))
         {
             var outcome = await RunAt(source, move.Whole, isRead: false);
             return outcome.TryGet(out var reply, out _) && reply is Reply.List { Items: [var only] } ? only : outcome;
@@ -83,7 +83,7 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
         // The bucket has just been created again, with another placement.
         if (parts.Count == 1) return Conflict;
         // A failure can leave the deciding part applied alone. That must be the push, because a pop would lose the element.
-        var decider = current.Level >= ClusterVersion.V5 && parts[1].Key == KeyOf(bucket, move.Destination) ? 1 : 0;
+        var decider = parts[1].Key == KeyOf(bucket, move.Destination) ? 1 : 0;
         var result = await new OpenTransaction(gateway).Run(parts, decider, CancellationToken.None);
         return result.Rejection is null or Reply.Error ? result : Conflict;
     }

@@ -55,7 +55,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         var problem = Refuses(bucket, command.KeysIn(invocation));
         if (problem is not null)
         {
-            if (problem.Code != CrossSlot || (bucket.IsStrong && ring().Level < ClusterVersion.V5)) return problem;
+            if (problem.Code != CrossSlot) return problem;
             if (KeySpaces.NotServingAt(ring()) is { } notServing) return notServing;
             if (command is ScatterCommand) return problem;
             if (command.KeysIn(invocation).Select(InvalidKey).FirstOrDefault(wrong => wrong is not null) is { } invalid)
@@ -70,15 +70,13 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
                 ? RunColocated(bucket, command, invocation, cancelled)
                 : RunSplit(bucket, (Transaction)command, origin, cancelled));
             // Also on the cluster port, where the script gets an error that it may catch, and keeps its other changes.
-            if (outcome.TryGet(out var reply, out problem) && reply is Reply.Error { Code: UndeclaredKeys.ElsewhereCode } error)
-                return ring().Level < ClusterVersion.V5
-                    ? new Problem(CrossSlot, error.Text)
-                    : await RunOnCopies(bucket, command, invocation, origin, cancelled);
+            if (outcome.TryGet(out var reply, out problem) && reply is Reply.Error { Code: UndeclaredKeys.ElsewhereCode })
+                return await RunOnCopies(bucket, command, invocation, origin, cancelled);
             if (problem is null) origin?.UsesCopies = false;
             if (problem is not { Code: CrossSlot }) return outcome;
         }
 
-        if (origin is { KeepsSlots: true } || ring().Level < ClusterVersion.V5) return problem;
+        if (origin is { KeepsSlots: true }) return problem;
         return await RunOnCopies(bucket, command, invocation, origin, cancelled);
     }
 
@@ -133,7 +131,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
                 var keys = new KeyValues { Work = new WorkBudget { Memory = memory } };
                 var reply = await _local.Run(() => keys.Run(command, invocation, gateway.CurrentContext() with
                 {
-                    Placement = bucket.Placement, Level = ring().Level, ReceiversOf = gateway.PubSub.ReceiversOf,
+                    Placement = bucket.Placement, ReceiversOf = gateway.PubSub.ReceiversOf,
                 })) ?? new Reply.Error("BUSY", AdmissionGate.Refusal);
                 var fits = memory.TryKeep(CommandMemory.SizeOf(reply), writtenBytes: 0, key: default);
                 replies?.Settle(reserved, isUsed: fits);
@@ -172,7 +170,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         var parts = split.Parts.Select(part => (Key: new BucketKey(bucket.Name, Key.Create(part.Key)), part.Transaction))
             .ToList();
         origin?.Partitions = parts.Count;
-        if (parts is not [var only] || !CrossPartitionRunner.RunsOnePartAsCommand(current, bucket))
+        if (parts is not [var only] || !CrossPartitionRunner.RunsOnePartAsCommand(bucket))
             return await _acrossPartitions.Run(
                 split, parts.Select(part => new TransactionPart(part.Key, InvocationCodec.Encode(part.Transaction))),
                 decider: 0, cancelled);

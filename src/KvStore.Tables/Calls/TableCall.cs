@@ -147,7 +147,7 @@ internal abstract record RecordedCall : TableCall
 {
     public sealed override bool IsRead => false;
 
-    /// <summary>Identifies the write across senders (<see cref="Receipts"/>), or null. It needs cluster version 5.</summary>
+    /// <summary>Identifies the write across senders (<see cref="Receipts"/>), or null.</summary>
     public byte[]? Receipt { get; init; }
 
     protected sealed override LogResult Run(TableBatch tables, in CallIdentity call)

@@ -1,7 +1,6 @@
 using KvStore.Commands.Arrays;
 using KvStore.Commands.Calls;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Tests.Objects;
 
@@ -25,18 +24,6 @@ public sealed class ArraysSpec
     [InlineData("(){255}{255}{255}{255}")]
     public void Expanding_an_expression_is_metered(string pattern) => Assert.Throws<RefusedException>(
         () => RegexParser.Compile(TestKeys.Bytes(pattern).Span, ignoresCase: false, new WorkBudget { Limit = 100_000 }));
-
-    [Fact]
-    public void No_array_is_created_below_cluster_version_5()
-    {
-        Run("ARINSERT k a");
-        var restore = new Invocation("RESTORE", [TestKeys.Bytes("b"), TestKeys.Bytes("0"), ((Reply.Bytes)Run("DUMP k")).Value]);
-        foreach (var command in new[] { TestKeys.Read("ARSET", "b", "0", "v"), TestKeys.Read("ARRING", "b", "2", "v"), restore })
-        {
-            var reply = _keys.Run(command, TestKeys.At(1) with { Level = ClusterVersion.V4 });
-            Assert.Equal(ArrayDraft.NeedsUpgrade, Assert.IsType<Reply.Error>(reply).Text);
-        }
-    }
 
     [Fact]
     public void The_cursor_is_no_element_even_if_a_merge_has_left_nothing_else()

@@ -1,5 +1,4 @@
 using KvStore.Commands.Dumps;
-using KvStore.Core.Placement;
 
 namespace KvStore.Commands.Tests.Streams;
 
@@ -51,13 +50,10 @@ public sealed class StreamRetriesSpec
     [InlineData("XADD s IDMP p i * f v")]
     [InlineData("XCFGSET s IDMP-MAXSIZE 1")]
     [InlineData("XNACK s g FAIL IDS 1 1 FORCE")]
-    public void New_cells_wait_for_cluster_version_5_and_leave_a_valid_export(string line)
+    public void The_cells_of_idempotent_additions_and_released_entries_leave_a_valid_export(string line)
     {
         Ask(1, "XADD s 1 f v");
         Ask(1, "XGROUP CREATE s g 0");
-        var before = _keys["s"];
-        Assert.IsType<Reply.Error>(_keys.Run(TestKeys.Read(line.Split(' ')), TestKeys.At(2) with { Level = ClusterVersion.V4 }));
-        Assert.Equal(before, _keys["s"]);
 
         Assert.DoesNotMatch("^-", Ask(2, line));
         var check = new StreamCheck();

@@ -27,7 +27,6 @@ public sealed class ConditionalChangeSpec
 
     [Theory]
     [InlineData("none")]
-    [InlineData("version 4")]
     [InlineData("retry")]
     [InlineData("no term")]
     [InlineData("unhealthy")]
@@ -51,8 +50,7 @@ public sealed class ConditionalChangeSpec
             Mandate = obstacle == "no term" ? null : new Mandate(First, list),
         };
         var batch = new CommandBatch([new BatchKey(SomeKey)], BucketDefinition.Default(3) with { Quorum = quorum }, [call]);
-        var version = obstacle == "version 4" ? ClusterVersion.V4 : ClusterVersion.V5;
-        Assert.Equal(obstacle == "none", ConditionalChange.MaySkipRead(batch, list, version, obstacle != "unhealthy"));
+        Assert.Equal(obstacle == "none", ConditionalChange.MaySkipRead(batch, list, obstacle != "unhealthy"));
     }
 
     [Fact]
@@ -62,7 +60,7 @@ public sealed class ConditionalChangeSpec
         var call = new BatchCall(Request, new RestoreBatch([], false), TimeSpan.MaxValue) { Mandate = new Mandate(First, list) };
         var keys = Enumerable.Range(0, ConditionalChange.MaxKeys + 1).Select(key => new BatchKey(KeyOf(key)));
         var batch = new CommandBatch([.. keys], BucketDefinition.Default(3), [call]);
-        Assert.True(ConditionalChange.MaySkipRead(batch, list, ClusterVersion.V5, areAllHealthy: true));
+        Assert.True(ConditionalChange.MaySkipRead(batch, list, areAllHealthy: true));
     }
 
     [Fact]

@@ -60,9 +60,6 @@ internal sealed class TestReplica : IPageStore
     /// <summary>The number of steps after which a fetch stalls.</summary>
     public int FetchSteps { get; set; } = int.MaxValue;
 
-    /// <summary>False for a replica that writes as at cluster version 4.</summary>
-    public bool MayTouch { get; set; } = true;
-
     public long ClockAhead { get; set; }
 
     public MajorityTime Majority { get; set; }
@@ -118,7 +115,7 @@ internal sealed class TestReplica : IPageStore
         var commandBatch = new CommandBatch(
             [new(SomeKey)], Bucket,
             [.. commands.Select(
-                one => new BatchCall(NextRequest(), new Function(one, MayTouch), TimeSpan.MaxValue) { Mandate = mandate })]);
+                one => new BatchCall(NextRequest(), new Function(one), TimeSpan.MaxValue) { Mandate = mandate })]);
         Step(call => Replica.OnBatch(call, Epoch, commandBatch, Now, Effects));
         return commandBatch;
     }
@@ -219,11 +216,11 @@ internal sealed class TestReplica : IPageStore
         }
     }
 
-    private sealed class Function(Func<KeyContent, KeyContent?> command, bool mayTouch) : IKeyFunction
+    private sealed class Function(Func<KeyContent, KeyContent?> command) : IKeyFunction
     {
         public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time)
         {
-            made[0] = command(found[0]) is { } changed ? changed with { MayTouch = mayTouch } : null;
+            made[0] = command(found[0]);
             return new byte[1];
         }
     }

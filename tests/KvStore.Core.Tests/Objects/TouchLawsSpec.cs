@@ -56,14 +56,6 @@ public sealed class TouchLawsSpec
     });
 
     [Fact]
-    public void Cluster_version_4_stores_no_touch() => ForEachSeed(seed =>
-    {
-        var primaries = new TestReplicaSet();
-        foreach (var primary in primaries.All) primary.MayTouch = false;
-        Assert.DoesNotContain(History(seed, primaries), IsTouched);
-    });
-
-    [Fact]
     public void A_write_supersedes_the_value_that_it_read_before_a_touch() => Assert.All([Set("old"), IncrBy(1)], write =>
     {
         var (primaries, a, _) = new TestReplicaSet();
@@ -94,8 +86,7 @@ public sealed class TouchLawsSpec
         {
             var (at, from, field) = (primaries.All[random.Next(3)], primaries.All[random.Next(3)], $"f{random.Next(2)}");
             var (kind, expiry) = (random.Next(12), random.Next(4) * Far);
-            var touch = type < 2 || random.Next(3) == 0 ? ExpireAt(expiry)
-                : at.MayTouch ? TouchField(field, expiry, now: random.Next(3)) : HExpireAt(expiry, field);
+            var touch = type < 2 || random.Next(3) == 0 ? ExpireAt(expiry) : TouchField(field, expiry, now: random.Next(3));
             if (!touches) touch = _ => null;
             var write = type == 0 ? Set($"v{step}") : type == 1 ? IncrBy(step) : HSet(field, $"{step}");
             if (kind == 0 && type < 2) at.Put($"{step}");

@@ -28,14 +28,6 @@ public sealed class CommitRoutesSpec
     }
 
     [Fact]
-    public void Below_cluster_version_5_no_log_decides()
-    {
-        Start(nodes: 3, primariesDown: 0, ClusterVersion.V4);
-
-        Assert.True(Choose(TimeSpan.Zero).IsSloppy);
-    }
-
-    [Fact]
     public void Fallbacks_replace_a_majority_only_in_a_sloppy_bucket_and_after_a_lasting_outage()
     {
         Start(nodes: 5, primariesDown: 2);
@@ -78,9 +70,9 @@ public sealed class CommitRoutesSpec
         Assert.True(_routes.Choose(_ring, single, [own], Later).IsSloppy);
     }
 
-    private NodeId Start(int nodes, int primariesDown, int level = ClusterVersion.V5)
+    private NodeId Start(int nodes, int primariesDown)
     {
-        _ring = Rings.Of(nodes, Ring.MinPartitions).Next(level: level);
+        _ring = Rings.Of(nodes, Ring.MinPartitions).Next(level: ClusterVersion.Highest);
         var primaries = _ring.PreferenceList(Part, 3).Primaries;
         _down.UnionWith(primaries.Take(primariesDown));
         _routes = new CommitRoutes(primaries[2], node => !_down.Contains(node), _ => false);

@@ -36,7 +36,6 @@ internal sealed class TestPart(Func<KeyContent, KeyContent?> command) : IPartFun
         new KeyContent(true, Counter.TextOf((Counter.NumberOf(found.Bytes.Span) ?? 0) + 1), 0)
         {
             History = found.History with { Added = 1 },
-            MayTouch = true,
         };
 
     public static int CountIn(SiblingSet state) =>

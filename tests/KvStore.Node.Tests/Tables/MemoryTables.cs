@@ -53,8 +53,6 @@ internal sealed class MemoryTables : ITableSender
 
     public int PartitionCount => _partitions.Length;
 
-    public bool HasVersion5 { get; set; } = true;
-
     public TimeSpan Now { get; set; }
 
     public long Seconds => Wall / 1000;

@@ -81,15 +81,6 @@ public sealed class MultiAttributeKeySpec
     }
 
     [Fact]
-    public async Task The_index_waits_for_cluster_version_5()
-    {
-        _cluster.HasVersion5 = false;
-        await AssertRefused("needs cluster version 5", () => _table.Create(Several));
-        await _table.Create(Global);
-        await AssertRefused("needs cluster version 5", () => _table.AddIndex(Several));
-    }
-
-    [Fact]
     public void A_table_with_such_a_key_of_its_own_is_not_decoded()
     {
         var reader = new FieldReader(DefinitionCodec.Encode(new TableDefinition(1, Things, Several.Key)));

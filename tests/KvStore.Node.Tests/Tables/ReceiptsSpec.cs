@@ -1,6 +1,5 @@
 using KvStore.Core.Rows;
 using KvStore.Simulator.Tables;
-using KvStore.Tables.Calls;
 using KvStore.Tables.Partitions;
 using static KvStore.Simulator.Tables.TableRequests;
 
@@ -59,16 +58,6 @@ public sealed class ReceiptsSpec : IAsyncLifetime
         await _cluster.Open().AddIndex(Late);
         _cluster.Settle();
         Assert.Equal(1, await Increment("call"));
-    }
-
-    [Fact]
-    public async Task No_receipt_is_sent_before_the_cluster_version_allows_it()
-    {
-        _cluster.HasVersion5 = false;
-        _cluster.BeforeCall = call => Assert.False(call is FindReceipt or RecordedCall { Receipt: not null });
-        var attempt = Attempt("call");
-        await attempt.Put(Key("k"));
-        await attempt.Service.UpdateTable(Things, table => table, attempt.Invocation);
     }
 
     private TableRequests Attempt(string id) => _cluster.Open().Invoked(id);

@@ -23,20 +23,6 @@ public sealed class ListMoveSpec
     public void A_job_moves_once_if_the_only_node_with_a_result_restarts_after_recovery(bool ascends) =>
         Run(async (_, cluster) => Assert.Equal(["job", "next"], await RecoverWithoutDecision(cluster, ascends)));
 
-    /// <summary>Release 0.3.0 has no decisions in logs, so the guarantee waits for the end of an upgrade.</summary>
-    [Fact]
-    public void At_cluster_version_4_the_first_part_decides_even_if_it_is_the_pop()
-    {
-        using var world = new World(new SimulationOptions { MaxSteps = 1_000_000 });
-        var cluster = new RedisCluster(world, nodes: 3);
-        for (var node = 0; node < 3; node++) cluster.Nodes.Install(node, ClusterVersion.V4);
-        world.Run(async () =>
-        {
-            await cluster.Start();
-            Assert.Equal(["next"], await RecoverWithoutDecision(cluster, ascends: true));
-        });
-    }
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

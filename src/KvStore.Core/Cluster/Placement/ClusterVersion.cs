@@ -29,14 +29,19 @@ internal static class ClusterVersion
     /// </summary>
     public const int V5 = 5;
 
+    /// <summary>
+    /// Release 0.5.0. Every message and stored format that release 0.4.0 cannot read requires this cluster version.
+    /// </summary>
+    public const int V6 = 6;
+
     /// <summary>The lowest version at which this release serves requests (<see cref="VersionGate"/>).</summary>
-    public const int Lowest = V4;
+    public const int Lowest = V5;
 
     /// <summary>
     /// The highest version that this release supports. It rises with the first format or message that the previous release cannot
     /// handle. Code that uses such a feature must check <see cref="Ring.Level"/> first.
     /// </summary>
-    public const int Highest = V5;
+    public const int Highest = V6;
 
     /// <summary>The upper limit for all future versions.</summary>
     public const int Most = ushort.MaxValue;

@@ -4,7 +4,9 @@ namespace KvStore.Core.Placement;
 
 /// <summary>
 /// A node serves requests only if its ring is at <see cref="ClusterVersion.Lowest"/> or higher. Below that it still acts as a
-/// replica, votes on rings and moves partitions, so that the version can be raised. Pure.
+/// replica, votes on rings, moves partitions and migrates strong keys, so that the version can be raised. Pure.
+/// <para>Code that runs only for an admitted request may therefore use every feature of that version. Replicas, logs and handoff
+/// may not, and check <see cref="Ring.Level"/>.</para>
 /// </summary>
 internal static class VersionGate
 {
@@ -26,10 +28,10 @@ internal static class VersionGate
         var advice =
             held.Length > 0
                 ? $"These nodes hold it back: {held}. For a rolling upgrade, run the previous release on this node again, "
-                    + "and first bring all nodes to release 0.3.0, without kv-store.node.max-level. "
+                    + "and first bring all nodes to release 0.4.0, one release at a time, without kv-store.node.max-level. "
                     + "Or stop those nodes, and start them with this release."
             : absent.Length > 0
-                ? $"It is raised when these nodes run release 0.3.0 or later and are reachable: {absent}. "
+                ? $"It is raised when these nodes run release 0.4.0 or later and are reachable: {absent}. "
                     + "If one is permanently lost, use kv remove or kv replace."
             : ring.IsChanging
                 ? "It is raised when the ring change has ended. "

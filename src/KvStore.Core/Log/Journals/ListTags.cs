@@ -6,7 +6,7 @@ using KvStore.Core.Rows;
 
 namespace KvStore.Core.Journals;
 
-/// <summary>Lists the tags whose indexes are in a partition, with their last offsets. It needs cluster version 5.</summary>
+/// <summary>Lists the tags whose indexes are in a partition, with their last offsets.</summary>
 /// <param name="Bucket">The journal's bucket.</param>
 /// <param name="After">The last tag of the previous page, or none.</param>
 /// <param name="Limit">The maximum number of tags. A shorter page is the last.</param>

@@ -28,6 +28,9 @@ internal abstract record RowRequest : IRowFunction
             or RequestKind.DeleteEvents or RequestKind.PutSnapshotPart or RequestKind.FindSnapshot or RequestKind.RemoveSnapshots
             or RequestKind.ImportEvents or RequestKind.ImportEntries;
 
+    /// <summary>Whether the bytes are a <see cref="FinishImport"/>.</summary>
+    public static bool IsFinishImport(ReadOnlyMemory<byte> bytes) => KindOf(bytes) == RequestKind.FinishImport;
+
     /// <summary>Returns null if the bytes are malformed or exceed the request's limits.</summary>
     public static RowRequest? Decode(ReadOnlyMemory<byte> bytes, ILogExtension? extension = null)
     {

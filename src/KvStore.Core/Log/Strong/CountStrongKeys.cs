@@ -14,7 +14,7 @@ namespace KvStore.Core.Strong;
 /// reply also names the strong databases that have no keys there, which saves counting each of them.
 /// </summary>
 /// <param name="Bucket">The bucket.</param>
-/// <param name="WithRows">Whether to count its items, events and snapshots too. Needs cluster version 5.</param>
+/// <param name="WithRows">Whether to count its items, events and snapshots too.</param>
 internal sealed record CountStrongKeys(BucketName Bucket, bool WithRows = false) : RowRequest
 {
     public override bool IsRead => true;

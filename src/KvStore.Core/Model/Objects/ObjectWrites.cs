@@ -42,14 +42,14 @@ internal static class ObjectWrites
     }
 
     /// <summary>Writes the commands' changes to an object's members, or a new object that replaces the current value.</summary>
-    public static SiblingSet Write(
-        SiblingSet held, Members members, long expiresAt, CellWrite write, RequestId mark = default, bool mayTouch = false)
+    public static SiblingSet Write(SiblingSet held, Members members, long expiresAt, CellWrite write, RequestId mark = default)
     {
         var continues = members.Origin == held.Cells;
+        var isRestored = !mark.IsNone;
         var (decidedAt, touchedAt) = (continues ? ObjectView.HeadOf(held) : null) switch
         {
             { } before when before.ExpiresAt == expiresAt => (before.DecidedAt, before.TouchedAt),
-            { } before when mayTouch => (before.DecidedAt, write.Timestamp.After(before.ExpirySetAt)),
+            { } before when !isRestored => (before.DecidedAt, write.Timestamp.After(before.ExpirySetAt)),
             _ => (write.Timestamp, HybridTimestamp.None),
         };
         var head = new Sibling(write.Dot, default, isTombstone: false)
@@ -67,32 +67,30 @@ internal static class ObjectWrites
     /// <summary>
     /// Writes a counter's increment or new expiry. Returns null if the write is neither, and the string must replace the value.
     /// </summary>
-    /// <param name="held">The state.</param>
+    /// <param name="held">The state, to which the caller has applied a new expiry (<see cref="Touches"/>).</param>
     /// <param name="version">The string that readers are to see.</param>
     /// <param name="history">The way in which the commands derived it.</param>
     /// <param name="second">A second dot, later than the version's.</param>
-    /// <param name="mayTouch">Whether <see cref="Touches"/> are allowed. The caller has then applied a new expiry.</param>
-    public static SiblingSet? WriteCounter(SiblingSet held, Sibling version, ValueHistory history, Dot second, bool mayTouch)
+    public static SiblingSet? WriteCounter(SiblingSet held, Sibling version, ValueHistory history, Dot second)
     {
         var counter = new Counter(held);
         var continues = !history.IsReplaced && counter.Value is not null;
         if ((history.Added is null && !continues) || Counter.NumberOf(version.Value.Span) is not { } value) return null;
         var spent = continues ? counter.Spent : counter.All();
         var isCarried = !history.IsReplaced && counter.Head is not null && counter.ExpiresAt == version.ExpiresAt;
-        var expirySetAt = !mayTouch ? HybridTimestamp.None
-            : isCarried ? counter.ExpirySetAt
+        var expirySetAt = isCarried ? counter.ExpirySetAt
             : version.ExpiresAt == 0 ? HybridTimestamp.None : version.Timestamp;
         var after = held;
         // The head of a plain SET, which has a request ID, cancels totals with older timestamps. It loses the ID, so that clock
         // skew cannot cancel this increment. If possible it keeps its dot, which a concurrent touch needs.
-        var headStays = isCarried && held is { HeadCount: 1, Cells.IsEmpty: true } && counter.Head!.ExpiresAt == version.ExpiresAt
-            && (counter.Head.Request.IsNone || mayTouch);
+        var headStays = isCarried && held is { HeadCount: 1, Cells.IsEmpty: true }
+            && counter.Head!.ExpiresAt == version.ExpiresAt;
         if (!headStays || history.Added is null || !spent.SequenceEqual(counter.Head!.Part?.Tallies ?? []))
         {
             // A new counter's implicit zero gets no timestamp, so that it loses to any concurrently set value.
             var start = value - (history.Added ?? 0) - (continues ? counter.Added : 0);
             var stamp = isCarried ? counter.Head!.Timestamp
-                : held.IsEmpty && start == 0 && (version.ExpiresAt == 0 || mayTouch) ? HybridTimestamp.None
+                : held.IsEmpty && start == 0 ? HybridTimestamp.None
                 : version.Timestamp;
             var head = new Sibling(version.Dot, Counter.TextOf(start), isTombstone: false)
             {

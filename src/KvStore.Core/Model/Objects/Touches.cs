@@ -5,7 +5,7 @@ namespace KvStore.Core.Objects;
 
 /// <summary>
 /// A <em>touch</em> changes the expiry of a version and keeps its dot. A concurrent write or delete that has seen the version
-/// therefore still supersedes it. Of two touches, the later one wins. Touches require cluster version 5.
+/// therefore still supersedes it. Of two touches, the later one wins.
 /// </summary>
 internal static class Touches
 {

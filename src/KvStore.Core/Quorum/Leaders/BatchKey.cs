@@ -89,7 +89,6 @@ internal sealed class BatchKey(BucketKey name)
         Members = Content.Members,
         RestoreMark = Content.RestoreMark,
         History = Content.History,
-        MayTouch = Content.MayTouch,
     };
 
     /// <summary>

@@ -24,11 +24,10 @@ internal readonly record struct ConditionalChange(ImmutableArray<KeyState> State
     /// </summary>
     /// <param name="batch">The batch.</param>
     /// <param name="list">Its preference list. The leader and one other primary must be a majority, and meet R.</param>
-    /// <param name="clusterVersion">An earlier release would ignore the clocks.</param>
     /// <param name="areAllHealthy">Whether all primaries are reachable, and none is slow.</param>
-    public static bool MaySkipRead(CommandBatch batch, PreferenceList list, int clusterVersion, bool areAllHealthy)
+    public static bool MaySkipRead(CommandBatch batch, PreferenceList list, bool areAllHealthy)
     {
-        if (clusterVersion < ClusterVersion.V5 || batch.Mandate?.IsValidFor(list) != true || !areAllHealthy || list.IsMoving
+        if (batch.Mandate?.IsValidFor(list) != true || !areAllHealthy || list.IsMoving
             || list.Primaries.Length != 3 || batch.Bucket.Quorum is not { N: 3, R: <= 2, PR: <= 2 }
             || (batch.Keys.Length > MaxKeys && batch.Calls[0].Function is not RestoreBatch))
             return false;

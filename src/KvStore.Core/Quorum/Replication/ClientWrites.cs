@@ -122,12 +122,11 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         var stamp = NextStamp(time);
         if (write.Members is { } members)
         {
-            after = ObjectWrites.Write(
-                held, members, write.ExpiresAt, new CellWrite(dot, stamp), write.RestoreMark, write.MayTouch);
+            after = ObjectWrites.Write(held, members, write.ExpiresAt, new CellWrite(dot, stamp), write.RestoreMark);
             return Refusal.None;
         }
 
-        if (write is { MayTouch: true, IsDelete: false, History.IsReplaced: false })
+        if (write is { IsDelete: false, History.IsReplaced: false })
         {
             if (write.History.Added is null)
             {
@@ -147,7 +146,7 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         };
         var counter = write.History == ValueHistory.Replaced
             ? null
-            : ObjectWrites.WriteCounter(held, version, write.History, second, write.MayTouch);
+            : ObjectWrites.WriteCounter(held, version, write.History, second);
         after = counter ?? ObjectWrites.Put(held, context, version, second);
         return Limit(held, after, write.Value.Length);
     }

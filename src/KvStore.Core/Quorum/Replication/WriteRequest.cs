@@ -87,7 +87,4 @@ internal sealed record WriteRequest
         get => _history is ValueHistory history ? history : ValueHistory.Replaced;
         init => _history = value == ValueHistory.Replaced ? null : (object)value;
     }
-
-    /// <summary>Whether the cluster version allows <see cref="Touches"/>.</summary>
-    internal bool MayTouch { get; init; }
 }

@@ -17,7 +17,7 @@ namespace KvStore.Core.Transactions;
 /// <param name="id">The transaction's id, which is never used again.</param>
 /// <param name="parts">The parts, in partition order.</param>
 /// <param name="timeout">The time allowed for reaching the decision, and again for each later phase.</param>
-/// <param name="decider">The index of the deciding part, without which no other is applied. 0 below cluster version 5.</param>
+/// <param name="decider">The index of the deciding part, without which no other is applied.</param>
 internal sealed class SloppyCoordinator(
     RequestId id, ImmutableArray<TransactionPart> parts, TimeSpan timeout, int decider = 0) : IStepSequence
 {

@@ -48,12 +48,6 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
     /// <summary>Recovery must not repeat a commit, or contradict a decision, that has reached only one primary.</summary>
     public bool ReadsAllPrimaries => step.Kind is StepKind.Inspect or StepKind.Resolve;
 
-    /// <summary>
-    /// Whether a read that has waited gets its key replicated. The leader may be the only one with a prepared part's result, and
-    /// the read does not wait again.
-    /// </summary>
-    public bool RepairsReads { get; init; }
-
     public bool ReplicatesUnchangedKeys { get; private set; }
 
     public ImmutableArray<BucketKey> MissingKeys { get; private set; } = [];
@@ -69,7 +63,10 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
 
     public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time)
     {
-        (MissingKeys, HasAppliedPart, ReplicatesUnchangedKeys) = ([], false, RepairsReads && step.Kind == StepKind.AwaitRead);
+        MissingKeys = [];
+        HasAppliedPart = false;
+        // The leader may be the only one with a prepared part's result, and a read that has waited does not wait again.
+        ReplicatesUnchangedKeys = step.Kind == StepKind.AwaitRead;
         switch (step.Kind)
         {
             case StepKind.Reserve or StepKind.TryReserve:

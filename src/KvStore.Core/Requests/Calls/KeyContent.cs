@@ -26,9 +26,6 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
     /// <summary>Whether the batch replaced the string, and by how much it incremented it.</summary>
     public ValueHistory History { get; init; } = ValueHistory.Replaced;
 
-    /// <summary>Whether the cluster version allows <see cref="Touches"/>.</summary>
-    public bool MayTouch { get; init; }
-
     /// <summary>The state that the value was read from; null once a command has changed the key.</summary>
     internal SiblingSet? Stored { get; init; }
 

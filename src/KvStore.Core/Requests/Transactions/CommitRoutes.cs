@@ -23,7 +23,7 @@ internal sealed class CommitRoutes(NodeId self, Func<NodeId, bool> isReachable, 
     /// </summary>
     public static readonly TimeSpan FallbackAfter = TimeSpan.FromSeconds(10);
 
-    private static readonly CommitRoute Sloppy = new(Decider: null, IsSloppy: true);
+    public static readonly CommitRoute Sloppy = new(Decider: null, IsSloppy: true);
 
     private readonly Dictionary<PartitionId, PartitionId> _deciders = [];
     private Dictionary<NodeId, TimeSpan> _missingSince = [];
@@ -39,7 +39,6 @@ internal sealed class CommitRoutes(NodeId self, Func<NodeId, bool> isReachable, 
 
     public CommitRoute Choose(Ring ring, BucketDefinition bucket, PartitionId[] parts, TimeSpan now)
     {
-        if (ring.Level < ClusterVersion.V5) return bucket.IsStrong ? default : Sloppy;
         if (ring.Epoch != _epoch) OnAvailabilityChanged(ring, now);
         var decider = DeciderFor(ring, parts[0]);
         var lacking = parts.Select(part => ring.PreferenceList(part, ring.CopiesOf(bucket)))

@@ -6,9 +6,7 @@ using KvStore.Node.RingOwner;
 namespace KvStore.Listeners.Resp.Accounts;
 
 /// <summary>ACL SETUSER and ACL DELUSER, which change the accounts of the whole cluster. Thread-safe.</summary>
-/// <param name="accounts">The accounts.</param>
-/// <param name="storesDigests">Whether the cluster version allows <see cref="PasswordHash.IsOfDigest"/>.</param>
-internal sealed class AclChanges(RespAccounts accounts, Func<bool> storesDigests)
+internal sealed class AclChanges(RespAccounts accounts)
 {
     /// <summary>The limits of one ACL SETUSER. Each password costs several slow hashes.</summary>
     public const int MaxRules = 256, MaxPasswordRules = 4;
@@ -28,7 +26,7 @@ internal sealed class AclChanges(RespAccounts accounts, Func<bool> storesDigests
         var before = accounts.Catalogue.Find(name) ?? AclRules.Blank(name);
         var after = AclRules.Apply(before, rules) with
         {
-            Passwords = await new AclPasswords(accounts.Hasher, storesDigests()).Apply(before.Passwords, rules),
+            Passwords = await new AclPasswords(accounts.Hasher).Apply(before.Passwords, rules),
             AcceptsAnyPassword = !before.IsDefault && (AclRules.AsksForNoPassword(rules) ?? before.AcceptsAnyPassword),
         };
         if (after.AcceptsAnyPassword && !before.AcceptsAnyPassword && accounts.Hasher.MinLength > 0)

@@ -11,7 +11,7 @@ internal sealed class AclCommand(RespListener listener)
 {
     private const int MaxPasswordBits = 4096;
 
-    private readonly AclChanges _changes = new(listener.Accounts, () => listener.Spaces.Ring.Level >= ClusterVersion.V5);
+    private readonly AclChanges _changes = new(listener.Accounts);
 
     private AccountCatalogue Catalogue => listener.Accounts.Catalogue;
 

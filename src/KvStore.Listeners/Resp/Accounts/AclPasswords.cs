@@ -8,8 +8,7 @@ namespace KvStore.Listeners.Resp.Accounts;
 
 /// <summary>Applies the rules of ACL SETUSER that add and remove passwords, in plain text or as digests. Thread-safe.</summary>
 /// <param name="hasher">Hashes new passwords.</param>
-/// <param name="storesDigests">Whether to hash the digest of a plain password, so that either form can remove it.</param>
-internal sealed class AclPasswords(PasswordHasher hasher, bool storesDigests)
+internal sealed class AclPasswords(PasswordHasher hasher)
 {
     public async Task<ImmutableArray<PasswordHash>> Apply(ImmutableArray<PasswordHash> before, List<ReadOnlyMemory<byte>> rules)
     {
@@ -53,7 +52,7 @@ internal sealed class AclPasswords(PasswordHasher hasher, bool storesDigests)
     {
         if (IsPlain(rule) && PasswordHash.ProblemOf(rule.Span[1..], hasher.MinLength) is { } problem)
             throw AclRules.Refusal(rule, problem);
-        if (IsPlain(rule) && !storesDigests) return await NewCredentials.Hash(hasher, rule[1..]);
+        // A plain password is hashed as its digest, so that either form can remove it.
         var hash = await NewCredentials.Hash(hasher, DigestOf(rule));
         return hash with { IsOfDigest = true };
     }

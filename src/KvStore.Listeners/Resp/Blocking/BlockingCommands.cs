@@ -5,7 +5,6 @@ using KvStore.Commands.Transactions;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Runtime;
@@ -58,8 +57,6 @@ internal sealed class BlockingCommands(KeyAccess keys)
             && !bucket.KeepsTogether(Key.Create(asked.Source), Key.Create(asked.Destination))
             ? asked
             : null;
-        // The ordinary path explains the refusal.
-        if (move is not null && bucket.IsStrong && keys.Spaces.Ring.Level < ClusterVersion.V5) return await keys.Run(request);
         var wait = new PopWait(Gateway, request, bucket, pop)
         {
             Clients = _clients,

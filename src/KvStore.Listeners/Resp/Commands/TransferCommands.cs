@@ -3,7 +3,6 @@ using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Accounts;
 
@@ -12,10 +11,6 @@ namespace KvStore.Listeners.Resp.Commands;
 /// <summary>Lets MOVE and COPY reach another database. Thread-safe.</summary>
 internal sealed class TransferCommands(KeyAccess keys)
 {
-    private static readonly Problem TooEarly = Problem.Wrong(
-        "moving or copying a key to another database needs cluster version 5; nothing was changed. "
-        + "Finish the upgrade, or use DUMP and RESTORE.");
-
     /// <summary>MULTI refuses MOVE when it is queued, so that the other commands do not run without it.</summary>
     public RespCommandInfo Extend(RespCommandInfo command) => command.Name switch
     {
@@ -44,7 +39,6 @@ internal sealed class TransferCommands(KeyAccess keys)
             || !keys.Find(request with { Bucket = bucket }, transfer.Destination).TryGet(out var destination, out problem))
             return RespArguments.Error(problem);
         if (keys.Spaces.NotServing is { } notServing) return RespArguments.Error(notServing);
-        if (keys.Spaces.Ring.Level < ClusterVersion.V5) return RespArguments.Error(TooEarly);
         return Replies.Of(await new KeyMover(keys.Spaces.Gateway).Run(transfer, source.Key, destination.Key));
     }
 }

@@ -69,7 +69,7 @@ internal sealed class MigrationActor : ReceiveActor, IWithTimers
         var ring = Ring;
         if (ring.IsMigrating && !Timers.IsTimerActive(nameof(Check)))
         {
-            _log.Info("Strong keys are being migrated to the partition logs. Requests continue, and ring changes wait");
+            _log.Info("Strong keys are being migrated to the partition logs. Ring changes wait");
             Timers.StartPeriodicTimer(nameof(Check), new Check(), CheckEvery);
         }
         if (ring.IsMigrating || ring.Level < ClusterVersion.V4 || _isDeletionScheduled) return;

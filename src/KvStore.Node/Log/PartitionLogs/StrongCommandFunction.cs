@@ -43,7 +43,6 @@ internal sealed class StrongCommandFunction(
         var bucket = command.Keys[0].Bucket;
         var environment = new CommandContext(batch.Time.WallMilliseconds, random, context.MaxValueBytes, clock)
         {
-            Level = batch.Ring.Level,
             Cursors = context.Cursors,
             Majority = batch.Time.Majority,
             Placement = batch.Ring.Buckets.Find(bucket)!.Placement,

@@ -34,7 +34,7 @@ internal sealed class StrongCount : ReceiveActor
     public StrongCount(RequestContext context, CountKeys request, IActorRef client)
     {
         (_context, _client) = (context, client);
-        _count = new CountStrongKeys(request.Bucket, request.WithRows && context.Ring.Level >= ClusterVersion.V5);
+        _count = new CountStrongKeys(request.Bucket, request.WithRows);
         _open = [.. request.Among ?? context.Ring.Partitions];
         _unasked = new Queue<PartitionId>(_open.Order());
         Receive<Tagged>(OnReply);

@@ -118,9 +118,8 @@ internal sealed class CatalogueClient(ITableSender sender)
     private static CatalogueEntry Live(CatalogueEntry? entry) =>
         entry is { Table.Status: not TableStatus.Deleting } ? entry : throw new TableException(TableError.TableNotFound);
 
-    private TableDefinition Limited(TableDefinition table)
+    private static TableDefinition Limited(TableDefinition table)
     {
-        if (!sender.HasVersion5 && table.Indexes.Any(index => index.Key.IsMultiAttribute)) throw TableFailures.KeyTooNew();
         if (DefinitionCodec.Encode(table).Length > TableLimits.DefinitionBytes) throw TableFailures.DefinitionTooLarge();
         return table;
     }

@@ -10,9 +10,6 @@ internal interface ITableSender
 {
     int PartitionCount { get; }
 
-    /// <summary>Whether the cluster allows a <see cref="RecordedCall.Receipt"/>, and keys of several attributes.</summary>
-    bool HasVersion5 { get; }
-
     /// <summary>The monotonic clock of deadlines.</summary>
     TimeSpan Now { get; }
 

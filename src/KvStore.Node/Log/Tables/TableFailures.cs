@@ -24,6 +24,9 @@ internal static class TableFailures
 
     public static TableException CutOff(string isolation) => Throttled(isolation);
 
+    public static TableException NotServing(Ring ring) =>
+        Throttled($"The node is not ready. {VersionGate.Requirement(ring.Level)} See kv status.");
+
     public static TableException TimedOut() => Throttled("The cluster has not replied in time.");
 
     public static TableException OutboxFull() => Throttled("The global secondary indexes or the stream are too far behind.");
@@ -55,14 +58,6 @@ internal static class TableFailures
     public static TableException UnknownTransaction() => Of(
         ErrorType.InternalServerError,
         "The cluster has not confirmed the transaction in time. It may be applied. Repeat it with the same ClientRequestToken.");
-
-    public static TableException OldCluster(int version) => TableException.Validation(
-        $"Tables need cluster version {ClusterVersion.V4}, and this cluster has version {version}. Nothing was changed. "
-        + "Upgrade all nodes; see kv status.");
-
-    public static TableException KeyTooNew() => TableException.Validation(
-        $"An index key of several attributes needs cluster version {ClusterVersion.V5}. Nothing was changed. "
-        + "Finish the upgrade; see kv status.");
 
     public static TableException NameInUse(string name) => Of(ErrorType.ResourceInUse, $"Table already exists: {name}");
 

@@ -44,8 +44,6 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
 
     public int PartitionCount => _sessions.Length;
 
-    public bool HasVersion5 => context.Ring.Level >= ClusterVersion.V5;
-
     public TimeSpan Now => context.Alarms.Now;
 
     /// <summary>A table's first request to a partition makes four calls in a row, each of which travels between sites.</summary>
@@ -131,7 +129,9 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
     /// <summary>Answers a read if there are no tables. Returns null once the bucket exists, which other calls create.</summary>
     private async Task<CallReply?> ReplyWithoutBucket(TableCall call, TimeSpan deadline)
     {
-        if (context.Ring.Level < ClusterVersion.V4 || EmptyCatalogue.ReplyTo(call) is not { } reply)
+        // These calls do not pass the coordinator, and must not create the bucket in a cluster that serves no requests.
+        if (!VersionGate.IsOpen(context.Ring)) throw TableFailures.NotServing(context.Ring);
+        if (EmptyCatalogue.ReplyTo(call) is not { } reply)
         {
             await CreateBucketOnce();
             return null;
@@ -151,7 +151,6 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
 
     private async Task CreateBucket()
     {
-        if (context.Ring.Level < ClusterVersion.V4) throw TableFailures.OldCluster(context.Ring.Level);
         var deadline = NewDeadline();
         for (var attempts = 1; ; attempts++)
         {

@@ -28,7 +28,7 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
     public TableStreams Streams { get; } = new(sender);
 
     public Task<TableDefinition> CreateTable(TableDefinition table, RequestToken? invocation = null) =>
-        _catalogue.Create(table, Supported(invocation)?.Name);
+        _catalogue.Create(table, invocation?.Name);
 
     public async Task<TableDefinition?> FindTable(string name) =>
         (await _catalogue.Find(name, isConsistent: true, sender.NewDeadline()))?.Table;
@@ -71,10 +71,10 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
 
     public Task<TableDefinition?> UpdateTable(
         string name, Func<TableDefinition, TableDefinition> change, RequestToken? invocation = null) =>
-        _catalogue.Change(name, Supported(invocation)?.Name, table => change(table) with { Status = table.Status });
+        _catalogue.Change(name, invocation?.Name, table => change(table) with { Status = table.Status });
 
     public Task<TableDefinition?> DeleteTable(string name, Action<TableDefinition> check, RequestToken? invocation = null) =>
-        _catalogue.Change(name, Supported(invocation)?.Name, table =>
+        _catalogue.Change(name, invocation?.Name, table =>
         {
             check(table);
             return table with { Status = TableStatus.Deleting };
@@ -113,7 +113,7 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
             var key = check(table);
             var write = new WriteItem(table.Id, table.SchemaVersion, request, waitsForIndexes)
             {
-                Receipt = Supported(invocation)?.NameFor(Positions.OfItem(table.Id, key)),
+                Receipt = invocation?.NameFor(Positions.OfItem(table.Id, key)),
             };
             return (Positions.TokenOf(table.Id, index: null, key.Partition), write);
         });
@@ -159,8 +159,6 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
     /// <summary>A write that waits for its indexes has reached only their leaders.</summary>
     private bool MayLag(TableCall call) => call is ReadItem { IsConsistent: false }
         || (call is ReadPage { IsConsistent: false } page && (page.Index == 0 || !waitsForIndexes));
-
-    private RequestToken? Supported(RequestToken? invocation) => sender.HasVersion5 ? invocation : null;
 
     /// <summary>Runs a call in a token's partition. If necessary, it enrolls the partition or reads a newer definition.</summary>
     private async Task<(TableDefinition Table, CallReply Reply)> Run(

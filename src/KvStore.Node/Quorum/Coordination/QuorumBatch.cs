@@ -61,7 +61,7 @@ internal sealed class QuorumBatch : WriteDriver
 
     public override void OnStart()
     {
-        if (_reads && ConditionalChange.MaySkipRead(_batch, PreferenceList, Owner.Level, Owner.IsHealthy(PreferenceList)))
+        if (_reads && ConditionalChange.MaySkipRead(_batch, PreferenceList, Owner.IsHealthy(PreferenceList)))
             _batch.SkipRead();
         if (_reads && !_batch.IsConditional) Read();
         else Write();

@@ -85,7 +85,7 @@ internal sealed class QuorumList : ReceiveActor, IWithTimers
                     ask.Epoch, _preferenceList.Partition, _request.Bucket, _request.From, _request.Max, _request.Budget)
                 {
                     Only = _request.Only,
-                    Pattern = _context.Ring.Level >= ClusterVersion.V5 ? _request.Pattern : null,
+                    Pattern = _request.Pattern,
                 });
                 break;
             case ListEffect.RefreshRing refresh:

@@ -176,7 +176,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
                 var request = new ReplicaProtocol.ReadReplica(epoch, PreferenceList.Partition, key, timeout)
                 {
                     Repeats = Repeats,
-                    MaxBytes = read.Node == context.Self || context.Current.Value?.Level >= ClusterVersion.V5 ? MaxBytes : 0,
+                    MaxBytes = MaxBytes,
                     Term = term,
                 };
                 if (ReadOutbox is null) replica.Tell(request, Self);

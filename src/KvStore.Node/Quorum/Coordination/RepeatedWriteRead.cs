@@ -33,7 +33,7 @@ internal sealed class RepeatedWriteRead(
         var read = new ReplicaProtocol.ReadReplica(preferenceList.Epoch, preferenceList.Partition, put.Key, put.Budget)
         {
             Term = mandate.Term,
-            RepeatedWrite = context.Ring.Level >= ClusterVersion.V5 ? put.Request : default,
+            RepeatedWrite = put.Request,
         };
         foreach (var node in _search.Targets)
             context.ReplicaOf(node, preferenceList.Partition, preferenceList.Epoch).Tell(read, self);

@@ -43,9 +43,6 @@ internal sealed class WriteBatch(RequestContext context, RequestCapacity slots) 
     /// <summary>The time at which the present message arrived.</summary>
     public TimeSpan Now { get; private set; }
 
-    /// <summary>The cluster version when the batch started.</summary>
-    public int Level { get; private set; }
-
     public WriteMessages Messages { get; private set; } = null!;
 
     /// <summary>Adds a plain write, for which the caller has taken a slot.</summary>
@@ -59,7 +56,7 @@ internal sealed class WriteBatch(RequestContext context, RequestCapacity slots) 
 
     public override void OnStart()
     {
-        (Now, Level) = (context.Alarms.Now, context.Ring.Level);
+        Now = context.Alarms.Now;
         Messages = new WriteMessages(context, Self, Outbox, _entries.Count);
         if (_puts > 0) context.Requests.OnStarted("put", _puts);
         // Batches of commands are counted under the label "turn", which is kept for compatibility.

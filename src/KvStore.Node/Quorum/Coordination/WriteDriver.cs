@@ -104,8 +104,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
 
     protected void StartWrite()
     {
-        _isCounted =
-            Owner.Level >= ClusterVersion.V5 && WriteCount.Supports(PreferenceList, Node.Self) && Owner.IsHealthy(PreferenceList);
+        _isCounted = WriteCount.Supports(PreferenceList, Node.Self) && Owner.IsHealthy(PreferenceList);
         if (_isCounted)
         {
             _count = new WriteCount(PreferenceList, quorum, hasTerm: Mandate is not null);

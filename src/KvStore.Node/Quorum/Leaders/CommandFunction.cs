@@ -8,7 +8,6 @@ using KvStore.Core.Calls;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
 using KvStore.Node.Calls;
 
@@ -96,10 +95,9 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
         History = found.History,
     };
 
-    private KeyContent ContentOf(in KeyValue after) => new(after.Exists, after.Bytes, after.ExpiresAt)
+    private static KeyContent ContentOf(in KeyValue after) => new(after.Exists, after.Bytes, after.ExpiresAt)
     {
         Members = after.Members,
         History = after.History,
-        MayTouch = inputs.Level >= ClusterVersion.V5,
     };
 }

@@ -166,10 +166,7 @@ internal sealed class PartitionLeader
 
     private bool TryCallStep(LeaderRun run, TransactionStep step)
     {
-        var function = new StepFunction(step, run.Request.Key, run.Bucket, (commands, held) => PartOf(run, step, commands, held))
-        {
-            RepairsReads = _context.Ring.Level >= ClusterVersion.V5,
-        };
+        var function = new StepFunction(step, run.Request.Key, run.Bucket, (commands, held) => PartOf(run, step, commands, held));
         if (function.Keys is not { IsEmpty: false } keys) return false;
         Call(run, [.. keys], function);
         return true;
@@ -217,7 +214,6 @@ internal sealed class PartitionLeader
 
     private CommandContext InputsOf(in LeaderRun run, ulong seed) => new(Now: 0, seed, _context.MaxValueBytes, _clock)
     {
-        Level = _context.Ring.Level,
         Cursors = _context.Cursors,
         Placement = run.Bucket.Placement,
         ReceiversOf = _context.ReceiversOf,

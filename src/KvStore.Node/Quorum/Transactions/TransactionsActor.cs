@@ -132,7 +132,7 @@ internal sealed class TransactionsActor : ReceiveActor
         }
 
         PartitionId[] partitions = [.. call.Parts.Concat(call.Reads).Select(part => ring.PartitionOf(part.Key))];
-        var route = _routes.Choose(ring, bucket, partitions, Now);
+        var route = _context.ForcesSloppyCommit ? CommitRoutes.Sloppy : _routes.Choose(ring, bucket, partitions, Now);
         if (route.Decider is { } decider)
         {
             var name = new TransactionName(id, _decisions.StartTimeAt(decider), decider);

@@ -97,7 +97,6 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
                 _announcer.OnRegistration(register.Content);
                 Adopt(register.Content.Setting);
                 break;
-            case NodeAnnouncements.Change { Interest.Kind: InterestKind.Place } when _ring.Level < ClusterVersion.V5: break;
             case NodeAnnouncements.Change { IsAdded: true } added: _subscriptions.Add(added.Reader, added.Interest); break;
             case NodeAnnouncements.Change removed: _subscriptions.Remove(removed.Reader, removed.Interest); break;
             case NodeAnnouncements.Confirmation confirmation: _subscriptions.Confirm(confirmation.Confirmed); break;

@@ -5,7 +5,6 @@ using KvStore.Commands.Codecs;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Placement;
 using KvStore.Core.SizeLimits;
 using KvStore.Node.Memory;
 using KvStore.Transport.Loop;
@@ -200,7 +199,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
             return ResultOf(UndeclaredKeys.TooMany);
         }
 
-        if (all.Undeclared.Elsewhere is { } elsewhere && missing.Count == 0 && at.Level >= ClusterVersion.V5 && !at.IsCommitted)
+        if (all.Undeclared.Elsewhere is { } elsewhere && missing.Count == 0 && !at.IsCommitted)
         {
             values.Clear();
             return ResultOf(elsewhere);

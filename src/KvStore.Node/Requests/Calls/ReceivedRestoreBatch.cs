@@ -1,5 +1,4 @@
 using KvStore.Core.Calls;
-using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Wire;
 
@@ -15,9 +14,6 @@ internal static class ReceivedRestoreBatch
     private static string? Problem(RestoreBatch batch, ClientProtocol.RunCommand request, Ring ring)
     {
         if (ring.Buckets.Find(request.Key.Bucket) is not { } bucket) return $"There is no bucket '{request.Key.Bucket}'.";
-        if (batch.RaisesFloor && ring.Level < ClusterVersion.V5) return "A version floor needs cluster version 5.";
-        if (ring.Level < ClusterVersion.V5 && batch.Keys.Any(key => key.Part?.Members.Type == ObjectType.Array))
-            return "An array needs cluster version 5.";
         var partition = ring.PartitionOf(request.Key);
         return batch.Keys.All(key => ring.PartitionOf(bucket.TokenOf(key.Key)) == partition)
             ? batch.ProblemIn(bucket, RestoreBatch.MaxValueBytes)

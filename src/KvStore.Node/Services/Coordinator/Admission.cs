@@ -40,7 +40,7 @@ internal sealed class Admission(RequestContext context, RequestCapacity slots, I
         bucket = null!;
         quorum = null!;
         if (slots.IsFull) RefuseAsBusy(request, client);
-        else if (!VersionGate.IsOpen(context.Ring)) Hold(request, client);
+        else if (MustWait(request)) Hold(request, client);
         else if (BucketOf(request) is not { } found)
             Refuse(request, client, BadRequestCodec.NoBucket(request.Key.Bucket));
         else if (!found.Admits(asRegister, asked, out quorum, out var error)) Refuse(request, client, error);
@@ -52,6 +52,18 @@ internal sealed class Admission(RequestContext context, RequestCapacity slots, I
             return true;
         }
         return false;
+    }
+
+    /// <summary>
+    /// Whether the cluster version is too low for the request. The migration of strong keys is exempt: a lost member keeps the
+    /// version from rising, and cannot be removed until the migration has ended.
+    /// </summary>
+    public bool MustWait(ClientProtocol.IClientRequest request)
+    {
+        var ring = context.Ring;
+        if (VersionGate.IsOpen(ring)) return false;
+        var isImport = request is ClientProtocol.RunCommand command && RowRequest.IsFinishImport(command.Invocation);
+        return !(ring.IsMigrating && isImport);
     }
 
     public BucketDefinition? BucketOf(ClientProtocol.IClientRequest request) =>

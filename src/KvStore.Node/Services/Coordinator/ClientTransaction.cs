@@ -21,8 +21,6 @@ namespace KvStore.Node.Coordinator;
 /// </summary>
 internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IActorRef client) : MinimalActorRef
 {
-    private const string NotYet = "Transactions on any keys need cluster version 5. Nothing was done. See kv status.";
-
     public override ActorPath Path => client.Path;
 
     public override IActorRefProvider Provider => ((IInternalActorRef)client).Provider;
@@ -34,7 +32,7 @@ internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IA
         var (ring, plain) = (context.Ring, request with { Invocation = request.Invocation[1..] });
         if (request.IsRepeat)
             client.Tell(Failed(request.Request, RequestResult.Unknown, CommandFailure.Forgotten));
-        else if (ring.Level < ClusterVersion.V5) client.Tell(ClientProtocol.BadRequest.Temporary(request.Request, NotYet));
+        else if (!VersionGate.IsOpen(ring)) client.Tell(WaitingRequest.RefusalOf(request, context));
         else if (request.StartBy < context.Alarms.Now) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
         else if (!ReceivedCommand.TryRead(plain, context.Alarms.Now, out var received, out var error))
             Admission.Refuse(request, client, error);

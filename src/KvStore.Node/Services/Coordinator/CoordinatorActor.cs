@@ -40,8 +40,8 @@ namespace KvStore.Node.Coordinator;
 /// <para>A failed child is not restarted, and its client times out with an unknown outcome. An invariant violation is
 /// escalated.</para>
 /// Invariants: (1) there are at most <c>requests-in-flight</c> open requests, and further requests are rejected at once with
-/// BUSY; (2) no request is forwarded in a cycle, even if the nodes have different rings; (3) no request runs while the
-/// <see cref="VersionGate"/> is closed.
+/// BUSY; (2) no request is forwarded in a cycle, even if the nodes have different rings; (3) no request but the migration's runs
+/// while the <see cref="VersionGate"/> is closed.
 /// </summary>
 internal sealed class CoordinatorActor : UntypedActor
 {
@@ -432,7 +432,7 @@ internal sealed class CoordinatorActor : UntypedActor
     {
         var ring = _context.Ring;
         // A relayed request may arrive before the ring that opens the gate.
-        if (request.StartBy < Now || request is ClientProtocol.Put || !VersionGate.IsOpen(ring))
+        if (request.StartBy < Now || request is ClientProtocol.Put || _admission.MustWait(request))
             client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
         else if (!TryTakeLogSlot(request)) RefuseAsBusy(request, client);
         else if (ring.PartitionOf(request.Key) is var partition)

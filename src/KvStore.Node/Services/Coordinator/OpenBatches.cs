@@ -57,12 +57,10 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
         _writes?.OnEnded();
     }
 
-    /// <summary>Returns null if a peer may not know batches, or the local replica must be created first.</summary>
+    /// <summary>Returns null if the local replica must be created first.</summary>
     private ReadBatch? ReadsFor(PreferenceList list)
     {
-        if (context.Ring.Level < ClusterVersion.V5
-            || (context.Table.Find(list.Partition, list.Epoch) is null && list.IsPrimary(context.Self)))
-            return null;
+        if (context.Table.Find(list.Partition, list.Epoch) is null && list.IsPrimary(context.Self)) return null;
         if (_reads is { } open && (open.IsFull || open.Epoch != list.Epoch)) StartReads();
         return _reads ??= new ReadBatch(context, slots, list.Epoch, Math.Clamp(ExpectedReads, 1, BatchProtocol.MaxEntries));
     }

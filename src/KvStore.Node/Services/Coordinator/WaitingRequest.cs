@@ -27,8 +27,7 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
         Receive<CurrentRing.RingChanged>(_ => ResumeIfRaised());
         Receive<ReceiveTimeout>(_ =>
         {
-            var why = context.WhyNotServing() ?? "Try again.";
-            client.Tell(ClientProtocol.BadRequest.Temporary(request.Request, $"The node is not ready; nothing was done. {why}"));
+            client.Tell(RefusalOf(request, context));
             Context.Stop(Self);
         });
     }
@@ -39,6 +38,13 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
 
     public static Props Props(RequestContext context, ClientProtocol.IClientRequest request, IActorRef client) =>
         LocalProps.Of(() => new WaitingRequest(context, request, client));
+
+    /// <summary>Returns the refusal of a request at a closed gate, with what the node is waiting for.</summary>
+    public static ClientProtocol.BadRequest RefusalOf(ClientProtocol.IClientRequest request, RequestContext context)
+    {
+        var why = context.WhyNotServing() ?? "Try again.";
+        return ClientProtocol.BadRequest.Temporary(request.Request, $"The node is not ready; nothing was done. {why}");
+    }
 
     protected override void PreStart()
     {
