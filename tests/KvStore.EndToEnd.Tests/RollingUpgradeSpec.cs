@@ -6,14 +6,14 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>
-/// Upgrades three nodes from release 0.3.0 to the current build under load, one at a time, each when kv upgrade --check allows
+/// Upgrades three nodes from release 0.4.0 to the current build under load, one at a time, each when kv upgrade --check allows
 /// it.
 /// </summary>
 [Trait("Part", "upgrades")]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
-    /// <summary>The highest cluster version of release 0.3.0.</summary>
-    private const int Released = ClusterVersion.V4;
+    /// <summary>The highest cluster version of release 0.4.0.</summary>
+    private const int Released = ClusterVersion.V5;
 
     private NodeBuild _earlier = null!;
     private NodeGroup _group = null!;
@@ -54,19 +54,21 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
     [InlineData(ClusterVersion.First)]
     [InlineData(ClusterVersion.Commands)]
     [InlineData(ClusterVersion.Objects)]
-    public async Task A_new_node_waits_and_can_be_rolled_back_while_the_cluster_is_held_below_version_4(int version)
+    [InlineData(ClusterVersion.V4)]
+    public async Task A_new_node_waits_and_can_be_rolled_back_while_the_cluster_is_held_below_version_5(int version)
     {
-        var held = (await NodeBuild.SecondRelease()).HeldAt(version);
+        var release = await (version == ClusterVersion.V4 ? NodeBuild.ThirdRelease() : NodeBuild.SecondRelease());
+        var held = release.HeldAt(version);
         await Up(held);
         // Only the earlier release runs so far. Its first write can time out on a busy machine, while its code is compiled.
         await Waiting.Until(async () => await Ask(1, "SET", "k", "before") == "+OK", "the earlier release has stored a key");
         var (exitCode, report) = await Check(through: 1, seconds: 0);
         Assert.Equal(1, exitCode);
-        Assert.Contains("a rolling upgrade starts from version 4", $"{report}", StringComparison.Ordinal);
+        Assert.Contains("a rolling upgrade starts from version 5", $"{report}", StringComparison.Ordinal);
 
         await Install(1, NodeBuild.Today);
         await Waiting.Until(
-            () => Task.FromResult(_group[1].Log.Contains("bring all nodes to release 0.3.0", StringComparison.Ordinal)),
+            () => Task.FromResult(_group[1].Log.Contains("bring all nodes to release 0.4.0", StringComparison.Ordinal)),
             "the new node has logged what to do");
         Assert.StartsWith("-TRYAGAIN The node is not ready", await Ask(1, "SET", "k", "refused"), StringComparison.Ordinal);
 
@@ -197,7 +199,6 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         _group[node].Build = build;
         await _group.Restart(node);
         await UntilReady(through: node, clusterVersion);
-        if (clusterVersion > Released) Load.Transactions.RequireAtomicity();
         output.WriteLine(
             $"node {node} runs {build.Name}, ready at cluster version {clusterVersion} after "
             + $"{taken.Elapsed.TotalSeconds:0.0} s: {Load.Report()}");

@@ -8,16 +8,16 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Upgrades three nodes of release 0.3.0 that were held at cluster version 3, which takes a full stop. Clients keep trying to
 /// take a lock and count. Whether the kill interrupts the migration depends on timing; <see cref="UpgradeSpec"/> starts from one
-/// that is known to be interrupted.
+/// that is known to be interrupted, and needs no build of that release.
 /// </summary>
 [Trait("Part", "upgrades")]
 public sealed class StrongMigrationSpec(ITestOutputHelper output)
 {
     private const string Bucket = "strong";
     private const int Clients = 6;
+    private const int Keys = 100_000;
+    private const int Steps = 300;
     private const string Release = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end";
-    private static readonly int Keys = TestLength.Of(1_000, 100_000);
-    private static readonly int Steps = TestLength.Of(30, 300);
 
     private readonly ConcurrentBag<long> _counted = [];
     private readonly ConcurrentBag<long> _fencingTokens = [];
@@ -26,12 +26,13 @@ public sealed class StrongMigrationSpec(ITestOutputHelper output)
     private int _holders;
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task No_key_is_lost_and_no_version_is_used_twice_although_a_node_is_killed_when_the_version_rises()
     {
         await using var group = await NodeGroup.Up(
             nodes: 3, TestPorts.OffsetOf(nameof(StrongMigrationSpec)),
             $"kv-store.cluster.partitions = {TestLength.Partitions}\nkv-store.doors.resp.bucket = {Bucket}",
-            build: (await NodeBuild.LastRelease()).HeldAt(ClusterVersion.Objects));
+            build: (await NodeBuild.ThirdRelease()).HeldAt(ClusterVersion.Objects));
         await group[1].Api.Put($"buckets/{Bucket}?policy=strong");
         var before = await WriteKeys(group[1]);
 

@@ -13,7 +13,6 @@ internal sealed class UpgradeTransactions : IAsyncDisposable
     private readonly ConcurrentDictionary<int, Expected> _sent = new();
     private readonly PeriodicTimer[] _paces;
     private readonly ReconnectingClients _clients;
-    private volatile bool _isAtomic;
     private bool _isStopped;
     private int _last;
 
@@ -25,15 +24,10 @@ internal sealed class UpgradeTransactions : IAsyncDisposable
 
     private enum Expected
     {
-        /// <summary>Below cluster version 5, a transaction that fails may be applied in part.</summary>
-        Anything,
         AllOrNothing,
         Nothing,
         All,
     }
-
-    /// <summary>Call it once every node has cluster version 5.</summary>
-    public void RequireAtomicity() => _isAtomic = true;
 
     public Task Go(int transactions) => _clients.Go(transactions);
 
@@ -49,8 +43,7 @@ internal sealed class UpgradeTransactions : IAsyncDisposable
             await Waiting.Until(async () => (read = await redis.Ask(command)).Error is null, "no key is reserved");
             foreach (var ((number, expected), values) in chunk.Zip(read.Items.Chunk(3)))
                 Assert.True(
-                    (expected, values[0].Text, values[1].Text) is (Expected.Anything, _, _)
-                    or (Expected.All or Expected.AllOrNothing, "1", "1")
+                    (expected, values[0].Text, values[1].Text) is (Expected.All or Expected.AllOrNothing, "1", "1")
                     or (Expected.Nothing or Expected.AllOrNothing, null, null),
                     $"transaction {number} has left {values[0]} and {values[1]}; expected: {expected}");
         }
@@ -70,14 +63,14 @@ internal sealed class UpgradeTransactions : IAsyncDisposable
     private async Task<bool> Send(RespClient redis, int client)
     {
         await _paces[client].WaitForNextTickAsync();
-        var (number, isAtomic) = (Interlocked.Increment(ref _last), _isAtomic);
+        var number = Interlocked.Increment(ref _last);
         var keys = KeysOf(number);
-        _sent[number] = isAtomic ? Expected.AllOrNothing : Expected.Anything;
+        _sent[number] = Expected.AllOrNothing;
         var replies = await redis.AskAll([["MULTI"], ["INCR", keys[0]], ["INCR", keys[1]], ["SET", keys[2], "v"], ["EXEC"]]);
         if (replies.Select(reply => reply.Error).FirstOrDefault(text => text is not null) is { } error)
         {
             Assert.True(TransientErrors.Includes(error), error);
-            if (isAtomic && TransientErrors.IsNotDone(error)) _sent[number] = Expected.Nothing;
+            if (TransientErrors.IsNotDone(error)) _sent[number] = Expected.Nothing;
             return false;
         }
         Assert.Equal("[:1, :1, +OK]", $"{replies[^1]}");

@@ -34,7 +34,7 @@ internal static class LastRelease
         File.Delete(archive);
         Programs.Execute(
             "dotnet", "build", Path.Combine(Folder, "eng", "kv.slnf"), "-c", "Release", "-v", "quiet", "--disable-build-servers",
-            "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false", $"-p:SourceRevisionId={Commit}");
+            "-p:NuGetAudit=false", "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false", $"-p:SourceRevisionId={Commit}");
         File.WriteAllText(stamp, "");
     }
 }

@@ -15,8 +15,11 @@ internal sealed record NodeBuild(string Name, string Server, string Cli)
 
     public string Settings => MaxLevel is { } clusterVersion ? $"kv-store.node.max-level = {clusterVersion}" : "";
 
-    /// <summary>Release 0.3.0, whose highest cluster version is 4. Only long tests may build any other commit.</summary>
-    public static Task<NodeBuild> LastRelease() => Of("60b50ff4");
+    /// <summary>Release 0.4.0, whose highest cluster version is 5. Only long tests may build any other commit.</summary>
+    public static Task<NodeBuild> LastRelease() => Of("c60381ee");
+
+    /// <summary>Release 0.3.0, the last that serves requests below cluster version 4.</summary>
+    public static Task<NodeBuild> ThirdRelease() => Of("60b50ff4");
 
     /// <summary>Release 0.2.0, the last that can be held below cluster version 3.</summary>
     public static Task<NodeBuild> SecondRelease() => Of("534fd6f");
@@ -55,9 +58,11 @@ internal sealed record NodeBuild(string Name, string Server, string Cli)
         File.Delete(archive);
         foreach (var project in (string[])["KvStore.Server", "KvStore.Cli"])
         {
+            // A release treats warnings as errors, so an advisory that was published after it would fail its restore.
             await Run(
                 "dotnet", "build", Path.Combine(folder, "src", project), "-c", "Release", "-v", "quiet", "-nodeReuse:false",
-                "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false", $"-p:SourceRevisionId={commit}");
+                "-p:NuGetAudit=false", "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false",
+                $"-p:SourceRevisionId={commit}");
         }
         await File.WriteAllTextAsync(stamp, "");
     }
