@@ -82,8 +82,8 @@ public sealed class PartitionLogSpec : IDisposable
         await Change(new BucketChange.Drop(Strong));
         await Change(new BucketChange.Create(Strong, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false)));
         await _cluster.Start(2);
+        await Until(() => !Enumerable.Range(0, 3).Any(HasRows));
         Assert.Empty(await LogCheck.Check(_world, _cluster));
-        Assert.False(HasRows(2));
     }, ClusterVersion.Objects);
 
     /// <summary>The version cannot rise until the member is removed, which is refused during the migration.</summary>
