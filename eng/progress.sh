@@ -34,7 +34,7 @@ msbuild_step() {
   env "${compiler_settings[@]}" dotnet "$@" -c Release -v minimal -nologo -tl:off 2>&1 | tee "$log" | while read -r line; do
     [[ $line != *' -> '*.dll ]] || progress "  ${line%% -> *}"
   done || status=$?
-  [[ $status -eq 0 ]] || grep -vE ' -> .*\.dll$' "$log" >&2
+  [[ $status -eq 0 ]] || grep -vE ' -> .*\.dll$|^  Restored ' "$log" >&2
   rm -f "$log"
   return $status
 }
