@@ -79,7 +79,8 @@ public sealed class PartitionLogSpec : IDisposable
         Assert.True(HasRows(2));
 
         _cluster.Crash(2, CrashKind.Reset);
-        await Change(new BucketChange.Drop(Strong));
+        foreach (var bucket in _cluster.Ring(0)!.Buckets.Definitions.Where(bucket => bucket.IsStrong))
+            await Change(new BucketChange.Drop(bucket.Name));
         await Change(new BucketChange.Create(Strong, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false)));
         await _cluster.Start(2);
         await Until(() => !Enumerable.Range(0, 3).Any(HasRows));
