@@ -45,11 +45,10 @@ internal static class ObjectWrites
     public static SiblingSet Write(SiblingSet held, Members members, long expiresAt, CellWrite write, RequestId mark = default)
     {
         var continues = members.Origin == held.Cells;
-        var isRestored = !mark.IsNone;
         var (decidedAt, touchedAt) = (continues ? ObjectView.HeadOf(held) : null) switch
         {
             { } before when before.ExpiresAt == expiresAt => (before.DecidedAt, before.TouchedAt),
-            { } before when !isRestored => (before.DecidedAt, write.Timestamp.After(before.ExpirySetAt)),
+            { } before => (before.DecidedAt, write.Timestamp.After(before.ExpirySetAt)),
             _ => (write.Timestamp, HybridTimestamp.None),
         };
         var head = new Sibling(write.Dot, default, isTombstone: false)
