@@ -28,6 +28,12 @@ internal sealed class KeyRead(
     : ReadDriver(context, preferenceList, key.Name, timeout)
 {
     private readonly bool _needsAll = batch.ReadsAllPrimaries;
+
+    /// <summary>
+    /// Whether the batch recovers a sloppy commit. A slow primary may be the only one with the deciding part, and without its
+    /// reply the other parts would be committed or aborted alone.
+    /// </summary>
+    private readonly bool _awaitsSlow = batch.ReadsAllPrimaries && batch.Part is null;
     private List<Witness>? _witnesses;
 
     /// <summary>The states that the outcome may lack: late ones, and those of incomplete primaries.</summary>
@@ -117,8 +123,10 @@ internal sealed class KeyRead(
                 .Select(static call => call.Request),
         ];
         return (!_needsAll && key.NeverApplied.Length == unknown.Count) || PreferenceList.Primaries.All(
-            node => witnesses.Exists(witness => witness.Node == node) || !Node.IsReachable(node) || Node.IsSlow(node));
+            node => witnesses.Exists(witness => witness.Node == node) || !IsAwaited(node));
     }
+
+    private bool IsAwaited(NodeId primary) => Node.IsReachable(primary) && (_awaitsSlow || !Node.IsSlow(primary));
 
     private void AddStates(List<SiblingSet> states)
     {
