@@ -7,11 +7,34 @@ offset=19980
 export KV_STORE__CLUSTER__PARTITIONS=64 KV_STORE__STORAGE__MEMTABLE_BYTES=64KiB KV_STORE__STORAGE__RESERVE_BYTES=0b
 
 kv() { "$release/kv" "$@" --data "$cluster"; }
-pid() { jq ".Nodes[$1 - 1].Pid" "$cluster/cluster.json"; }
+
+# field NODE NAME: prints what kv up has recorded about a node, such as its RespPort.
+field() { jq ".Nodes[$1 - 1].$2" "$cluster/cluster.json"; }
+pid() { field "$1" Pid; }
 stop() { kill -TERM "$(pid "$1")" && tail --pid="$(pid "$1")" -f /dev/null; }
 
 # redis NODE: runs the commands on stdin in order. An error reply ends the script.
-redis() { redis-cli -p $((6379 + offset + $1)) | { ! grep -E '^(ERR|TRYAGAIN|UNKNOWN|MISMATCH|BUSY|WRONGTYPE)'; }; }
+redis() { redis-cli -p "$(field "$1" RespPort)" | { ! grep -E '^(ERR|TRYAGAIN|UNKNOWN|MISMATCH|BUSY|WRONGTYPE)'; }; }
+
+# await COMMAND...: repeats the command until it succeeds, for at most a minute.
+await() {
+  local end=$((SECONDS + 60))
+  until "$@"; do ((SECONDS < end)) || { echo "timed out: $*" >&2; exit 1; }; done
+}
+
+# build_program NAME [EXCLUDED]: builds ../NAME into $work/NAME/out against the release's libraries, except the one named.
+build_program() {
+  local libraries=$release/artifacts/bin/Bank/release
+  mkdir "$work/$1"
+  cp "$here/../$1"/*.cs "$work/$1"
+  echo "<Project Sdk='Microsoft.NET.Sdk.Web'>
+    <PropertyGroup>
+      <OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
+    </PropertyGroup>
+    <ItemGroup><Reference Include='$libraries/*.dll' Exclude='$libraries/Bank.dll;$libraries/${2:-}.dll' /></ItemGroup>
+  </Project>" > "$work/$1/$1.csproj"
+  dotnet build "$work/$1" -o "$work/$1/out" -v quiet -p:RunAnalyzers=false --disable-build-servers
+}
 
 kill_all() {
   local running; running=$(pgrep -f "dotnet .*--config $cluster/") || return 0
@@ -24,7 +47,7 @@ trap 'kill_all; rm -rf "$work"' EXIT
 record_answers() {
   while read -r command; do
     echo "> $command"
-    redis-cli --no-raw -p $((6380 + offset)) <<< "${command// ; /$'\n'}" | sed -E '/"primaries"/,$d; /^\([0-9.]+s\)$/d'
+    redis-cli --no-raw -p "$(field 1 RespPort)" <<< "${command// ; /$'\n'}" | sed -E '/"primaries"/,$d; /^\([0-9.]+s\)$/d'
   done < "$here/reads" > "$here/answers"
   { kv bucket list; kv hints || echo "(one is away)"; } > "$here/told"
 }
