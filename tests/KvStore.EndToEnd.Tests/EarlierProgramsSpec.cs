@@ -22,13 +22,15 @@ public sealed class EarlierProgramsSpec(ThreeNodes nodes) : SharedClusterSpec(no
     [Fact]
     public Task The_quick_start_of_the_third_release_still_works() => PrintsWhatItDid(Third, "QuickStart", Cluster.Contact(1));
 
-    [Fact]
-    public async Task An_earlier_application_with_hosting_sharding_and_a_projection_still_works()
+    [Theory]
+    [InlineData(Third)]
+    [InlineData(Fourth)]
+    public async Task An_earlier_application_with_hosting_sharding_and_a_projection_still_works(string release)
     {
         var url = $"http://127.0.0.1:{Cluster.RespPort(4)}";
-        using var bank = new EarlierProgram(Third, "Bank").Start(
+        using var bank = new EarlierProgram(release, "Bank").Start(
             Cluster.Folder, $"--urls={url}", $"--seeds={Cluster.Contact(4)}", $"--Remoting:Port={Cluster.RemotingPort(4)}",
-            "--KvStore:InitialNodes=1", $"--KvStore:DataDirectory={Cluster.Folder}/bank",
+            "--KvStore:InitialNodes=1", $"--KvStore:DataDirectory={Cluster.Folder}/bank-{release}",
             $"--KvStore:HttpPort={Cluster.HttpPort(4)}", $"--KvStore:ConsolePort={Cluster.ConsolePort(4)}");
 
         // The requests and replies of that release's README. Its deposits can be repeated safely.
@@ -47,6 +49,15 @@ public sealed class EarlierProgramsSpec(ThreeNodes nodes) : SharedClusterSpec(no
     public Task An_earlier_program_with_an_embedded_store_still_works(string release) =>
         PrintsWhatItDid(
             release, "Embedded", $"{Cluster.RemotingPort(4)}", $"{Cluster.RemotingPort(5)}", $"{Cluster.RemotingPort(6)}");
+
+    [Fact]
+    public async Task An_earlier_program_with_sites_a_size_limit_and_its_own_backup_still_works()
+    {
+        var folder = Path.Combine(Cluster.Folder, "cache");
+        await PrintsWhatItDid(
+            Fourth, "Cache", folder, $"{Cluster.RemotingPort(4)}", $"{Cluster.RemotingPort(5)}", $"{Cluster.RemotingPort(6)}");
+        (await Programs.Kv("verify", Path.Combine(folder, "backup"))).EnsureSuccess("kv verify");
+    }
 
     [Fact]
     public async Task An_earlier_program_that_uses_only_the_engine_still_works()
