@@ -25,6 +25,13 @@ public sealed class StrongDumpSpec : IDisposable
     }
 
     [Fact]
+    public async Task Strong_data_and_reservations_are_dumped_as_release_0_4_0_dumped_them()
+    {
+        var (lines, _) = await Dump(StoredCluster.Fourth);
+        Assert.Equal(StoredCluster.Fourth.DumpOf(1), string.Concat(lines.Select(line => $"{string.Join('\t', line)}\n")));
+    }
+
+    [Fact]
     public async Task During_the_migration_each_strong_key_is_printed_once()
     {
         var (lines, _) = await Dump(StoredCluster.Migrating);

@@ -1,4 +1,8 @@
+using System.Globalization;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Releases;
 using KvStore.Storage;
@@ -6,17 +10,29 @@ using KvStore.Storage;
 namespace KvStore.Compatibility;
 
 /// <summary>
-/// The files of release 0.3.0 contain what the upgrade tests rely on. What a kill interrupts differs between runs of the scripts
-/// that write them, so regenerated files may fail here.
+/// The files of releases 0.3.0 and 0.4.0 contain what the upgrade tests rely on. What a kill interrupts differs between runs of
+/// the scripts that write them, so regenerated files may fail here.
 /// </summary>
 public sealed class StoredContentsSpec : IDisposable
 {
-    private static readonly string[] Kinds =
+    private static readonly string[] CommonKinds =
     [
         "string", "counter", "hash", "list", "set", "zset", "stream", "tombstone", "page", "hint", "strong key", "strong page",
         "item", "index entry", "stream record", "intent", "undelivered commit", "event", "snapshot", "tag",
-        "undecided reservation", "committed reservation",
     ];
+
+    private static readonly string[] SloppyReservations = ["undecided reservation", "committed reservation"];
+
+    private static readonly string[] ThirdKinds = [.. CommonKinds, .. SloppyReservations];
+
+    private static readonly string[] FourthKinds =
+    [
+        .. CommonKinds, "array", "touch", "projection position", "unfinished import", "continuous backup", "decision",
+    ];
+
+    private static readonly string[] PreparedParts = ["undecided prepared part", "committed prepared part"];
+
+    private static readonly string[] StrongReservations = ["undecided strong reservation", "committed strong reservation"];
 
     private readonly string _directory = Directory.CreateTempSubdirectory("kv-stored-").FullName;
 
@@ -26,7 +42,21 @@ public sealed class StoredContentsSpec : IDisposable
     [InlineData(1)]
     [InlineData(2)]
     public void A_killed_node_has_every_kind_of_data_and_open_transactions(int node) =>
-        Assert.Empty(Kinds.Except(KindsOf(StoredCluster.Third, node)));
+        Assert.Empty(ThirdKinds.Except(KindsOf(StoredCluster.Third, node)));
+
+    /// <summary>Node 2 is in the preferred site. It led every partition, so only it has hints.</summary>
+    [Fact]
+    public void The_leading_node_of_0_4_0_has_every_kind_of_data() =>
+        Assert.Empty(FourthKinds.Except(KindsOf(StoredCluster.Fourth, 2)));
+
+    /// <summary>Node 1 and the leader are a majority, so each decision that node 1 has accepted is chosen.</summary>
+    [Fact]
+    public void The_following_node_of_0_4_0_has_parts_of_committed_and_of_undecided_transactions() =>
+        Assert.Empty(PreparedParts.Concat(StrongReservations).Except(KindsOf(StoredCluster.Fourth, 1)));
+
+    [Fact]
+    public void The_node_that_ran_alone_has_sloppy_reservations() =>
+        Assert.Empty(SloppyReservations.Except(KindsOf(StoredCluster.Sloppy, 1)));
 
     [Fact]
     public void The_backup_is_intact_and_has_every_kind_of_data_and_the_accounts()
@@ -38,11 +68,45 @@ public sealed class StoredContentsSpec : IDisposable
         var backup = folder.Read();
         Assert.Equal(ClusterVersion.V4, backup.Ring.Level);
         Assert.Equal(["former", "root", "shop"], backup.Ring.Accounts.Accounts.Select(account => account.Name));
-        Assert.Empty(Kinds.Except(backup.Copies.SelectMany(copy =>
-        {
-            using var store = folder.OpenCopy(copy);
-            return StoredKinds.In(store);
-        })));
+        Assert.Empty(ThirdKinds.Except(KindsOf(folder, backup)));
+    }
+
+    [Fact]
+    public void The_backup_of_0_4_0_is_intact_and_has_every_kind_of_data_and_the_sites_rules_and_limits()
+    {
+        StoredCluster.Fourth.UnpackBackupTo(_directory);
+        var folder = BackupFolder.Open(_directory);
+        Assert.Empty(BackupVerification.Run(folder, folder.Names()).Damaged);
+
+        var backup = folder.Read();
+        Assert.Equal(ClusterVersion.V5, backup.Ring.Level);
+        Assert.NotNull(backup.Cut);
+        Assert.Equal("b a c", string.Join(' ', backup.Ring.Sites));
+        Assert.NotNull(backup.Ring.Accounts.Accounts.Single(account => account.Name == "clerk").Rights.Commands);
+        var cache = backup.Ring.Buckets.Find(BucketName.Create("cache"))!;
+        Assert.Equal((64L << 10, WhenFull.Evict), (cache.MaxBytes, cache.WhenFull));
+
+        // The checkpoints precede the cut, so only the logs tell which of their transactions are committed in the backup.
+        var kinds = KindsOf(folder, backup).ToList();
+        Assert.Empty(FourthKinds.Except(kinds));
+        Assert.NotEmpty(PreparedParts.Intersect(kinds));
+        Assert.NotEmpty(StrongReservations.Intersect(kinds));
+    }
+
+    [Fact]
+    public void The_continuous_backup_is_intact_and_only_its_logs_reach_the_time_of_the_answers()
+    {
+        StoredCluster.Fourth.UnpackContinuousBackupTo(_directory);
+        var folder = BackupFolder.Open(_directory);
+        Assert.Empty(BackupVerification.Run(folder, folder.Names()).Damaged);
+        Assert.Empty(LogVerification.Run(folder).Damaged);
+
+        var catalog = folder.ReadCatalog();
+        var interval = Assert.Single(catalog.Intervals);
+        var answeredAt = DateTimeOffset.Parse(StoredCluster.Fourth.AnsweredAt, CultureInfo.InvariantCulture);
+        Assert.InRange(answeredAt, interval.From.Time, interval.To.Time);
+        Assert.Equal(StoredCluster.Fourth.Nodes, catalog.Runs.Count(run => !run.IsClosed));
+        Assert.DoesNotContain("unfinished import", KindsOf(folder, folder.Read()));
     }
 
     [Theory]
@@ -55,6 +119,12 @@ public sealed class StoredContentsSpec : IDisposable
         Assert.InRange(counts["migrated partition"], 1, 63);
         Assert.InRange(counts["strong key"], 1, counts["register"] / 2);
     }
+
+    private static IEnumerable<string> KindsOf(BackupFolder folder, BackupManifest backup) => backup.Copies.SelectMany(copy =>
+    {
+        using var store = folder.OpenCopy(copy);
+        return StoredKinds.In(store);
+    });
 
     private List<string> KindsOf(StoredCluster stored, int node)
     {

@@ -22,7 +22,7 @@ public sealed class StoredDataSpec : IDisposable
     {
         var stored = StoredCluster.Of(release);
         stored.UnpackTo(_directory);
-        Assert.Equal(stored.DumpOf(node), Dump(node));
+        Assert.Equal(WithoutStrongData(stored.DumpOf(node)), Dump(node));
     }
 
     [Theory]
@@ -36,8 +36,12 @@ public sealed class StoredDataSpec : IDisposable
             store.Flush();
             Assert.Empty(store.Verify());
         }
-        Assert.Equal(stored.DumpOf(node), Dump(node));
+        Assert.Equal(WithoutStrongData(stored.DumpOf(node)), Dump(node));
     }
+
+    /// <summary>Strong data has no clock. Only the kv command prints it, so its StrongDumpSpec compares those lines.</summary>
+    private static string WithoutStrongData(string dump) =>
+        string.Join('\n', dump.Split('\n').Where(line => line.Split('\t') is not [_, _, _, "", ..]));
 
     private string DataOf(int node) => Path.Combine(_directory, $"{node}", "data");
 

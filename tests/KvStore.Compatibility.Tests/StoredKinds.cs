@@ -1,6 +1,11 @@
+using System.Buffers.Binary;
 using KvStore.Core.Causality;
+using KvStore.Core.Decisions;
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.Objects;
 using KvStore.Core.Rows;
+using KvStore.Core.Strong;
 using KvStore.Core.Transactions;
 using KvStore.Data;
 using KvStore.Storage;
@@ -8,7 +13,7 @@ using KvStore.Storage;
 namespace KvStore.Compatibility;
 
 /// <summary>
-/// Names the kinds of records in a node's engine, by the layouts in docs/internals/formats at cluster version 4.
+/// Names the kinds of records in a node's engine, by the layouts in docs/internals/formats at cluster versions 4 and 5.
 /// </summary>
 internal static class StoredKinds
 {
@@ -20,10 +25,13 @@ internal static class StoredKinds
         for (records.SeekToFirst(); records.Valid; records.Next())
         {
             var (key, value) = (records.Key.ToArray(), records.Value.ToArray());
-            if (!DataKeys.TryReadState(key, out _, out var name)) kinds.Add(OfRecord(key, value));
+            if (IsReservationIndex(key)) kinds.AddRange(OfStrongReservations(store, PartitionOf(key)));
+            else if (!DataKeys.TryReadState(key, out _, out var name)) kinds.Add(OfRecord(key, value));
+            else if (PartKeys.IsRecord(name))
+                kinds.AddRange(PreparedPart.In(StateOf(value)).Select(part => OfPreparedPart(store, part)));
             else if (TransactionKeys.IsReservation(name))
                 kinds.AddRange(Reservation.In(StateOf(value)).Select(reservation => OfReservation(store, reservation)));
-            else kinds.AddRange(StateOf(value).Siblings.ToArray().Select(OfSibling));
+            else kinds.AddRange(StateOf(value).Siblings.ToArray().SelectMany(OfSibling));
         }
         return [.. kinds.OfType<string>()];
     }
@@ -34,8 +42,39 @@ internal static class StoredKinds
         return state;
     }
 
-    private static string OfSibling(Sibling sibling) =>
-        sibling.IsTombstone ? "tombstone" : sibling.IsTotal ? "counter" : sibling.Type.Name();
+    private static IEnumerable<string> OfSibling(Sibling sibling)
+    {
+        yield return sibling.IsTombstone ? "tombstone" : sibling.IsTotal ? "counter" : sibling.Type.Name();
+        if (sibling.TouchedAt != default) yield return "touch";
+    }
+
+    private static bool IsReservationIndex(byte[] key) =>
+        key is [0x01, _, _, DataKeys.RowArea, .. var row] && row.AsSpan().SequenceEqual(StrongReservation.IndexRow);
+
+    private static PartitionId PartitionOf(byte[] key) => new(BinaryPrimitives.ReadUInt16BigEndian(key.AsSpan(1)));
+
+    private static IEnumerable<string> OfStrongReservations(LsmStore store, PartitionId partition) =>
+        from reservation in StrongReservation.In(RowsOf(store, partition))
+        select $"{OutcomeOf(store, reservation.Transaction, reservation.Stamp)} strong reservation";
+
+    private static string OfPreparedPart(LsmStore store, PreparedPart part) =>
+        $"{OutcomeOf(store, part.Name, part.Stamp)} prepared part";
+
+    private static string OutcomeOf(LsmStore store, TransactionName transaction, ulong stamp)
+    {
+        var decision = DecisionLedger.Find(RowsOf(store, transaction.Decider), transaction);
+        if (decision is null) return "undecided";
+        return decision.Commits(stamp) ? "committed" : "aborted";
+    }
+
+    /// <summary>Includes the log's last batch, which a node accepts before it applies it.</summary>
+    private static RowDraft RowsOf(LsmStore store, PartitionId partition)
+    {
+        var log = new StoredLog(store, new LogKeys(partition));
+        var state = log.ReadState();
+        if (state is null || state.Accepted.IsNone) return RowDraft.Of(log, []);
+        return RowDraft.Of(log, [log.ReadBatch(state.Applied.Slot + 1).Writes]);
+    }
 
     private static string OfReservation(LsmStore store, Reservation reservation)
     {
@@ -53,19 +92,29 @@ internal static class StoredKinds
 
     private static string? OfRecord(byte[] key, byte[] value) => key switch
     {
+        [0x00, 0x0A] => "continuous backup",
         [0x00, 0x10, ..] => "hint",
         [0x01, _, _, 0x11, ..] => "register",
         [0x01, _, _, 0x12, ..] => "page",
         [0x01, _, _, DataKeys.RowArea, 0x01, ..] when value is [3, 6, ..] => "undelivered commit",
+        [0x01, _, _, DataKeys.RowArea, 0x04, ..] => "decision",
+        [0x01, _, _, DataKeys.RowArea, .. var row] when BucketRows.KeyOfRecord(row) is { } name => OfStrongKey(name.Key, value),
         [0x01, _, _, DataKeys.RowArea, .. var row] when row[0] == RowKeys.BucketSpace =>
             OfRow(row[BucketRows.OwnerOf(row).Rows.Begin.Length..], value),
         _ => null,
     };
 
+    private static string OfStrongKey(Key key, byte[] record)
+    {
+        if (key == Key.Of("$projection/position")) return "projection position";
+        if (key != JournalLayout.MarkerKey) return "strong key";
+        var layout = JournalLayout.Parse(StrongRecord.Decode(record).Value.Bytes.Span);
+        return layout?.Importing > 0 ? "unfinished import" : "journal marker";
+    }
+
     private static string? OfRow(byte[] area, byte[] value) => area switch
     {
         [0x01] when value.Length == 0 => "migrated partition",
-        [0x02, ..] => "strong key",
         [0x03, ..] => "strong page",
         [0x05, 0, var length, .. var rest] => OfJournalRow(rest.AsSpan(0, length), rest.AsSpan(length)),
         [0x07, 0x05, .. var table] => table[sizeof(ulong)..] switch

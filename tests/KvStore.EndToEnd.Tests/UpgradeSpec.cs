@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using KvStore.Core.Placement;
 using KvStore.Releases;
 
@@ -7,14 +6,16 @@ namespace KvStore.EndToEnd;
 
 /// <summary>Checks that current nodes work with the data, pending hints and backups of earlier releases.</summary>
 [Trait("Part", "upgrades")]
-public sealed partial class UpgradeSpec : IAsyncLifetime
+public sealed class UpgradeSpec : IAsyncLifetime
 {
-    /// <summary>The bucket and the table in which release 0.3.0 left transactions open.</summary>
+    /// <summary>The bucket and the table in which releases 0.3.0 and 0.4.0 left transactions open.</summary>
     private const string Transfers = "transfers";
 
     private RealCluster _cluster = null!;
 
-    public static TheoryData<string> Releases => [.. StoredCluster.All.Select(stored => stored.Release)];
+    /// <summary>The sloppy cluster has only open transactions, which the simulator's StoredClusterSpec checks.</summary>
+    public static TheoryData<string> Releases =>
+        [.. StoredCluster.All.Where(stored => stored != StoredCluster.Sloppy).Select(stored => stored.Release)];
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -45,7 +46,8 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         await Waiting.UntilTreesAreEqual(nodes.Select(_cluster.Api));
         foreach (var node in nodes.TakeLast(2)) await RepliesAre(stored.Answers, through: node);
 
-        if (stored == StoredCluster.Third) await AccountsTablesAndTheJournalAreIntact(stored, through: 3);
+        if (stored.HasAccounts) await AccountsAndTablesAreIntact(stored, through: 3);
+        if (stored == StoredCluster.Third) await TheJournalIsIntact(through: 3);
         await ContextsAndVersionsThatClientsHoldAreGood(stored);
         await ThePrimariesHoldAlike(nodes);
     }
@@ -53,6 +55,7 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
     [Theory]
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
     public async Task A_backup_of_an_earlier_release_is_verified_and_restored(string release)
     {
         var stored = StoredCluster.Of(release);
@@ -61,21 +64,23 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         var backup = Path.Combine(_cluster.Folder, "backup");
         stored.UnpackBackupTo(backup);
 
-        foreach (var ended in (Ended[])[await Programs.Kv("verify", backup), await _cluster.Kv("restore", backup)])
-            Assert.True(ended.ExitCode == 0, $"{ended}");
+        (await Programs.Kv("verify", backup)).EnsureSuccess("kv verify");
+        (await _cluster.Kv("restore", backup, "--with-caches")).EnsureSuccess("kv restore");
+        if (stored.HasAccounts) (await _cluster.Kv("restore", backup, "--accounts", "--yes")).EnsureSuccess("kv restore");
 
         // A restore writes the values again, so they have new contexts.
         static string Values(string reply) => reply.Split("\"context\"")[0];
         foreach (var (command, answer) in stored.Answers)
             Assert.Equal((command, Values(answer)), (command, Values(await Ask(1, command))));
-        if (stored != StoredCluster.Third) return;
+        if (!stored.HasAccounts) return;
 
-        Assert.Equal(0, (await _cluster.Kv("restore", backup, "--accounts", "--yes")).ExitCode);
-        await AccountsTablesAndTheJournalAreIntact(stored, through: 1);
+        await AccountsAndTablesAreIntact(stored, through: 1);
+        if (stored == StoredCluster.Third) await TheJournalIsIntact(through: 1);
+        if (stored == StoredCluster.Fourth) await TransactionsAreRestoredWhole(stored);
         await TransfersAreRestoredWithoutTheirLocks(stored);
     }
 
-    private async Task AccountsTablesAndTheJournalAreIntact(StoredCluster stored, int through)
+    private async Task AccountsAndTablesAreIntact(StoredCluster stored, int through)
     {
         Assert.StartsWith(
             "OK\n\"round:2\"\n(error) NOPERM", await Ask(through, "AUTH shop password-of-shop\nGET string\nGET counter"),
@@ -90,13 +95,32 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
             if (command.Contains("\"global\"", StringComparison.Ordinal)) await Waiting.Until(IsAsBefore, command);
             else Assert.True(await IsAsBefore(), command);
         }
+    }
 
+    private async Task TheJournalIsIntact(int through)
+    {
         var journal = new EarlierProgram(EarlierProgram.Third, "Journal");
         await journal.PrintsWhatItDid(_cluster.Contact(through));
         Assert.Equal(new Ended(0, "anna: event 6\nben: event 6", ""), await journal.Run(_cluster.Contact(through), "figs"));
     }
 
-    /// <summary>The values of a pair may differ: a transaction that ran during a backup can be restored in part.</summary>
+    /// <summary>From 0.4.0, a backup is one moment of the cluster. Each pair had one transaction before it began.</summary>
+    private async Task TransactionsAreRestoredWhole(StoredCluster stored)
+    {
+        using var client = await RespClient.Connect(_cluster.RespPort(1));
+        foreach (var bucket in (string[])[Transfers, "ledger"])
+        {
+            Assert.Null((await client.Ask("KV.USE", bucket)).Error);
+            foreach (var (pair, _, _) in stored.Transfers)
+            {
+                var values = (await client.Ask("MGET", $"a:{pair}", $"b:{pair}")).Items;
+                Assert.NotNull(values[0].Text);
+                Assert.Equal((bucket, pair, values[0].Text), (bucket, pair, values[1].Text));
+            }
+        }
+    }
+
+    /// <summary>Before 0.4.0, a transaction that ran during a backup can be restored in part, so a pair may differ.</summary>
     private async Task TransfersAreRestoredWithoutTheirLocks(StoredCluster stored)
     {
         var names = stored.Transfers.SelectMany(transfer => (string[])[$"a:{transfer.Pair}", $"b:{transfer.Pair}"]).ToList();
@@ -126,13 +150,7 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
         foreach (var (command, answer) in answers) Assert.Equal((command, answer), (command, await Ask(through, command)));
     }
 
-    /// <summary>Returns the output of redis-cli, without the details of which nodes replied and how fast.</summary>
-    private async Task<string> Ask(int node, string command)
-    {
-        var asked = await Programs.Run("redis-cli", ["-p", $"{_cluster.RespPort(node)}", "--no-raw"], command);
-        var lines = asked.Output.Split('\n').TakeWhile(line => !line.EndsWith("\"primaries\"", StringComparison.Ordinal));
-        return string.Join('\n', lines.Where(line => !Duration().IsMatch(line)));
-    }
+    private Task<string> Ask(int node, string command) => StoredReplies.Ask(_cluster, node, command);
 
     private async Task ContextsAndVersionsThatClientsHoldAreGood(StoredCluster stored)
     {
@@ -169,7 +187,4 @@ public sealed partial class UpgradeSpec : IAsyncLifetime
 
     /// <summary>The stored keys that have expired are named "passes".</summary>
     private static bool IsExpired(string line) => line.Contains("\tpasses:", StringComparison.Ordinal);
-
-    [GeneratedRegex(@"^\([\d.]+s\)$")]
-    private static partial Regex Duration();
 }

@@ -24,16 +24,18 @@ public sealed class StoredClusterSpec
 {
     private ulong _requests;
 
-    [Fact]
-    public void Open_transactions_end_atomically_and_indexes_and_streams_match_their_tables() =>
-        Run(StoredCluster.Third, async node =>
+    [Theory]
+    [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
+    public void Open_transactions_end_atomically_and_indexes_and_streams_match_their_tables(string release) =>
+        Run(StoredCluster.Of(release), async node =>
         {
             var service = node.OpenTables(waitsForIndexes: true);
             var (transfers, things) = (new TableRequests(service, "transfers"), new TableRequests(service));
-            foreach (var (pair, ofKeys, ofItems) in StoredCluster.Third.Transfers)
+            foreach (var (pair, ofKeys, ofItems) in StoredCluster.Of(release).Transfers)
             {
                 var (a, b) = ($"a:{pair}", $"b:{pair}");
-                AssertAtomic(ofKeys, [await Number(a), await Number(b)]);
+                AssertAtomic(ofKeys, await ReadPair(node, "transfers", pair));
                 // This read fails if an item is still locked.
                 AssertAtomic(ofItems, await transfers.Numbers(TableRequests.Key(a), TableRequests.Key(b)));
             }
@@ -45,8 +47,16 @@ public sealed class StoredClusterSpec
                 Assert.Equal(TableRequests.EntriesOf(index, items), TableRequests.Sorted(await things.Scan(index)));
             await AssertStreamRebuilds(things);
             await AssertStreamRebuilds(transfers);
+        });
 
-            async Task<long> Number(string key) => long.Parse((await Get(node, "transfers", key))!, CultureInfo.InvariantCulture);
+    [Theory]
+    [InlineData("0.4.0", "ledger")]
+    [InlineData("0.4.0, sloppy", "single")]
+    public void Strong_and_sloppy_reservations_end_atomically(string release, string bucket) =>
+        Run(StoredCluster.Of(release), async node =>
+        {
+            foreach (var (pair, acknowledged) in StoredCluster.Of(release).PairsIn(bucket))
+                AssertAtomic(acknowledged, await ReadPair(node, bucket, pair));
         });
 
     [Fact]
@@ -117,6 +127,12 @@ public sealed class StoredClusterSpec
         }
         Assert.Empty(mirror.Violations);
         Assert.Equal(TableRequests.Sorted(await table.Scan()), TableRequests.Sorted(mirror.Items));
+    }
+
+    private async Task<long[]> ReadPair(KvNode node, string bucket, int pair)
+    {
+        string?[] values = [await Get(node, bucket, $"a:{pair}"), await Get(node, bucket, $"b:{pair}")];
+        return Array.ConvertAll(values, value => long.Parse(value!, CultureInfo.InvariantCulture));
     }
 
     private async Task<string?> Get(KvNode node, string bucket, string key)

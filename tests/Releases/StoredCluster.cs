@@ -14,18 +14,25 @@ internal sealed record StoredCluster(string Release, string Folder, int Nodes)
     /// <summary>The stored rings have the default ports plus this offset.</summary>
     public const int PortOffset = 19_980;
 
-    /// <summary>The kv-store.cluster.secret of <see cref="Third"/>. The other clusters have none.</summary>
+    /// <summary>The kv-store.cluster.secret of the clusters with <see cref="HasAccounts"/>. The others have none.</summary>
     public const string Secret = "secret-of-the-stored-cluster";
 
     public static StoredCluster Third { get; } = new("0.3.0", "60b50ff4/Data", 3);
 
     public static StoredCluster Migrating { get; } = new("0.3.0, migrating", "60b50ff4/Data/migration", 3);
 
+    public static StoredCluster Fourth { get; } = new("0.4.0", "c60381ee/Data", 3);
+
+    public static StoredCluster Sloppy { get; } = new("0.4.0, sloppy", "c60381ee/Data/sloppy", 2);
+
     public static IReadOnlyList<StoredCluster> All { get; } =
-        [new("0.1.0", "4116f70/Data", 5), new("0.2.0", "534fd6f/Data", 3), Third, Migrating];
+        [new("0.1.0", "4116f70/Data", 5), new("0.2.0", "534fd6f/Data", 3), Third, Migrating, Fourth, Sloppy];
+
+    /// <summary>Whether it has the accounts and the tables of sample-data.sh.</summary>
+    public bool HasAccounts => this == Third || this == Fourth;
 
     /// <summary>The settings that are not in the nodes' files, as environment variables.</summary>
-    public string[] Variables => this == Third ? [$"KV_STORE__CLUSTER__SECRET={Secret}"] : [];
+    public string[] Variables => HasAccounts ? [$"KV_STORE__CLUSTER__SECRET={Secret}"] : [];
 
     /// <summary>The Redis commands of each connection, one per line, and the release's replies.</summary>
     public IEnumerable<(string Command, string Answer)> Answers => ReadAnswers("answers");
@@ -40,19 +47,29 @@ internal sealed record StoredCluster(string Release, string Folder, int Nodes)
     public DateTimeOffset? StoppedAt =>
         File.Exists(PathOf("stopped-at")) ? DateTimeOffset.Parse(Read("stopped-at"), CultureInfo.InvariantCulture) : null;
 
+    /// <summary>A time at which the continuous backup has the state of <see cref="Answers"/>.</summary>
+    public string AnsweredAt => Read("answered-at").TrimEnd();
+
+    /// <summary>The final SQL tables of the journal whose import is unfinished.</summary>
+    public string SqlFolder => PathOf("sql");
+
     /// <summary>The numbers of acknowledged transactions on each pair of keys, and on each pair of items.</summary>
     public IEnumerable<(int Pair, int OfKeys, int OfItems)> Transfers =>
-        from line in Read("transfers").TrimEnd().Split('\n')
-        let numbers = Array.ConvertAll(line.Split(' '), number => int.Parse(number, CultureInfo.InvariantCulture))
-        select (numbers[0], numbers[1], numbers[2]);
+        ReadNumbers("transfers").Select(numbers => (numbers[0], numbers[1], numbers[2]));
 
     public static StoredCluster Of(string release) => All.Single(cluster => cluster.Release == release);
+
+    /// <summary>The number of acknowledged transactions on each pair of keys in a bucket other than transfers.</summary>
+    public IEnumerable<(int Pair, int Acknowledged)> PairsIn(string bucket) =>
+        ReadNumbers($"pairs-{bucket}").Select(numbers => (numbers[0], numbers[1]));
 
     public void UnpackTo(string directory) => Unpack("cluster", directory);
 
     public void UnpackBackupTo(string directory) => Unpack("backup", directory);
 
-    /// <summary>The release's kv dump of a node.</summary>
+    public void UnpackContinuousBackupTo(string directory) => Unpack("continuous", directory);
+
+    /// <summary>The release's kv dump of a node. From 0.4.0, it includes strong data.</summary>
     public string DumpOf(int node) => Read($"dump-{node}");
 
     private void Unpack(string name, string directory)
@@ -66,6 +83,10 @@ internal sealed record StoredCluster(string Release, string Folder, int Nodes)
         from block in $"\n{Read(file).TrimEnd('\n')}".Split("\n> ").Skip(1)
         let lines = block.Split('\n', 2)
         select (lines[0].Replace(" ; ", "\n", StringComparison.Ordinal), lines[1]);
+
+    private IEnumerable<int[]> ReadNumbers(string file) =>
+        from line in Read(file).TrimEnd().Split('\n')
+        select Array.ConvertAll(line.Split(' '), number => int.Parse(number, CultureInfo.InvariantCulture));
 
     private string Read(string file) => File.ReadAllText(PathOf(file));
 
