@@ -23,8 +23,8 @@ internal static class InstalledPrograms
         var isInstalled = directories.Append("").Any(directory => File.Exists(Path.Combine(directory, program)));
         if (isInstalled) return program;
 
-        var alternative = DebianPackages.TryGetValue(program, out var package) ? $", or install the Debian package {package}" : "";
+        var orPackage = DebianPackages.TryGetValue(program, out var package) ? $", or install the Debian package {package}" : "";
         throw new FileNotFoundException(
-            $"This test needs {program}, which is not installed. Run eng/install-test-tools{alternative}.");
+            $"This test needs {program}, which is not installed. Run eng/install-test-tools{orPackage}.");
     }
 }

@@ -1,6 +1,7 @@
-namespace KvStore.Smoke;
+namespace KvStore.EndToEnd;
 
 /// <summary>Tests with three node processes that acknowledged writes survive the loss of every process.</summary>
+[Trait("Part", "faults")]
 public sealed class DurabilitySpec : IAsyncLifetime
 {
     private const int Keys = 60;
@@ -16,13 +17,13 @@ public sealed class DurabilitySpec : IAsyncLifetime
     [Fact]
     public async Task Acknowledged_writes_survive_kill_9_of_all_nodes_and_the_replicas_agree()
     {
-        for (var i = 0; i < Keys; i++) Assert.Equal("OK", await _cluster.Ask(1 + i % 3, "SET", $"k{i}", $"v{i}"));
-        Assert.Equal("1", await _cluster.Ask(2, "DEL", "k0"));
+        for (var i = 0; i < Keys; i++) Assert.Equal("OK", await _cluster.Redis(1 + i % 3, "SET", $"k{i}", $"v{i}"));
+        Assert.Equal("1", await _cluster.Redis(2, "DEL", "k0"));
         for (var node = 1; node <= 3; node++) await _cluster.Kill(node);
 
         await _cluster.Up();
-        Assert.Null(await _cluster.Ask(1, "GET", "k0"));
-        for (var i = 1; i < Keys; i++) Assert.Equal($"v{i}", await _cluster.Ask(1 + (i + 1) % 3, "GET", $"k{i}"));
+        Assert.Equal("", await _cluster.Redis(1, "GET", "k0"));
+        for (var i = 1; i < Keys; i++) Assert.Equal($"v{i}", await _cluster.Redis(1 + (i + 1) % 3, "GET", $"k{i}"));
         Assert.Contains("after a stop that was not clean", _cluster.Log(1), StringComparison.Ordinal);
 
         // Two replicas acknowledge a write, so the third may have been killed before it stored the last ones.
@@ -33,7 +34,7 @@ public sealed class DurabilitySpec : IAsyncLifetime
         Assert.All(dumps, dump => Assert.Equal(dumps[0], dump));
 
         await _cluster.Up();
-        for (var i = 1; i < Keys; i++) Assert.Equal($"v{i}", await _cluster.Ask(1 + i % 3, "GET", $"k{i}"));
+        for (var i = 1; i < Keys; i++) Assert.Equal($"v{i}", await _cluster.Redis(1 + i % 3, "GET", $"k{i}"));
         Assert.Contains("after a clean stop", _cluster.Log(1), StringComparison.Ordinal);
     }
 

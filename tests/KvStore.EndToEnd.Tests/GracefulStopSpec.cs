@@ -2,11 +2,12 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 
-namespace KvStore.Smoke;
+namespace KvStore.EndToEnd;
 
 /// <summary>
 /// A node that is asked to stop while clients are connected accepts no new requests, completes those in progress, and exits.
 /// </summary>
+[Trait("Part", "faults")]
 public sealed class GracefulStopSpec
 {
     private const string Alone = "kv-store.quorum { n = 1, r = 1, w = 1 }";
