@@ -56,6 +56,18 @@ public sealed class ContinuousBackupsSpec(PortNode node) : IAsyncLifetime
         Assert.Empty(await Backups("/v1/status"));
     }
 
+    [Theory]
+    [InlineData("holder=nightly&log=follow&maxClusterVersion=5")]
+    [InlineData("holder=nightly&maxClusterVersion=5")]
+    [InlineData("holder=follow-0123456789abcdef&log=follow")]
+    public async Task A_kv_that_could_not_read_its_backup_gets_no_checkpoint(string query)
+    {
+        var refusal = await Send(HttpMethod.Post, $"/v1/checkpoints?{query}", HttpStatusCode.Conflict);
+
+        Assert.Contains("this kv supports 5 at most. No checkpoint was taken. Update kv", refusal, StringComparison.Ordinal);
+        Assert.Empty(await Backups("/v1/status"));
+    }
+
     private async Task<JsonNode> Recovery()
     {
         var reply = await node.Port.Do("DescribeContinuousBackups", "{'TableName':'followed'}");

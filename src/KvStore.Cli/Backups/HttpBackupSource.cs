@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 
@@ -110,7 +111,7 @@ internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
 
     private async Task<Checkpoint?> Hold(NodeId node, bool forHints, string query, CancellationToken cancelled)
     {
-        var path = $"/v1/checkpoints?{query}";
+        var path = $"/v1/checkpoints?{query}&maxClusterVersion={ClusterVersion.Highest}";
         if ((await _endpoints[node].Ask<Taken>(HttpMethod.Post, path, cancelled)).Checkpoint is not { } checkpoint) return null;
         return checkpoint.Node == node
             ? _held[(node, forHints)] = checkpoint

@@ -166,7 +166,7 @@ internal sealed class BackupCommand
             foreach (var name in unreadable)
                 HttpVerb.Remark(
                     $"warning: {writer.Folder.ManifestPath(name)} cannot be read, so no space was freed. "
-                    + "Delete it to discard that backup.");
+                    + "If a later release wrote it, update kv. Otherwise delete it to discard that backup.");
             return removed;
         }
         catch (Exception problem) when (problem is StorageException or BackupException)

@@ -89,7 +89,11 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
         var result = writer.Prune(keep: 1, cutoff);
         if (result.Removed.Count > 0) options.Backup.Remark?.Invoke($"removed: {string.Join(", ", result.Removed)}");
         foreach (var name in result.Unreadable)
-            options.Warn($"{writer.Folder.ManifestPath(name)} cannot be read, so old files stay. Delete it.");
+        {
+            options.Warn(
+                $"{writer.Folder.ManifestPath(name)} cannot be read, so old files stay. "
+                + "If a later release wrote it, update to that release. Otherwise delete it.");
+        }
         _unreadable = [.. result.Unreadable, .. writer.Catalog.Bases.Select(one => one.Backup).Except(writer.Folder.Names())];
         return Task.CompletedTask;
     }

@@ -75,6 +75,21 @@ internal sealed class NodeCheckpoints : IDisposable
         }
     }
 
+    /// <summary>
+    /// Refuses a client that could not read its own backup. It would take that backup for damaged, and a follower would replace
+    /// it with a new base again and again.
+    /// </summary>
+    /// <param name="highest">The highest cluster version that the client supports.</param>
+    /// <exception cref="BackupException">The cluster version is higher.</exception>
+    public void RequireReadableBy(int highest)
+    {
+        var current = _ring().Level;
+        if (highest >= current) return;
+        throw new BackupException(
+            $"The cluster version is {current}, and this kv supports {highest} at most. No checkpoint was taken. "
+            + "Update kv to the nodes' release, and run the same command again.");
+    }
+
     /// <summary>Renews a checkpoint's lease. Returns null if there is no such checkpoint.</summary>
     public Checkpoint? Renew(string id)
     {

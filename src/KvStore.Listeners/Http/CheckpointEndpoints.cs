@@ -1,3 +1,5 @@
+using KvStore.Core.Placement;
+using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Listeners.Runtime;
 using KvStore.Node.Disk;
@@ -38,8 +40,8 @@ internal sealed class CheckpointEndpoints
             checkpoints = (checkpoints?.All ?? []).Select(held =>
                 new { id = held.Checkpoint.Id, holder = held.Holder, bytes = held.Checkpoint.Files.Sum(file => file.Bytes) }),
         })).Needs(RouteRule.Admin);
-        routes.MapPost("/v1/checkpoints", (string holder, bool? onlyForHints, string? log) =>
-            listener.AtDisk(all => Take(all, holder, onlyForHints ?? false, log)))
+        routes.MapPost("/v1/checkpoints", (string holder, bool? onlyForHints, string? log, int? maxClusterVersion) =>
+            listener.AtDisk(all => Take(all, holder, onlyForHints ?? false, log, maxClusterVersion)))
             .Needs(RouteRule.Change("checkpoint create", "holder", "onlyForHints", "log"));
         routes.MapPost("/v1/checkpoints/{id}/renew", (string id) => checkpoints?.Renew(id) is null ? Gone() : Done())
             .Needs(RouteRule.Admin);
@@ -66,7 +68,7 @@ internal sealed class CheckpointEndpoints
 #pragma warning restore RS0030
     }
 
-    private static IResult Take(NodeCheckpoints all, string holder, bool onlyForHints, string? log)
+    private static IResult Take(NodeCheckpoints all, string holder, bool onlyForHints, string? log, int? maxClusterVersion)
     {
         if (!NodeLog.IsName(holder))
             return RingEndpoints.Malformed(
@@ -74,6 +76,9 @@ internal sealed class CheckpointEndpoints
         if (log is not (null or "none" or "once" or "follow"))
             return RingEndpoints.Malformed("log must be none, once or follow. Nothing was changed.");
         var use = Enum.Parse<LogUse>(log ?? "none", ignoreCase: true);
+        // The follower of release 0.4.0 does not state its version, and is recognized by the name that it gives itself.
+        var isFollowerOfKv = use == LogUse.Follow && holder.StartsWith(FollowOptions.ReaderPrefix, StringComparison.Ordinal);
+        all.RequireReadableBy(maxClusterVersion ?? (isFollowerOfKv ? ClusterVersion.V5 : ClusterVersion.Most));
         return Results.Json(new { schema = 1, checkpoint = all.Take(holder, onlyForHints, use) }, BackupJson.Options);
     }
 
