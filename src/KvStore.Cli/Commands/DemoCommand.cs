@@ -38,7 +38,8 @@ internal static class DemoCommand
             throw new CliException(
                 ExitCode.Failed,
                 $"the demo failed: {problem.Message}\n{CleanedUp} Nothing else was changed. "
-                + $"Run it again, or use {Installation.Kv} up, whose nodes keep their logs.");
+                + $"If {Path.GetTempPath()} is full, set TMPDIR to another directory. "
+                + $"Otherwise run it again, or use {Installation.Kv} up, whose nodes keep their logs.");
         }
         finally
         {

@@ -16,6 +16,9 @@ internal sealed class DemoCluster : IDisposable
     /// <summary>Anti-entropy would otherwise sometimes repair a replica before its hint arrives.</summary>
     private const string DelayAntiEntropy = "kv-store.anti-entropy.recheck-after = 25s\n";
 
+    /// <summary>The data is deleted in a minute, and a temporary directory may be smaller than the nodes' reserves.</summary>
+    private const string NoDiskReserve = "kv-store.storage.reserve-bytes = 0b\n";
+
     private readonly PortReservation _ports;
     private readonly ClusterDirectory _directory;
     private readonly HashSet<int> _killed = [];
@@ -73,7 +76,7 @@ internal sealed class DemoCluster : IDisposable
         _directory.Save(_layout);
         foreach (var node in _layout.Nodes)
         {
-            await File.AppendAllTextAsync(_directory.ConfigFile(node), DelayAntiEntropy, cancelled);
+            await File.AppendAllTextAsync(_directory.ConfigFile(node), DelayAntiEntropy + NoDiskReserve, cancelled);
             StartProcess(node, init: true);
         }
         foreach (var node in Nodes) await UntilReady(node, cancelled);
