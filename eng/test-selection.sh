@@ -12,8 +12,8 @@ waiting=(KvStore.Listeners.Tests KvStore.Cli.Tests KvStore.Client.Tests KvStore.
 exclusive=(KvStore.Smoke.Tests KvStore.EndToEnd.Tests KvStore.Packages.Tests)
 
 # The parts of --release. Each end-to-end test names its part in a trait, which ReleasePartsSpec checks.
-end_to_end_parts=(faults programs upgrades)
-all_parts=(components "${end_to_end_parts[@]}" packages planted-bugs)
+end_to_end_parts=(faults operations programs upgrades)
+all_parts=(components simulations "${end_to_end_parts[@]}" packages planted-bugs)
 
 # is_in WORD WORDS...
 is_in() { [[ " ${*:2} " == *" $1 "* ]]; }
@@ -29,6 +29,7 @@ has_release_tests() {
       for part in "${end_to_end_parts[@]}"; do ! has_part "$part" || return 0; done
       return 1 ;;
     KvStore.Packages.Tests) has_part packages ;;
+    "$simulator") has_part simulations ;;
     *) has_part components && grep -rqF '[Trait("Run", "Release")]' "tests/$1" ;;
   esac
 }

@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [components, faults, programs, upgrades, packages, planted-bugs]
+        part: [components, simulations, faults, operations, programs, upgrades, packages, planted-bugs]
     uses: ./.github/workflows/suite.yml
     with:
       arguments: --release ${{ matrix.part }}

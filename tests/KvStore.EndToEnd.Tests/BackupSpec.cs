@@ -6,7 +6,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Tests kv backup and kv verify with real nodes. All checks share one cluster, because starting it dominates the run time.
 /// </summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed class BackupSpec : IAsyncLifetime
 {
     private static readonly int Keys = TestLength.Of(300, 30_000);

@@ -6,7 +6,7 @@ namespace KvStore.EndToEnd;
 /// The procedures of docs/operations/disaster-recovery.md, with every kind of data. <see cref="InterruptedJoinSpec"/> runs the
 /// one for a ring change.
 /// </summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed partial class DisastersSpec : IDisposable
 {
     private const int Records = 24, FlippedBytes = 20;

@@ -7,7 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace KvStore.EndToEnd;
 
 /// <summary>A member is down, and a server with a certificate from another authority listens on its port.</summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed class ForeignServerSpec
 {
     [Fact]

@@ -6,7 +6,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Misbehaving clients at the Redis and HTTP ports of a real node with a password. The node must reply clearly and keep serving.
 /// </summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed class HostileClientsSpec(HostileClientsSpec.Node node) : IClassFixture<HostileClientsSpec.Node>
 {
     private const string Auth = "*2\r\n$4\r\nAUTH\r\n$6\r\nsecret\r\n";

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Clients send and request far more than a node's memory at once.</summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed class MemoryBudgetSpec(ITestOutputHelper output)
 {
     private const int Nodes = 3, Clients = 64, Pipelines = 50, Depth = 8, BudgetMiB = 512;

@@ -7,7 +7,7 @@ namespace KvStore.EndToEnd;
 /// Loads the machine's package index into a real cluster with redis-cli, and compares every record after each event in the
 /// cluster.
 /// </summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed class RealDataSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private IReadOnlyList<(string Key, string Value)> _records = [];

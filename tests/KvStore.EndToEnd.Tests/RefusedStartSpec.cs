@@ -3,7 +3,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// A node that cannot start with its configuration reports the reason, also in its exit code, and changes nothing.
 /// </summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed class RefusedStartSpec : IDisposable
 {
     private static readonly int Offset = TestPorts.OffsetOf(nameof(RefusedStartSpec));

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Takes one backup of three nodes under load, and tests every use of it.</summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed class RestoreSpec(ITestOutputHelper output) : IDisposable
 {
     private static readonly int Ports = TestPorts.OffsetOf(nameof(RestoreSpec));

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Follows the manual's procedures for passwords, certificates and authorities, on a running cluster with TLS.</summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed class RotationSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string First = "the first password", Second = "the second password";

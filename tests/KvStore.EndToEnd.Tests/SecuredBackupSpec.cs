@@ -6,7 +6,7 @@ namespace KvStore.EndToEnd;
 /// Tests the commands that copy a cluster's data when every port requires TLS and a password. kv is given one node and discovers
 /// the others.
 /// </summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed class SecuredBackupSpec : IAsyncLifetime
 {
     private static readonly int Offset = TestPorts.OffsetOf(nameof(SecuredBackupSpec));

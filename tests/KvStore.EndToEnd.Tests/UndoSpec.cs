@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace KvStore.EndToEnd;
 
 /// <summary>Runs the commands of the manual's section on undoing FLUSHALL and DeleteTable, as they are printed there.</summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed partial class UndoSpec : IAsyncLifetime
 {
     private const int Keys = 200, Items = 20;

@@ -8,7 +8,7 @@ namespace KvStore.EndToEnd.Restoring;
 /// Follows three loaded nodes into S3, destroys them, and restores into new clusters. A test prints a row for each target, and
 /// fails only at its end. Only the long form limits times and failed requests, so it needs an otherwise idle machine.
 /// </summary>
-[Trait("Part", "faults")]
+[Trait("Part", "operations")]
 public sealed class FollowedClusterSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private const string Settings = "kv-store.listeners.dynamodb.enabled = on";
