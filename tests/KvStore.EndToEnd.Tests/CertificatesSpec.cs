@@ -1,7 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Checks the output of kv cert with openssl.</summary>
-[Trait("Part", "programs")]
+[Trait("Part", "operations")]
 public sealed class CertificatesSpec : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("kv-test-cert-").FullName;

@@ -7,7 +7,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Tests kv export and kv import with three real nodes. There is one test, because starting the cluster dominates the run time.
 /// </summary>
-[Trait("Part", "programs")]
+[Trait("Part", "operations")]
 public sealed class ExportAndImportSpec : IAsyncLifetime
 {
     private const string Binary = "\u00FF\0\u00FE", Expiry = "4102444800123";

@@ -1,7 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>However kv demo ends early, it leaves no process and no file.</summary>
-[Trait("Part", "programs")]
+[Trait("Part", "faults")]
 public sealed class InterruptedDemoSpec
 {
     private const string Starting = "Starting", Restarting = "3. Restart";

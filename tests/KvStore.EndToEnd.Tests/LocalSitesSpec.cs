@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace KvStore.EndToEnd;
 
 /// <summary>Tests kv up --sites as a user tries it: on the command line, and in Chromium.</summary>
-[Trait("Part", "programs")]
+[Trait("Part", "faults")]
 public sealed class LocalSitesSpec
 {
     private static readonly int Offset = TestPorts.OffsetOf(nameof(LocalSitesSpec));

@@ -5,7 +5,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Tests that a node's ports are reachable from other machines only with TLS, and only by authenticated clients.
 /// </summary>
-[Trait("Part", "programs")]
+[Trait("Part", "operations")]
 public sealed class SecuredListenersSpec : IAsyncLifetime
 {
     private const int WrongConfiguration = 3;

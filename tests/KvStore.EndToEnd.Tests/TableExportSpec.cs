@@ -1,7 +1,7 @@
 namespace KvStore.EndToEnd;
 
 /// <summary>Copies a DynamoDB table through pipes with the real kv.</summary>
-[Trait("Part", "programs")]
+[Trait("Part", "operations")]
 public sealed class TableExportSpec
 {
     private const string Table = """

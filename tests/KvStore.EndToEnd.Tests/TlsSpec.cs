@@ -5,7 +5,7 @@ namespace KvStore.EndToEnd;
 /// <summary>
 /// Tests a cluster whose nodes use TLS with clients and with each other, and refuse nodes of another authority.
 /// </summary>
-[Trait("Part", "programs")]
+[Trait("Part", "operations")]
 public sealed class TlsSpec(TlsSpec.ThreeNodes nodes) : IClassFixture<TlsSpec.ThreeNodes>
 {
     private readonly RealCluster _cluster = nodes.Cluster;
