@@ -8,6 +8,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Hosting;
 
+using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
 const int Pages = 100;
 string[] sites = ["east", "central", "west"];
 var folder = args[0];
@@ -30,7 +31,8 @@ await using (var client = await KvClient.ConnectAsync([$"127.0.0.1:{ports[0]}"],
 }
 
 var manifests = Path.Combine(backup.Destination, "backups");
-while (!Directory.Exists(manifests) || Directory.GetFiles(manifests, "*.json").Length == 0) await Task.Delay(100);
+while (!Directory.Exists(manifests) || Directory.GetFiles(manifests, "*.json").Length == 0)
+    await polls.WaitForNextTickAsync();
 Console.WriteLine("the backup has a base");
 await Task.WhenAll(hosts.Select(host => host.StopAsync()));
 
@@ -54,7 +56,7 @@ IHost CreateHost(string site, int port)
         .WithKvStore(store))).Build();
 }
 
-static async Task Evict(KvClient client)
+async Task Evict(KvClient client)
 {
     await client.EnsureBucketAsync("pages", BucketPolicy.LastWriterWins);
     var pages = client.Bucket<string>("pages");
@@ -65,6 +67,7 @@ static async Task Evict(KvClient client)
     var bucket = (await client.GetBucketsAsync()).Single(one => one.Name == name);
     Console.WriteLine($"{bucket.Name}: {bucket.WhenFull} above {bucket.MaxBytes} bytes");
 
-    while (await pages.ListKeysAsync().CountAsync() == Pages) await Task.Delay(100);
+    while (await pages.ListKeysAsync().CountAsync() == Pages)
+        await polls.WaitForNextTickAsync();
     Console.WriteLine("pages were evicted");
 }

@@ -15,6 +15,7 @@ using KvStore.Hosting;
 using KvStore.Persistence.Projections;
 using KvStore.Persistence.Query;
 
+using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
 var command = args[1];
 var timeout = TimeSpan.FromMinutes(2);
 var handledEvents = new ConcurrentBag<long>();
@@ -63,7 +64,8 @@ async Task CountSale(EventEnvelope envelope, IProjectionTransaction keys)
 
 async Task CatchUp(KvProjection projection)
 {
-    while (await projection.GetStatusAsync() is { Lag: > 0 }) await Task.Delay(100);
+    while (await projection.GetStatusAsync() is { Lag: > 0 })
+        await polls.WaitForNextTickAsync();
 }
 
 async Task PrintSales()
