@@ -12,6 +12,7 @@ public sealed class UnevenDistancesSpec
         [[0, 20, 20, 80, 80], [0, 80, 80, 80, 80], [0, 20, 80], [20, 80], [0, 0, 2, 2, 2, 2, 2, 2], [0, 150, 150, 300, 300]];
 
     [Theory]
+    [Trait("Run", "Release")]
     [MemberData(nameof(Layouts))]
     public void The_nearest_peer_is_not_slow_when_all_peers_pause_alike(int[] roundTrips)
     {
@@ -25,6 +26,7 @@ public sealed class UnevenDistancesSpec
     }
 
     [Theory]
+    [Trait("Run", "Release")]
     [MemberData(nameof(Layouts))]
     public void The_nearest_peer_is_slow_when_only_it_pauses(int[] roundTrips) => Assert.All(Enumerable.Range(0, Seeds), seed =>
     {
