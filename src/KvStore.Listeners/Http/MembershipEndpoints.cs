@@ -52,7 +52,7 @@ internal static class MembershipEndpoints
             },
             epoch = ring.Epoch.ToString(),
             remaining = ring.Phases.Count(phase => phase is not (MovePhase.None or MovePhase.Done)),
-            advice = StalledChange.Advice(ring, node.IsReachable),
+            advice = StalledChange.Advice(ring, node.IsReachable, node.GossipedDescriptionOf),
         });
     }
 }

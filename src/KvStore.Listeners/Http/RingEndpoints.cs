@@ -58,7 +58,7 @@ internal static class RingEndpoints
             partitions = ring.PartitionCount,
             replicas = ring.Replicas,
             changing = ring.IsChanging,
-            advice = StalledChange.Advice(ring, node.IsReachable),
+            advice = StalledChange.Advice(ring, node.IsReachable, node.GossipedDescriptionOf),
             proposing = status.IsProposing,
             moving = status.Moving,
             waiting = status.Waiting,

@@ -139,7 +139,8 @@ internal static class GossipFields
         writer.Text(beat.Description.Http);
         writer.Text(beat.Description.RedisCluster);
         var (copies, disk, dataSet) = (beat.Description.Copies, beat.Description.Disk, beat.Description.DataSet);
-        if (copies.Faults == CopyFaults.None && !beat.Description.IsUnready && disk is null && dataSet == 0)
+        var hasVersion6Fields = !beat.Description.HintsFor.IsEmpty;
+        if (copies.Faults == CopyFaults.None && !beat.Description.IsUnready && disk is null && dataSet == 0 && !hasVersion6Fields)
             return;
         writer.Bytes(copies.Keys.ToByteArray(isUnsigned: true));
         writer.Bytes(copies.Logs.ToByteArray(isUnsigned: true));
@@ -152,6 +153,9 @@ internal static class GossipFields
             writer.Number((ulong)disk.FreeBytes);
         }
         writer.Number(dataSet);
+        if (!hasVersion6Fields)
+            return;
+        writer.List(beat.Description.HintsFor, static (target, node) => target.Node(node));
     }
 
     private static Heartbeat Heartbeat(this ref WireReader reader) => new(
@@ -172,6 +176,9 @@ internal static class GossipFields
                 ? new DiskUse((long)reader.Number(long.MaxValue), (long)reader.Number(long.MaxValue))
                 : null,
             DataSet = reader.HasMore ? reader.Number() : 0,
+            HintsFor = reader.HasMore
+                ? reader.List(Ring.MaxMembers, NodeId.Size, static (ref WireReader source) => source.Node())
+                : [],
         },
     };
 

@@ -105,10 +105,13 @@ public sealed class SiteWriteSpec
         }
     }
 
-    [Fact]
-    public void A_copy_for_a_departing_primary_waits_for_the_end_of_the_move()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_copy_for_a_departing_primary_waits_for_the_end_of_the_move(bool hasSites)
     {
         var (ring, table, effects) = (RingOf("aabbcc"), new HintTable(new HintOptions()), new List<HintEffect>());
+        if (!hasSites) ring = ring.WithSites([]);
         var leaver = ring.PreferenceList(Nodes.Partition, 3).Primaries[1];
         Assert.Null(RingPlanner.Plan(ring, [new RingChange.Leave(leaver)], null, out var plan));
         var hint = new HintId(leaver, Nodes.Partition, new BucketKey(BucketName.Default, Key.Of("k")));

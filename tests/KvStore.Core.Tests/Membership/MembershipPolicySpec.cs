@@ -11,6 +11,7 @@ public sealed class MembershipPolicySpec
 {
     private readonly Dictionary<NodeId, TimeSpan?> _down = [];
     private readonly List<Applicant> _applicants = [];
+    private readonly HashSet<NodeId> _returned = [];
     private NodeDescription _others = new() { Disk = new DiskUse(DataBytes: 10, FreeBytes: 90) };
     private Ring _ring = RingOf(4);
 
@@ -84,14 +85,42 @@ public sealed class MembershipPolicySpec
 
     [Theory]
     [InlineData(5, 30, "more than a third")]
-    [InlineData(6, 30, "may be lost")]
-    [InlineData(6, 1, "unreachable too")]
-    public void Nothing_is_removed_while_a_second_copy_is_missing(int nodes, int minutes, string why)
+    [InlineData(6, 30, "among themselves")]
+    [InlineData(6, 1, "among themselves")]
+    [InlineData(6, 30, "may be lost", 3)]
+    [InlineData(6, 1, "unreachable too", 3)]
+    public void Nothing_is_removed_while_a_second_copy_is_missing(int nodes, int minutes, string why, int w = 2)
     {
-        _ring = RingOf(nodes);
+        _ring = RingOf(nodes).Next(buckets: BucketCatalogue.New(Quorum.Create(3, 2, w)));
         var primaries = _ring.PreferenceList(new PartitionId(0), 3).Primaries;
         (_down[primaries[0]], _down[primaries[1]]) = (TimeSpan.FromMinutes(30), TimeSpan.FromMinutes(minutes));
         Waits(why);
+    }
+
+    [Theory]
+    [InlineData(30, false)]
+    [InlineData(30, true)]
+    [InlineData(1, true)]
+    public void Nodes_that_could_have_acknowledged_a_write_together_are_neither_removed_nor_replaced(int minutes, bool applies)
+    {
+        _ring = RingOf(6, member => member with { Rack = member.Id == Id(6) ? "n1" : member.Address[..2] });
+        Down(1, minutes: 30);
+        Down(6, minutes);
+        if (applies) Apply(9, "n1:1", rack: "n1");
+        Waits("among themselves");
+    }
+
+    [Fact]
+    public void A_removal_waits_for_the_hints_of_the_remaining_members_only()
+    {
+        Down(4, minutes: 30);
+        _returned.Add(Id(2));
+        Waits("has just returned");
+        _returned.Clear();
+        _others = _others with { HintsFor = [Id(3), Id(4)] };
+        Waits("has hints to deliver");
+        _others = _others with { HintsFor = [Id(4)] };
+        Commit();
     }
 
     [Fact]
@@ -195,7 +224,7 @@ public sealed class MembershipPolicySpec
 
     private MembershipDecision Decide() => MembershipPolicy.Decide(new MembershipFacts(
         _ring, node => _down.ContainsKey(node) ? null : _others, node => _down.GetValueOrDefault(node), _applicants,
-        MembershipPolicy.DefaultRemoveAfter));
+        MembershipPolicy.DefaultRemoveAfter) { HasJustReturned = _returned.Contains });
 
     private MembershipWait Waits(string why)
     {

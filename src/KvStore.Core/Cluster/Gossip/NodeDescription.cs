@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using KvStore.Core.Health;
+using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
 namespace KvStore.Core.Membership;
@@ -37,4 +39,7 @@ public sealed record NodeDescription
 
     /// <summary>The id of its data set, from cluster version 5; otherwise 0.</summary>
     internal ulong DataSet { get; init; }
+
+    /// <summary>The nodes for which it has a backlog of hints; at most <see cref="Ring.MaxMembers"/>.</summary>
+    internal ImmutableArray<NodeId> HintsFor { get; init; } = [];
 }

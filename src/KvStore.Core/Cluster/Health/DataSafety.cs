@@ -27,8 +27,11 @@ internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList
         (CopyFaults.Incomplete, "incomplete", "is catching up with the other copies", "Wait, or run kv repair."),
     ];
 
+    /// <summary>Whether the unreachable members could have acknowledged a write among themselves.</summary>
+    public bool HasMissingQuorum { get; init; }
+
     public SafetyLevel Level =>
-        Copies.Any(count => count.WithoutMajority > 0) ? SafetyLevel.AtRisk
+        HasMissingQuorum || Copies.Any(count => count.WithoutMajority > 0) ? SafetyLevel.AtRisk
         : Problems.Count > 0 ? SafetyLevel.Degraded
         : SafetyLevel.Safe;
 
@@ -47,11 +50,12 @@ internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList
             .OrderBy(kind => kind.IsStrong).ThenByDescending(kind => kind.Copies)
             .Select(kind => Count(ring, kind.IsStrong, kind.Copies, reports));
         var down = ring.Members.Select(member => member.Id).Where(node => reports[node] is null).ToHashSet();
+        var quorum = MissingQuorum.Find(ring, down.Contains, [.. down.Where(node => !ring.IsLost(node))]);
         var problems = ring.Members.SelectMany(member => reports[member.Id] is { } report
             ? Faults.Where(one => report.Faults.HasFlag(one.Fault))
                 .Select(one => new SafetyProblem(one.Kind, member.Id, one.What, one.Remedy))
-            : [new SafetyProblem("unreachable", member.Id, "is unreachable", RemedyOfLoss(ring, member.Id, down))]);
-        return new DataSafety([.. copies], [.. problems]);
+            : [new SafetyProblem("unreachable", member.Id, "is unreachable", RemedyOfLoss(ring, member.Id, down, quorum))]);
+        return new DataSafety([.. copies], [.. problems]) { HasMissingQuorum = quorum is not null };
     }
 
     private static CopyCount Count(Ring ring, bool isStrong, int copies, Dictionary<NodeId, CopyReport?> reports)
@@ -68,11 +72,12 @@ internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList
         BigInteger SetIn(CopyReport report) => isStrong ? report.Logs : report.Keys;
     }
 
-    private static string RemedyOfLoss(Ring ring, NodeId node, HashSet<NodeId> down) =>
+    private static string RemedyOfLoss(Ring ring, NodeId node, HashSet<NodeId> down, MissingQuorum? quorum) =>
         ring.IsLost(node) ? "Its copies are being rebuilt: see kv transfers."
         : ring.Voters().Count(voter => !down.Contains(voter)) < ring.Majority
             ? "Start it. If the unreachable nodes are lost, stop the others and run kv recover."
-            : $"Start it. If it is lost, run kv {(ring.IsChanging ? "remove" : "replace")} {node.Short()}.";
+        : $"Start it. If it is lost, run kv {(ring.IsChanging ? "remove" : "replace")} {node.Short()}."
+            + (quorum is null ? "" : $" That needs --accept-risk, because {quorum.Description}.");
 }
 
 /// <summary>The values are those of the metric.</summary>

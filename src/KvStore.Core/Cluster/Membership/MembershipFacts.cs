@@ -16,6 +16,9 @@ internal sealed record MembershipFacts(
     /// <summary>Whether an operator has staged more than joins on this node, which a new ring would discard.</summary>
     public bool HasStagedChange { get; init; }
 
+    /// <summary>Selects the members that are among the <see cref="Returns"/>.</summary>
+    public Func<NodeId, bool> HasJustReturned { get; init; } = _ => false;
+
     /// <summary>The unreachable members that have not been declared lost.</summary>
     public IEnumerable<RingMember> Missing =>
         Ring.Members.Where(member => !Ring.IsLost(member.Id) && DescriptionOf(member.Id) is null);

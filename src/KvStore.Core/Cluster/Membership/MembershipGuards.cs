@@ -49,6 +49,30 @@ internal static class MembershipGuards
                 + "Start the missing node, or run kv replace or kv remove."
             : null;
 
+    /// <summary>The missing members may be running behind a network partition, with writes that no other node has.</summary>
+    public static string? HasMissingQuorum(MembershipFacts facts, IReadOnlyCollection<NodeId> lost) =>
+        MissingQuorum.Find(facts.Ring, node => facts.DescriptionOf(node) is null, lost) is { } quorum
+            ? $"{quorum.Description}. Start or reconnect a missing node, or run kv remove or kv replace with --accept-risk."
+            : null;
+
+    /// <summary>
+    /// The second copy of a lost member's write may be a hint. A fill reads only primaries, so it would leave that write with one
+    /// copy, which reads miss and the next removal discards.
+    /// </summary>
+    public static string? AwaitsHints(MembershipFacts facts, IReadOnlyCollection<NodeId> lost)
+    {
+        // The hints of a moving partition wait for the move, which may be waiting for the lost member.
+        if (facts.Ring.IsChanging) return null;
+        foreach (var holder in facts.Ring.Members.Select(member => member.Id))
+        {
+            if (facts.DescriptionOf(holder) is not { } description) continue;
+            if (facts.HasJustReturned(holder)) return $"node {holder.Short()} has just returned, and may have hints to deliver.";
+            if (description.HintsFor.FirstOrDefault(node => !lost.Contains(node)) is { IsNone: false } target)
+                return $"node {holder.Short()} has hints to deliver to node {target.Short()}. See kv hints.";
+        }
+        return null;
+    }
+
     /// <summary>A plan knows only the declared losses. A copy that is down, incomplete or abstaining is as bad.</summary>
     public static string? LacksSources(MembershipFacts facts, RingPlan plan)
     {

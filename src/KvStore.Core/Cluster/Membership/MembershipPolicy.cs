@@ -117,14 +117,15 @@ internal sealed class MembershipPolicy
         var changes = losses.ConvertAll<RingChange>(loss => loss.Successor is { Join: var join } && !_ring.IsChanging
             ? new RingChange.Replace(loss.Member.Id, join.Member) { Level = join.Level }
             : new RingChange.Remove(loss.Member.Id));
-        if (losses.TrueForAll(loss => loss.IsOrdered)) return Plan(changes, out plan);
         var lost = losses.ConvertAll(loss => loss.Member.Id);
+        if (losses.TrueForAll(loss => loss.IsOrdered)) return MayLoseWrites(lost) ?? Plan(changes, out plan);
         var successors = losses.Select(loss => loss.Successor?.Join.Member).OfType<RingMember>().ToList();
         var spreads = losses.Exists(loss => loss.Successor is null && loss.Member.Status != RingMemberStatus.Joining);
         var survivors = _ring.Members.Where(member => !_ring.IsLost(member.Id) && !lost.Contains(member.Id));
         var objection = MembershipGuards.Shrinks(_ring, [.. survivors, .. successors])
             ?? (spreads ? MembershipGuards.IsOutage(_facts) : null)
             ?? MembershipGuards.HasWeakWrites(_ring, lost)
+            ?? MayLoseWrites(lost)
             ?? Plan(changes, out plan);
         if (objection is not null) return objection;
         if (_ring.IsChanging) plan = plan! with { Next = RingSteps.WithSuccessors(plan.Next, successors) };
@@ -133,6 +134,9 @@ internal sealed class MembershipPolicy
             ?? MembershipGuards.LacksSources(_facts, plan)
             ?? (spreads ? MembershipGuards.FillsDisk(_facts, plan) : null);
     }
+
+    private string? MayLoseWrites(List<NodeId> lost) =>
+        MembershipGuards.HasMissingQuorum(_facts, lost) ?? MembershipGuards.AwaitsHints(_facts, lost);
 
     private RingPlan? Join()
     {

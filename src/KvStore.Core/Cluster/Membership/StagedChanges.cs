@@ -9,7 +9,8 @@ namespace KvStore.Core.Membership;
 /// not survive a restart. Not thread-safe.
 /// <para>Invariant: a commit results in exactly the members and owners of the plan that was shown.</para>
 /// </summary>
-internal sealed class StagedChanges
+/// <param name="isReachable">Selects the members that are up; null if all are.</param>
+internal sealed class StagedChanges(Func<NodeId, bool>? isReachable = null)
 {
     private readonly List<RingChange> _changes = [];
     private RingPlan? _plan;
@@ -67,7 +68,7 @@ internal sealed class StagedChanges
     /// <summary>Plans the staged changes. Returns null on success, or the reason for a refusal.</summary>
     public RingRefusal? Plan(Ring ring, IReadOnlyList<long>? partitionBytes, out RingPlan? plan)
     {
-        var refusal = RingPlanner.Plan(ring, _changes, partitionBytes, out plan);
+        var refusal = RingPlanner.Plan(ring, _changes, partitionBytes, out plan, isReachable);
         _plan = plan;
         return refusal;
     }
@@ -89,7 +90,9 @@ internal sealed class StagedChanges
                 return RingRefusal.PlanOutdated;
         }
 
-        if (plan.IsAtRisk && !acceptRisk)
+        // A member may have become unreachable since the plan was shown.
+        var isAtRisk = plan.IsAtRisk || MissingQuorum.Of(plan, isReachable) is not null;
+        if (isAtRisk && !acceptRisk)
             return RingRefusal.RiskNotAccepted;
         next = plan.Next;
         return null;

@@ -3,17 +3,38 @@ using KvStore.Core.Placement;
 
 namespace KvStore.Core.Membership;
 
-/// <summary>Tells an operator why a ring change may not end by itself, and which commands end it.</summary>
+/// <summary>Decides whether a ring change must wait, and tells an operator why, and which commands end it. Pure.</summary>
 internal static class StalledChange
 {
+    /// <summary>
+    /// Returns whether a change whose moves are done may end. Its departing members then stop, and their hints are gone.
+    /// </summary>
+    /// <param name="ring">The current ring.</param>
+    /// <param name="isMissing">Selects the members that are unreachable, or have just returned.</param>
+    /// <param name="descriptionOf">Returns a member's last description, or null.</param>
+    public static bool MayEnd(Ring ring, Func<NodeId, bool> isMissing, Func<NodeId, NodeDescription?> descriptionOf)
+    {
+        if (LeaverWithHints(ring, descriptionOf) is not null) return false;
+
+        // The risk of the lost members alone was accepted with the plan.
+        if (!ring.Members.Any(member => !ring.IsLost(member.Id) && isMissing(member.Id))) return true;
+
+        // A departing member that is cut off together with another one keeps acknowledging writes. Once it has left the ring,
+        // nothing would show that the other one has their only copy.
+        var departing = ring.Members.Where(member => !member.Stays).Select(member => member.Id);
+        return MissingQuorum.Find(ring, isMissing, [.. departing.Where(node => ring.IsLost(node) || isMissing(node))]) is null;
+    }
+
     /// <summary>Returns null if the ring is not changing, or if nothing blocks the change.</summary>
-    public static string? Advice(Ring ring, Func<NodeId, bool> isReachable)
+    public static string? Advice(Ring ring, Func<NodeId, bool> isReachable, Func<NodeId, NodeDescription?>? descriptionOf = null)
     {
         if (!ring.IsChanging)
             return null;
         var down = ring.Members.Select(member => member.Id).Where(node => !ring.IsLost(node) && !isReachable(node)).ToList();
         if (down.Count == 0)
         {
+            if (descriptionOf is not null && RingSteps.CanSettle(ring) && LeaverWithHints(ring, descriptionOf) is { } leaver)
+                return $"The change ends when node {leaver.Id.Short()} has delivered its hints. See kv hints.";
             return LostMembers.BlocksStrongKeys(ring)
                 ? "The change cannot end: strong keys have lost a majority of their copies. "
                     + "Drop the strong buckets with kv bucket drop, and restore them from a backup when the change has ended. "
@@ -28,6 +49,11 @@ internal static class StalledChange
             : $"{cause} If they are lost permanently, run {string.Join(", ", down.Select(node => $"kv remove {node.Short()}"))}, "
                 + "kv plan and kv commit.";
     }
+
+    /// <summary>A hint may be the only copy of a write that a fallback has acknowledged, and no move transfers it.</summary>
+    private static RingMember? LeaverWithHints(Ring ring, Func<NodeId, NodeDescription?> descriptionOf) =>
+        ring.Members.FirstOrDefault(member => member.Status == RingMemberStatus.Leaving
+            && descriptionOf(member.Id) is { } description && !description.HintsFor.All(ring.IsLost));
 
     private static string Names(IEnumerable<NodeId> nodes) => string.Join(' ', nodes.Select(node => node.Short()));
 }

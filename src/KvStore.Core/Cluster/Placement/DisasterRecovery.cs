@@ -41,10 +41,19 @@ internal static class DisasterRecovery
     }
 
     /// <summary>Tells an operator what a recovery costs, apart from its <see cref="RecoveryRisk"/>.</summary>
-    public static IEnumerable<string> Consequences(Ring before, Ring after) => ConsequencesOfRewind(after).Concat(
-        before.HasSites && !after.HasSites
-            ? ["Only one site is left, so sites are turned off. Run kv sites when nodes of another site have joined."]
-            : SiteRules.Warnings(after));
+    public static IEnumerable<string> Consequences(Ring before, Ring after)
+    {
+        var consequences = ConsequencesOfRewind(after).ToList();
+        var lost = before.Members.Select(member => member.Id).Where(node => !after.Contains(node)).ToList();
+        if (MissingQuorum.Find(before, _ => false, lost) is { } quorum)
+            consequences.Add($"Confirmed writes may be lost: {quorum.Description}.");
+        if (before.HasSites && !after.HasSites)
+            consequences.Add(
+                "Only one site is left, so sites are turned off. Run kv sites when nodes of another site have joined.");
+        else
+            consequences.AddRange(SiteRules.Warnings(after));
+        return consequences;
+    }
 
     private static Ring Without(Ring ring, IReadOnlySet<NodeId> lost)
     {

@@ -24,8 +24,11 @@ internal sealed record RingPlan(
     /// <summary>The estimated number of bytes to stream.</summary>
     public long Bytes => Moves.Sum(move => move.Bytes);
 
+    /// <summary>Set if a member that the plan declares lost may have writes that no reachable member has.</summary>
+    public MissingQuorum? MissingQuorum { get; init; }
+
     /// <summary>Whether acknowledged writes may be lost: such a plan is committed only when the operator accepts that.</summary>
-    public bool IsAtRisk => Rewinds || Moves.Any(move => move.IsAtRisk);
+    public bool IsAtRisk => Rewinds || MissingQuorum is not null || Moves.Any(move => move.IsAtRisk);
 
     /// <summary>
     /// Whether it lets strong data continue without a majority. The decisions of transactions are only at risk if a move is.

@@ -50,8 +50,22 @@ internal static class RingPlanner
     /// <param name="changes">The requested changes; at most one per node.</param>
     /// <param name="partitionBytes">An estimate of each partition's size, or null.</param>
     /// <param name="plan">The plan; null when refused.</param>
+    /// <param name="isReachable">Selects the members that are up; null if all are, except the lost ones.</param>
     /// <returns>Null on success, or the reason for a refusal.</returns>
     public static RingRefusal? Plan(
+        Ring ring, IReadOnlyList<RingChange> changes, IReadOnlyList<long>? partitionBytes, out RingPlan? plan,
+        Func<NodeId, bool>? isReachable = null)
+    {
+        if (PlanMoves(ring, changes, partitionBytes, out plan) is { } refusal)
+            return refusal;
+        if (MissingQuorum.Of(plan!, isReachable) is not { } quorum)
+            return null;
+        var warning = $"Confirmed writes may be lost: {quorum.Description}.";
+        plan = plan! with { MissingQuorum = quorum, Warnings = plan.Warnings.Add(warning) };
+        return null;
+    }
+
+    private static RingRefusal? PlanMoves(
         Ring ring, IReadOnlyList<RingChange> changes, IReadOnlyList<long>? partitionBytes, out RingPlan? plan)
     {
         plan = null;

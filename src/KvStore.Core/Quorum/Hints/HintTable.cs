@@ -20,6 +20,9 @@ namespace KvStore.Core.Hints;
 /// arrive.</param>
 internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
 {
+    /// <summary>The hints for a primary that is merely slow are delivered sooner.</summary>
+    private static readonly TimeSpan BacklogAge = TimeSpan.FromSeconds(2);
+
     private readonly SortedDictionary<NodeId, LinkedList<HintEntry>> _byPrimary = [];
     private readonly Dictionary<HintId, LinkedListNode<HintEntry>> _entries = [];
     private readonly Dictionary<BucketKey, (int Hints, bool Counted)> _copies = [];
@@ -40,6 +43,10 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     public long Bytes { get; private set; }
 
     public IEnumerable<(NodeId Primary, int Hints)> ByPrimary => _byPrimary.Select(entry => (entry.Key, entry.Value.Count));
+
+    /// <summary>Returns the primaries whose oldest hint has outlasted an attempt to deliver it.</summary>
+    public IEnumerable<NodeId> Backlogged(TimeSpan now) =>
+        _byPrimary.Where(entry => now - entry.Value.First!.Value.Since >= BacklogAge).Select(entry => entry.Key);
 
     /// <summary>
     /// Adds or updates a hint. Returns false if the table is full. A counted copy must then not be acknowledged. For an uncounted
@@ -218,8 +225,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         var list = ring.PreferenceList(hint.Id.Partition, ring.Replicas);
         var isPrimary = list.IsPrimary(hint.Id.Primary);
         // A departing primary may have streamed its data already, and a new one may yet be canceled.
-        if (hint.Counts && list is { HasSites: true, IsMoving: true }
-            && !(list.NewPrimaries.Contains(hint.Id.Primary) && isReachable(hint.Id.Primary)))
+        if (hint.Counts && list.IsMoving && !(list.NewPrimaries.Contains(hint.Id.Primary) && isReachable(hint.Id.Primary)))
             return NodeId.None;
         if (isPrimary && isReachable(hint.Id.Primary))
             return hint.Id.Primary;

@@ -25,6 +25,9 @@ internal sealed class MoveCoordinator(MoveOptions options)
     /// <summary>Whether requests compete with the move, so that each epoch must cause only a little work.</summary>
     public bool IsPaced { get; set; }
 
+    /// <summary>Whether the settled ring may be proposed once all moves are done.</summary>
+    public bool MayEnd { get; set; } = true;
+
     /// <summary>The epoch of the last ring that it has handled.</summary>
     public RingEpoch? Epoch => _ring?.Epoch;
 
@@ -143,7 +146,8 @@ internal sealed class MoveCoordinator(MoveOptions options)
         if (!isTick && !_moving.Values.All(progress => progress.Phase == MovePhase.Done || MayAdvance(progress, isLive)))
             return;
         var steps = Steps(isLive);
-        if (steps.Count == 0 && !(RingSteps.CanSettle(_ring) && _moving.Values.All(progress => progress.IsFenced(isLive))))
+        var settles = MayEnd && RingSteps.CanSettle(_ring) && _moving.Values.All(progress => progress.IsFenced(isLive));
+        if (steps.Count == 0 && !settles)
             return;
         _proposed = true;
         effects.Add(new MoveEffect.Propose(steps.Count > 0 ? RingSteps.Advance(_ring, steps) : RingSteps.Settle(_ring)));

@@ -14,6 +14,7 @@ internal sealed class CurrentDescriptions
     private volatile ImmutableDictionary<NodeId, NodeDescription> _gossiped = ImmutableDictionary<NodeId, NodeDescription>.Empty;
     private volatile NodeDescription _own = NodeDescription.None;
     private volatile DiskUse? _ownDisk;
+    private volatile IReadOnlyList<NodeId> _ownHintsFor = [];
 
     /// <summary>This node's description, which is sent with its next heartbeat.</summary>
     public NodeDescription Own
@@ -27,6 +28,13 @@ internal sealed class CurrentDescriptions
     {
         get => _ownDisk;
         set => _ownDisk = value;
+    }
+
+    /// <summary>The part of this node's description that the hint actor writes.</summary>
+    public IReadOnlyList<NodeId> OwnHintsFor
+    {
+        get => _ownHintsFor;
+        set => _ownHintsFor = value;
     }
 
     /// <summary>Returns a node's description, or null if none has been received.</summary>

@@ -14,11 +14,18 @@ internal sealed class NodeRetirement(ClusterContext node, ILoggingAdapter log)
 {
     private bool _isJoining;
     private bool _isLeaving;
+    private bool _hasHandedOver;
+
+    /// <summary>A clause for the log. A node that was cut off may have missed that it was declared lost.</summary>
+    public string FateOfData => _hasHandedOver
+        ? "and has handed over its data"
+        : "and its directory may have writes that the cluster lacks";
 
     /// <summary>A reversed join also makes a node leave, but nobody has told it to.</summary>
     public void OnRing(Ring ring)
     {
         if (ring.Member(node.Self.Id) is not { Status: var status }) return;
+        _hasHandedOver = status == RingMemberStatus.Leaving && RingSteps.CanSettle(ring);
         _isLeaving = status == RingMemberStatus.Leaving && !_isJoining;
         if (status != RingMemberStatus.Leaving) _isJoining = status == RingMemberStatus.Joining;
     }

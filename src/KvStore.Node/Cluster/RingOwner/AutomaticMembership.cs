@@ -46,6 +46,7 @@ internal sealed class AutomaticMembership(
     public void OnTick(Ring ring)
     {
         if (!ring.Contains(members.Self)) return;
+        members.OnTick(clock.MonotonicClock);
         if (ring.IsAutomatic != _wasAutomatic)
         {
             (_wasAutomatic, _ticks) = (ring.IsAutomatic, 0);
@@ -68,6 +69,7 @@ internal sealed class AutomaticMembership(
             new MembershipFacts(ring, DescriptionOf, _absences.Of, applicants, context.RemoveAfter)
             {
                 HasStagedChange = staged.Changes.Any(change => change is not RingChange.Join),
+                HasJustReturned = members.HasJustReturned,
             });
         // A member counts as missing until its first heartbeat, which is not worth reporting.
         waits = [.. waits.Where(wait => !members.IsLive(wait.Node))];

@@ -24,7 +24,7 @@ internal sealed class RingCommandHandler(
     RingLog rings, MemberView members, RingProposals proposals, Func<IActorRef?> coordinator, IActorRefFactory children,
     ILoggingAdapter log)
 {
-    private readonly StagedChanges _staged = new();
+    private readonly StagedChanges _staged = new(members.IsReachable);
 
     public StagedChanges Staged => _staged;
 

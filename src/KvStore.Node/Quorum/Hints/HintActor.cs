@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.AntiEntropy;
@@ -162,6 +163,9 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     {
         _admission.OnHealth(isHealthy: !_context.Disk.IsBehind);
         _context.Counters.SetHints(_table.Count, _table.Bytes);
+        // Until the hints are loaded, any member may have a backlog here.
+        var backlogged = _isLoaded ? _table.Backlogged(Now) : _context.Ring.Members.Select(member => member.Id);
+        _context.Descriptions.OwnHintsFor = [.. backlogged.Take(Ring.MaxMembers)];
         foreach (var (node, _) in _quotaRequestedAt.Where(asked => Now - asked.Value > AnswerTimeout).ToList())
         {
             _quotaRequestedAt.Remove(node);

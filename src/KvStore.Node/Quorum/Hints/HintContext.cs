@@ -3,6 +3,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
+using KvStore.Node.Gossip;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
@@ -26,6 +27,9 @@ internal sealed record HintContext(
 
     /// <summary>The metrics of stored hints and their outcomes.</summary>
     public required HealingCounters Counters { get; init; }
+
+    /// <summary>Receives the primaries with a backlog, for this node's heartbeats.</summary>
+    public CurrentDescriptions Descriptions { get; init; } = new();
 
     public Ring Ring => Current.Value!;
 
