@@ -28,6 +28,9 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
     /// <summary>Outside strong buckets, a number that differs after each change of the key, or 0 if nothing is stored.</summary>
     public ulong Stamp { get; init; }
 
+    /// <summary>Whether a key without a value has an earlier sibling, which only readers of all siblings still see.</summary>
+    public bool HasHiddenValue { get; init; }
+
     /// <summary>The highest version that a strong key now at version 0 may have had before it was reaped.</summary>
     public ulong Floor { get; init; }
 
@@ -48,15 +51,18 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
         ? new(true, default, value.ExpiresAt, value.Version) { Type = packed.Type, Members = packed.Members }
         : new(value.Data is not null, value.Data ?? default, value.ExpiresAt, value.Version);
 
-    /// <summary>Returns the value of an eventually consistent key, which is the latest of its siblings.</summary>
+    /// <summary>Returns the value of an eventually consistent key, the latest of its siblings, unless that has expired.</summary>
     /// <param name="state">The key's stored state.</param>
     /// <param name="policy">The bucket's conflict policy.</param>
     /// <param name="now">The time in Unix milliseconds.</param>
     /// <param name="hidden">The number of other visible siblings.</param>
-    public static KeyValue Of(SiblingSet state, ConflictPolicy policy, long now, out int hidden) =>
-        SiblingView.LatestShown(state, policy, now, out hidden) is { } latest
-            ? Value(latest.Value, latest.ExpiresAt) with { Type = latest.Type }
-            : Nothing;
+    public static KeyValue Of(SiblingSet state, ConflictPolicy policy, long now, out int hidden)
+    {
+        if (SiblingView.LatestShown(state, policy, now, out hidden) is not { } latest) return Nothing;
+        if (!SiblingView.HasLatestExpired(state, now)) return Value(latest.Value, latest.ExpiresAt) with { Type = latest.Type };
+        hidden++;
+        return Nothing with { HasHiddenValue = true };
+    }
 
     /// <summary>Returns whether the value, or the last field of a hash, has expired, and so is no longer visible.</summary>
     public bool IsPast(long now) => ExpiryTimes.Earlier(ExpiresAt, Members?.EndsAt ?? 0) is not 0 and var end && end <= now;

@@ -36,6 +36,9 @@ internal static class BatchProtocol
     /// <summary>Small states for a primary, in order. No entry is for a fallback.</summary>
     public sealed record StoreKeys(ReplicaProtocol.StoreReplica[] Entries) : IReplicaBatch, IWireMessage
     {
+        /// <summary>Whether a flag may stand for the condition of an overwrite, which needs cluster version 6.</summary>
+        public bool FlagsOverwrites { get; init; }
+
         public int Count => Entries.Length;
 
         public PartitionId PartitionOf(int index) => Entries[index].Partition;

@@ -112,6 +112,12 @@ internal static class ReplicaProtocol
 
         /// <summary>The leader's term, which the replica promises before it replies; none for a client's read.</summary>
         public Term Term { get; init; }
+
+        /// <summary>Whether the reply may omit the bytes of strings. Releases before 0.5.0 ignore it.</summary>
+        public bool OmitsValues { get; init; }
+
+        /// <summary>Whether the reply is just the stored state.</summary>
+        public bool IsPlain => Repeats.IsEmpty && RepeatedWrite.IsNone && !OmitsValues;
     }
 
     /// <summary>

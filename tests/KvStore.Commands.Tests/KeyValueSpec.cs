@@ -21,11 +21,19 @@ public sealed class KeyValueSpec
     }
 
     [Fact]
-    public void An_expired_sibling_hides_no_other()
+    public void The_expiry_of_the_latest_sibling_reveals_no_earlier_one()
     {
-        var state = StateOf(Version(1, "stays", at: 10), Version(2, "gone", at: 30, expiresAt: Now));
-        Assert.Equal(("stays", 0), Seen(state, ConflictPolicy.Siblings));
+        var state = StateOf(Version(1, "early", at: 10), Version(2, "gone", at: 30, expiresAt: Now));
+        Assert.Equal(("", 1), Seen(state, ConflictPolicy.Siblings));
         Assert.Equal(("", 0), Seen(state, ConflictPolicy.LastWriterWins));
+    }
+
+    [Fact]
+    public void A_concurrent_delete_or_an_earlier_expired_sibling_hides_no_value()
+    {
+        var delete = Sibling.Tombstone(new Dot(Writer, 3)).With(default, HybridTimestamp.AtMilliseconds(30), expiresAt: 0);
+        var state = StateOf(Version(1, "gone", at: 10, expiresAt: Now), Version(2, "stays", at: 20), delete);
+        Assert.Equal(("stays", 0), Seen(state, ConflictPolicy.Siblings));
     }
 
     [Fact]

@@ -179,7 +179,13 @@ public sealed class FailoverSpec : IDisposable
             var fallback = IndexOf(_cluster.Ring(A)!.PreferenceList(key, 3).Fallbacks[0]);
             await Wait(5);
             _cluster.Split([A, fallback]);
-            (await _client.Set(fallback, key, "1")).Done();
+
+            // The write waits while the majority is only silent, and then continues with the fallback.
+            await Wait(2);
+            var write = _client.Set(fallback, key, "1");
+            Assert.True(_cluster.Node(A)!.IsReachable(_cluster.Id(B)));
+            (await write).Done();
+            Assert.False(_cluster.Node(A)!.IsReachable(_cluster.Id(B)));
             await Wait(10);
             Assert.Equal(["2"], (await _client.Run(fallback, key, "INCR")).Done());
         },

@@ -27,6 +27,30 @@ public sealed class EntryFormatsSpec
     }
 
     [Fact]
+    public void The_condition_of_an_overwrite_takes_no_space_from_cluster_version_6()
+    {
+        StoreReplica[] stores =
+            [Store with { ReadClocks = [Store.Set.Context] }, Store with { ReadClocks = [VersionVector.Empty] }];
+        var flagged = new StoreKeys(stores) { FlagsOverwrites = true };
+
+        var decoded = Assert.IsType<StoreKeys>(RoundTrip(flagged));
+
+        Assert.Equal(stores.Select(WireCodec.EncodeNumbered), decoded.Entries.Select(WireCodec.EncodeNumbered));
+        var unconditional = new StoreKeys([Store, stores[1]]);
+        Assert.Equal(WireCodec.EncodeNumbered(unconditional).Length, WireCodec.EncodeNumbered(flagged).Length);
+    }
+
+    [Fact]
+    public void A_read_without_values_only_appends_to_a_read_that_earlier_releases_know()
+    {
+        var read = new ReadReplica(Store.Epoch, Store.Partition, Store.Key, Store.Budget) { Term = Store.Term, MaxBytes = 9 };
+        var withoutValues = read with { OmitsValues = true };
+
+        Assert.Equal(WireCodec.Encode(read), WireCodec.Encode(withoutValues)[..^1]);
+        Assert.True(Assert.IsType<ReadReplica>(RoundTrip(withoutValues with { MaxBytes = 0 })).OmitsValues);
+    }
+
+    [Fact]
     public void A_message_outside_the_rules_of_a_batch_is_refused()
     {
         var stored = new ReplicaStored(Node, Durable: true);

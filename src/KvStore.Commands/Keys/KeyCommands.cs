@@ -13,7 +13,9 @@ internal static class KeyCommands
     private static readonly CommandGroup Generic = new("generic", type: null);
 
     private static readonly KeyCommand Delete = Generic.CommandOf(
-        Removes, (current, _) => current.Exists ? new Decision(Change.Deletion, Reply.One) : Decision.Only(Reply.Zero));
+        Removes, (current, _) => current.Exists ? new Decision(Change.Deletion, Reply.One)
+            : current.HasHiddenValue ? new Decision(Change.Deletion, Reply.Zero)
+            : Decision.Only(Reply.Zero));
 
     private static readonly KeyCommand Exists = Generic.CommandOf(
         Reads, (current, _) => Decision.Only(current.Exists ? Reply.One : Reply.Zero));

@@ -56,7 +56,7 @@ internal sealed record WriteIf(ReadOnlyMemory<byte>? Value, long ExpiresAt, ulon
     private protected override ObjectType? WorksOn => ObjectType.Bytes;
 
     private protected override Decision Decide(KeyValue current, CommandContext at) =>
-        (Stamp is { } stamp ? current.Stamp == stamp : !current.Exists)
+        (Stamp is { } stamp ? current.Stamp == stamp : current is { Exists: false, HasHiddenValue: false })
             ? new Decision(Value is { } bytes ? new Change.Put(bytes, ExpiresAt) : Change.Deletion, Reply.One)
             : Decision.Only(Reply.Zero);
 }

@@ -14,6 +14,9 @@ internal static class EntryFormats
     /// <summary>The flags of a store. Each announces a field, except <see cref="WholeStore"/>, which stands alone.</summary>
     private const byte NewEpoch = 1, NewBudget = 2, NewBucket = 4, NewLeader = 8, WholeStore = 16;
 
+    /// <summary>The flag of a store whose read clock is the clock of its state, and so need not be repeated.</summary>
+    private const byte Overwrite = 32;
+
     /// <summary>The kinds of reply, in the low bits of its index.</summary>
     private const int Acknowledged = 0, Durable = 1, StoredBytes = 2, WholeReply = 3, ChangingBytes = 4, KindBits = 3;
 
@@ -62,15 +65,17 @@ internal static class EntryFormats
         var (epoch, budget, bucket, leader) = (RingEpoch.None, TimeSpan.Zero, BucketName.Default, NodeId.None);
         foreach (var store in message.Entries)
         {
+            var isOverwrite = message.FlagsOverwrites && store.ReadClocks is [var clock] && clock.Equals(store.Set.Context);
             if (store is not { FallbackFor: null, Answers.IsEmpty: true, Others.IsEmpty: true, OnlyRemoves: false }
-                || !store.ReadClocks.IsEmpty)
+                || !(store.ReadClocks.IsEmpty || isOverwrite))
             {
                 writer.Byte(WholeStore);
                 writer.Enclosed(store, ReplicaFormats.WriteStore);
                 continue;
             }
             var flags = (store.Epoch != epoch ? NewEpoch : 0) | (store.Budget != budget ? NewBudget : 0)
-                | (store.Key.Bucket != bucket ? NewBucket : 0) | (store.Term.Leader != leader ? NewLeader : 0);
+                | (store.Key.Bucket != bucket ? NewBucket : 0) | (store.Term.Leader != leader ? NewLeader : 0)
+                | (isOverwrite ? Overwrite : 0);
             writer.Byte((byte)flags);
             if ((flags & NewEpoch) != 0) writer.Epoch(epoch = store.Epoch);
             if ((flags & NewBudget) != 0) writer.Budget(budget = store.Budget);
@@ -88,14 +93,16 @@ internal static class EntryFormats
     {
         var entries = new StoreReplica[ReadCount(ref reader, MinStore)];
         var (epoch, budget, bucket, leader) = (RingEpoch.None, TimeSpan.Zero, BucketName.Default, NodeId.None);
+        var hasOverwrites = false;
         for (var i = 0; i < entries.Length; i++)
         {
-            var flags = reader.Choice(last: WholeStore);
+            var flags = reader.Choice(last: Overwrite | NewEpoch | NewBudget | NewBucket | NewLeader);
             if (flags == WholeStore)
             {
                 entries[i] = ReadWholeStore(reader.CopyOfBytes(WireLimits.MaxMessage));
                 continue;
             }
+            if ((flags & WholeStore) != 0) throw new WireFormatException("A whole store has further flags.");
             if ((flags & NewEpoch) != 0) epoch = reader.Epoch();
             if ((flags & NewBudget) != 0) budget = reader.Budget();
             if ((flags & NewBucket) != 0) bucket = reader.Bucket();
@@ -103,9 +110,15 @@ internal static class EntryFormats
             var (term, partition) = (new Term(reader.Number(long.MaxValue), leader), reader.Partition());
             var own = reader.CopyOfFields(2);
             var (key, state) = (new BucketKey(bucket, own.BareKey()), own.State());
-            entries[i] = new StoreReplica(epoch, partition, key, state, FallbackFor: null, budget) { Term = term };
+            var isOverwrite = (flags & Overwrite) != 0;
+            hasOverwrites |= isOverwrite;
+            entries[i] = new StoreReplica(epoch, partition, key, state, FallbackFor: null, budget)
+            {
+                Term = term,
+                ReadClocks = isOverwrite ? [state.Context] : [],
+            };
         }
-        return new StoreKeys(entries);
+        return new StoreKeys(entries) { FlagsOverwrites = hasOverwrites };
     }
 
     private static StoreReplica ReadWholeStore(byte[] bytes)

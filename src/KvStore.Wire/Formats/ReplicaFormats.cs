@@ -24,10 +24,12 @@ internal static class ReplicaFormats
                 writer.Key(message.Key);
                 writer.Budget(message.Budget);
                 writer.LaterRequests(message.Repeats);
-                var hasRequest = !message.RepeatedWrite.IsNone || message.MaxBytes > 0;
+                var hasLimit = message.MaxBytes > 0 || message.OmitsValues;
+                var hasRequest = !message.RepeatedWrite.IsNone || hasLimit;
                 if (!message.Term.IsNone || hasRequest) writer.Term(message.Term);
                 if (hasRequest) writer.Request(message.RepeatedWrite);
-                if (message.MaxBytes > 0) writer.Count(message.MaxBytes);
+                if (hasLimit) writer.Count(message.MaxBytes);
+                if (message.OmitsValues) writer.Flag(true);
             },
             static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Key(), reader.Budget())
             {
@@ -35,6 +37,7 @@ internal static class ReplicaFormats
                 Term = reader.LaterTerm(),
                 RepeatedWrite = reader.HasMore ? reader.Request() : default,
                 MaxBytes = reader.HasMore ? reader.Count(int.MaxValue) : 0,
+                OmitsValues = reader.HasMore && reader.Flag(),
             }),
         new MessageFormat<ReplicaProtocol.ReplicaStored>(
             3,

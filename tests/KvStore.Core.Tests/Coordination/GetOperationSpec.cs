@@ -44,6 +44,43 @@ public sealed class GetOperationSpec
     }
 
     [Fact]
+    public void A_fallback_does_not_count_while_a_majority_is_reachable_however_slow()
+    {
+        var get = Started(Quorum.Default, Without(B));
+        get.OnAnswer(A, Found(Old), _effects);
+        get.OnAnswer(D, ReadReply.Found(Old, provisional: true), _effects);
+        Assert.Empty(Replies());
+        get.OnTimeout(_effects);
+        Assert.Equal(GetResult.Timeout, Assert.Single(Replies()).Result);
+    }
+
+    [Fact]
+    public void An_incomplete_primary_does_not_count_while_a_complete_majority_is_reachable()
+    {
+        var get = Started(Quorum.Default);
+        get.OnAnswer(A, ReadReply.Found(Old, provisional: true), _effects);
+        get.OnAnswer(B, Found(Old), _effects);
+        Assert.Empty(Replies());
+        get.OnAnswer(C, Found(New), _effects);
+        Assert.True(Assert.Single(Replies()).State.StateEquals(New));
+    }
+
+    [Theory]
+    [InlineData(nameof(Refusal.Unreachable), true)]
+    [InlineData(nameof(Refusal.Unreadable), true)]
+    [InlineData(nameof(Refusal.Busy), false)]
+    [InlineData(nameof(Refusal.NotReady), false)]
+    public void A_fallback_counts_for_a_lost_copy_but_not_for_a_busy_one(string refusal, bool isDone)
+    {
+        var get = Started(Quorum.Default, Without(B));
+        get.OnAnswer(A, Found(Old), _effects);
+        get.OnAnswer(D, ReadReply.Found(Old, provisional: true), _effects);
+        get.OnRefused(C, Enum.Parse<Refusal>(refusal), RingEpoch.None, _effects);
+        get.OnAnswer(E, ReadReply.NoInformation, _effects);
+        Assert.Equal(isDone ? GetResult.Done : GetResult.QuorumImpossible, Assert.Single(Replies()).Result);
+    }
+
+    [Fact]
     public void Fallbacks_alone_cannot_say_not_found()
     {
         var get = Started(Quorum.Default, Without(A, B, C));
@@ -131,7 +168,9 @@ public sealed class GetOperationSpec
         get.OnHedge(_effects);
         Assert.Equal([D, E], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         get.OnAnswer(D, Found(New), _effects);
-        Assert.Equal(GetResult.Done, Assert.Single(Replies()).Result);
+        Assert.Empty(Replies());
+        get.OnAnswer(C, Found(Old), _effects);
+        Assert.True(Assert.Single(Replies()).State.StateEquals(New));
     }
 
     [Fact]

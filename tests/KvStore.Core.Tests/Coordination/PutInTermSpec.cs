@@ -144,7 +144,7 @@ public sealed class PutInTermSpec
     }
 
     [Fact]
-    public void A_plain_write_uses_fallbacks_once_all_other_primaries_are_slow_or_unreachable()
+    public void A_plain_write_uses_fallbacks_once_the_majority_is_unreachable_and_not_while_it_is_slow()
     {
         var put = Proposed();
         _unreachable.Add(B);
@@ -153,8 +153,26 @@ public sealed class PutInTermSpec
         Assert.Equal(2, _effects.OfType<PutEffect.StartHedgeTimer>().Count());
         _slow.Add(C);
         put.OnHedge(_effects);
+        Assert.Empty(Verdicts());
+        _unreachable.Add(C);
+        put.OnHedge(_effects);
         Assert.Equal([ProposalVerdict.Accepted], Verdicts());
         Assert.Equal([B, C, D, E], Recipients());
+        put.OnAck(A, durable: true, _effects);
+        put.OnAck(D, durable: true, _effects);
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
+    }
+
+    [Theory]
+    [InlineData(nameof(Refusal.ConditionFailed))]
+    [InlineData(nameof(Refusal.Busy))]
+    [InlineData(nameof(Refusal.NotReady))]
+    public void A_plain_write_that_a_reachable_primary_refuses_is_not_stored_with_fallbacks(string refusal)
+    {
+        _unreachable.Add(C);
+        Proposed().OnRefused(B, Enum.Parse<Refusal>(refusal), Epoch, _effects);
+        Assert.Equal([ProposalVerdict.Rejected], Verdicts());
+        Assert.Equal([B], Recipients());
     }
 
     [Theory]

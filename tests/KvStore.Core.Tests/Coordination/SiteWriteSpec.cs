@@ -167,7 +167,7 @@ public sealed class SiteWriteSpec
     private static (RequestResult Result, List<Copy> Copies) Write(
         PreferenceList list, Quorum quorum, Func<NodeId, bool> isUp, Random random, bool hasFaults = false)
     {
-        if (PutOperation.ChooseCoordinator(list, isUp) is not { } self) return (RequestResult.NotDone, []);
+        if (CoordinatorChoice.Of(list, isUp) is not { } self) return (RequestResult.NotDone, []);
         var hasTerm = hasFaults && list.IsPrimary(self) && random.Next(2) == 0;
         var put = new PutOperation(self, list, quorum, isUp, 9 * Second, Second)
         {

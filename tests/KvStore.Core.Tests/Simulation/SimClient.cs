@@ -152,7 +152,7 @@ internal sealed class SimClient(SimWorld world, ulong session, TimeSpan end)
     private NodeId? Coordinator(SimNode origin)
     {
         if (world.Random.Next(4) > 0)
-            return PutOperation.ChooseCoordinator(origin.List, node => world.CanReach(origin.Id, node));
+            return CoordinatorChoice.Of(origin.List, node => world.CanReach(origin.Id, node));
         var all = origin.List.WriteTargets.Concat(origin.List.Fallbacks).Where(node => world.CanReach(origin.Id, node)).ToArray();
         return all.Length == 0 ? null : all[world.Random.Next(all.Length)];
     }

@@ -47,6 +47,8 @@ public sealed record Quorum
     /// <summary>Whether every strict read overlaps every strict write in at least one replica.</summary>
     public bool Overlaps => R + W > N;
 
+    internal int Majority => N / 2 + 1;
+
     /// <summary>The same numbers, without fallbacks.</summary>
     internal Quorum Strict => Sloppy ? this with { Sloppy = false } : this;
 

@@ -118,6 +118,8 @@ public sealed class Sibling
 
     internal Sibling WithoutRequest() => Request.IsNone ? this : new(this) { Request = default };
 
+    internal Sibling WithoutValue() => Value.IsEmpty ? this : OfValue(Dot, default).With(Request, Timestamp, ExpiresAt);
+
     /// <summary>Merges two copies of one version: the later touch wins, and a removed request id stays removed.</summary>
     internal Sibling Join(Sibling copy)
     {

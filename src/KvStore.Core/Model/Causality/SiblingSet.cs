@@ -263,6 +263,10 @@ public sealed class SiblingSet
             Array.ConvertAll(Siblings.ToArray(), one => one.IsDeadAt(wallMilliseconds) ? one.AsTombstone() : one));
     }
 
+    /// <summary>Returns the same versions without the bytes of plain strings. Never store or replicate the result.</summary>
+    internal SiblingSet WithoutValues() =>
+        IsPlain ? Wrap(Context, Array.ConvertAll(Siblings.ToArray(), static one => one.WithoutValue())) : this;
+
     /// <summary>Whether every version is a tombstone or expired. False for <see cref="Empty"/>.</summary>
     public bool IsDeadAt(long wallMilliseconds)
     {

@@ -66,6 +66,26 @@ internal static class SiblingView
     }
 
     /// <summary>
+    /// Whether the latest of several concurrent values has expired. A reader that shows one value then shows none, because the
+    /// earlier ones would look like overwritten values that have returned.
+    /// </summary>
+    public static bool HasLatestExpired(SiblingSet set, long wallMilliseconds)
+    {
+        if (set.Count < 2)
+            return false;
+        Sibling? latest = null;
+        foreach (var sibling in ObjectView.Flatten(set).Siblings)
+        {
+            // Releases before 0.3.0 store an expired value as a tombstone with its expiry.
+            var isDelete = sibling.IsTombstone && sibling.ExpiresAt == 0;
+            if (!isDelete && (latest is null || sibling.Timestamp >= latest.Timestamp))
+                latest = sibling;
+        }
+
+        return latest is not null && latest.IsDeadAt(wallMilliseconds);
+    }
+
+    /// <summary>
     /// The version with the latest timestamp, dead or not; ties go to the greater dot. Null when there is none.
     /// </summary>
     public static Sibling? Latest(SiblingSet set)

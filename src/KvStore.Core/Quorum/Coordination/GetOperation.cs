@@ -12,9 +12,9 @@ namespace KvStore.Core.Coordination;
 /// <para>It can start with only as many replicas as the quorum needs, the nearest first. It queries all of them if one fails, is
 /// slow or sends a reply that does not count. It also does so after replying if two replicas differ, because the others may be
 /// stale too.</para>
-/// <para>A primary's reply counts toward R and PR. A fallback's data counts toward R. An empty reply from a fallback carries no
-/// information: it counts toward R only when every reachable primary has replied, at least one of them authoritatively. A strict
-/// read uses only complete primaries.</para>
+/// <para>A complete primary's reply counts toward R and PR. Fallbacks and incomplete primaries count toward R, but do not replace
+/// a majority that is reachable. An empty reply from one carries no information: it counts only when every reachable primary has
+/// replied, at least one of them authoritatively. A strict read uses only complete primaries.</para>
 /// <para>Invariants: (1) there is at most one Reply; (2) the result is Done only if distinct nodes meet R and PR, capped at the
 /// number of primaries (<see cref="Quorum.Among"/>); (3) an unreadable record is never reported as "not found"; (4) a monotonic
 /// read replies only when N-R+1 primaries hold its result, in both the old and the new set while the partition moves; (5) events
@@ -37,6 +37,7 @@ internal sealed class GetOperation
     private readonly ReadOptions _options;
     private readonly List<(NodeId Node, State State)> _states;
     private readonly List<(NodeId Node, ReadReply Answer)> _answers;
+    private NodeSet _busy;
     private NodeSet _repairing;
     private NodeSet _unrepaired;
     private NodeSet _upToDate;
@@ -115,7 +116,12 @@ internal sealed class GetOperation
         if (_repairing.Remove(from))
             _unrepaired.Add(from);
         if (StateOf(from) == State.Asked)
+        {
             Set(from, State.Failed);
+            if (refusal is not (Refusal.Unreachable or Refusal.Unreadable))
+                _busy.Add(from);
+        }
+
         ReadFromAll(effects);
         CheckQuorum(effects);
     }
@@ -165,6 +171,7 @@ internal sealed class GetOperation
         {
             for (var silent = CountOf(State.Asked); silent > 0 && NextTarget() is { } next; silent--)
                 SendRead(next, effects);
+            RecheckReachability(effects);
         }
 
         _hedged = true;
@@ -177,12 +184,22 @@ internal sealed class GetOperation
             return;
         if (!_replied)
         {
-            var enough = _quorum.Sloppy && !_options.Monotonic && IsSloppyQuorumMet(primariesOutstanding: 0);
+            var enough = CountsProvisionalReplies() && !_options.Monotonic && IsSloppyQuorumMet(primariesOutstanding: 0);
             Reply(enough ? GetResult.Done : GetResult.Timeout, effects);
         }
 
         RepairStale(effects);
         Finish(effects);
+    }
+
+    /// <summary>A silent network failure sends no refusal, so only a timer notices that the majority is unreachable.</summary>
+    private void RecheckReachability(List<GetEffect> effects)
+    {
+        if (!_quorum.Sloppy)
+            return;
+        CheckQuorum(effects);
+        if (!_replied && _options.ReplaceAfter > TimeSpan.Zero)
+            effects.Add(new GetEffect.StartHedgeTimer(_options.ReplaceAfter / 5));
     }
 
     /// <summary>
@@ -290,7 +307,7 @@ internal sealed class GetOperation
     {
         var count = 0;
         foreach (var node in _preferenceList.Primaries)
-            count += StateOf(node) == State.Asked ? 1 : 0;
+            count += StateOf(node) == State.Asked && _isReachable(node) ? 1 : 0;
         return count;
     }
 
@@ -320,10 +337,30 @@ internal sealed class GetOperation
         }
     }
 
-    private bool IsQuorumMet(int primariesOutstanding) =>
-        PrimariesAnswered() >= _needed.PR
-        && (PrimariesAnswered() + FallbacksWithData() >= _needed.R
-            || (_quorum.Sloppy && IsSloppyQuorumMet(primariesOutstanding)));
+    private bool IsQuorumMet(int primariesOutstanding)
+    {
+        var answered = PrimariesAnswered();
+        if (answered < _needed.PR)
+            return false;
+        if (answered >= _needed.R)
+            return true;
+        return CountsProvisionalReplies()
+            && (answered + FallbacksWithData() >= _needed.R || IsSloppyQuorumMet(primariesOutstanding));
+    }
+
+    /// <summary>
+    /// Whether fallbacks and incomplete primaries count toward R. They may not replace a slow or busy primary that a majority
+    /// needs, because it may be the only reachable one with an acknowledged write.
+    /// </summary>
+    private bool CountsProvisionalReplies()
+    {
+        if (!_quorum.Sloppy)
+            return false;
+        var required = Math.Min(_needed.R, _needed.Majority);
+        var answered = PrimariesAnswered();
+        var reachable = answered + PrimariesOutstanding() + _busy.CountAmong(_preferenceList.Primaries);
+        return answered >= required || reachable < required;
+    }
 
     /// <summary>
     /// Whether R is met with empty fallback replies, which count only if no primary is pending and at least one has replied.

@@ -18,7 +18,8 @@ namespace KvStore.Core.Coordination;
 /// primary or its fallback; PW of them must come from primaries and DW must be durable; while the partition moves, this holds for
 /// both the old and the new primaries (<see cref="Quorum.Among"/>); (3) NotDone means that no node stores the write; (4) a node
 /// is the fallback for at most one primary; (5) events after Finish, such as late replies, are ignored; (6) with sites, Done
-/// requires copies in two of them (<see cref="FallbackChoice"/>).</para>
+/// requires copies in two of them (<see cref="FallbackChoice"/>); (7) while a majority of the primaries is reachable, Done
+/// requires that majority, or W primaries if W is lower.</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), sections 4.5 and 4.6.</para>
 /// </summary>
 internal sealed class PutOperation
@@ -61,8 +62,8 @@ internal sealed class PutOperation
     }
 
     /// <summary>
-    /// If true, fallbacks count toward W only while fewer than W primaries are reachable. Without this rule, a later read from R
-    /// primaries could miss a write that was acknowledged by a fallback.
+    /// Whether it is a batch of commands. Its fallbacks count only while fewer than W primaries are reachable, even if W exceeds
+    /// a majority, because the next leader may read from only R primaries.
     /// </summary>
     public bool PrimariesFirst { get; init; }
 
@@ -98,21 +99,6 @@ internal sealed class PutOperation
     public OperationTally Tally => new(
         MinAcrossSets(static (_, slot) => slot.PrimaryAcked), _slots.Count(slot => !slot.PrimaryAcked && slot.FallbackAcked),
         MinAcrossSets(static (_, slot) => slot.Durable), _slots.Count(slot => slot.Hinted), _failed.Count);
-
-    /// <summary>
-    /// Returns the first reachable node, primaries before fallbacks, or null. Every other node forwards its writes there,
-    /// so that only replicas mint dots.
-    /// </summary>
-    public static NodeId? ChooseCoordinator(PreferenceList list, Func<NodeId, bool> isReachable)
-    {
-        foreach (var node in list.Candidates)
-        {
-            if (isReachable(node))
-                return node;
-        }
-
-        return list.Fallbacks.FirstOrDefault(isReachable) is { IsNone: false } fallback ? fallback : null;
-    }
 
     /// <summary>Asks the local replica to assign the dot, or replies immediately if the quorum cannot be met.</summary>
     public void Start(List<PutEffect> effects)
@@ -301,6 +287,11 @@ internal sealed class PutOperation
             if (!slot.Filled && slot.Fallback is null && NextFallback(slot) is { } node)
                 SendToFallback(slot, node, effects);
         }
+
+        // A silent network failure sends no refusal, so only this timer notices that the majority has become unreachable.
+        CheckQuorum(effects);
+        if (!_replied)
+            effects.Add(new PutEffect.StartHedgeTimer(RecheckAfter));
     }
 
     /// <summary>The deadline has passed.</summary>
@@ -321,6 +312,9 @@ internal sealed class PutOperation
     }
 
     private bool Hedges => _hedgeAfter > TimeSpan.Zero && (_quorum.Sloppy || _proposal is not null);
+
+    /// <summary>Short, because the failure detector takes most of a request's timeout to give up on a silent node.</summary>
+    private TimeSpan RecheckAfter => _hedgeAfter / 5;
 
     private void BuildSlots()
     {
@@ -358,6 +352,7 @@ internal sealed class PutOperation
             return;
         }
 
+        slot.FailedCondition = false;
         if (slot.Fallback == _self && !slot.FallbackAcked)
             slot.FallbackPending = true;
         if (_isReachable(slot.Primary) && !_failed.Contains(slot.Primary))
@@ -402,7 +397,7 @@ internal sealed class PutOperation
         else if (proposal.IsHopeless(_isReachable, IsSlow))
             proposal.Withdraw(effects);
         else
-            effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter));
+            effects.Add(new PutEffect.StartHedgeTimer(RecheckAfter));
     }
 
     /// <summary>
@@ -413,7 +408,7 @@ internal sealed class PutOperation
     private bool MayStoreWithFallbacks(ProposalRound proposal) =>
         _quorum.Sloppy && !PrimariesFirst && proposal is { IsOutdated: false, IsWithdrawn: false }
         && (Origin == _self || (_isReachable(Origin) && !IsSlow(Origin)))
-        && proposal.Awaited.All(node => IsSlow(node) || !_isReachable(node))
+        && !ReachesRequiredPrimaries
         && _preferenceList.Fallbacks.Any(node => _isReachable(node) && !IsSlow(node))
         && _preferenceList.HasSitesFor(
             _quorum, node => node == _self || (_isReachable(node) && !IsSlow(node) && !_failed.Contains(node)));
@@ -538,11 +533,15 @@ internal sealed class PutOperation
     private bool SpansSites(bool orPending) =>
         !_preferenceList.HasSites || WriteSlot.SpanSites(_slots, _preferenceList, _quorum, orPending);
 
+    /// <summary>A fallback may not replace a slow or busy majority, because later reads of that would miss the write.</summary>
     private bool CountsFallbacks =>
-        _quorum.Sloppy
-        && (!PrimariesFirst
-            || !MeetsQuorum(
-                static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending || slot.PrimaryRefused, static quorum => quorum.W));
+        _quorum.Sloppy && (MeetsQuorum(static (_, slot) => slot.PrimaryAcked, RequiredPrimaries) || !ReachesRequiredPrimaries);
+
+    private bool ReachesRequiredPrimaries => MeetsQuorum(
+        static (put, slot) => slot.HasPrimaryReplied || (slot.PrimaryPending && put.CanReach(slot.Primary)), RequiredPrimaries);
+
+    private Func<Quorum, int> RequiredPrimaries =>
+        PrimariesFirst ? static quorum => quorum.W : static quorum => Math.Min(quorum.W, quorum.Majority);
 
     /// <summary>Whether enough slots count in both the old and the new set of primaries, whose quorums may differ.</summary>
     private bool MeetsQuorum(Func<PutOperation, WriteSlot, bool> counts, Func<Quorum, int> needed)

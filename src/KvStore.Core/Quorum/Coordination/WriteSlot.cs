@@ -42,6 +42,9 @@ internal sealed class WriteSlot(NodeId primary)
     /// <summary>Whether the primary or its fallback has acknowledged.</summary>
     public bool Filled => PrimaryAcked || FallbackAcked;
 
+    /// <summary>Whether the primary has shown that it is reachable, by an acknowledgment or a refusal.</summary>
+    public bool HasPrimaryReplied => PrimaryAcked || PrimaryRefused || FailedCondition;
+
     /// <summary>Whether a reply from the primary or its fallback is pending.</summary>
     public bool Pending => PrimaryPending || FallbackPending;
 
@@ -74,6 +77,7 @@ internal sealed class WriteSlot(NodeId primary)
             if (old.Primary == Primary)
             {
                 PrimaryAcked |= old.PrimaryAcked;
+                PrimaryRefused |= old.PrimaryRefused;
                 Hinted |= old.Hinted;
                 Durable |= old.Durable;
                 if (old is { FallbackAcked: true, Fallback: { } fallback } && (Fallback ?? fallback) == fallback

@@ -117,6 +117,8 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
             case CallKind.Coordinate:
                 if (call.Write is not null && !state.ReservationsOf(pending.Key).IsEmpty)
                     return Refuse(call, Refusal.Reserved, effects);
+                if (call.IsConditionalWrite && !CanVouch(pending.Key, next, call.Term))
+                    return Refuse(call, Refusal.ConditionFailed, effects);
                 return call.Write is { } write
                     ? Write(call, write, ref next, time, effects)
                     : RunBatch(call, new Span<SiblingSet>(ref next), time, effects);
@@ -189,6 +191,9 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         if (state.Terms.Refuses(call.Term))
             return Refuse(call, Refusal.StaleTerm, effects);
         var refusal = writes.Apply(write, next, state.Incarnation, SeenAsPrimary, time, out var dot, out var after);
+        // No other primary checks a refusal, and the collection may be a stale copy of a key that is now a string.
+        if (refusal == Refusal.WrongType && write.IsConditional)
+            return Refuse(call, Refusal.ConditionFailed, effects);
         if (refusal != Refusal.None)
             return Refuse(call, refusal, effects);
         (next, call.Result) = (after, dot);

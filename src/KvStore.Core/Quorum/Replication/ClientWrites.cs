@@ -62,6 +62,13 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
             return held.Context.Covers(dot) || seen.Covers(dot) ? Refusal.None : Refusal.HandedOff;
         if (time.Now > write.StartBy)
             return Refusal.Expired;
+        if (write.VersionsRead is { } read)
+        {
+            // The read lacks values and members, so none of its versions may remain in the new state.
+            Invariant.Check(write.IsOverwrite, "only an overwrite reads first");
+            held = SiblingSet.Sync(held, read, seen);
+        }
+
         if ((write.RefusesObjects || write.Mode != WriteMode.Overwrite)
             && ObjectView.HeadOf(held)?.IsDeadAt(time.ExpiryTime) == false)
             return time.IsExpiryUncertain(held) ? Refusal.NotReady : Refusal.WrongType;
@@ -138,7 +145,7 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
                 held = Touches.Apply(held, held.Context, write.ExpiresAt, stamp, time.ExpiryTime);
         }
 
-        if (write.Mode == WriteMode.Overwrite || write.Policy == ConflictPolicy.LastWriterWins)
+        if (write.IsOverwrite)
             context = context.Join(held.Context);
         var version = new Sibling(dot, write.IsDelete ? default : write.Value, write.IsDelete)
         {

@@ -54,12 +54,20 @@ internal sealed class PendingKey(BucketKey key)
     public IReadOnlyList<NodeId> FallbackFor =>
         IsHinted ? [.. InFlight.Select(call => call.FallbackFor).OfType<NodeId>().Distinct()] : [];
 
-    /// <summary>
-    /// Whether a call may join the calls in flight. A proposal may be discarded, so it is shared only by plain writes.
-    /// </summary>
-    public bool CanShareStore(ReplicaCall call) =>
-        InFlight.Count == 0 || call.Kind == CallKind.Read
-        || (InFlight[0].IsProposal == call.IsProposal && (!call.IsProposal || (InFlight[0].Batch ?? call.Batch) is null));
+    /// <summary>Whether a call may join the calls in flight.</summary>
+    public bool CanShareStore(ReplicaCall call)
+    {
+        if (InFlight.Count == 0 || call.Kind == CallKind.Read)
+            return true;
+        var first = InFlight[0];
+        if (!first.IsProposal && !call.IsProposal)
+            return true;
+
+        // A proposal may be discarded, which only plain writes in a term can report for each other.
+        var arePlainProposals = first.IsProposal && call.IsProposal && first.Batch is null && call.Batch is null;
+        // An unconditional write would get the proposal accepted although the other one's condition has failed.
+        return arePlainProposals && first.IsConditionalWrite == call.IsConditionalWrite;
+    }
 
     /// <summary>Whether the state is the one to drop, and no call in flight keeps it for a primary again.</summary>
     public bool MayDrop(SiblingSet held, ReplicaCall drop) =>

@@ -56,6 +56,8 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
 
     public bool IsConditionalMerge => !ReadClocks.IsDefaultOrEmpty;
 
+    public bool IsConditionalWrite => Write is { IsConditional: true };
+
     /// <summary>The state to merge.</summary>
     public SiblingSet? Set { get; set; }
 

@@ -11,7 +11,7 @@ internal enum WriteMode : byte
     /// <summary>The versions that its context covers. Without a context, the write becomes a sibling.</summary>
     WithContext = 0,
 
-    /// <summary>The versions that its context covers, and all that the coordinating replica holds.</summary>
+    /// <summary>The versions that its context covers, and all that the coordinator holds or has read.</summary>
     Overwrite = 1,
 }
 
@@ -40,6 +40,15 @@ internal sealed record WriteRequest
 
     /// <summary>Selects the versions that the write supersedes.</summary>
     public WriteMode Mode { get; init; }
+
+    /// <summary>Whether it supersedes every version that is known, whatever its context covers.</summary>
+    public bool IsOverwrite => Overwrites(Mode, Policy);
+
+    /// <summary>Whether another primary checks the overwrite, which also needs a complete copy at the leader.</summary>
+    public bool IsConditional { get; init; }
+
+    /// <summary>The versions that an overwrite has read from the primaries, possibly without values; otherwise null.</summary>
+    public SiblingSet? VersionsRead { get; init; }
 
     /// <summary>The versions that the client had seen.</summary>
     public CausalContext Context { get; init; } = CausalContext.None;
@@ -87,4 +96,8 @@ internal sealed record WriteRequest
         get => _history is ValueHistory history ? history : ValueHistory.Replaced;
         init => _history = value == ValueHistory.Replaced ? null : (object)value;
     }
+
+    /// <inheritdoc cref="IsOverwrite"/>
+    public static bool Overwrites(WriteMode mode, ConflictPolicy policy) =>
+        mode == WriteMode.Overwrite || policy == ConflictPolicy.LastWriterWins;
 }

@@ -20,6 +20,11 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
     /// </summary>
     public ulong ChangeToken { get; init; }
 
+    /// <summary>
+    /// Whether a later, concurrent value has expired. Commands then see no value, but eviction and restores still do.
+    /// </summary>
+    public bool IsHidden { get; init; }
+
     /// <summary>The members of a hash, list, set or sorted set (at least one); null for a string.</summary>
     public Members? Members { get; init; }
 
@@ -43,6 +48,7 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
             ? new KeyContent(true, shown.Value, shown.ExpiresAt)
             {
                 ChangeToken = ObjectView.StampOf(state),
+                IsHidden = SiblingView.HasLatestExpired(state, wallMilliseconds),
                 Stored = state,
                 Members = shown.Type == ObjectType.Bytes ? null : Members.Of(shown.Type, state.Cells),
                 RestoreMark = shown.Type == ObjectType.Bytes ? default : shown.Request,

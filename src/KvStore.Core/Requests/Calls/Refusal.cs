@@ -56,7 +56,7 @@ internal enum Refusal : byte
     Reserved = 14,
 
     /// <summary>
-    /// The replica cannot confirm that a batch which skipped its quorum read ran on current states. Never sent to a client.
+    /// The replica cannot confirm that a write without a quorum read ran on current states. Never sent to a client.
     /// </summary>
     ConditionFailed = 15,
 }

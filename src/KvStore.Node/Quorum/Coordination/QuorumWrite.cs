@@ -18,12 +18,18 @@ using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
 
-/// <summary>Coordinates one plain write of a <see cref="WriteBatch"/>.</summary>
+/// <summary>
+/// Coordinates one plain write of a <see cref="WriteBatch"/>, with its <see cref="OverwriteCheck"/>. A conditional write reads
+/// and starts again only if it ends as not done, which means that no node stores it.
+/// </summary>
 internal sealed class QuorumWrite(
     PreferenceList preferenceList, Quorum quorum, QuorumWrite.Write write, IActorRef client, TimeSpan deadline)
     : WriteDriver(preferenceList, quorum)
 {
-    private RepeatedWriteRead? _read;
+    private ReadBeforeWrite? _read;
+    private bool _isConditional;
+    private bool _hasFailedCondition;
+    private bool _startsAgain;
     private bool _hasMetReservation;
 
     protected override Mandate? Mandate => write.Mandate;
@@ -38,19 +44,23 @@ internal sealed class QuorumWrite(
 
     public override void OnStart()
     {
-        if (write is not { EarlierAttempts: { } earlier, Mandate: { } mandate })
+        var check = ChooseCheck();
+        if (write.EarlierAttempts is not null || check == OverwriteCheck.Read)
         {
-            StartWrite();
+            Read(readsVersions: check != OverwriteCheck.None);
             return;
         }
-        _read = new RepeatedWriteRead(Node, PreferenceList, Put, mandate, new TaggedRef(Self, tag: 0));
-        _read.Start(earlier);
-        WriteIfRead(_read);
+        _isConditional = check == OverwriteCheck.Conditional;
+        StartWrite();
     }
 
     public override void OnMessage(object message)
     {
-        _hasMetReservation |= message is ReplicaProtocol.ReplicaRefused { Refusal: Refusal.Reserved };
+        if (message is ReplicaProtocol.ReplicaRefused refused)
+        {
+            _hasMetReservation |= refused.Refusal == Refusal.Reserved;
+            _hasFailedCondition |= refused.Refusal == Refusal.ConditionFailed;
+        }
         if (message is not Tagged { Tag: 0 } tagged) base.OnMessage(message);
         else if (_read is { MayWrite: null } read)
         {
@@ -69,13 +79,21 @@ internal sealed class QuorumWrite(
         new ReplicaMessages.MintReplica(epoch, PreferenceList.Partition, Put.Key, Request(), fallbackFor);
 
     protected override ReplicaProtocol.StoreReplica StoreOf(RingEpoch epoch, SiblingSet written, NodeId? fallbackFor) =>
-        new(epoch, PreferenceList.Partition, Put.Key, written, fallbackFor, Put.Budget) { Term = TermOf(fallbackFor) };
+        new(epoch, PreferenceList.Partition, Put.Key, written, fallbackFor, Put.Budget)
+        {
+            Term = TermOf(fallbackFor),
+            // One acceptance decides. After it, every node gets an ordinary merge.
+            ReadClocks = _isConditional && IsProposed ? [written.Context] : [],
+        };
 
     protected override void KeepHint(NodeId primary, SiblingSet written) =>
         Node.Hints.Tell(new HintActor.KeepHint(primary, PreferenceList.Partition, Put.Key, written.ValueBytes()));
 
     protected override void Reply(in PutOutcome outcome)
     {
+        _startsAgain = _isConditional && _hasFailedCondition && outcome.Result == RequestResult.NotDone;
+        if (_startsAgain) return;
+
         // An immediate repeat would lock the key again and begin another term, and so keep the reservation from ending.
         if (_hasMetReservation && outcome.Result != RequestResult.Done && outcome.Reason != PutReason.Timeout)
         {
@@ -94,7 +112,34 @@ internal sealed class QuorumWrite(
         Owner.Outbox.Tell(client, ReplyOf(outcome), Owner.Self.Aggregate);
     }
 
-    private void WriteIfRead(RepeatedWriteRead read)
+    protected override void OnWriteEnded()
+    {
+        if (!_startsAgain)
+        {
+            IsFinished = true;
+            return;
+        }
+        _startsAgain = false;
+        _isConditional = false;
+        ResetWrite();
+        Read(readsVersions: true);
+    }
+
+    private OverwriteCheck ChooseCheck()
+    {
+        if (!WriteRequest.Overwrites(Put.Mode, write.Bucket.Conflicts)) return OverwriteCheck.None;
+        var view = new PartitionView(PreferenceList, Node.Reaches, Node.IsSlow, Now);
+        return OverwriteChecks.Choose(view, Quorum, hasTerm: Mandate is not null, Owner.IsHealthy(PreferenceList));
+    }
+
+    private void Read(bool readsVersions)
+    {
+        _read = new ReadBeforeWrite(Node, PreferenceList, Put, Mandate, new TaggedRef(Self, tag: 0));
+        _read.Start(write.EarlierAttempts, readsVersions);
+        WriteIfRead(_read);
+    }
+
+    private void WriteIfRead(ReadBeforeWrite read)
     {
         if (read.MayWrite == true) StartWrite();
         else if (read.MayWrite == false)
@@ -108,6 +153,8 @@ internal sealed class QuorumWrite(
     {
         Request = Put.Request,
         EarlierDot = _read?.EarlierDot,
+        IsConditional = _isConditional,
+        VersionsRead = _read?.Versions,
         Term = Term,
         Deadline = Deadline,
         Value = Put.Value ?? default,

@@ -57,6 +57,9 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     /// <summary>Whether another primary has stored the proposed write.</summary>
     protected bool IsAccepted { get; private set; }
 
+    /// <summary>Whether the local replica holds the write back until another primary accepts it.</summary>
+    protected bool IsProposed => _minted is { Proposal: not null } && !IsAccepted;
+
     protected Term Term => Mandate?.Term ?? Term.None;
 
     /// <summary>The term in which the write runs; null if it runs without one.</summary>

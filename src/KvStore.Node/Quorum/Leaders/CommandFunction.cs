@@ -87,13 +87,15 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
         _ => false,
     };
 
-    private static KeyValue ToKeyValue(in KeyContent found) => new(found.Exists, found.Bytes, found.ExpiresAt)
-    {
-        Stamp = found.ChangeToken,
-        Type = found.Members?.Type ?? ObjectType.Bytes,
-        Members = found.Members,
-        History = found.History,
-    };
+    private static KeyValue ToKeyValue(in KeyContent found) => found.IsHidden
+        ? new() { Stamp = found.ChangeToken, History = ValueHistory.Replaced, HasHiddenValue = true }
+        : new(found.Exists, found.Bytes, found.ExpiresAt)
+        {
+            Stamp = found.ChangeToken,
+            Type = found.Members?.Type ?? ObjectType.Bytes,
+            Members = found.Members,
+            History = found.History,
+        };
 
     private static KeyContent ContentOf(in KeyValue after) => new(after.Exists, after.Bytes, after.ExpiresAt)
     {

@@ -40,10 +40,10 @@ internal sealed class ReplicaCalls(ReplicaSlot slot)
         return call.Id;
     }
 
-    /// <summary>Records a read that asks about the earlier attempts of repeated requests.</summary>
-    public void AddRepeats(CallId id, ReplicaProtocol.ReadReplica read) => Find(id).Repeats = read;
+    /// <summary>Records a read whose reply is not just the stored state.</summary>
+    public void AddRead(CallId id, ReplicaProtocol.ReadReplica read) => Find(id).Read = read;
 
-    public ReplicaProtocol.ReadReplica? RepeatsOf(CallId id) => Find(id).Repeats;
+    public ReplicaProtocol.ReadReplica? ReadOf(CallId id) => Find(id).Read;
 
     /// <summary>Sends the intermediate reply of a call that has run. It remains in flight.</summary>
     public void Notify(CallId id, object message)
@@ -103,7 +103,7 @@ internal sealed class ReplicaCalls(ReplicaSlot slot)
         public CallId Id;
         public Requester From;
         public Action<ReplicaEffect>? Done;
-        public ReplicaProtocol.ReadReplica? Repeats;
+        public ReplicaProtocol.ReadReplica? Read;
         public bool MayRunLong;
     }
 }

@@ -230,7 +230,8 @@ internal sealed class ReplicaDriver(
     private ReplicaProtocol.ReplicaRead ReplyTo(ReplicaEffect.Answered read)
     {
         var reply = new ReplicaProtocol.ReplicaRead(context.Self, read.Answer);
-        if (calls.RepeatsOf(read.Call) is not { } request) return reply;
+        if (calls.ReadOf(read.Call) is not { } request) return reply;
+        if (request.OmitsValues) return reply with { Answer = read.Answer with { Set = read.Answer.Set.WithoutValues() } };
         var (cache, now) = (Replica.CachedReplies, Now.Now);
         var answers = cache.FindAll(request.Repeats);
         var conflictAge = answers.IsEmpty ? null : cache.RecentConflicts.AgeOf(request.Key, now);

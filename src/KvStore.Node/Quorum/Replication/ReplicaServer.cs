@@ -282,14 +282,13 @@ internal sealed class ReplicaServer
     {
         if (!Admits(m, isWrite: false) || !AdmitsTerm(m) || (_repair.IsLost(m.Key) && !Refuse(Refusal.Unreadable))) return;
         if (m.Term.IsNone) _context.Sizes.RecentIn(m.Key.Bucket)?.Touch(m.Key.Key);
-        if (m.Repeats.IsEmpty && m.RepeatedWrite.IsNone && Replica.CanReadDirectly(Renewed(m.Epoch), m.Key)
-            && _disk.TryRead(m.Key) is { } held)
+        if (m.IsPlain && Replica.CanReadDirectly(Renewed(m.Epoch), m.Key) && _disk.TryRead(m.Key) is { } held)
         {
             Reply(new ReplicaProtocol.ReplicaRead(_context.Self, Replica.ReadReplyOf(m.Key, held)));
             return;
         }
         var call = _calls.Add(_from);
-        if (!m.Repeats.IsEmpty || !m.RepeatedWrite.IsNone) _calls.AddRepeats(call, m);
+        if (!m.IsPlain) _calls.AddRead(call, m);
         Replica.OnRead(call, Renewed(m.Epoch), m.Key, Now, Effects);
         Perform();
     }

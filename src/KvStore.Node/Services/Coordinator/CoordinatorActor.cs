@@ -489,7 +489,7 @@ internal sealed class CoordinatorActor : UntypedActor
     private NodeId? CoordinatorOf(PreferenceList preferenceList, RingEpoch forwardedAtEpoch) =>
         forwardedAtEpoch > preferenceList.Epoch
             ? _context.Self
-            : PutOperation.ChooseCoordinator(preferenceList, _context.IsReachable);
+            : CoordinatorChoice.Of(preferenceList, _context.IsReachable);
 
     private void OnGetRing(ClientProtocol.GetRing ask, IActorRef sender)
     {

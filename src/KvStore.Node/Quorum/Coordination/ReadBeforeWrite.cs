@@ -1,0 +1,106 @@
+using Akka.Actor;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
+using KvStore.Core.Elections;
+using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
+using KvStore.Core.Placement;
+using KvStore.Core.Routing;
+using KvStore.Node.Actors;
+using KvStore.Node.Calls;
+using KvStore.Node.RingOwner;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordination;
+
+/// <summary>
+/// Reads a key from its primaries before a plain write. The same replies serve an <see cref="EarlierWriteSearch"/> and an
+/// <see cref="OverwriteRead"/>, of which the write needs at least one. Owned by a <see cref="QuorumWrite"/>.
+/// </summary>
+internal sealed class ReadBeforeWrite(
+    RequestContext context, PreferenceList preferenceList, ClientProtocol.Put put, Mandate? mandate, IActorRef self)
+{
+    private readonly TimeSpan _deadline = context.Alarms.Now + put.Budget;
+    private EarlierWriteSearch? _search;
+    private OverwriteRead? _overwrite;
+    private Alarm? _review;
+
+    /// <summary>Whether the write may begin; null while replies are awaited.</summary>
+    public bool? MayWrite { get; private set; }
+
+    public Dot? EarlierDot => _search?.Found?.Dot;
+
+    /// <inheritdoc cref="OverwriteRead.Versions"/>
+    public SiblingSet? Versions => _overwrite?.Versions;
+
+    private PartitionView View => new(preferenceList, context.Reaches, context.IsSlow, context.Alarms.Now);
+
+    /// <param name="earlier">The attempts to search for, or null.</param>
+    /// <param name="readsVersions">Whether to collect the versions that the write must supersede.</param>
+    public void Start(EarlierAttempts? earlier, bool readsVersions)
+    {
+        if (earlier is not null) _search = new EarlierWriteSearch(put.Request, earlier, View, context.Timeouts.Replica);
+        if (readsVersions) _overwrite = new OverwriteRead(View);
+        var epoch = context.Ring.OldestLike(preferenceList.Partition, preferenceList.Epoch);
+        var read = new ReplicaProtocol.ReadReplica(epoch, preferenceList.Partition, put.Key, put.Budget)
+        {
+            Term = mandate?.Term ?? Term.None,
+            RepeatedWrite = _search is null ? default : put.Request,
+            // An earlier attempt is replicated again, which needs its value.
+            OmitsValues = _search is null,
+        };
+        foreach (var node in _search?.Targets ?? _overwrite!.Targets)
+            context.ReplicaOf(node, preferenceList.Partition, preferenceList.Epoch).Tell(read, self);
+        Review();
+    }
+
+    public void OnMessage(object message)
+    {
+        if (message is ReplicaProtocol.ReplicaRead read)
+        {
+            _search?.OnAnswer(read.Node, read.Answer.Set, read.EarlierDot);
+            _overwrite?.OnAnswer(read.Node, read.Answer);
+        }
+        else if (message is ReplicaProtocol.ReplicaRefused refused)
+        {
+            if (refused.Refusal == Refusal.StaleTerm) mandate?.Revoke();
+            if (refused.Refusal == Refusal.StaleEpoch)
+                context.RingOwner.Tell(new RingCommands.EpochSeen(refused.Node, refused.Epoch));
+            _search?.OnRefused(refused.Node);
+            _overwrite?.OnRefused(refused.Node, refused.Refusal);
+        }
+        Review();
+    }
+
+    public void Stop() => context.Alarms.Cancel(_review);
+
+    /// <summary>Also runs periodically, because a primary that becomes unhealthy sends no refusal.</summary>
+    private void Review()
+    {
+        MayWrite = context.Alarms.Now > _deadline ? false : Decide(View);
+        if (MayWrite is null)
+        {
+            context.Alarms.Set(ref _review, context.Timeouts.SlowNode / 5, self);
+            return;
+        }
+        if (_search?.Found is not { State: { IsEmpty: false } state }) return;
+        context.ReplicaOf(context.Self, preferenceList.Partition, preferenceList.Epoch).Tell(
+            new ReplicaProtocol.StoreReplica(
+                preferenceList.Epoch, preferenceList.Partition, put.Key, state, FallbackFor: null, put.Budget),
+            self);
+    }
+
+    private bool? Decide(PartitionView view)
+    {
+        // The earlier attempt has superseded what it had to, and the write gets no new version.
+        if (_search?.Found is not null) return true;
+
+        // A deposed leader need not wait for a slow primary: its write would be refused.
+        if (mandate is { IsRevoked: true }) return false;
+
+        var hasSearched = _search is null ? true : _search.MayWrite(view);
+        if (hasSearched != true || _overwrite is null) return hasSearched;
+        return _overwrite.MayWrite(view);
+    }
+}
