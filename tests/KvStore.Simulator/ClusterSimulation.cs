@@ -10,6 +10,7 @@ using KvStore.Simulator.Restoring;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Sites;
 using KvStore.Simulator.Tables;
+using KvStore.Simulator.Users;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator;
@@ -39,13 +40,11 @@ internal static class ClusterSimulation
     public static SimulationResult Run(
         Scenario scenario, ulong seed, TextWriter? trace = null, TimeSpan? longest = null, bool hasPlantedBug = false)
     {
-        var options = SimulationOptions.Draw(seed, scenario.Name) with
-        {
-            ReplayLine = "./kv sim --seed {seed} --scenario {scenario}", MaxSteps = MaxSteps, Trace = trace,
-        };
+        var options = OptionsOf(scenario, seed, trace);
         if (scenario.Cuts > 0) return RecoverySimulation.Run(scenario, options, isSound: !hasPlantedBug);
         if (scenario.HasSites) return SiteSimulation.Run(options, longest ?? Longest, isSound: !hasPlantedBug);
         if (scenario.HasApplications) return ApplicationSimulation.Run(scenario, options);
+        if (scenario.HasUsers) return UserSimulation.Run(scenario, options);
         using var world = new World(scenario.HasAimedFaults ? AtomicSimulation.Adjust(options) : options);
         if (scenario.HasRedisClients) return new RedisSimulation(world, scenario).Run(longest ?? Longest);
         if (scenario.HasAimedFaults) return new AtomicSimulation(world, scenario).Run(longest ?? Longest, !hasPlantedBug);
@@ -106,6 +105,12 @@ internal static class ClusterSimulation
             violations.Add("no operation on a strong key was answered");
         return ResultOf(world, clients.History, violations) with { NeedsReplacement = cluster.NeedsReplacement };
     }
+
+    private static SimulationOptions OptionsOf(Scenario scenario, ulong seed, TextWriter? trace) =>
+        SimulationOptions.Draw(seed, scenario.Name) with
+        {
+            ReplayLine = "./kv sim --seed {seed} --scenario {scenario}", MaxSteps = MaxSteps, Trace = trace,
+        };
 
     private static SimulationResult ResultOf(World world, History history, List<string> violations) =>
         new(world.Options, history, violations, world.Now, world.Steps, world.TraceHash);

@@ -10,6 +10,7 @@ using KvStore.Simulator.Objects;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Restoring;
 using KvStore.Simulator.Sites;
+using KvStore.Simulator.Users;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Scenarios;
@@ -71,6 +72,9 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
 
     /// <summary>The number of moments that <see cref="RecoverySimulation"/> restores; 0 if there is no backup.</summary>
     public int Cuts { get; init; }
+
+    /// <summary>Whether <see cref="UserSimulation"/> chooses the clients and the faults.</summary>
+    public bool HasUsers { get; init; }
 
     /// <summary>Whether clients also increment counters.</summary>
     public bool HasCommands { get; init; }
@@ -220,6 +224,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
     public static IEnumerable<Scenario> Known =>
     [
         .. All, .. ObjectScenarios.All, .. TableScenarios.All, .. ApplicationScenarios.All, .. RedisScenarios.All,
+        .. UserSimulation.Scenarios,
         .. DiskScenarios.All, .. MembershipScenarios.All, .. AtomicScenarios.All, .. RecoveryScenarios.All,
         SiteSimulation.Scenario,
     ];
