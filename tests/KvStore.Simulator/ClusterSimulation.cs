@@ -3,6 +3,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Atomicity;
+using KvStore.Simulator.Combined;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Redis;
@@ -41,6 +42,7 @@ internal static class ClusterSimulation
         Scenario scenario, ulong seed, TextWriter? trace = null, TimeSpan? longest = null, bool hasPlantedBug = false)
     {
         var options = OptionsOf(scenario, seed, trace);
+        if (scenario == CombinedSimulation.Scenario) return CombinedSimulation.Run(options, isSound: !hasPlantedBug);
         if (scenario.Cuts > 0) return RecoverySimulation.Run(scenario, options, isSound: !hasPlantedBug);
         if (scenario.HasSites) return SiteSimulation.Run(options, longest ?? Longest, isSound: !hasPlantedBug);
         if (scenario.HasApplications) return ApplicationSimulation.Run(scenario, options);
@@ -50,7 +52,7 @@ internal static class ClusterSimulation
         if (scenario.HasAimedFaults) return new AtomicSimulation(world, scenario).Run(longest ?? Longest, !hasPlantedBug);
         var cluster = NewCluster(world, scenario);
         if (scenario.IsIdle) return RunIdle(world, cluster, scenario, isSound: !hasPlantedBug);
-        var objects = scenario.HasObjects ? new ObjectClients(world, cluster, scenario) : null;
+        var objects = scenario.HasObjects ? new ObjectClients(world, cluster, scenario.IsSloppy, scenario.HasDeletes) : null;
         var clients = new Clients(world, cluster, Clients, Keys, scenario.HasDeletes);
         var strong = scenario.HasStrongKeys ? new RegisterClients(world, cluster, Clients, Keys) : null;
         var commands = scenario.HasCommands ? new CommandClients(world, cluster, Clients, keys: 4) : null;

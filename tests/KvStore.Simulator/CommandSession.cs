@@ -48,6 +48,7 @@ internal sealed class CommandSession(World world, SimulatedCluster cluster, ulon
         for (var until = world.Now + RepeatsFor; world.Now < until; await world.Delay(Pause))
         {
             if (cluster.Listener(Node ?? _random.Next(cluster.Count))?.Spaces.Gateway is not { } gateway) continue;
+            using var observed = RequestObserver.Begin();
             var running = gateway.Run(first, command, CancellationToken.None);
             // A node that has crashed never replies.
             if (await Task.WhenAny(running, world.Delay(gateway.MaxBudget + Margin)) != running)

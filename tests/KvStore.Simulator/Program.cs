@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using KvStore.Cli.Help;
+using KvStore.Simulator.Combined;
 using KvStore.Simulator.Redis;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
@@ -48,6 +49,7 @@ internal static class Program
     private static int Run(ulong seed, int count, IReadOnlyList<Scenario> scenarios, bool trace)
     {
         var (failures, operations, virtualTime, real) = (0, 0L, TimeSpan.Zero, Stopwatch.StartNew());
+        var coverage = new Coverage();
         for (var i = 0; i < count; i++)
         {
             if (i > 0 && (i % ProgressEvery == 0 || scenarios.Any(one => one.Cuts > 0)))
@@ -59,6 +61,7 @@ internal static class Program
                     var result = ClusterSimulation.Run(scenario, seed + (ulong)i, trace ? Console.Out : null);
                     operations += result.Operations;
                     virtualTime += result.VirtualTime;
+                    coverage.Add(result.Meetings);
                     if (count == 1) Console.WriteLine($"{scenario.Name}: {result.Steps} steps, trace {result.TraceHash:x16}");
                     if (result.NeedsReplacement) Console.WriteLine($"seed {seed + (ulong)i}: a node asks to be replaced");
                     if (result.Violations.Count == 0) continue;
@@ -73,9 +76,11 @@ internal static class Program
                 failures++;
             }
         }
+        if (count > 1 && scenarios.Contains(CombinedSimulation.Scenario)) Console.WriteLine(coverage);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{count * scenarios.Count} runs, {failures} failed, {operations} operations, "
-            + $"{virtualTime.TotalHours:0.00} h of virtual time in {real.Elapsed.TotalSeconds:0.0} s"));
+            + $"{virtualTime.TotalHours:0.00} h of virtual time in {real.Elapsed.TotalSeconds:0.0} s, "
+            + $"{Environment.CpuUsage.TotalTime.TotalSeconds:0.0} s of processor time"));
         return failures == 0 ? 0 : 1;
     }
 

@@ -19,6 +19,8 @@ internal sealed class RegisterClients(World world, SimulatedCluster cluster, int
     private readonly Dictionary<BucketKey, ulong> _lastSeen = [];
     private ulong _lastRequest;
 
+    public string KeyPrefix { get; init; } = "s";
+
     public List<RegisterCall> History { get; } = [];
 
     /// <summary>Gives every key a register, whose last change one node has missed.</summary>
@@ -66,6 +68,7 @@ internal sealed class RegisterClients(World world, SimulatedCluster cluster, int
     private async Task Do(int client, int node, BucketKey key, RegisterCommand command)
     {
         if (cluster.Coordinator(node) is not { } coordinator) return;
+        using var observed = RequestObserver.Begin();
         var sent = world.Now;
         var request = new ClientProtocol.StrongKeyRequest(new RequestId(2, ++_lastRequest), key, command, Budget);
         var asked = coordinator.Ask<IWireMessage>(request, Timeout.InfiniteTimeSpan);
@@ -75,5 +78,5 @@ internal sealed class RegisterClients(World world, SimulatedCluster cluster, int
         if (call.Value is { } value) _lastSeen[key] = value.Version;
     }
 
-    private static BucketKey KeyOf(int number) => new(Bucket, Key.Of($"s{number}"));
+    private BucketKey KeyOf(int number) => new(Bucket, Key.Of($"{KeyPrefix}{number}"));
 }

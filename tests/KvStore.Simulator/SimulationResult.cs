@@ -1,3 +1,4 @@
+using KvStore.Simulator.Combined;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Worlds;
 
@@ -12,6 +13,9 @@ internal sealed record SimulationResult(
 {
     /// <inheritdoc cref="SimulatedCluster.NeedsReplacement"/>
     public bool NeedsReplacement { get; init; }
+
+    /// <summary>The features of a combined run that had requests in flight during a fault, with that fault.</summary>
+    public IReadOnlyList<Meeting> Meetings { get; init; } = [];
 
     public int Operations { get; init; } = History.Operations.Count;
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Applications;
 
@@ -17,6 +18,7 @@ internal sealed class Entity
     /// <summary>Persists words atomically, if there are any. Returns the actor's state, or null if it has stopped.</summary>
     public async Task<string[]?> Append(params string[] words)
     {
+        using var observed = RequestObserver.Begin();
         var state = _actor.Ask<string[]>(words, Timeout.InfiniteTimeSpan);
         await Task.WhenAny(state, _stopped);
         return state.IsCompleted ? await state : null;

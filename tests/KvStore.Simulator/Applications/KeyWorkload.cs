@@ -55,7 +55,7 @@ internal sealed class KeyWorkload(World world) : IApplicationWorkload
             var kind = (ChangeKind)application.Process.Random.Next(Enum.GetValues<ChangeKind>().Length);
             var (number, began) = (_changes.Count, world.Now - application.Paused);
             _changes.Add((kind, WriteStatus.Unknown));
-            var status = await Change(application.Client, kind, $"k{number}");
+            var status = await RequestObserver.Observe(Change(application.Client, kind, $"k{number}"));
             _changes[number] = (kind, status);
             if (status == WriteStatus.Done) _succeededAt[application] = world.Now;
             if (world.Now - application.Paused - began is var took && took > Longest)

@@ -35,7 +35,7 @@ internal sealed class LeaseWorkload(World world) : IApplicationWorkload
             var lost = new TaskCompletionSource();
             try
             {
-                if (!await lease.Acquire(_ => lost.TrySetResult())) continue;
+                if (!await RequestObserver.Observe(lease.Acquire(_ => lost.TrySetResult()))) continue;
             }
             catch (KvException)
             {

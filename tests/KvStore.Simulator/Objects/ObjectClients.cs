@@ -2,7 +2,6 @@ using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
-using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Objects;
@@ -11,7 +10,7 @@ namespace KvStore.Simulator.Objects;
 /// Clients that use hashes, lists, sets, sorted sets, counters and streams, in a merging bucket and in a strong bucket. Most
 /// commands run in a transaction with a read of their key, which shows exactly what they removed.
 /// </summary>
-internal sealed class ObjectClients(World world, SimulatedCluster cluster, Scenario scenario)
+internal sealed class ObjectClients(World world, SimulatedCluster cluster, bool isSloppy, bool hasDeletes)
 {
     /// <summary>The bucket of the mergeable objects.</summary>
     public static readonly BucketName Bucket = BucketName.Create("objects");
@@ -29,7 +28,7 @@ internal sealed class ObjectClients(World world, SimulatedCluster cluster, Scena
     private readonly ObjectKey[] _deleted = KeysOf(world, Bucket, type => $"{{b}}{type}", deletes: 0.12);
     private readonly ObjectKey[] _strong = KeysOf(world, RegisterClients.Bucket, type => $"{type}", deletes: 0.1);
     private readonly ObjectKey[] _mixed = KeysOf(world, Bucket, _ => Mixed, deletes: 0.1);
-    private readonly StreamClients _streams = new(world, cluster, Bucket, scenario.IsSloppy);
+    private readonly StreamClients _streams = new(world, cluster, Bucket, isSloppy);
     private readonly StreamClients _strongStreams = new(world, cluster, RegisterClients.Bucket, isSloppy: false);
     private readonly List<ObjectCall> _history = [];
     private ulong _lastSession = 2000;
@@ -60,7 +59,7 @@ internal sealed class ObjectClients(World world, SimulatedCluster cluster, Scena
             from bucket in calls
             where !bucket.Any(call => call.Type != ObjectType.Bytes && call.Added.Length > 0)
             select $"no object of {bucket.Key} was changed");
-        violations.AddRange(ObjectChecker.Check(calls[Bucket], scenario.IsSloppy ? healed : TimeSpan.Zero, cluster.Flushes));
+        violations.AddRange(ObjectChecker.Check(calls[Bucket], isSloppy ? healed : TimeSpan.Zero, cluster.Flushes));
         if (!cluster.HasLostVotes) violations.AddRange(StrongObjectChecker.Check(calls[RegisterClients.Bucket]));
         violations.AddRange(await _streams.Check(session));
         if (!cluster.HasLostVotes) violations.AddRange(await _strongStreams.Check(session));
@@ -89,7 +88,7 @@ internal sealed class ObjectClients(World world, SimulatedCluster cluster, Scena
         ObjectKey[] drawn = keys != _strong && world.Random.Chance(0.25) ? [Any(keys), Any(keys)] : [Any(keys)];
         (ObjectKey Key, ObjectChange Change)[] steps =
             [.. drawn.Distinct().Where(key => key.RestsUntil <= world.Now).Select(key => (key, key.Draw()))];
-        foreach (var (key, _) in steps.Where(step => scenario.HasDeletes && step.Change.Words is ["DEL", _]))
+        foreach (var (key, _) in steps.Where(step => hasDeletes && step.Change.Words is ["DEL", _]))
             key.RestsUntil = world.Now + world.Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(25));
         return steps.Length == 0
             ? Task.CompletedTask

@@ -21,12 +21,12 @@ internal sealed class StoredObjects : IPageStore
     private readonly HashSet<string> _reached = [];
     private readonly Dictionary<BucketKey, (SiblingSet State, string? Cells)> _objects = [];
 
-    private StoredObjects(KvNode node)
+    private StoredObjects(KvNode node, Func<BucketName, bool> includes)
     {
         _node = node;
         foreach (var (key, value) in Records(node))
         {
-            if (DataKeys.TryReadState(key, out _, out var name) && name.Bucket == ObjectClients.Bucket
+            if (DataKeys.TryReadState(key, out _, out var name) && includes(name.Bucket)
                 && SiblingSetCodec.TryRead(value, out var state))
                 _objects[name] = (state, TextOf(state.Cells.On(this, name)));
         }
@@ -53,9 +53,12 @@ internal sealed class StoredObjects : IPageStore
     }
 
     /// <summary>Runs the checks of <see cref="Check"/> once, without waiting.</summary>
-    public static IEnumerable<string> Look(SimulatedCluster cluster)
+    public static IEnumerable<string> Look(SimulatedCluster cluster) => Look(cluster, bucket => bucket == ObjectClients.Bucket);
+
+    /// <summary>Checks the keys of some buckets. No other bucket may have pages.</summary>
+    public static IEnumerable<string> Look(SimulatedCluster cluster, Func<BucketName, bool> includes)
     {
-        var disks = Serving(cluster).Select(node => new StoredObjects(node)).ToList();
+        var disks = Serving(cluster).Select(node => new StoredObjects(node, includes)).ToList();
         foreach (var disk in disks)
         {
             var left = PagesOf(disk._node).Select(Convert.ToHexString).Except(disk._reached).ToList();
@@ -88,10 +91,10 @@ internal sealed class StoredObjects : IPageStore
         return _node.Disk.Store.Get(name);
     }
 
-    private static IEnumerable<KvNode> Serving(SimulatedCluster cluster) =>
+    public static IEnumerable<KvNode> Serving(SimulatedCluster cluster) =>
         Enumerable.Range(0, cluster.Count).Where(node => cluster.Ring(node) is not null).Select(node => cluster.Node(node)!);
 
-    private static IEnumerable<(byte[] Key, byte[] Value)> Records(KvNode node)
+    public static IEnumerable<(byte[] Key, byte[] Value)> Records(KvNode node)
     {
         using var at = node.Disk.Store.NewIterator(new IterateOptions { FillCache = false });
         for (at.SeekToFirst(); at.Valid; at.Next()) yield return (at.Key.ToArray(), at.Value.ToArray());
@@ -100,7 +103,7 @@ internal sealed class StoredObjects : IPageStore
     /// <summary>
     /// Formats the cells, including the score order that each node derives locally. Returns null if a page is lost.
     /// </summary>
-    private static string? TextOf(CellMap cells)
+    public static string? TextOf(CellMap cells)
     {
         try
         {

@@ -21,6 +21,11 @@ internal sealed class CacheClients(RedisCluster cluster, BucketPolicy policy) : 
 
     public int Operations { get; private set; }
 
+    /// <summary>
+    /// Whether a request may now run without a majority of the primaries. Its read can be stale, and its write can appear later.
+    /// </summary>
+    public Func<bool> MayLackMajority { get; init; } = () => false;
+
     public async Task Start()
     {
         await cluster.Create(new BucketChange.Create(BucketName.Create(_bucket), policy, Quorum.OfMajorities(3))
@@ -71,7 +76,8 @@ internal sealed class CacheClients(RedisCluster cluster, BucketPolicy policy) : 
         if (reply.Text.StartsWith("OOM ", StringComparison.Ordinal) && sent < cluster.HealthySince) return;
         var result = cluster.ResultOf(reply, sent);
         if (result == RequestResult.Done) _acknowledged[key] = value;
-        else if (result == RequestResult.Unknown) _unknown.Add((key, value));
+        var mayAppearLater = result == RequestResult.Unknown || (result == RequestResult.Done && MayLackMajority());
+        if (mayAppearLater) _unknown.Add((key, value));
     }
 
     /// <summary>Returns whether the key has a value.</summary>
@@ -81,7 +87,7 @@ internal sealed class CacheClients(RedisCluster cluster, BucketPolicy policy) : 
         var reply = await connection.Ask($"GET page{key}");
         if (cluster.ResultOf(reply, sent) != RequestResult.Done || reply.IsNull) return false;
         var value = reply.Text.TrimEnd('.');
-        if (value != _acknowledged[key] && !_unknown.Contains((key, value)))
+        if (value != _acknowledged[key] && !_unknown.Contains((key, value)) && !MayLackMajority())
             _violations.Add($"overwritten value: {_bucket}/page{key} was {value} at {sent}, after {_acknowledged[key]}");
         return true;
     }

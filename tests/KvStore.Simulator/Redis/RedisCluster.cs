@@ -31,6 +31,9 @@ internal sealed class RedisCluster(World world, SimulatedCluster cluster)
     /// <summary>The time since which the cluster has recovered from all faults, so that no command may fail.</summary>
     public TimeSpan HealthySince { get; set; } = TimeSpan.MaxValue;
 
+    /// <summary>The factor by which the clients' pauses are longer.</summary>
+    public int Slowdown { get; init; } = 1;
+
     public async Task Start()
     {
         await Nodes.StartAll();
@@ -89,5 +92,5 @@ internal sealed class RedisCluster(World world, SimulatedCluster cluster)
         : throw world.Failed($"a command that was sent at {sent}, after the faults, has failed: {reply}");
 
     public Task Think(int maxMilliseconds) =>
-        world.Delay(world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(maxMilliseconds)));
+        world.Delay(world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(Slowdown * maxMilliseconds)));
 }

@@ -37,6 +37,7 @@ internal sealed class RedisConnection
     /// <summary>Returns the next reply or push, or <see cref="RedisReply.Closed"/> after the last.</summary>
     public async Task<RedisReply> Receive()
     {
+        using var observed = RequestObserver.Begin();
         while (_replies.Count == 0 && !IsClosed) await (_arrival = new TaskCompletionSource()).Task;
         return _replies.TryDequeue(out var reply) ? reply : RedisReply.Closed;
     }

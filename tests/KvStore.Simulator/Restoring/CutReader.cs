@@ -20,7 +20,7 @@ internal static class CutReader
     private static readonly RestoreSelection Everything = new([], new HashSet<Key>(), []);
 
     /// <exception cref="BackupException">The restore would be refused, or would warn of missing data.</exception>
-    public static RestoredBooks Read(BackupFolder folder, DateTimeOffset time)
+    public static RestoredBooks Read(BackupFolder folder, DateTimeOffset time, PostingPlaces places)
     {
         var options = new ReplayOptions(new MemoryFileSystem(), "/scratch") { IsSingleThreaded = true };
         using var saved = CutReplay.Run(folder, ChosenCut.Of(folder, folder.ReadCatalog(), time), options, CancellationToken.None)
@@ -43,14 +43,23 @@ internal static class CutReader
             if (survey.Journals.GetValueOrDefault(bucket.Key)?.Layout is { } layout)
                 AddJournal(books, [.. bucket.SelectMany(backup.SortedRows)], layout, time);
             else if (bucket.Key == TableBucket.Name)
-                foreach (var (_, item) in bucket.SelectMany(survey.Tables.ItemsOf)) AddItem(books, item);
-            else
+                foreach (var item in ItemsOf(places.Table, survey.Tables, bucket)) AddItem(books, item);
+            else if (places.HasBucket(bucket.Key.Value))
                 foreach (var key in bucket.SelectMany(part => backup.Read(part).Keys)) AddKey(books, $"{bucket.Key}", key);
         }
         return books;
     }
 
     private static long RecordsIn(BackupSurvey survey) => survey.Keys + survey.Journals.Values.Sum(journal => journal.Rows);
+
+    private static IEnumerable<Item> ItemsOf(string name, SavedTables tables, IEnumerable<BackupPart> parts) =>
+        from table in tables.Definitions
+        where table.Name == name
+        from row in parts.SelectMany(tables.ItemsOf)
+        where row.Table == table.Id
+        select row.Item;
+
+    private static bool IsPosted(Key persistenceId) => PostingPlaces.Entities.Contains(TextOf(persistenceId.Memory));
 
     private static string TextOf(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
@@ -87,12 +96,14 @@ internal static class CutReader
         {
             if (JournalKeys.SliceNumberOf(key) is null || row.SortKey[0] != JournalKeys.EventArea) continue;
             var (id, number) = (JournalKeys.IdOf(row.SortKey), JournalKeys.NumberOf(row.SortKey));
+            if (!IsPosted(id)) continue;
             words[(id, number)] = WordIn(JournalEvent.Decode(number, row.Value, out _));
             books.Add(RestoredBooks.Journal, TextOf(id.Memory), words[(id, number)], "1");
         }
         var tag = JournalKeys.Tag(Key.Of(EntityActor.Tag));
         books.Tagged.AddRange(rows.Where(one => one.Key == tag && one.Row.SortKey[0] == JournalKeys.ChunkArea)
             .SelectMany(one => IndexChunk.Decode(one.Row.Value, JournalKeys.NumberOf(one.Row.SortKey)).Entries)
+            .Where(entry => IsPosted(entry.Id))
             .Select(entry => (entry.Offset, words.GetValueOrDefault((entry.Id, entry.SequenceNr), "no event"))));
     }
 

@@ -17,11 +17,15 @@ internal sealed class PostingClients(RedisCluster cluster, PostingHistory histor
 {
     public const string Siblings = "siblings", Flushed = "flushed";
 
-    private const int Accounts = 12, MaxPauseMilliseconds = 150;
-
-    private static readonly string[] Buckets = [RedisCluster.Default, Siblings, RedisCluster.Strong];
+    private const int Accounts = 12;
 
     private readonly TableSession _tables = new(cluster.World, cluster.Nodes);
+
+    public PostingPlaces Places { get; init; } = PostingPlaces.Default;
+
+    public int MaxPauseMilliseconds { get; init; } = 150;
+
+    private IReadOnlyList<string> Buckets => Places.Buckets;
 
     private DateTimeOffset Now => World.Epoch + cluster.World.Now;
 
@@ -31,8 +35,8 @@ internal sealed class PostingClients(RedisCluster cluster, PostingHistory histor
         _ = Project(application);
         await Task.WhenAll(
             Task.WhenAll(Buckets.Select(bucket => cluster.Repeat(end, bucket, connection => Transfer(connection, bucket)))),
-            cluster.Repeat(end, RedisCluster.Default, connection => Set(connection, RedisCluster.Default)),
-            TransferItems(end), Persist(application, "e0", end), Persist(application, "e1", end));
+            cluster.Repeat(end, Buckets[0], connection => Set(connection, Buckets[0])),
+            TransferItems(end), Task.WhenAll(PostingPlaces.Entities.Select(id => Persist(application, id, end))));
     }
 
     /// <summary>Flushes a bucket while the cluster is idle, so that no other write has begun a new cut.</summary>
@@ -66,7 +70,7 @@ internal sealed class PostingClients(RedisCluster cluster, PostingHistory histor
 
     private async Task TransferItems(Task end)
     {
-        await _tables.Until(table => table.Create(TableRequests.Global), table: RestoredBooks.Table);
+        await _tables.Until(table => table.Create(TableRequests.Global), table: Places.Table);
         while (!end.IsCompleted) await Post(RestoredBooks.Table, DrawTransfer(), Transact);
     }
 
@@ -76,7 +80,7 @@ internal sealed class PostingClients(RedisCluster cluster, PostingHistory histor
         {
             var (result, _) = await _tables.Try(
                 table => table.Transact(null, [.. posting.Updates.Select(one => table.Parse(UpdateItemRequest.Parse, one))]),
-                RestoredBooks.Table);
+                Places.Table);
             return result;
         }
         catch (TableException failure) when (failure.Error.Type is ErrorType.TransactionCanceled or ErrorType.ResourceNotFound)
@@ -113,7 +117,8 @@ internal sealed class PostingClients(RedisCluster cluster, PostingHistory histor
 
     private async Task<Offset> Save(EventEnvelope seen)
     {
-        await cluster.Repeat(Task.CompletedTask, RedisCluster.Strong, connection =>
+        if (!PostingPlaces.Entities.Contains(seen.PersistenceId)) return seen.Offset;
+        await cluster.Repeat(Task.CompletedTask, Buckets[^1], connection =>
             connection.Ask($"SET {RestoredBooks.ProjectionKey} {((Sequence)seen.Offset).Value}:{seen.Event}"));
         return seen.Offset;
     }

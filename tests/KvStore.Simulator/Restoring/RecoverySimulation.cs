@@ -2,7 +2,6 @@ using KvStore.Core;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
-using KvStore.Data.Backups;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Histories;
 using KvStore.Simulator.Redis;
@@ -19,9 +18,6 @@ internal sealed class RecoverySimulation
 {
     /// <summary>A run that commits less in any book proves nothing.</summary>
     private const int MinCommits = 5;
-
-    /// <summary>Covers the offsets and drift of the right clocks, and the error of a corrected one.</summary>
-    private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(250);
 
     private static readonly (string Name, BucketPolicy Policy)[] Buckets =
     [
@@ -83,7 +79,7 @@ internal sealed class RecoverySimulation
         await _backup.Reach(Now);
         var clients = new PostingClients(new RedisCluster(_world, _cluster), _history);
         await clients.WriteAndFlush();
-        _moments.Add(_history.Flushes[0].Began - (1.1 * Tolerance));
+        _moments.Add(_history.Flushes[0].Began - (1.1 * RestoreChecker.Tolerance));
         var (began, faults) = (Now, scenario.Faults(_world, _cluster));
         await Task.WhenAll(faults, clients.Run(faults));
         // One moment in each equal share of the time, so that all differ.
@@ -94,17 +90,9 @@ internal sealed class RecoverySimulation
 
     private List<string> Check(DateTimeOffset moment)
     {
-        try
-        {
-            var books = CutReader.Read(_backup.Folder, moment);
-            _hasProjected |= books.Projection is not null;
-            var found = _history.Check(books, moment - Tolerance, moment + Tolerance).GroupBy(one => one.Split(':')[0]);
-            return [.. found.Select(kind => $"{kind.First()} ({kind.Count()} such at {moment:mm:ss.fff})")];
-        }
-        catch (BackupException refusal)
-        {
-            return [$"not restorable: {moment:mm:ss.fff}: {refusal.Message}"];
-        }
+        var (violations, books) = RestoreChecker.Check(_backup, _history, moment, PostingPlaces.Default);
+        _hasProjected |= books?.Projection is not null;
+        return violations;
     }
 
     private IEnumerable<string> CheckCoverage()

@@ -23,7 +23,8 @@ internal sealed class SimulatedBackup(World world, SimulatedCluster cluster)
 
     private IEnumerable<int> Nodes => Enumerable.Range(0, cluster.Count);
 
-    private Ring NewestRing => Nodes.Select(cluster.Ring).OfType<Ring>().MaxBy(ring => ring.Epoch)!;
+    /// <summary>Stays known while all nodes are down.</summary>
+    private Ring NewestRing => field = Nodes.Select(cluster.Ring).Append(field).OfType<Ring>().MaxBy(ring => ring.Epoch)!;
 
     public void Start()
     {
@@ -49,7 +50,8 @@ internal sealed class SimulatedBackup(World world, SimulatedCluster cluster)
         }
     }
 
-    private int IndexOf(NodeId node) => Nodes.FirstOrDefault(index => cluster.Node(index)?.Settings.Id == node, -1);
+    private int IndexOf(NodeId node) =>
+        Nodes.FirstOrDefault(index => cluster.Ring(index) is not null && cluster.Node(index)!.Settings.Id == node, -1);
 
     private async Task<NodeCheckpoints> Call(NodeId node)
     {

@@ -5,6 +5,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Atomicity;
+using KvStore.Simulator.Combined;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Objects;
 using KvStore.Simulator.Redis;
@@ -226,7 +227,7 @@ internal sealed record Scenario(string Name, string Description, int Nodes, Func
         .. All, .. ObjectScenarios.All, .. TableScenarios.All, .. ApplicationScenarios.All, .. RedisScenarios.All,
         .. UserSimulation.Scenarios,
         .. DiskScenarios.All, .. MembershipScenarios.All, .. AtomicScenarios.All, .. RecoveryScenarios.All,
-        SiteSimulation.Scenario,
+        SiteSimulation.Scenario, CombinedSimulation.Scenario,
     ];
 
     public static Scenario? Named(string name) => Known.FirstOrDefault(scenario => scenario.Name == name);

@@ -14,7 +14,8 @@ internal sealed class Unattended(World world, SimulatedCluster cluster)
     private IEnumerable<KvNode> Running =>
         Enumerable.Range(0, cluster.Count).Where(node => cluster.Ring(node) is not null).Select(node => cluster.Node(node)!);
 
-    private string WithoutId => "kv-store.node.id = \"\"\nkv-store.cluster.members = []\nkv-store.cluster.seeds = ["
+    /// <summary>The settings of a node that chooses its own id.</summary>
+    public string WithoutId => "kv-store.node.id = \"\"\nkv-store.cluster.members = []\nkv-store.cluster.seeds = ["
         + string.Join(", ", Enumerable.Range(0, 3).Select(node => $"\"{cluster.Machine(node).Host}:4053\"")) + "]";
 
     public int Add() => cluster.Add(WithoutId);

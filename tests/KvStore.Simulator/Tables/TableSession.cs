@@ -21,6 +21,7 @@ internal sealed class TableSession(World world, SimulatedCluster cluster)
         var index = via ?? world.Random.Next(cluster.Count);
         if (cluster.Coordinator(index) is null || cluster.Node(index) is not { } node) return (RequestResult.NotDone, default);
         if (!_services.TryGetValue(node, out var service)) _services[node] = service = node.OpenTables(index % 2 == 0);
+        using var observed = RequestObserver.Begin();
         var (reply, until) = (request(new TableRequests(service, table)), world.Now + MaxWait);
         // A node that has crashed never replies.
         while (!reply.IsCompleted && world.Now < until && cluster.Node(index) == node)

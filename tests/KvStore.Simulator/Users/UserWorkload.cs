@@ -46,7 +46,7 @@ internal sealed class UserWorkload
     }
 
     /// <summary>A simulation that sets a clock raises its <see cref="FaultLog.ClockSkew"/>.</summary>
-    public FaultLog Faults { get; }
+    public FaultLog Faults { get; init; }
 
     public UserLoad Load { get; }
 
@@ -134,7 +134,7 @@ internal sealed class UserWorkload
         IUserPort[] readers = [NewRedisPort(), Http, Dotnet];
         while (!until.IsCompleted)
         {
-            await Load.Step(port, readers[_random.Next(readers.Length)]);
+            using (RequestObserver.Begin()) await Load.Step(port, readers[_random.Next(readers.Length)]);
             await _world.Delay(_random.Between(TimeSpan.Zero, maxPause));
         }
     }

@@ -1,0 +1,123 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Core.Replication;
+using KvStore.Simulator.Applications;
+using KvStore.Simulator.Atomicity;
+using KvStore.Simulator.Expectations;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Redis;
+using KvStore.Simulator.Scenarios;
+using KvStore.Simulator.Sites;
+using KvStore.Simulator.Worlds;
+
+namespace KvStore.Simulator.Combined;
+
+/// <summary>
+/// The cluster of a <see cref="Mix"/>, which its features and faults share. It has a bucket of each policy, named after it. Only
+/// sizes differ from the default settings, and the time after which automatic membership removes a node.
+/// </summary>
+internal sealed class Testbed
+{
+    private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
+
+    public Testbed(World world, Mix mix)
+    {
+        World = world;
+        Mix = mix;
+        Faults = new FaultLog(mix.Nodes);
+        Timeline = new Timeline(world);
+        Redis = new RedisCluster(world, NewCluster()) { Slowdown = world.Fork("load").Chance(0.2) ? 1 : 2 };
+        if (mix.HasSites) SetDistances();
+    }
+
+    public World World { get; }
+
+    public Mix Mix { get; }
+
+    public RedisCluster Redis { get; }
+
+    public SimulatedCluster Nodes => Redis.Nodes;
+
+    public Timeline Timeline { get; }
+
+    /// <summary>The faults as the checker of a user's expectations knows them.</summary>
+    public FaultLog Faults { get; }
+
+    /// <summary>The indexes of the nodes that serve a ring.</summary>
+    public int[] Serving => [.. Enumerable.Range(0, Nodes.Count).Where(node => Nodes.Ring(node) is not null)];
+
+    /// <summary>The true time.</summary>
+    public DateTimeOffset Now => World.Epoch + World.Now;
+
+    /// <summary>Whether the faults have begun, and the cluster has not yet recovered from them.</summary>
+    public bool IsDisturbed { get; set; }
+
+    /// <summary>The most that a clock has been ahead. What its node has dated then becomes obsolete that much later.</summary>
+    public TimeSpan ClockLead { get; set; }
+
+    public async Task Start()
+    {
+        await Nodes.StartAll();
+        await Nodes.Connected();
+        if (Mix.IsAutomatic) await new Unattended(World, Nodes).UntilSafe(Mix.Nodes);
+        foreach (var policy in Enum.GetValues<BucketPolicy>()) await CreateBucket(PolicyNames.Of(policy), policy);
+    }
+
+    public Task CreateBucket(string name, BucketPolicy policy, bool isSloppy = true) => Redis.Create(new BucketChange.Create(
+        BucketName.Create(name), policy, Quorum.OfMajorities(3, isSloppy && policy != BucketPolicy.Strong)));
+
+    /// <summary>Returns the site of the node or application with a number; empty if there are no sites.</summary>
+    public string SiteOf(int number) => Mix.HasSites ? SiteCluster.Names[number % SiteCluster.Names.Count] : "";
+
+    public Application StartApplication() =>
+        new(World, Nodes, World.AddMachine($"app{World.Machines.Count}", SiteOf(World.Machines.Count)));
+
+    /// <summary>Kills the applications and the backup.</summary>
+    public void StopClients()
+    {
+        foreach (var machine in World.Machines.Except(Enumerable.Range(0, Nodes.Count).Select(Nodes.Machine)))
+            machine.Crash(CrashKind.Reset);
+    }
+
+    /// <summary>Waits for a random time.</summary>
+    public Task Wait(double minSeconds, double maxSeconds) =>
+        World.Delay(World.Random.Between(TimeSpan.FromSeconds(minSeconds), TimeSpan.FromSeconds(maxSeconds)));
+
+    public async Task Until(Func<bool> isDone)
+    {
+        while (!isDone()) await World.Delay(100 * Millisecond);
+    }
+
+    public T Any<T>(IReadOnlyList<T> among) => among[World.Random.Next(among.Count)];
+
+    private SimulatedCluster NewCluster()
+    {
+        var settings = $"""
+            kv-store.storage.reserve-bytes = 128 KiB
+            kv-store.cluster.sites = [{(Mix.HasSites ? string.Join(", ", SiteCluster.Names) : "")}]
+            {(Mix.IsAutomatic ? MembershipScenarios.Settings : "")}
+            """;
+        // With the low limits, small objects have pages, moves ingest tables, and a member of a log that was away needs a copy.
+        var random = World.Fork("limits");
+        return new SimulatedCluster(World, Enumerable.Range(0, Mix.Nodes).Select(SiteOf), settings)
+        {
+            ReplicaOptions = random.Chance(0.5)
+                ? new ReplicaOptions()
+                : new ReplicaOptions { SmallObjectBytes = 128, FetchStepBytes = 1024, IndexedFromKeys = 3, IngestedFromKeys = 4 },
+            LogOptions = random.Chance(0.5)
+                ? new LogOptions()
+                : new LogOptions { SmallObjectBytes = 128, MaxRetainedBytes = 2000, PageBytes = 1000 },
+            OnProcessStarted = process => SimulatedSockets.Install(World, process),
+        };
+    }
+
+    private void SetDistances()
+    {
+        var far = World.Random.Between(10 * Millisecond, 80 * Millisecond);
+        World.Network.SetDistance(SiteCluster.A, SiteCluster.B, far / 4);
+        World.Network.SetDistance(SiteCluster.A, SiteCluster.C, far);
+        World.Network.SetDistance(SiteCluster.B, SiteCluster.C, far);
+    }
+}
