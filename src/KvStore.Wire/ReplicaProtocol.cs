@@ -235,6 +235,16 @@ internal static class ReplicaProtocol
     public sealed record OriginsAdopted(NodeId Node, PartitionId Partition) : IWireMessage;
 
     /// <summary>
+    /// Asks a member to confirm that it holds no write of these incarnations that an exchange would miss. The reply is
+    /// <see cref="CloseConfirmed"/> or <see cref="ReplicaRefused"/>. Sent from <see cref="ClusterVersion.V6"/>.
+    /// </summary>
+    public sealed record AskClose(RingEpoch Epoch, PartitionId Partition, ImmutableArray<Incarnation> Incarnations)
+        : IReplicaRequest;
+
+    /// <summary>The confirmation. <paramref name="Current"/> is the replica's incarnation; null if it has none.</summary>
+    public sealed record CloseConfirmed(NodeId Node, Incarnation? Current) : IWireMessage;
+
+    /// <summary>
     /// Paxos phase 1 on a strong key. The reply is <see cref="RegisterAnswered"/> or <see cref="ReplicaRefused"/>.
     /// </summary>
     public sealed record PrepareRegister(RingEpoch Epoch, PartitionId Partition, BucketKey Key, Ballot Ballot) : IReplicaRequest;

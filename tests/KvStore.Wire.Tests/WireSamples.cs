@@ -146,6 +146,8 @@ internal static class WireSamples
         ("adopt-origins", new ReplicaProtocol.AdoptOrigins(
             Epoch, Partition, Incarnation.Of(A, 3, 4), VersionVector.Of(new Dot(Incarnation.Of(B, 1, 2), 300)))),
         ("origins-adopted", new ReplicaProtocol.OriginsAdopted(A, Partition)),
+        ("ask-close", new ReplicaProtocol.AskClose(Epoch, Partition, [Incarnation.Of(A, 3, 4)])),
+        ("close-confirmed", new ReplicaProtocol.CloseConfirmed(A, Incarnation.Of(A, 3, 4))),
     ];
 
     private static IEnumerable<(string Name, IWireMessage Message)> Client() =>

@@ -6,11 +6,11 @@ using KvStore.Core.Identity;
 namespace KvStore.Wire.Formats;
 
 /// <summary>
-/// Messages between a coordinator and replicas, and among the replicas of a partition: numbers 1 to 5 and 11 to 27.
+/// Messages between a coordinator and replicas, and among the replicas of a partition: numbers 1 to 5, 11 to 27, 38 and 39.
 /// </summary>
 internal static class ReplicaFormats
 {
-    public static readonly MessageFormat[] All = [.. Data(), .. Moves(), .. Healing(), .. Retiring()];
+    public static readonly MessageFormat[] All = [.. Data(), .. Moves(), .. Healing(), .. Retiring(), .. Closing()];
 
     private static IEnumerable<MessageFormat> Data() =>
     [
@@ -169,6 +169,29 @@ internal static class ReplicaFormats
                 writer.Partition(message.Partition);
             },
             static (ref WireReader reader) => new(reader.Node(), reader.Partition())),
+    ];
+
+    private static IEnumerable<MessageFormat> Closing() =>
+    [
+        new MessageFormat<ReplicaProtocol.AskClose>(
+            38,
+            static (writer, message) =>
+            {
+                Write(writer, message.Epoch, message.Partition);
+                writer.List(message.Incarnations, static (target, incarnation) => target.Incarnation(incarnation));
+            },
+            static (ref WireReader reader) => new(
+                reader.Epoch(), reader.Partition(),
+                reader.List(WireLimits.MaxList, NodeId.Size + 1, static (ref WireReader source) => source.Incarnation()))),
+        new MessageFormat<ReplicaProtocol.CloseConfirmed>(
+            39,
+            static (writer, message) =>
+            {
+                writer.Node(message.Node);
+                writer.Flag(message.Current is not null);
+                if (message.Current is { } current) writer.Incarnation(current);
+            },
+            static (ref WireReader reader) => new(reader.Node(), reader.Flag() ? reader.Incarnation() : null)),
     ];
 
     private static void Write(WireWriter writer, RingEpoch epoch, PartitionId partition)

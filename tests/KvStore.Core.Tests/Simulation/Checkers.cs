@@ -35,11 +35,9 @@ internal static class Checkers
     }
 
     /// <summary>Whether a primary still stores a key that has been deleted or expired for a minute, by all clocks.</summary>
-    /// <remarks>As after a crash, the keys of an interrupted incarnation may keep their tombstones.</remarks>
     public static bool IsAnythingDead(SimWorld world) => world.Keys.Any(key =>
-        world.Node(world.Ring.List.Primaries[0]).Disk.Durable(key) is var state
-        && state.IsDeadAt((long)(world.Now - TimeSpan.FromMinutes(1)).TotalMilliseconds)
-        && !state.Context.Entries.ToArray().Any(dot => world.History.Interrupted.Contains(dot.Incarnation)));
+        world.Node(world.Ring.List.Primaries[0]).Disk.Durable(key)
+            .IsDeadAt((long)(world.Now - TimeSpan.FromMinutes(1)).TotalMilliseconds));
 
     /// <summary>Checks that every primary knows every acknowledged write, without any scheduled anti-entropy.</summary>
     public static void CheckHintsDelivered(SimWorld world)

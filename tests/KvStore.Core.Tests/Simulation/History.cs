@@ -70,9 +70,6 @@ internal sealed class History
 
     public List<ReadRecord> Reads { get; } = [];
 
-    /// <summary>The incarnations that ended because a leader discarded a proposal that another primary may have.</summary>
-    public HashSet<Incarnation?> Interrupted { get; } = [];
-
     public List<string> Violations { get; } = [];
 
     /// <summary>
@@ -135,7 +132,6 @@ internal sealed class History
             return;
         }
         mints[index] = mints[index] with { By = (NodeId.None, ++_discards) };
-        Interrupted.Add(proposal.Incarnation);
     }
 
     private HashSet<Dot> ReachedAt(NodeId node, BucketKey key) =>

@@ -22,6 +22,7 @@ internal sealed class SimAntiEntropy(SimNode node)
 
     private readonly Dictionary<(NodeId, int), ExchangeResponder> _responders = [];
     private readonly HashSet<ReapRound> _abandoned = [];
+    private readonly SimClosing _closing = new(node);
     private int _sessions;
 
     public void ExchangeWithAnyPeer()
@@ -55,6 +56,7 @@ internal sealed class SimAntiEntropy(SimNode node)
         var round = new ReapRound(node.List.Epoch, others, candidates);
         Run(round, round.Start);
         node.Later(TimeSpan.FromSeconds(5), () => _abandoned.Add(round));
+        _closing.OnPass();
     }
 
     private void Run(ReapRound round, Action<List<ReapEffect>> told)

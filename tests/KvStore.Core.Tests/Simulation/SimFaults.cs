@@ -27,6 +27,10 @@ internal static class SimFaults
         Strew(20, () => Pick(world).Exchange());
         Strew(20, () => Pick(world).Reap());
         Strew(40, () => Pick(world).DeliverHints());
+        if (!options.ReapsOften)
+            return;
+        Strew(60 * options.Nodes, () => Pick(world).Reap());
+        Strew(20 * options.Nodes, () => Pick(world).DeliverHints());
     }
 
     /// <summary>Faults at random times rarely meet a write in flight, so some follow a proposal by milliseconds.</summary>

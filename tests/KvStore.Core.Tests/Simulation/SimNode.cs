@@ -307,6 +307,8 @@ internal sealed class SimNode(SimWorld world, NodeId id)
             _hints.OnFallbackFor(primary, key);
         var call = Call(effect =>
         {
+            if (effect is ReplicaEffect.Stored)
+                World.Closings.Check(key, set);
             if (effect is ReplicaEffect.Stored && !term.IsNone)
                 World.Terms.OnAcknowledged(this, term, set);
             done(effect, effect is ReplicaEffect.Stored stored ? stored.Held ?? set : null);
@@ -337,6 +339,10 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         Replica!.OnCoordinate(Call(done), epoch, key, write, fallbackFor, Time, _effects);
         Perform();
     }
+
+    /// <summary>Calls back when the fence is durable and drained.</summary>
+    public void WhenFenced(Action done) =>
+        Tell((replica, effects) => replica.OnFence(Call(_ => done()), replica.Fence, replica.Role, effects));
 
     /// <summary>Hands one event to the replica.</summary>
     public void Tell(Action<Replica, List<ReplicaEffect>> told)
@@ -461,6 +467,8 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     {
         World.History.OnStored(store.Key, store.Set);
         World.Terms.OnStored(store.Set);
+        if (Replica!.Role == ReplicaRole.Primary)
+            World.Closings.OnPrimary(store.Key, store.Set);
         Disk.Store(store.Key, store.Set, store.FallbackFor, World.Now);
         foreach (var primary in store.FallbackFor)
             _hints.OnStored(primary, store.Key);

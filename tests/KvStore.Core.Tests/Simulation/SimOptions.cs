@@ -82,6 +82,9 @@ internal sealed record SimOptions
     /// <summary>The share of proposals during which their leader fails or is suspected.</summary>
     public required double Failovers { get; init; }
 
+    /// <summary>Whether every node runs a reap pass about once a second during the faults, and delivers hints often.</summary>
+    public bool ReapsOften { get; init; }
+
     public static SimOptions Draw(int seed)
     {
         var random = new Random(seed);

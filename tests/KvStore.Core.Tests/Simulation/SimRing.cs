@@ -53,6 +53,13 @@ internal sealed class SimRing
             Tick();
     }
 
+    /// <summary>Follows an epoch with an unchanged ring.</summary>
+    public void EndEpoch(RingEpoch epoch)
+    {
+        if (!IsMoving && _ring.Epoch == epoch)
+            Decide(_ring.Next());
+    }
+
     private NodeId[] WithTwoExchanged()
     {
         var place = _world.Random.Next(3);

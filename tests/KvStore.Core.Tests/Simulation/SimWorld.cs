@@ -25,6 +25,7 @@ internal sealed class SimWorld
         (Options, Random, _trace) = (options, new Random(options.Seed ^ 0x5EED), trace);
         LoadMilliseconds = options.LoadMilliseconds;
         (History, Terms) = (new History(), new TermChecker(this));
+        Closings = new ClosingChecker(this);
         Ring = new SimRing(this, Enumerable.Range(1, options.Nodes).Select(number => new NodeId(7, (ulong)number)));
         Nodes = [.. Ring.Members.Select(id => new SimNode(this, id))];
         foreach (var node in Nodes)
@@ -38,6 +39,8 @@ internal sealed class SimWorld
     public History History { get; }
 
     public TermChecker Terms { get; }
+
+    public ClosingChecker Closings { get; }
 
     public SimRing Ring { get; }
 
@@ -218,14 +221,11 @@ internal sealed class SimWorld
     }
 
     /// <summary>
-    /// Every deleted key must be reaped after a few exchanges and reap rounds, whichever node minted it, unless something was
-    /// lost.
+    /// Every deleted key must be reaped after a few exchanges and reap rounds, whichever node minted it and whatever was lost.
     /// </summary>
     private void ReapEverything()
     {
-        if (!IsQuiet)
-            return;
-        for (var round = 0; round < 6 && Checkers.IsAnythingDead(this); round++)
+        for (var round = 0; round < 12 && Checkers.IsAnythingDead(this); round++)
         {
             foreach (var node in Nodes)
                 node.HealingRound();

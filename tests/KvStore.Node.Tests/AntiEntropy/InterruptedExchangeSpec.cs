@@ -134,6 +134,8 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
 
         public void List(ListingFilter wanted, Action<IReadOnlyList<KeyHash>> done) => throw new NotSupportedException();
 
+        public void MayHold(ListingFilter filter, Action<bool> done) => throw new NotSupportedException();
+
         public void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done) => Listings++;
 
         public void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null) => throw new NotSupportedException();

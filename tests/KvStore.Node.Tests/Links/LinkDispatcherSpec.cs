@@ -26,6 +26,7 @@ public sealed class LinkDispatcherSpec() : ActorSpec(TestNodes.ConfigOf(""))
         typeof(NodeProtocol.RangeMarked), typeof(NodeProtocol.BootstrapResponse), typeof(ReplicaProtocol.ReplicaListed),
         typeof(ReplicaProtocol.ReplicaStored), typeof(ReplicaProtocol.ReplicaRead), typeof(ReplicaProtocol.ReplicaRefused),
         typeof(ReplicaProtocol.ReplicaFenced), typeof(ReplicaProtocol.SeenReply), typeof(ReplicaProtocol.OriginsAdopted),
+        typeof(ReplicaProtocol.CloseConfirmed),
         typeof(ReplicaProtocol.RegisterAnswered), typeof(ReplicaProtocol.ReapAgreed), typeof(ReplicaProtocol.LeadershipYielded),
         typeof(ClientProtocol.CommandDone), typeof(ReplicaProtocol.AcceptorsDone), typeof(ReplicaProtocol.CellsReply),
         typeof(LeaderProtocol.NotRouted), typeof(LeaderProtocol.LeaderFound), typeof(LeaderProtocol.PreVoteCast),

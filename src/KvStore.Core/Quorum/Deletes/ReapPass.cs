@@ -17,6 +17,7 @@ internal sealed class ReapPass(long dueBy)
     public const int MaxBatchBytes = 16 << 20;
 
     private readonly Queue<(KeyHash Key, long Bytes)> _candidates = new();
+    private readonly HashSet<Incarnation> _uncovered = [];
     private int _found;
 
     /// <summary>In milliseconds since 1970 (UTC).</summary>
@@ -27,6 +28,18 @@ internal sealed class ReapPass(long dueBy)
 
     /// <summary>Due keys that the pass has found and not removed.</summary>
     public int Waiting => _found - Reaped;
+
+    /// <summary>The incarnations that keep due keys from being reaped, for <see cref="IncarnationClosing"/>.</summary>
+    public IReadOnlySet<Incarnation> Uncovered => _uncovered;
+
+    /// <summary>Notes the incarnations of a due key's clock that go beyond what the replica has seen.</summary>
+    public void NoteUncovered(SiblingSet state, SeenEvents seen)
+    {
+        foreach (var entry in state.Context.Entries)
+        {
+            if (!seen.Covers(entry)) _uncovered.Add(entry.Incarnation);
+        }
+    }
 
     /// <summary>Adds a due key. It is proposed only if the local replica can reap it.</summary>
     public void Add(BucketKey key, SiblingSet state, bool canReap)

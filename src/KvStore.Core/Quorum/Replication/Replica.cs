@@ -398,6 +398,16 @@ internal sealed class Replica
         _scheduler.ResumeAll(time, effects);
     }
 
+    /// <inheritdoc cref="ReplicaState.EndIncarnation"/>
+    public void EndIncarnation(List<ReplicaEffect> effects) => _state.EndIncarnation(effects);
+
+    /// <summary>Requests an incarnation if the replica has none.</summary>
+    public void RequestIncarnation(List<ReplicaEffect> effects)
+    {
+        if (CurrentIncarnation is null)
+            _state.Incarnation.RequestNew(effects);
+    }
+
     /// <inheritdoc cref="ReplicaState.OnLeaseExtended"/>
     public void OnLeaseExtended(Incarnation incarnation, ulong end) => _state.OnLeaseExtended(incarnation, end);
 

@@ -91,7 +91,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
             AdoptOrigins(VersionVector.Of(new Dot(earlier, counter)), effects);
     }
 
-    /// <summary>Records that all writes of a fallback's incarnations up to these counters were delivered here.</summary>
+    /// <summary>Records that all remaining writes of these incarnations, up to these counters, were delivered here.</summary>
     public void AdoptOrigins(VersionVector origins, List<ReplicaEffect> effects)
     {
         Meta = Meta with { Origins = Meta.Origins.Join(origins), Watermarks = Meta.Watermarks.Join(origins) };
@@ -276,7 +276,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
     }
 
     /// <summary>Ends the incarnation. The next one is requested when a write needs it.</summary>
-    private void EndIncarnation(List<ReplicaEffect> effects)
+    public void EndIncarnation(List<ReplicaEffect> effects)
     {
         if (Incarnation.Current is null)
             return;

@@ -9,6 +9,7 @@ using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Disk;
 using KvStore.Node.Membership;
+using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
@@ -33,6 +34,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     private readonly AntiEntropySettings _settings;
     private readonly CurrentReachability _reachability;
     private readonly IActorRef _replicas;
+    private readonly IActorRef _ringOwner;
     private readonly ExchangeSchedule _schedule;
     private readonly ExchangeJournal _journal = new();
     private readonly ReapSchedule _reaps;
@@ -43,11 +45,13 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     private ulong _randomCounter;
     private long _reaped;
     private int _lostMembers;
+    private TimeSpan _ringChangedAt;
 
     public AntiEntropyActor(
         NodeSettings settings, NodeStart start, CurrentRing ring, CurrentReachability reachability, HealingCounters counters,
-        IActorRef replicas)
+        IActorRef replicas, IActorRef ringOwner)
     {
+        _ringOwner = ringOwner;
         (_self, _settings, _reachability, _replicas) = (settings.Id, settings.AntiEntropy, reachability, replicas);
         (_firstSession, _counters) = ((ulong)start.Number << 32, counters);
         var timeout = _settings.Timeout * WaitInTimeouts;
@@ -60,6 +64,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         Receive<ReplicaExchanges.Ended>(OnEnded);
         Receive<ReplicaExchanges.ReplicaIncomplete>(m => MarkAll(pair => pair.Partition == m.Partition));
         Receive<ReplicaReaping.Ended>(OnReaped);
+        Receive<ReplicaClosing.EpochMustEnd>(OnEpochMustEnd);
         Receive<CompareNow>(m => MarkAll(pair => pair.Partition == m.Partition));
         Receive<ReapNow>(m => _reaps.Expedite(m.Partition, Now));
         Receive<Repair>(_ =>
@@ -76,12 +81,15 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 
     public static Props Props(
         NodeSettings settings, NodeStart start, CurrentRing ring, CurrentReachability reachability, HealingCounters counters,
-        IActorRef replicas) => LocalProps.Of(() => new AntiEntropyActor(settings, start, ring, reachability, counters, replicas));
+        IActorRef replicas, IActorRef ringOwner) =>
+        LocalProps.Of(() => new AntiEntropyActor(settings, start, ring, reachability, counters, replicas, ringOwner));
 
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(ReplicaExchanges.ReplicaIncomplete));
         Context.System.EventStream.Subscribe(Self, typeof(ReplicaExchanges.Ended));
+        Context.System.EventStream.Subscribe(Self, typeof(ReplicaClosing.EpochMustEnd));
+        Context.System.EventStream.Subscribe(Self, typeof(MarkDirty));
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
         _replicas.Tell(ReportIfIncomplete.Instance);
         // The discarded writes are unreadable, so they may have belonged to any partition.
@@ -94,6 +102,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     /// <summary>Updates the pairs to compare and the partitions to reap from a new ring.</summary>
     private void OnRing(Ring ring)
     {
+        _ringChangedAt = Now;
         var pairs = PairsOf(ring, _self).ToList();
         var changed = pairs.Except(_journal.Pairs).Concat(_journal.Pairs.Except(pairs)).Select(one => one.Partition).ToHashSet();
         _schedule.OnPairs(pairs, Now, NextRandom);
@@ -143,6 +152,15 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         _reaped += ended.Reaped;
         HealingCounters.OnReaped(ended.Reaped);
         _counters.SetTombstones(_tombstones.Values.Sum());
+    }
+
+    /// <summary>
+    /// A new epoch makes all partitions fence, and outdates an operator's plan. One in each reap interval serves all replicas.
+    /// </summary>
+    private void OnEpochMustEnd(ReplicaClosing.EpochMustEnd request)
+    {
+        if (Now - _ringChangedAt >= _settings.ReapInterval)
+            _ringOwner.Tell(new RingCommands.EndEpoch(request.Epoch, Rewinds: false));
     }
 
     private int MarkAll(Func<ExchangePair, bool> which)

@@ -42,6 +42,9 @@ internal interface IReplicaHost
     /// <summary>Lists the matching keys. Unreadable keys are reported to the replica before the callback runs.</summary>
     void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done);
 
+    /// <summary>Like <see cref="List"/>, but only tells whether a key matches. An unreadable key might.</summary>
+    void MayHold(ListingFilter filter, Action<bool> done);
+
     /// <summary>
     /// Reads a page as <see cref="StorageProtocol.ListDue"/> describes. Unreadable keys are reported to the replica before the
     /// callback runs.

@@ -25,6 +25,9 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
     /// <summary>Exchanges yield to the streams of a fill.</summary>
     public ReplicaFill? Fill { get; init; }
 
+    /// <summary>Learns of the exchanges that this replica begins and completes.</summary>
+    public ReplicaClosing? Closing { get; init; }
+
     /// <summary>Begins an exchange; <see cref="Ended"/> follows.</summary>
     public void Begin(Start start)
     {
@@ -38,7 +41,7 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
         var side = new Side(start.Peer, start.Session)
         {
             IsInitiator = true, OnListed = session.OnListed, OnRead = session.OnRead, OnMerged = session.OnMerged,
-            OnRecheck = session.OnRecheck, OnTimeout = session.OnTimeout,
+            OnRecheck = session.OnRecheck, OnTimeout = session.OnTimeout, OnCompleted = Closing?.OnExchangeBegun(start.Peer),
             OnMessage = (message, effects) =>
             {
                 // A node that has just started begins its exchanges before it knows the distances.
@@ -145,6 +148,7 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
                 break;
             case ExchangeEffect.RaiseWatermarks raise:
                 host.Replica.OnExchangeCompleted(side.Peer, raise.ByPeer, host.SurvivingPeers, host.Effects);
+                side.OnCompleted?.Invoke();
                 break;
             case ExchangeEffect.End end:
                 OnEnd(side, end);
@@ -241,6 +245,8 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
 
         /// <summary>The sum of the pace's delays since the last message was sent.</summary>
         public TimeSpan PacedFor { get; set; }
+
+        public Action? OnCompleted { get; init; }
 
         public required Action<ExchangeMessage, List<ExchangeEffect>> OnMessage { get; init; }
 

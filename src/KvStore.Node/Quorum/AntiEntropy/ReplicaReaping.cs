@@ -32,6 +32,9 @@ internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings sett
     private TimeSpan? _scannedAt;
     private int _removing;
 
+    /// <summary>Learns of each pass that has read all due keys.</summary>
+    public ReplicaClosing? Closing { get; init; }
+
     /// <summary>Begins a pass; <see cref="Ended"/> follows.</summary>
     public void Begin(Start start)
     {
@@ -97,7 +100,11 @@ internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings sett
     private void Check(ReapPass pass, DueKey entry, SiblingSet state)
     {
         var actual = DueKey.Of(entry.Key, state);
-        if (actual == entry) pass.Add(entry.Key, state, host.Replica.CanReap(entry.Key, state, host.Now));
+        if (actual == entry)
+        {
+            pass.Add(entry.Key, state, host.Replica.CanReap(entry.Key, state, host.Now));
+            pass.NoteUncovered(state, host.Replica.Seen);
+        }
         // A store in flight may just have written this entry.
         else if (pass == _pass && !host.Replica.IsStoring(entry.Key))
         {
@@ -111,7 +118,11 @@ internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings sett
         if (pass != _pass) return;
         if (pass.TakeBatch() is { Count: > 0 } batch) Propose(batch);
         else if (_nextPage is { } next) ReadIndex(pass, next);
-        else End();
+        else
+        {
+            End();
+            Closing?.OnPass(pass);
+        }
     });
 
     private void Propose(List<KeyHash> batch)

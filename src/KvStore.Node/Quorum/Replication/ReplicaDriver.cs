@@ -260,6 +260,7 @@ internal sealed class ReplicaDriver(
                 calls.Reply(refused.Call, new ReplicaProtocol.ReplicaRefused(context.Self, refused.Refusal, refused.Fence));
                 break;
             case ReplicaEffect.Fenced fenced:
+                if (calls.TryCallBack(fenced.Call, result)) break;
                 calls.Reply(fenced.Call, new ReplicaProtocol.ReplicaFenced(context.Self, Partition, fenced.Epoch));
                 break;
             case ReplicaEffect.Promised promised:

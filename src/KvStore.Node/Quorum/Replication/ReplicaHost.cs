@@ -30,7 +30,7 @@ internal sealed class ReplicaHost(
     ReplicaContext context, PartitionId partition, ReplicaDriver driver, ReplicaDisk disk, ReplicaCalls calls,
     ReplicaHost.Owner owner) : IReplicaHost
 {
-    private readonly Dictionary<long, Action<IReadOnlyList<KeyHash>>> _listings = [];
+    private readonly Dictionary<long, Action<StorageProtocol.Listed>> _listings = [];
     private readonly Dictionary<long, Action<StorageProtocol.DueListed>> _dueListings = [];
     private readonly Dictionary<long, Action<object>> _pendingRequests = [];
     private readonly Dictionary<long, Action> _whenStored = [];
@@ -57,11 +57,10 @@ internal sealed class ReplicaHost(
 
     public CallId Call(Action<ReplicaEffect> done) => calls.Add(done);
 
-    public void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done)
-    {
-        _listings.Add(++_lastListing, done);
-        disk.Send(new StorageProtocol.ListStates(owner.Self, disk.WriterId, _lastListing, partition, filter));
-    }
+    public void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done) => Scan(filter, listed => done(listed.Entries));
+
+    public void MayHold(ListingFilter filter, Action<bool> done) =>
+        Scan(filter, listed => done(listed.Entries.Count > 0 || listed.Unreadable.Count > 0 || listed.HasHoles));
 
     public void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done)
     {
@@ -133,7 +132,7 @@ internal sealed class ReplicaHost(
     {
         if (!_listings.Remove(listed.Tag, out var done)) return;
         driver.ReportDamage(listed.Unreadable, listed.HasHoles);
-        done(listed.Entries);
+        done(listed);
         owner.Perform();
     }
 
@@ -150,6 +149,12 @@ internal sealed class ReplicaHost(
     public void OnReply(Tagged reply)
     {
         if (_pendingRequests.Remove(reply.Tag, out var done)) owner.WhenOpen(() => done(reply.Answer));
+    }
+
+    private void Scan(ListingFilter filter, Action<StorageProtocol.Listed> done)
+    {
+        _listings.Add(++_lastListing, done);
+        disk.Send(new StorageProtocol.ListStates(owner.Self, disk.WriterId, _lastListing, partition, filter));
     }
 
     /// <summary>The services of the <see cref="ReplicaServer"/>.</summary>

@@ -1,0 +1,205 @@
+using System.Collections.Immutable;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+
+namespace KvStore.Core.Deletes;
+
+/// <summary>
+/// Closes the ended incarnations whose dots keep a primary from reaping: it proves that the primary has seen each of their writes
+/// that still exists, and then lets its watermarks cover all their dots (docs/internals/deletes.md). The reason why no replica
+/// vouches for those dots does not matter. Each reap pass repeats the current step. Owned by one replica; not thread-safe.
+/// <para>Invariants: (1) an incarnation is closed only if it can mint no further dot; (2) and only if each of its writes that
+/// can still reach a replica is stored or superseded on this one. A replica would otherwise drop that write as reaped, together
+/// with the versions that it supersedes.</para>
+/// </summary>
+/// <param name="self">This node.</param>
+/// <param name="partition">The partition.</param>
+/// <param name="longestRead">How long a read may keep a state in memory, and repair a primary with it in a later epoch.</param>
+internal sealed class IncarnationClosing(NodeId self, PartitionId partition, TimeSpan longestRead)
+{
+    private readonly SortedSet<Incarnation> _closing = [];
+    private readonly SortedSet<NodeId> _awaited = [];
+
+    /// <summary>For each member, the incarnation in its first reply that had one.</summary>
+    private readonly Dictionary<NodeId, Incarnation> _current = [];
+
+    private Step _step;
+    private ImmutableArray<NodeId> _members = [];
+    private ImmutableArray<NodeId> _primaries = [];
+    private RingEpoch _epoch;
+    private RingEpoch _epochToEnd;
+    private TimeSpan _readsEndAt;
+
+    /// <summary>The steps, in their order.</summary>
+    private enum Step
+    {
+        Idle,
+
+        /// <summary>Usually ends the round: the dots are a primary's recent writes, which its next exchange covers.</summary>
+        AskPrimaries,
+
+        /// <summary>The other members deliver or drop their copies, so that no further read can pick one up.</summary>
+        AskOthers,
+
+        /// <summary>A read may hold a copy that has since been dropped.</summary>
+        AwaitReads,
+
+        /// <summary>A new epoch makes every replica refuse the messages that are still in a queue or in the network.</summary>
+        AwaitEpoch,
+
+        /// <summary>One of those messages may have reached a fallback just before its fence.</summary>
+        AskAll,
+
+        /// <summary>Each remaining write is now on a primary.</summary>
+        Compare,
+
+        /// <summary>A primary may have passed a write on and lost it, so that both exchanges have missed it.</summary>
+        AskPrimariesAgain,
+    }
+
+    /// <summary>Changes with each step. A reply or an exchange counts only in the turn in which it was begun.</summary>
+    public int Turn { get; private set; }
+
+    /// <summary>Begins or continues a round after a reap pass.</summary>
+    /// <param name="ring">The current ring.</param>
+    /// <param name="uncovered">The incarnations that have dots beyond the watermarks in the clocks of the due keys.</param>
+    /// <param name="now">The monotonic clock.</param>
+    /// <param name="effects">Receives the effects.</param>
+    public void OnPass(Ring ring, IReadOnlySet<Incarnation> uncovered, TimeSpan now, List<CloseEffect> effects)
+    {
+        var members = ring.Members.Select(member => member.Id).ToImmutableArray();
+        var primaries = ring.PreferenceList(partition, ring.Replicas).Primaries;
+        // A stream can move a write from a member that has not replied to one that has.
+        var mayClose = ring.Level >= ClusterVersion.V6 && !ring.IsChanging && primaries.Contains(self);
+        var hasSameNodes = members.SequenceEqual(_members) && primaries.SequenceEqual(_primaries);
+        _closing.IntersectWith(uncovered);
+        if (!mayClose || !hasSameNodes || _closing.Count == 0)
+            Enter(Step.Idle, []);
+        if (!mayClose || uncovered.Count == 0)
+            return;
+
+        var isNewEpoch = ring.Epoch != _epoch;
+        _epoch = ring.Epoch;
+        switch (_step)
+        {
+            case Step.Idle:
+                _members = members;
+                _primaries = primaries;
+                _current.Clear();
+                _closing.UnionWith(uncovered);
+                Enter(Step.AskPrimaries, _primaries);
+                break;
+            case Step.AwaitReads when now >= _readsEndAt:
+                _epochToEnd = ring.Epoch;
+                Enter(Step.AwaitEpoch, []);
+                break;
+            case Step.AwaitEpoch when ring.EpochOf(partition) > _epochToEnd:
+                Enter(Step.AskAll, _members);
+                break;
+            // The partition may have moved away and back between two passes.
+            case >= Step.AskAll when isNewEpoch:
+                Enter(Step.AskAll, _members);
+                break;
+        }
+
+        Request(effects);
+    }
+
+    /// <summary>Handles a member's confirmation. <paramref name="current"/> is its incarnation, if it has one.</summary>
+    public void OnConfirmed(int turn, NodeId member, Incarnation? current, TimeSpan now, List<CloseEffect> effects)
+    {
+        if (turn != Turn || _step == Step.Compare || !_awaited.Remove(member))
+            return;
+        if (current is { } incarnation)
+            _current.TryAdd(member, incarnation);
+        // The primary may have lost a write whose other copies were dropped or passed over because it had it.
+        var mayHaveLostData = _primaries.Contains(member) && (current is null || current != _current[member]);
+        if (mayHaveLostData)
+        {
+            Enter(Step.Idle, []);
+            return;
+        }
+
+        _closing.RemoveWhere(one => one.Node == member && !HasEnded(one));
+        if (_closing.Count == 0)
+            Enter(Step.Idle, []);
+        else
+            Advance(now, effects);
+    }
+
+    /// <summary>Handles a completed exchange that this replica began in the given turn.</summary>
+    public void OnExchanged(int turn, NodeId peer, TimeSpan now, List<CloseEffect> effects)
+    {
+        if (turn != Turn || _step != Step.Compare)
+            return;
+        if (_awaited.Remove(peer))
+            Advance(now, effects);
+    }
+
+    /// <summary>A node never returns to the ring under its id, and numbers its incarnations in ascending order.</summary>
+    private bool HasEnded(Incarnation incarnation) =>
+        !_members.Contains(incarnation.Node)
+        || (_current.TryGetValue(incarnation.Node, out var current) && incarnation < current);
+
+    /// <summary>Takes the next step if this one is complete, and skips those in which there is no node to wait for.</summary>
+    private void Advance(TimeSpan now, List<CloseEffect> effects)
+    {
+        if (_awaited.Count > 0)
+            return;
+        switch (_step)
+        {
+            case Step.AskPrimaries when _members.Length > _primaries.Length:
+                Enter(Step.AskOthers, _members.Except(_primaries));
+                break;
+            case Step.AskPrimaries or Step.AskOthers:
+                _readsEndAt = now + longestRead;
+                Enter(Step.AwaitReads, []);
+                break;
+            case Step.AskAll when _primaries.Length > 1:
+                Enter(Step.Compare, _primaries.Remove(self));
+                break;
+            case Step.AskAll or Step.Compare:
+                Enter(Step.AskPrimariesAgain, _primaries);
+                break;
+            case Step.AskPrimariesAgain:
+                Close(effects);
+                break;
+        }
+
+        Request(effects);
+    }
+
+    private void Close(List<CloseEffect> effects)
+    {
+        Invariant.Check(_closing.All(HasEnded), "an incarnation that may still mint dots is never closed");
+        Invariant.Check(_epoch > _epochToEnd, "the messages that were in flight are fenced before an incarnation is closed");
+        var origins = VersionVector.FromSorted([.. _closing.Select(static incarnation => new Dot(incarnation, ulong.MaxValue))]);
+        effects.Add(new CloseEffect.Adopt(_epoch, _current[self], origins));
+        Enter(Step.Idle, []);
+    }
+
+    private void Enter(Step step, IEnumerable<NodeId> awaited)
+    {
+        _step = step;
+        Turn++;
+        _awaited.Clear();
+        _awaited.UnionWith(awaited);
+        if (step == Step.Idle)
+            _closing.Clear();
+    }
+
+    /// <summary>Requests what the current step still waits for.</summary>
+    private void Request(List<CloseEffect> effects)
+    {
+        if (_step == Step.AwaitEpoch)
+            effects.Add(new CloseEffect.EndEpoch(_epoch));
+        foreach (var node in _awaited)
+        {
+            if (_step == Step.Compare)
+                effects.Add(new CloseEffect.Compare(node));
+            else
+                effects.Add(new CloseEffect.Ask(node, Turn, new CloseQuestion(_epoch, [.. _closing])));
+        }
+    }
+}

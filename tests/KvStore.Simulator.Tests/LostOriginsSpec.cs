@@ -1,0 +1,198 @@
+using Akka.Actor;
+using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Data;
+using KvStore.Node.AntiEntropy;
+using KvStore.Node.RingOwner;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Worlds;
+using KvStore.Storage;
+
+namespace KvStore.Simulator.Tests;
+
+/// <summary>
+/// Dead keys leave the disks although no replica vouches for their dots any more. Anti-entropy keeps its interval of ten
+/// minutes, so no exchange has covered the writes when the fault occurs.
+/// </summary>
+public sealed class LostOriginsSpec : IDisposable
+{
+    private const int Keys = 30;
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    private readonly World _world = new(new SimulationOptions { MaxSteps = 2_000_000 });
+    private SimulatedCluster _cluster = null!;
+    private ulong _sessions;
+
+    private IEnumerable<int> Running => Enumerable.Range(0, _cluster.Count).Where(node => _cluster.Ring(node) is not null);
+
+    public void Dispose() => _world.Dispose();
+
+    [Fact]
+    public void The_expired_keys_of_a_replaced_node_are_reaped() => Run(3, async () =>
+    {
+        await WriteExpiring();
+        await Replace(2);
+        await UntilStored(0);
+    });
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void The_expired_keys_of_a_removed_node_are_reaped() => Run(5, async () =>
+    {
+        await WriteExpiring();
+        var lost = _cluster.Id(2);
+        _cluster.Crash(2, CrashKind.Reset);
+        await _world.Delay(10 * Second);
+        await Commit(new RingCommands.Stage(new RingChange.Remove(lost)), lost);
+        await UntilStored(0);
+    });
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void The_expired_keys_of_a_node_that_was_down_during_a_flush_are_reaped() => Run(3, async () =>
+    {
+        var other = BucketName.Create("other");
+        var create = new BucketChange.Create(other, BucketPolicy.Siblings, Quorum.OfMajorities(3, sloppy: false));
+        await _cluster.Node(0)!.RingOwner.Ask(new RingCommands.ChangeBucket(create), Timeout.InfiniteTimeSpan);
+        await _cluster.Settled();
+        await WriteExpiring();
+        _cluster.Crash(2, CrashKind.Reset);
+        var created = _cluster.Ring(0)!.Buckets.Find(other)!.CreatedAt;
+        await _cluster.Node(0)!.RingOwner.Ask(
+            new RingCommands.ChangeBucket(new BucketChange.Empty(other)), Timeout.InfiniteTimeSpan);
+        Assert.NotEqual(created, _cluster.Ring(0)!.Buckets.Find(other)!.CreatedAt);
+        await _cluster.Start(2);
+        await UntilStored(0);
+    });
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void What_a_cluster_has_kept_at_version_5_is_reaped_after_the_upgrade() => Run(3, async () =>
+    {
+        await WriteExpiring();
+        await Replace(2, ClusterVersion.V5);
+        await _world.Delay(20 * Second);
+        Repair();
+        await _world.Delay(40 * Second);
+        Assert.InRange(Stored(), 1, 3 * Keys);
+
+        foreach (var node in Running.ToList())
+        {
+            await _cluster.Stop(node);
+            _cluster.Install(node, ClusterVersion.Highest);
+            await _cluster.Start(node);
+        }
+        await UntilStored(0);
+    }, ClusterVersion.V5);
+
+    /// <summary>The two writes have dots of one incarnation, whose node loses its data.</summary>
+    [Fact]
+    [Trait("Run", "Release")]
+    public void A_write_that_only_an_absent_fallback_holds_survives_the_reaping_of_its_neighbors() => Run(5, async () =>
+    {
+        var ring = _cluster.Ring(0)!;
+        var dead = KeyOf("dead");
+        var live = Enumerable.Range(0, 10_000).Select(number => $"live{number}")
+            .First(name => ring.PartitionOf(KeyOf(name)) == ring.PartitionOf(dead));
+        var list = ring.PreferenceList(dead, 3);
+        var leader = Running.Single(node => _cluster.Id(node) == list.Primaries[0]);
+        var fallback = Running.First(node => !list.IsPrimary(_cluster.Id(node)));
+        await Send(leader, "SET", "dead", "v", "EX", "30");
+        _cluster.Split([leader, fallback]);
+        await _world.Delay(10 * Second);
+        await Send(leader, "SET", live, "acknowledged");
+        _cluster.Crash(leader, CrashKind.Reset);
+        _cluster.Empty(leader);
+        _cluster.HealAll();
+        _cluster.Isolate(fallback);
+        await _cluster.Start(leader);
+        await _world.Delay(90 * Second);
+
+        _cluster.HealAll();
+        await UntilStored(3);
+        Assert.Equal(["acknowledged"], CommandSession.TextsOf(await Send(leader, "GET", live)));
+    });
+
+    private static BucketKey KeyOf(string name) => new(BucketName.Default, Key.Of(name));
+
+    private void Run(int nodes, Func<Task> test, int highest = ClusterVersion.Highest)
+    {
+        _cluster = new SimulatedCluster(_world, nodes, "kv-store.anti-entropy { interval = 10m, reap-interval = 5s }");
+        for (var node = 0; node < nodes; node++) _cluster.Install(node, highest);
+        _world.Run(async () =>
+        {
+            await _cluster.StartAll();
+            await _cluster.Connected();
+            while (Running.Any(node => _cluster.Ring(node)!.Level != highest)) await _world.Delay(Second);
+            await test();
+        });
+    }
+
+    private async Task WriteExpiring()
+    {
+        // The values outweigh the metadata, so that the middle of a table is a data block.
+        var random = new Random(1);
+        for (var key = 0; key < Keys; key++) await Send(0, "SET", $"session{key}", random.GetHexString(1_000), "EX", "20");
+        await _world.Delay(Second);
+    }
+
+    private async Task<Commands.Reply> Send(int node, params string[] command)
+    {
+        var session = new CommandSession(_world, _cluster, ++_sessions) { Node = node };
+        var (result, answers) = await session.Send(KeyOf(command[1]), [command]);
+        Assert.Equal(RequestResult.Done, result);
+        return answers![0];
+    }
+
+    private async Task Replace(int node, int highest = ClusterVersion.Highest)
+    {
+        var lost = _cluster.Id(node);
+        _cluster.Crash(node, CrashKind.Reset);
+        var successor = _cluster.Add(highest: highest);
+        await _world.Delay(10 * Second);
+        await Commit(new RingCommands.StageReplace(lost, _cluster.Id(successor)), lost);
+    }
+
+    private async Task Commit(object change, NodeId lost)
+    {
+        await _cluster.Node(0)!.RingOwner.Ask(change, Timeout.InfiniteTimeSpan);
+        await _cluster.CommitStaged(0, ring => ring.IsChanging || !ring.Contains(lost));
+        await _cluster.Settled();
+    }
+
+    private void Repair()
+    {
+        foreach (var node in Running)
+            _cluster.Node(node)!.AntiEntropy.Tell(AntiEntropyActor.Repair.Instance, ActorRefs.NoSender);
+    }
+
+    private async Task UntilStored(int states)
+    {
+        for (var repairs = 0; repairs < 8 && Stored() != states; repairs++)
+        {
+            await _world.Delay(10 * Second);
+            Repair();
+            await _world.Delay(10 * Second);
+        }
+        Assert.Equal(states, Stored());
+    }
+
+    /// <summary>Counts the states on the disks of all running nodes.</summary>
+    private int Stored()
+    {
+        var states = 0;
+        foreach (var node in Running)
+        {
+            foreach (var partition in _cluster.Ring(node)!.Partitions)
+            {
+                var options = new IterateOptions { Prefix = DataKeys.States(partition) };
+                using var records = _cluster.Node(node)!.Disk.Store.NewIterator(options);
+                for (records.SeekToFirst(); records.Valid; records.Next()) states++;
+            }
+        }
+        return states;
+    }
+}
