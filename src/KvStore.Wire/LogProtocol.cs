@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Registers;
@@ -53,9 +54,17 @@ internal static class LogProtocol
     public sealed record RegistersExported(NodeId Node, RegisterPage Page) : IWireMessage;
 
     /// <summary>From cluster version 5: asks a member of a settled ring for its <see cref="OldestReservation"/>.</summary>
-    public sealed record FindOldestReservation(RingEpoch Epoch) : IWireMessage;
+    public sealed record FindOldestReservation(RingEpoch Epoch) : IWireMessage
+    {
+        /// <summary>The members that the sender cannot reach. From cluster version 6.</summary>
+        public ImmutableArray<NodeId> Absent { get; init; } = [];
+    }
 
     /// <param name="Node">The member.</param>
     /// <param name="StartedAt">Its disk holds no reservation of a transaction that began earlier; 0 if it cannot tell.</param>
-    public sealed record OldestReservation(NodeId Node, long StartedAt) : IWireMessage;
+    public sealed record OldestReservation(NodeId Node, long StartedAt) : IWireMessage
+    {
+        /// <summary>The time for which it has had no link to any of the absent members.</summary>
+        public TimeSpan Silence { get; init; }
+    }
 }

@@ -46,6 +46,31 @@ public sealed class DecisionsSpec : IDisposable
     });
 
     [Fact]
+    public void Decisions_that_an_absent_member_cannot_need_are_forgotten_while_it_is_away() => Run(3, async () =>
+    {
+        var needed = Begin(default);
+        await Propose(needed, Commit);
+        _cluster.Crash(2, CrashKind.Reset);
+        SkipAnHour();
+        await _world.Delay(DecisionReview.LongestCommit + (60 * Second));
+        for (var hour = 0; hour < 2; hour++)
+        {
+            SkipAnHour();
+            await _world.Delay(5 * Second);
+            var later = Begin(default);
+            Assert.Equal(Commit, await Propose(later, Commit));
+            SkipAnHour();
+            await Until(() => DecisionLedger.Find(LogCheck.LogOf(_cluster.Node(0)!, later.Decider), later) is null);
+        }
+        Assert.Equal(Commit, await Propose(needed, Abort));
+
+        void SkipAnHour()
+        {
+            for (var node = 0; node < 3; node++) _cluster.Machine(node).ClockOffset += TimeSpan.FromHours(1);
+        }
+    });
+
+    [Fact]
     public void Decisions_move_with_their_partitions_and_no_other_partition_gets_a_log() => Run(1, async () =>
     {
         var name = Begin(default);

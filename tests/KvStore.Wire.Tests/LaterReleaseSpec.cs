@@ -30,6 +30,7 @@ public sealed class LaterReleaseSpec
             ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 3,
             ClientProtocol.RunCommand or ClientProtocol.StrongKeyRequest or ReplicaProtocol.ReplicaRefused => 1,
             LeaderProtocol.TermPromised => 1,
+            LogProtocol.FindOldestReservation { Absent.IsEmpty: true } or LogProtocol.OldestReservation { Silence.Ticks: 0 } => 1,
             ClientProtocol.Get get => get.KnowsStreams ? 1 : 2,
             BatchProtocol.ReadKeys reads => reads.Count,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,

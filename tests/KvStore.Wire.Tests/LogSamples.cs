@@ -57,6 +57,8 @@ internal static class LogSamples
             Node, new RegisterPage([new FrozenRegister(Name.Key, Low, new RegisterValue(Data, 12, []))], true, 9))),
         ("find-oldest-reservation", new LogProtocol.FindOldestReservation(Epoch)),
         ("oldest-reservation", new LogProtocol.OldestReservation(Node, 43)),
+        ("find-oldest-reservation-without", new LogProtocol.FindOldestReservation(Epoch) { Absent = [Node] }),
+        ("oldest-reservation-in-absence", new LogProtocol.OldestReservation(Node, 43) { Silence = TimeSpan.FromSeconds(1) }),
     ];
 
     private static (string, IWireMessage) Step(string name, LogMessage message) =>

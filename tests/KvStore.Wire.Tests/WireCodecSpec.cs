@@ -183,6 +183,8 @@ public sealed class WireCodecSpec
     private static IWireMessage WithoutTermFields(IWireMessage message) => message switch
     {
         LeaderProtocol.TermPromised promised => promised with { Latest = default },
+        LogProtocol.FindOldestReservation find => find with { Absent = [] },
+        LogProtocol.OldestReservation oldest => oldest with { Silence = TimeSpan.Zero },
         ReplicaProtocol.StoreReplica store => store with { Term = Term.None },
         ReplicaProtocol.ReadReplica read => read with { Term = Term.None },
         ReplicaProtocol.ReplicaRead read =>

@@ -3,6 +3,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Paxos;
+using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
@@ -37,15 +38,30 @@ internal static class LogFormats
         .. Inspection(),
         .. Migration(),
         new MessageFormat<LogProtocol.FindOldestReservation>(
-            126, static (writer, message) => writer.Epoch(message.Epoch), static (ref WireReader reader) => new(reader.Epoch())),
+            126,
+            static (writer, message) =>
+            {
+                writer.Epoch(message.Epoch);
+                if (!message.Absent.IsEmpty) writer.List(message.Absent, static (target, node) => target.Node(node));
+            },
+            static (ref WireReader reader) => new(reader.Epoch())
+            {
+                Absent = reader.HasMore
+                    ? reader.List(Ring.MaxMembers, NodeId.Size, static (ref WireReader source) => source.Node())
+                    : [],
+            }),
         new MessageFormat<LogProtocol.OldestReservation>(
             127,
             static (writer, message) =>
             {
                 writer.Node(message.Node);
                 writer.Number((ulong)message.StartedAt);
+                if (message.Silence > TimeSpan.Zero) writer.Duration(message.Silence);
             },
-            static (ref WireReader reader) => new(reader.Node(), reader.Long())),
+            static (ref WireReader reader) => new(reader.Node(), reader.Long())
+            {
+                Silence = reader.HasMore ? reader.Duration() : TimeSpan.Zero,
+            }),
     ];
 
     private static IEnumerable<MessageFormat> Inspection() =>

@@ -2,7 +2,6 @@ using KvStore.Core.Calls;
 using KvStore.Core.Decisions;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
-using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Core.Tests.Placement;
@@ -50,7 +49,7 @@ public sealed class DecisionLedgerSpec
         Assert.Equal(Commit, Propose(committed, Abort));
         var refusal = Propose(late, Commit);
         Assert.Equal(DecisionKind.Expired, refusal.Kind);
-        Assert.Equal(new DecisionLedger.Closed(refusal.Floor), _rows.Run(StrongSweep.Instance).Answer);
+        Assert.Equal(new DecisionLedger.Closed(refusal.Floor, refusal.Floor), _rows.Run(StrongSweep.Instance).Answer);
         Assert.Equal(Commit, Propose(Begin() with { StartedAt = refusal.Floor }, Commit));
     }
 
@@ -82,17 +81,24 @@ public sealed class DecisionLedgerSpec
     }
 
     [Fact]
-    public void A_review_needs_every_member_of_a_settled_ring()
+    public void Decisions_before_a_range_stay_until_they_are_forgotten_too()
     {
-        var (ring, closed) = (Rings.Of(2), new Dictionary<PartitionId, long> { [new(1)] = 50, [new(2)] = 90 });
-        Assert.Null(DecisionReview.Begin(ring, node => node != Rings.Node(2), closed));
-        Assert.Null(RingPlanner.Plan(ring, [new RingChange.Remove(Rings.Node(2))], null, out var plan));
-        Assert.Null(DecisionReview.Begin(plan!.Next, _ => true, closed));
+        var needed = Begin();
+        Propose(needed with { StartedAt = needed.StartedAt + (long)Hour.TotalMilliseconds }, Commit);
+        Propose(needed, Commit);
+        _rows.Wait(Hour / 2);
+        var storedBefore = Assert.IsType<DecisionLedger.Closed>(_rows.Run(StrongSweep.Instance).Answer).StoredBefore;
+        _rows.Wait(Hour);
+        var later = Begin();
+        Propose(later, Commit);
+        _rows.Wait(Hour);
 
-        var review = DecisionReview.Begin(ring, _ => true, closed)!;
-        Assert.Empty(review.OnReply(Rings.Node(1), 70));
-        Assert.Empty(review.OnReply(Rings.Node(1), 70));
-        Assert.Equal([50L, 70L], review.OnReply(Rings.Node(2), long.MaxValue).Select(forget => forget.Request.Before));
+        _rows.Ask(new ForgetDecisions(long.MaxValue, storedBefore));
+        Assert.Equal(DecisionKind.Expired, Propose(later, Abort).Kind);
+        Assert.Equal(2, _rows.Disk.Scan(RowKeys.Decisions).Count());
+        Assert.NotNull(_rows.Run(StrongSweep.Instance).Answer);
+        _rows.Ask(new ForgetDecisions(long.MaxValue));
+        Assert.Empty(_rows.Disk.Scan(RowKeys.Decisions));
     }
 
     private TransactionName Begin() => new(new RequestId(5, ++_last), _rows.Wall, default);

@@ -51,17 +51,19 @@ internal sealed class DecisionLedger(BatchContext batch)
         // The oldest stands for all closed periods, so that the head row stays small while a member is away.
         _periods.Remove(oldest + 1, _periods.Floor);
         batch.SweepAt(batch.NextRegularSweep);
-        return new Closed(ClosedBefore);
+        return new Closed(ClosedBefore, Math.Max(ClosedBefore, (_periods.Stored[^1] + 1) * LedgerPeriods.Length));
     }
 
-    /// <summary>Deletes the decisions of the transactions that began before a time, as far as their periods are closed.</summary>
-    public void Forget(long before)
+    /// <summary>Deletes the decisions of the transactions that began in a range, as far as their periods are closed.</summary>
+    public void Forget(long from, long before)
     {
-        var old = RowKeys.Decisions with { End = RowKeys.Decision(Math.Min(before, ClosedBefore), RequestId.None) };
+        var end = Math.Min(before, ClosedBefore);
+        if (from >= end) return;
+        var old = new RowRange(RowKeys.Decision(from, RequestId.None), RowKeys.Decision(end, RequestId.None));
         var first = batch.Rows.Scan(old).Select(row => row.Key).Take(FewRows).ToList();
         if (first.Count == FewRows) batch.Rows.Delete(old);
         else first.ForEach(batch.Rows.Delete);
-        if (before >= ClosedBefore) _periods.Remove(0, _periods.Floor);
+        if (from == 0 && before >= ClosedBefore) _periods.Remove(0, _periods.Floor);
     }
 
     private static TransactionDecision Decode(ReadOnlyMemory<byte> row)
@@ -72,5 +74,7 @@ internal sealed class DecisionLedger(BatchContext batch)
     }
 
     /// <summary>The answer of a sweep that needs a <see cref="DecisionReview"/> of the transactions before a time.</summary>
-    public sealed record Closed(long Before) : LogAnswer;
+    /// <param name="Before">That time.</param>
+    /// <param name="StoredBefore">All decided transactions began before this time.</param>
+    public sealed record Closed(long Before, long StoredBefore) : LogAnswer;
 }

@@ -4,7 +4,9 @@ using KvStore.Core.PartitionLogs;
 namespace KvStore.Core.Decisions;
 
 /// <summary>Deletes the decisions of the transactions before a time, which a <see cref="DecisionReview"/> found.</summary>
-internal sealed record ForgetDecisions(long Before) : RowRequest
+/// <param name="Before">That time.</param>
+/// <param name="From">Earlier decisions stay, because an absent member may need them. Above 0 from cluster version 6.</param>
+internal sealed record ForgetDecisions(long Before, long From = 0) : RowRequest
 {
     public override bool IsRead => false;
 
@@ -12,11 +14,21 @@ internal sealed record ForgetDecisions(long Before) : RowRequest
 
     public override bool Scans => true;
 
+    public static ForgetDecisions Read(ref FieldReader reader)
+    {
+        var before = reader.Time();
+        return new ForgetDecisions(before, reader.IsDone ? 0 : reader.Time());
+    }
+
     public override LogResult Run(BatchContext batch, in CallIdentity call)
     {
-        new DecisionLedger(batch).Forget(Before);
+        new DecisionLedger(batch).Forget(From, Before);
         return Reply(default);
     }
 
-    protected override void Write(FieldBuffer fields) => fields.Count(Before);
+    protected override void Write(FieldBuffer fields)
+    {
+        fields.Count(Before);
+        if (From > 0) fields.Count(From);
+    }
 }

@@ -45,7 +45,8 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
     {
         if (call != _call) return;
         (_call, _waitingSince) = (null, null);
-        if (result.Answer is DecisionLedger.Closed closed) output.Effects.Add(new LogEffect.ReviewDecisions(closed.Before));
+        if (result.Answer is DecisionLedger.Closed closed)
+            output.Effects.Add(new LogEffect.ReviewDecisions(closed.Before, closed.StoredBefore));
         // Repeated takeovers pause too: an outbox whose destination is down keeps its leader silent.
         _pause = result.Status == Calls.RequestResult.Done
             && (!member.State.Agenda.HasOutbox || call.Function is StrongSweep)

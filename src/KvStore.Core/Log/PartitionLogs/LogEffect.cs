@@ -77,7 +77,8 @@ internal abstract record LogEffect
 
     /// <summary>Has those decisions forgotten that no reservation needs. It is repeated while closed periods remain.</summary>
     /// <param name="ClosedBefore">No transaction that began before this time can still be decided.</param>
-    public sealed record ReviewDecisions(long ClosedBefore) : LogEffect;
+    /// <param name="StoredBefore">All decided transactions began before this time.</param>
+    public sealed record ReviewDecisions(long ClosedBefore, long StoredBefore) : LogEffect;
 
     public sealed record RefreshRing(NodeId From, RingEpoch AtLeast) : LogEffect;
 }

@@ -55,7 +55,7 @@ internal abstract record RowRequest : IRowFunction
             RequestKind.CountStrongKeysWithRows => new CountStrongKeys(reader.Bucket(), WithRows: true),
             RequestKind.CountJournal => new CountJournal(reader.Bucket()),
             RequestKind.Decide => Decide.Read(ref reader),
-            RequestKind.ForgetDecisions => new ForgetDecisions(reader.Time()),
+            RequestKind.ForgetDecisions => ForgetDecisions.Read(ref reader),
             RequestKind.PurgeEntity => PurgeEntity.Read(ref reader),
             RequestKind.ListTags => ListTags.Read(ref reader),
             RequestKind.TrimLog => new TrimLog(reader.Number()),

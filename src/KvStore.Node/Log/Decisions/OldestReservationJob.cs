@@ -13,14 +13,15 @@ namespace KvStore.Node.Decisions;
 /// Answers a <see cref="LogProtocol.FindOldestReservation"/> from the disk.
 /// <para>Invariant: the ring has the requester's epoch, and all copies are intact, both before and after the read.</para>
 /// </summary>
-internal sealed class OldestReservationJob(IActorRef replyTo, LogContext context, RingEpoch epoch) : DiskJob(replyTo, default)
+internal sealed class OldestReservationJob(IActorRef replyTo, LogContext context, RingEpoch epoch, TimeSpan silence)
+    : DiskJob(replyTo, default)
 {
     protected override (object, long) Run(LsmStore store)
     {
         var (ring, self) = (context.Requests.Ring, context.Requests.Self);
         var partitions = ring.PartitionsOf(self, ring.Replicas).ToList();
         var oldest = ring.Epoch == epoch && CanTell(partitions) ? ReservationSurvey.OldestIn(store, ring, partitions) : 0;
-        return (new LogProtocol.OldestReservation(self, CanTell(partitions) ? oldest : 0), 0);
+        return (new LogProtocol.OldestReservation(self, CanTell(partitions) ? oldest : 0) { Silence = silence }, 0);
     }
 
     private bool CanTell(List<PartitionId> partitions) => context.Requests.Ring.Epoch == epoch && partitions.TrueForAll(

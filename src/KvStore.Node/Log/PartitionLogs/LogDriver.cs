@@ -438,7 +438,7 @@ internal sealed class LogDriver
                 foreach (var message in warn.Messages) _shard.Logger.Warning("After the loss of nodes: {Finding}", message);
                 break;
             case LogEffect.ReviewDecisions review:
-                _context.Decisions.Tell(new DecisionsActor.Review(_partition, review.ClosedBefore));
+                _context.Decisions.Tell(new DecisionsActor.Review(_partition, review.ClosedBefore, review.StoredBefore));
                 break;
             case LogEffect.RefreshRing refresh:
                 _context.Requests.RingOwner.Tell(new RingCommands.AwaitEpoch(refresh.From, refresh.AtLeast));
