@@ -72,21 +72,24 @@ public sealed partial class KvClient
         BucketName name, long maxBytes, WhenFull whenFull, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(maxBytes);
-        return CallerContext.Without(Limit);
-
-        async Task<BucketResult> Limit()
-        {
-            var ring = await RingOf(ClientActor.AskRing.Instance);
-            if (ring.Level < ClusterVersion.V5)
-                return Refused("Size limits need cluster version 5. Nothing was changed. Finish the upgrade first.");
-            if (ring.Buckets.Find(name) is not { } bucket)
-                return Refused($"There is no bucket '{name}'. Nothing was changed. Create it first.");
-            var change = new BucketChange.Alter(name, bucket.Quorum, bucket.DefaultTtl);
-            return await ChangeBucketAsync(change with { MaxBytes = maxBytes, WhenFull = whenFull }, cancellationToken);
-        }
-
-        static BucketResult Refused(string problem) => new() { Status = WriteStatus.NotDone, Problem = problem };
+        return CallerContext.Without(() => Alter(
+            name, ClusterVersion.V5, "Size limits need", change => change with { MaxBytes = maxBytes, WhenFull = whenFull },
+            cancellationToken));
     }
+
+    /// <summary>
+    /// Turns a bucket's <see cref="BucketDefinition.SplitBrainProtection"/> on or off. It writes back the quorum and time to live
+    /// that it has read, so do not alter them meanwhile.
+    /// </summary>
+    /// <param name="name">The bucket's name.</param>
+    /// <param name="enabled">Whether conditional writes, pops and scripts need a majority of the key's primaries.</param>
+    /// <param name="cancellationToken">Cancels the wait. The change may still be made.</param>
+    /// <exception cref="AskTimeoutException">No node replied with the bucket's settings. Nothing was changed.</exception>
+    public Task<BucketResult> SetSplitBrainProtectionAsync(
+        BucketName name, bool enabled, CancellationToken cancellationToken = default) =>
+        CallerContext.Without(() => Alter(
+            name, ClusterVersion.V6, "Split-brain protection needs", change => change with { SplitBrainProtection = enabled },
+            cancellationToken));
 
     /// <summary>Deletes all keys of a bucket at one ring epoch. Later writes are kept.</summary>
     /// <param name="name">The bucket's name.</param>
@@ -121,6 +124,21 @@ public sealed partial class KvClient
                 (await GetRingAsync()).Buckets.Find(BucketName.Default)!.Quorum.N, sloppy: policy != BucketPolicy.Strong);
         return await ChangeBucketAsync(
             new BucketChange.Create(name, policy, numbers, defaultTtl) { Placement = placement }, cancelled);
+    }
+
+    /// <summary>Alters a setting that needs a cluster version, and keeps the bucket's quorum and time to live.</summary>
+    private async Task<BucketResult> Alter(
+        BucketName name, int clusterVersion, string whatNeedsIt, Func<BucketChange.Alter, BucketChange.Alter> edit,
+        CancellationToken cancelled)
+    {
+        var ring = await RingOf(ClientActor.AskRing.Instance);
+        if (ring.Level < clusterVersion)
+            return Refused($"{whatNeedsIt} cluster version {clusterVersion}. Nothing was changed. Finish the upgrade first.");
+        if (ring.Buckets.Find(name) is not { } bucket)
+            return Refused($"There is no bucket '{name}'. Nothing was changed. Create it first.");
+        return await ChangeBucketAsync(edit(new BucketChange.Alter(name, bucket.Quorum, bucket.DefaultTtl)), cancelled);
+
+        static BucketResult Refused(string problem) => new() { Status = WriteStatus.NotDone, Problem = problem };
     }
 
     private Task<BucketResult> ChangeBucketAsync(BucketChange change, CancellationToken cancelled) =>

@@ -10,6 +10,7 @@ internal sealed record CommandDefinition : CommandMetadata
     internal Func<Arguments, Command> Parse { get; }
 
     /// <summary>Defines a command that only listeners and the .NET client build. Redis clients never see it.</summary>
+    /// <remarks>Such a command needs the majority unless its parser returns a read.</remarks>
     internal static CommandDefinition Internal(string name, int arity, KeyRange keys, Func<Arguments, Command> parse) =>
-        new(new CommandMetadata(name, arity, keys, CommandFlags.Internal, Group: "", Summary: ""), parse);
+        new(new CommandMetadata(name, arity, keys, CommandFlags.Internal | CommandFlags.NeedsMajority, "", Summary: ""), parse);
 }

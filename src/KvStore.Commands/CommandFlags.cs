@@ -44,4 +44,16 @@ internal enum CommandFlags
 
     /// <summary>May use undeclared keys, which are usually colocated with its own.</summary>
     UsesColocatedKeys = 1 << 12,
+
+    /// <summary>
+    /// A write that merges with concurrent ones, so it runs on each side of a network partition. Its
+    /// <see cref="CommandMetadata.MajorityOptions"/> are the exceptions.
+    /// </summary>
+    Available = 1 << 13,
+
+    /// <summary>
+    /// A write that is conditional, takes an element, or would lose a concurrent result. Under split-brain protection, it runs
+    /// only where a majority of the key's primaries is.
+    /// </summary>
+    NeedsMajority = 1 << 14,
 }

@@ -21,6 +21,9 @@ internal record CommandMetadata(string Name, int Arity, KeyRange Keys, CommandFl
     /// <summary>The compatibility in strong buckets.</summary>
     public RedisCompatibility InStrong { get; init; } = RedisCompatibility.Exact;
 
+    /// <summary>Null unless the command is available only without certain options.</summary>
+    public MajorityOptions? MajorityOptions { get; init; }
+
     /// <summary>The <see cref="CommandTips"/>, separated by spaces.</summary>
     public string Tips { get; init; } = "";
 

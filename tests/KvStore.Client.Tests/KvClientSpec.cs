@@ -187,10 +187,13 @@ public sealed class KvClientSpec(SmallCluster cluster) : IClassFixture<SmallClus
         var refused = await _client.AlterBucketAsync(name, Quorum.Create(2, 1, 1), null);
         Assert.Equal(WriteStatus.NotDone, refused.Status);
         Assert.Contains("N of 'altered' is 3 and cannot become 2", refused.Problem, StringComparison.Ordinal);
+        Assert.True((await _client.GetBucketsAsync()).Single(bucket => bucket.Name == name).SplitBrainProtection);
+        Assert.True((await _client.SetSplitBrainProtectionAsync(name, enabled: false)).IsDone);
         Assert.True((await _client.LimitBucketAsync(name, 1 << 20, WhenFull.Evict)).IsDone);
         var altered = (await _client.GetBucketsAsync()).Single(bucket => bucket.Name == name);
         Assert.Equal((Quorum.Create(3, 1, 3), TimeSpan.FromHours(1)), (altered.Quorum, altered.DefaultTtl!.Value));
         Assert.Equal((1L << 20, WhenFull.Evict), (altered.MaxBytes, altered.WhenFull));
+        Assert.False(altered.SplitBrainProtection);
     }
 
     [Fact]

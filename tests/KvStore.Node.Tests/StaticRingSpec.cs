@@ -69,6 +69,17 @@ public sealed class StaticRingSpec
     }
 
     [Fact]
+    public void Founders_must_agree_on_the_split_brain_protection_whatever_is_set_later()
+    {
+        var (settings, startup) = (Settings(Members), new NodeStartup(NodeId.None));
+        var founded = StaticRing.Of(Settings(Members, "kv-store.cluster.split-brain-protection = off"));
+        Assert.False(founded.Buckets.Definitions[0].SplitBrainProtection);
+        Assert.True(StaticRing.Of(settings).Buckets.Definitions[0].SplitBrainProtection);
+        Assert.NotEqual(StaticRing.Of(settings).Cluster, founded.Cluster);
+        Assert.True(StaticRing.Of(settings, startup, founded.Cluster).IsSameAs(founded));
+    }
+
+    [Fact]
     public void Founders_must_agree_on_the_sites_but_a_member_may_change_its_setting()
     {
         var rings = ((string[])["a, b, c", "b, a, c", ""]).Select(sites => StaticRing.Of(WithSites(sites))).ToList();

@@ -126,7 +126,7 @@ public sealed class ObjectSimulationSpec
 
         async Task<string[]> Deliver() =>
             [.. (await Ask(0, "XREADGROUP GROUP g c STREAMS {h}s >")).Skip(1).Chunk(3).Select(entry => entry[0])];
-    });
+    }, Redis.Sides.Unprotected);
 
     [Fact]
     public void A_damaged_page_heals_when_a_command_needs_it() => WithHash(async (world, cluster, primaries) =>
@@ -174,10 +174,10 @@ public sealed class ObjectSimulationSpec
     /// Runs a test on five nodes with synchronized clocks and a hash of 1,000 fields. The test receives the hash's primaries,
     /// leader first.
     /// </summary>
-    private static void WithHash(Func<World, SimulatedCluster, int[], Task> test)
+    private static void WithHash(Func<World, SimulatedCluster, int[], Task> test, string settings = "")
     {
         using var world = new World(new SimulationOptions());
-        var cluster = new SimulatedCluster(world, nodes: 5, buckets: Scenario.Named("objects-away")!.Buckets);
+        var cluster = new SimulatedCluster(world, nodes: 5, settings, Scenario.Named("objects-away")!.Buckets);
         world.Run(async () =>
         {
             await cluster.StartAll();

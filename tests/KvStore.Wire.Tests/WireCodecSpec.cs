@@ -164,7 +164,7 @@ public sealed class WireCodecSpec
     [Fact]
     public void Sites_that_are_unset_off_or_ordered_stay_distinct()
     {
-        var unset = WireSamples.Raised().Next(level: ClusterVersion.V5);
+        var unset = WireSamples.Changing().Next(level: ClusterVersion.V5);
         Ring[] rings = [unset, unset.WithSites([]), unset.WithSites("a", "b"), unset.WithSites("b", "a")];
         foreach (var ring in rings)
             Assert.Same(ring, Assert.Single(rings, WireCodec.DecodeRing(WireCodec.EncodeRing(ring)).IsSameAs));

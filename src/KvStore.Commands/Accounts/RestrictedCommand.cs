@@ -34,6 +34,8 @@ internal sealed record RestrictedCommand(Rights Rights, MultiKeyCommand Inner, I
             Encoding.ASCII.GetBytes(invocation.Name), .. invocation.Arguments,
         ]);
 
+    public override bool NeedsMajority(Invocation invocation) => !IsRead && Inner.NeedsMajority(Invocation);
+
     public override Reply Run(KeyValues keys, CommandContext at) => keys.Run(Inner, Invocation, at with { Rights = Rights });
 
     private static RestrictedCommand Parse(Arguments arguments)

@@ -16,8 +16,8 @@ internal static class ArrayCommands
 
     public static readonly CommandDefinition[] All =
     [
-        Define("ARSET", -4, Stores | Fast, "Sets consecutive elements of an array.", SetRun),
-        Define("ARMSET", -4, Stores | Fast, "Sets elements by index.", SetEach),
+        Define("ARSET", -4, Stores | Fast | Available, "Sets consecutive elements of an array.", SetRun),
+        Define("ARMSET", -4, Stores | Fast | Available, "Sets elements by index.", SetEach),
         Define("ARGET", 3, Reads | Fast, "Returns an element.", arguments => array => array.Get(arguments.ArrayIndex(1))),
         Define("ARMGET", -3, Reads | Fast | Many, "Returns several elements.",
             arguments => array => MemberReplies.List(arguments.ArrayIndexes().Select(array.Get))),
@@ -25,15 +25,15 @@ internal static class ArrayCommands
         Define("ARSCAN", -4, Reads | Many, "Returns the indexes and elements in a range. [LIMIT]", Scan),
         Define("ARGREP", -6, Reads | Many, "Searches a range with EXACT, MATCH, GLOB or RE.", ArraySearch.Parse),
         Define("AROP", -5, Reads, "Aggregates a range.", ArrayAggregate.Parse),
-        Define("ARDEL", -3, Removes | Fast, "Removes elements.", arguments => Remove(arguments, ends: 1)),
-        Define("ARDELRANGE", -4, Removes, "Removes ranges.", arguments => Remove(arguments, ends: 2)),
+        Define("ARDEL", -3, Removes | Fast | Available, "Removes elements.", arguments => Remove(arguments, ends: 1)),
+        Define("ARDELRANGE", -4, Removes | Available, "Removes ranges.", arguments => Remove(arguments, ends: 2)),
         Define("ARLEN", 2, Reads | Fast, "Returns the highest index plus one.", _ => array => ArrayCells.ReplyOf(array.Length)),
         Define("ARCOUNT", 2, Reads | Fast, "Returns the number of elements.", _ => array => MemberReplies.Of(array.Count)),
-        Define("ARINSERT", -3, Stores | Fast, "Writes elements at the cursor.", CursorCommands.Insert),
-        Define("ARRING", -4, Stores, "Writes elements into a ring buffer.", CursorCommands.Ring),
+        Define("ARINSERT", -3, Stores | Fast | NeedsMajority, "Writes elements at the cursor.", CursorCommands.Insert),
+        Define("ARRING", -4, Stores | NeedsMajority, "Writes elements into a ring buffer.", CursorCommands.Ring),
         Define("ARNEXT", 2, Reads | Fast, "Returns the cursor.",
             _ => array => array.Next is < ulong.MaxValue and var next ? ArrayCells.ReplyOf(next) : Reply.None),
-        Define("ARSEEK", 3, Removes | Fast, "Moves the cursor.", CursorCommands.Seek),
+        Define("ARSEEK", 3, Removes | Fast | NeedsMajority, "Moves the cursor.", CursorCommands.Seek),
         Define("ARLASTITEMS", -3, Reads | Many, "Returns the positions before the cursor. [REV]", CursorCommands.LastItems),
         Define("ARINFO", -2, Reads, "Describes an array. Its numbers of slices are 0.", Describe),
     ];

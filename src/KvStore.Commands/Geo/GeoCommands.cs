@@ -11,7 +11,8 @@ internal static class GeoCommands
 
     public static readonly CommandDefinition[] All =
     [
-        Indexes.OnObject("GEOADD", -5, Stores, "Adds members or updates their positions. [NX, XX] [CH]", Add),
+        Indexes.OnObject("GEOADD", -5, Stores | Available, "Adds members or updates their positions. [NX, XX] [CH]", Add)
+            with { MajorityOptions = new("NX, XX", SortedAdd.DependsOnScores) },
         Indexes.OnObject("GEOPOS", -2, Reads | Many, "Returns the longitude and latitude of members.",
             arguments => Each(arguments, GeoReplies.Position, MemberReplies.NoList)),
         Indexes.OnObject("GEOHASH", -2, Reads | Many, "Returns the positions of members as geohash strings.",
@@ -20,7 +21,8 @@ internal static class GeoCommands
         Indexes.OnObject("GEOSEARCH", -7, Reads | Many,
             "Returns the members in a circle or a box. [ASC, DESC] [COUNT [ANY]] [WITHCOORD] [WITHDIST] [WITHHASH]",
             arguments => set => GeoSearch.Show(set, GeoQuery.OfSearch(arguments, set, stores: false))),
-        Indexes.OnObjects("GEOSEARCHSTORE", -8, KeyRange.Two, Stores, "Stores the result of GEOSEARCH. [STOREDIST]",
+        Indexes.OnObjects("GEOSEARCHSTORE", -8, KeyRange.Two, Stores | NeedsMajority,
+            "Stores the result of GEOSEARCH. [STOREDIST]",
             arguments => Search(arguments[1], set => GeoQuery.OfSearch(arguments, set, stores: true))),
         Radius("GEORADIUS", -6, byMember: false, "Same as GEOSEARCH with FROMLONLAT and BYRADIUS. [STORE] [STOREDIST]"),
         Radius("GEORADIUSBYMEMBER", -5, byMember: true, "Same as GEOSEARCH with FROMMEMBER and BYRADIUS. [STORE] [STOREDIST]"),
@@ -31,9 +33,12 @@ internal static class GeoCommands
     ];
 
     private static CommandDefinition Radius(string name, int arity, bool byMember, string summary) => Indexes.OnObjects(
-        name, arity, KeyRange.One, Stores | Many, summary,
+        name, arity, KeyRange.One, Stores | Many | Available, summary,
         arguments => Search(arguments[0], set => GeoQuery.OfRadius(arguments, set, byMember, mayStore: true)),
-        GeoQuery.KeysOfRadius(byMember));
+        GeoQuery.KeysOfRadius(byMember)) with
+    {
+        MajorityOptions = new("STORE, STOREDIST", arguments => GeoQuery.KeysOfRadius(byMember)(arguments.All).Count > 1),
+    };
 
     private static OnObjects Search(ReadOnlyMemory<byte> key, Func<ObjectDraft, GeoQuery> parse) => drafts =>
     {

@@ -11,10 +11,11 @@ internal static class HyperLogLogCommands
 
     public static readonly CommandDefinition[] All =
     [
-        Sketches.OnKey("PFADD", -2, Stores | Fast, "Adds elements to a HyperLogLog and returns whether it changed.", Add),
+        Sketches.OnKey("PFADD", -2, Stores | Fast | NeedsMajority,
+            "Adds elements to a HyperLogLog and returns whether it changed.", Add),
         Sketches.OnKeys("PFCOUNT", -2, KeyRange.All, Reads,
             "Estimates the number of distinct elements in one HyperLogLog or in the union of several.", Count),
-        Sketches.OnKeys("PFMERGE", -2, KeyRange.All, Stores, "Merges HyperLogLogs into the first one.", Merge),
+        Sketches.OnKeys("PFMERGE", -2, KeyRange.All, Stores | NeedsMajority, "Merges HyperLogLogs into the first one.", Merge),
     ];
 
     private static OnKey Add(Arguments arguments) => (current, at) =>

@@ -16,16 +16,18 @@ internal static class AnyTypeCommands
 
     public static readonly CommandDefinition[] All =
     [
-        Generic.OnObjects("SORT", -2, KeyRange.One, Stores | Many | UsesColocatedKeys,
+        Generic.OnObjects("SORT", -2, KeyRange.One, Stores | Many | UsesColocatedKeys | Available,
             "Sorts a list, set or sorted set. [BY] [GET] [LIMIT] [DESC] [ALPHA] [STORE]",
-            arguments => Sort.Parse(arguments, mayStore: true), Sort.KeysOf),
+            arguments => Sort.Parse(arguments, mayStore: true), Sort.KeysOf)
+            with { MajorityOptions = new("STORE", arguments => Sort.KeysOf(arguments.All).Count > 1) },
         Generic.OnObjects("SORT_RO", -2, KeyRange.One, Reads | Many | UsesColocatedKeys, "Like SORT, without STORE.",
             arguments => Sort.Parse(arguments, mayStore: false)),
         Generic.OnKey("DUMP", 2, Reads | Many | NeedsMembers, "Serializes the value in Redis's format, for RESTORE.",
             _ => (current, at) => Decision.Only(current.Exists ? new Reply.Bytes(Payload.Write(current, at)) : Reply.None))
             with { Tips = CommandTips.Varies },
-        Generic.OnKey("RESTORE", -4, Stores, "Creates a key from a DUMP payload of KvStore or Redis. [REPLACE] [ABSTTL]",
-            Restore),
+        Generic.OnKey("RESTORE", -4, Stores | Available,
+            "Creates a key from a DUMP payload of KvStore or Redis. [REPLACE] [ABSTTL]",
+            Restore) with { MajorityOptions = new("no REPLACE", KeepsExistingKey) },
         Generic.OnObjects("OBJECT", -2, Second, Reads,
             "ENCODING returns the encoding that Redis would use. REFCOUNT is always 1 and IDLETIME always 0.", Describe) with
         {
@@ -66,6 +68,9 @@ internal static class AnyTypeCommands
                 !made.IsPast(at.ExpiryTime) ? Change.CopyOf(made) : current.Exists ? Change.Deletion : null, Reply.Ok);
         };
     }
+
+    private static bool KeepsExistingKey(Arguments arguments) =>
+        !arguments.From(3).Any(option => ArgumentParser.Option(option) == "REPLACE");
 
     private static OnObjects Usage(Arguments arguments)
     {

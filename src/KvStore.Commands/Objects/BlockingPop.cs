@@ -19,14 +19,19 @@ internal sealed class BlockingPop
 
     public static readonly CommandDefinition[] All =
     [
-        Define(Lists, "BLPOP", -3, AllButLast, Removes, "Like LPOP on the first non-empty list, but waits for an element."),
-        Define(Lists, "BRPOP", -3, AllButLast, Removes, "Like RPOP on the first non-empty list, but waits for an element."),
-        Define(Lists, "BLMPOP", -5, KeyRange.None, Removes | Many, "Like LMPOP, but waits for an element. [COUNT]"),
-        Define(Lists, "BLMOVE", 6, KeyRange.Two, Stores, "Like LMOVE, but waits for an element."),
-        Define(Lists, "BRPOPLPUSH", 4, KeyRange.Two, Stores, "Like RPOPLPUSH, but waits for an element."),
-        Define(Sets, "BZPOPMIN", -3, AllButLast, Removes | Fast, "Like ZPOPMIN on the first non-empty set, but waits for one."),
-        Define(Sets, "BZPOPMAX", -3, AllButLast, Removes | Fast, "Like ZPOPMAX on the first non-empty set, but waits for one."),
-        Define(Sets, "BZMPOP", -5, KeyRange.None, Removes | Many, "Like ZMPOP, but waits for a member. [COUNT]"),
+        Define(Lists, "BLPOP", -3, AllButLast, Removes | NeedsMajority,
+            "Like LPOP on the first non-empty list, but waits for an element."),
+        Define(Lists, "BRPOP", -3, AllButLast, Removes | NeedsMajority,
+            "Like RPOP on the first non-empty list, but waits for an element."),
+        Define(Lists, "BLMPOP", -5, KeyRange.None, Removes | Many | NeedsMajority,
+            "Like LMPOP, but waits for an element. [COUNT]"),
+        Define(Lists, "BLMOVE", 6, KeyRange.Two, Stores | NeedsMajority, "Like LMOVE, but waits for an element."),
+        Define(Lists, "BRPOPLPUSH", 4, KeyRange.Two, Stores | NeedsMajority, "Like RPOPLPUSH, but waits for an element."),
+        Define(Sets, "BZPOPMIN", -3, AllButLast, Removes | Fast | NeedsMajority,
+            "Like ZPOPMIN on the first non-empty set, but waits for one."),
+        Define(Sets, "BZPOPMAX", -3, AllButLast, Removes | Fast | NeedsMajority,
+            "Like ZPOPMAX on the first non-empty set, but waits for one."),
+        Define(Sets, "BZMPOP", -5, KeyRange.None, Removes | Many | NeedsMajority, "Like ZMPOP, but waits for a member. [COUNT]"),
     ];
 
     /// <param name="invocation">A command that <see cref="CommandTable.TryParse"/> accepts.</param>

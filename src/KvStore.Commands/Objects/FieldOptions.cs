@@ -52,6 +52,21 @@ internal sealed class FieldOptions
     /// <summary>Whether the given expiry removes the fields at once.</summary>
     public bool IsPast { get; }
 
+    /// <summary>Returns whether HSETEX has FNX or FXX. The arguments may be invalid: only a run checks them.</summary>
+    public static bool HasCondition(Arguments arguments)
+    {
+        for (var i = 1; i < arguments.Count; i++)
+        {
+            var option = arguments.Option(i);
+            if (option is "FNX" or "FXX") return true;
+            if (option != "FIELDS" || i + 1 == arguments.Count) continue;
+            // A field or a value may look like an option.
+            if (ArgumentParser.TryInteger(arguments[i + 1], out var count))
+                i += 1 + 2 * (int)Math.Clamp(count, 0, arguments.Count);
+        }
+        return false;
+    }
+
     private static ReadOnlyMemory<byte>[] FieldsAt(Arguments arguments, int index, int width)
     {
         if (index == arguments.Count) throw arguments.WrongNumber();

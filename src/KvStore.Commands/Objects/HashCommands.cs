@@ -13,15 +13,16 @@ internal static class HashCommands
 
     public static readonly CommandDefinition[] All =
     [
-        Hashes.OnObject("HSET", -4, Stores | Fast, "Sets fields and returns how many are new.",
+        Hashes.OnObject("HSET", -4, Stores | Fast | Available, "Sets fields and returns how many are new.",
             arguments => Set(arguments, MemberReplies.Of)),
-        Hashes.OnObject("HMSET", -4, Stores | Fast, "Sets fields.", arguments => Set(arguments, _ => Reply.Ok)),
-        Hashes.OnObject("HSETNX", 4, Stores | Fast, "Sets a field unless it exists.",
+        Hashes.OnObject("HMSET", -4, Stores | Fast | Available, "Sets fields.", arguments => Set(arguments, _ => Reply.Ok)),
+        Hashes.OnObject("HSETNX", 4, Stores | Fast | NeedsMajority, "Sets a field unless it exists.",
             arguments => hash => MemberReplies.Of(!hash.Has(arguments[1]) && hash.Put(arguments[1], arguments[2]))),
         Hashes.OnObject("HGET", 3, Reads | Fast, "Returns a field's value.", arguments => hash => Get(hash, arguments[1])),
         Hashes.OnObject("HMGET", -3, Reads | Fast | Many, "Returns the values of the given fields.",
             arguments => hash => MemberReplies.List(arguments.From(1).Select(name => Get(hash, name)))),
-        Hashes.OnObject("HDEL", -3, Removes | Fast, "Removes fields and returns how many existed.", SharedCommands.Remove),
+        Hashes.OnObject("HDEL", -3, Removes | Fast | Available,
+            "Removes fields and returns how many existed.", SharedCommands.Remove),
         Hashes.OnObject("HLEN", 2, Reads | Fast, "Counts the fields.", SharedCommands.Count),
         Hashes.OnObject("HEXISTS", 3, Reads | Fast, "Checks whether a field exists.", SharedCommands.Has),
         Hashes.OnObject("HSTRLEN", 3, Reads | Fast, "Returns the length of a field's value in bytes.",
@@ -36,8 +37,9 @@ internal static class HashCommands
             _ => hash =>
                 new Reply.Marked(ReplyMark.Pairs, MemberReplies.Interleaved(hash.All(), MemberReplies.Value, hash.Count)))
             with { Tips = CommandTips.OrderVaries },
-        Hashes.OnObject("HINCRBY", 4, Stores | Fast, "Increments a field by an integer.", Add),
-        Hashes.OnObjects("HINCRBYFLOAT", 4, KeyRange.One, Stores | Fast, "Increments a field by a floating-point number.",
+        Hashes.OnObject("HINCRBY", 4, Stores | Fast | NeedsMajority, "Increments a field by an integer.", Add),
+        Hashes.OnObjects("HINCRBYFLOAT", 4, KeyRange.One, Stores | Fast | NeedsMajority,
+            "Increments a field by a floating-point number.",
             AddFraction),
         Hashes.OnObject("HRANDFIELD", -2, Reads | ManyIfCounted, "Returns random fields. [count [WITHVALUES]]",
             arguments => SharedCommands.Random(arguments, "WITHVALUES", MemberReplies.Value)) with { Tips = CommandTips.Varies },

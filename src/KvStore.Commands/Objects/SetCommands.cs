@@ -10,32 +10,33 @@ internal static class SetCommands
 
     public static readonly CommandDefinition[] All =
     [
-        Sets.OnObject("SADD", -3, Stores | Fast, "Adds members and returns how many are new.", Add),
-        Sets.OnObject("SREM", -3, Removes | Fast, "Removes members and returns how many existed.", SharedCommands.Remove),
+        Sets.OnObject("SADD", -3, Stores | Fast | Available, "Adds members and returns how many are new.", Add),
+        Sets.OnObject("SREM", -3, Removes | Fast | Available,
+            "Removes members and returns how many existed.", SharedCommands.Remove),
         Sets.OnObject("SCARD", 2, Reads | Fast, "Counts the members.", SharedCommands.Count),
         Sets.OnObject("SISMEMBER", 3, Reads | Fast, "Checks whether a value is a member.", SharedCommands.Has),
         Sets.OnObject("SMISMEMBER", -3, Reads | Fast, "Checks for each value whether it is a member.",
             arguments => set => MemberReplies.List(arguments.From(1).Select(name => MemberReplies.Of(set.Has(name))))),
         Sets.OnObject("SMEMBERS", 2, Reads | Many, "Returns all members.", _ => set => MemberReplies.Set(set.All(), set.Count))
             with { Tips = CommandTips.OrderVaries },
-        Sets.OnObject("SPOP", -2, Removes | Fast | ManyIfCounted, "Pops random members. [count]", Pop)
+        Sets.OnObject("SPOP", -2, Removes | Fast | ManyIfCounted | NeedsMajority, "Pops random members. [count]", Pop)
             with { Tips = CommandTips.Varies },
         Sets.OnObject("SRANDMEMBER", -2, Reads | ManyIfCounted, "Returns random members. [count]",
             arguments => SharedCommands.Random(arguments)) with { Tips = CommandTips.Varies },
         Sets.OnObject("SSCAN", -3, Reads | Many, "Returns one page of members. [MATCH] [COUNT]",
             arguments => MemberPages.Scan(arguments, second: null)) with { Tips = CommandTips.Varies },
-        Sets.OnObjects("SMOVE", 4, KeyRange.Two, Stores | Fast, "Moves a member to another set.", Move),
+        Sets.OnObjects("SMOVE", 4, KeyRange.Two, Stores | Fast | NeedsMajority, "Moves a member to another set.", Move),
         Sets.OnObjects("SINTER", -2, KeyRange.All, Reads | Many, "Returns the members that are in every set.",
             arguments => Show(arguments, SetAlgebra.Intersection)) with { Tips = CommandTips.OrderVaries },
         Sets.OnObjects("SUNION", -2, KeyRange.All, Reads | Many, "Returns the members that are in any of the sets.",
             arguments => Show(arguments, SetAlgebra.Union)) with { Tips = CommandTips.OrderVaries },
         Sets.OnObjects("SDIFF", -2, KeyRange.All, Reads | Many, "Returns the members that are only in the first set.",
             arguments => Show(arguments, SetAlgebra.Difference)) with { Tips = CommandTips.OrderVaries },
-        Sets.OnObjects("SINTERSTORE", -3, KeyRange.All, Stores, "Stores the result of SINTER.",
+        Sets.OnObjects("SINTERSTORE", -3, KeyRange.All, Stores | NeedsMajority, "Stores the result of SINTER.",
             arguments => Store(arguments, SetAlgebra.Intersection)),
-        Sets.OnObjects("SUNIONSTORE", -3, KeyRange.All, Stores, "Stores the result of SUNION.",
+        Sets.OnObjects("SUNIONSTORE", -3, KeyRange.All, Stores | NeedsMajority, "Stores the result of SUNION.",
             arguments => Store(arguments, SetAlgebra.Union)),
-        Sets.OnObjects("SDIFFSTORE", -3, KeyRange.All, Stores, "Stores the result of SDIFF.",
+        Sets.OnObjects("SDIFFSTORE", -3, KeyRange.All, Stores | NeedsMajority, "Stores the result of SDIFF.",
             arguments => Store(arguments, SetAlgebra.Difference)),
         Sets.Counted("SINTERCARD", -3, before: 0, Reads, "Counts the members that are in every set. [LIMIT]", CountCommon),
     ];

@@ -34,6 +34,12 @@ internal static class SortedAdd
         return set => Run(set, options, given);
     }
 
+    /// <summary>Returns whether the options, which follow the key, make a member's new score depend on its current one.</summary>
+    public static bool DependsOnScores(Arguments arguments) => arguments.From(1)
+        .Select(argument => OptionOf(ArgumentParser.Option(argument)))
+        .TakeWhile(option => option != Options.None)
+        .Any(option => option != Options.CountsChanged);
+
     private static Reply Run(ObjectDraft set, Options options, (double Score, ReadOnlyMemory<byte> Name)[] given)
     {
         var (count, changed, last, same) = (set.Count, 0, default(double?), new List<ReadOnlyMemory<byte>>());

@@ -11,13 +11,7 @@ internal static class EntryCommands
     /// <summary><c>key [NOMKSTREAM] [IDMP options] [trimming options] *|milliseconds-*|id field value...</c></summary>
     public static OnObject Add(Arguments arguments)
     {
-        var (trim, creates, index, name) = (new StreamTrim(), true, 1, default(AddName));
-        for (; index < arguments.Count && !arguments.Is(index, '*'); index++)
-        {
-            if (arguments.Option(index) == "NOMKSTREAM") creates = false;
-            else if (AddName.Parse(arguments, ref index, isRepeated: name is not null) is { } parsed) name = parsed;
-            else if (!trim.TryParse(arguments, ref index)) break;
-        }
+        var (trim, creates, name, index) = OptionsOfAdd(arguments);
         var (given, hasSequence) = index < arguments.Count ? NewId(arguments, index) : default;
         if (name is not null && given is not null)
             throw Refused("syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
@@ -39,6 +33,14 @@ internal static class EntryCommands
             trim.Apply(stream);
             return StreamReplies.Of(id);
         };
+    }
+
+    /// <summary>Returns whether XADD depends on the stream's content. An explicit ID must be above all others.</summary>
+    public static bool IsConditionalAdd(Arguments arguments)
+    {
+        var options = OptionsOfAdd(arguments);
+        var hasExplicitId = NewId(arguments, options.IdIndex).HasSequence;
+        return hasExplicitId || !options.Creates || options.Name is not null || options.Trim.NeedsAcknowledgments;
     }
 
     public static OnObject Trim(Arguments arguments)
@@ -93,6 +95,18 @@ internal static class EntryCommands
     }
 
     private static RefusedException Refused(string text) => new(text);
+
+    private static (StreamTrim Trim, bool Creates, AddName? Name, int IdIndex) OptionsOfAdd(Arguments arguments)
+    {
+        var (trim, creates, index, name) = (new StreamTrim(), true, 1, default(AddName));
+        for (; index < arguments.Count && !arguments.Is(index, '*'); index++)
+        {
+            if (arguments.Option(index) == "NOMKSTREAM") creates = false;
+            else if (AddName.Parse(arguments, ref index, isRepeated: name is not null) is { } parsed) name = parsed;
+            else if (!trim.TryParse(arguments, ref index)) break;
+        }
+        return (trim, creates, name, index);
+    }
 
     private static (StreamId? Given, bool HasSequence) NewId(Arguments arguments, int index)
     {

@@ -11,12 +11,20 @@ internal static class ConditionalCommands
     public static readonly CommandDefinition[] All =
     [
         Values.OnKey("DIGEST", 2, Reads | Fast, "Returns the hash of the value, for IFDEQ and IFDNE.", _ => Digest),
-        AnyType.OnKey("DELEX", -2, Removes | Fast, "Deletes the key if its value matches. [IFEQ, IFNE, IFDEQ, IFDNE]", Delete),
-        Values.OnKey("INCREX", -2, Stores | Fast,
+        AnyType.OnKey("DELEX", -2, Removes | Fast | Available,
+            "Deletes the key if its value matches. [IFEQ, IFNE, IFDEQ, IFDNE]", Delete)
+            with { MajorityOptions = new("a condition", arguments => arguments.Count > 1) },
+        Values.OnKey("INCREX", -2, Stores | Fast | Available,
             "Increments within bounds, and changes the expiry. [BYINT, BYFLOAT] [LBOUND] [UBOUND] [SATURATE] [ENX]",
-            arguments => new BoundedIncrement(arguments).Run),
-        AnyType.OnKeys("MSETEX", -4, KeyRange.None, Stores, "Sets several values atomically, with one expiry. [NX, XX]",
-            SetAll, KeysOfPairs) with { Tips = $"{CommandTips.MultiShard} {CommandTips.AllSucceeded}" },
+            arguments => new BoundedIncrement(arguments).Run)
+            with { MajorityOptions = MajorityOptions.From(1, "BYFLOAT", "LBOUND", "UBOUND") },
+        AnyType.OnKeys("MSETEX", -4, KeyRange.None, Stores | Available,
+            "Sets several values atomically, with one expiry. [NX, XX]",
+            SetAll, KeysOfPairs) with
+        {
+            Tips = $"{CommandTips.MultiShard} {CommandTips.AllSucceeded}",
+            MajorityOptions = new("NX, XX", HasConditionAfterPairs),
+        },
     ];
 
     private static Decision Digest(KeyValue current, CommandContext at)
@@ -47,6 +55,9 @@ internal static class ConditionalCommands
         ArgumentParser.TryInteger(arguments[0], out var count) && count > 0 && count <= (arguments.Count - 1) / 2
             ? [.. new KeyRange(2, 2 * (int)count, 2).Of(arguments)]
             : [];
+
+    private static bool HasConditionAfterPairs(Arguments arguments) =>
+        arguments.From(1 + 2 * (int)arguments.Integer(0)).Any(option => ArgumentParser.Option(option) is "NX" or "XX");
 
     /// <summary><c>count (key value)... [options]</c></summary>
     private static OnKeys SetAll(Arguments arguments)

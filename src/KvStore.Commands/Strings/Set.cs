@@ -9,6 +9,10 @@ namespace KvStore.Commands.Strings;
 /// </summary>
 internal sealed record Set(ReadOnlyMemory<byte> Value) : KeyCommand
 {
+    /// <summary>The options that make the write, or its reply, depend on the current value.</summary>
+    public static readonly MajorityOptions Conditions = MajorityOptions.From(
+        2, "NX", "XX", "IFEQ", "IFNE", "IFDEQ", "IFDNE", "GET");
+
     /// <summary>The command's name, for error messages.</summary>
     public string Name { get; init; } = "SET";
 

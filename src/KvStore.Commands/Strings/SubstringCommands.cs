@@ -14,8 +14,9 @@ internal static class SubstringCommands
     [
         Values.OnKey("GETRANGE", 4, Reads, "Returns the bytes between two offsets.", GetRange),
         Values.OnKey("SUBSTR", 4, Reads, "Same as GETRANGE.", GetRange),
-        Values.OnKey("SETRANGE", 4, Stores, "Overwrites bytes starting at an offset and returns the new length.", SetRange),
-        Values.OnKey("INCRBYFLOAT", 3, Stores | Fast, "Increments by a floating-point number.", AddFraction),
+        Values.OnKey("SETRANGE", 4, Stores | NeedsMajority,
+            "Overwrites bytes starting at an offset and returns the new length.", SetRange),
+        Values.OnKey("INCRBYFLOAT", 3, Stores | Fast | NeedsMajority, "Increments by a floating-point number.", AddFraction),
         Values.OnObjects("LCS", -3, KeyRange.Two, Reads,
             "Finds the longest common subsequence of two values. [LEN, IDX] [MINMATCHLEN] [WITHMATCHLEN]",
             CommonSubsequence.Parse),

@@ -54,6 +54,10 @@ internal sealed record Transaction : MultiKeyCommand
         return new Invocation(Name, arguments);
     }
 
+    /// <summary>A watched key makes the whole transaction conditional.</summary>
+    public override bool NeedsMajority(Invocation invocation) =>
+        _watched.Count > 0 || _steps.Exists(static step => step.Command?.NeedsMajority(step.Invocation) == true);
+
     public SplitTransaction Split(Func<ReadOnlyMemory<byte>, PartitionId> partitionOf) =>
         new(_watched, [.. _steps.Select(step => (step.Invocation, step.Command))], partitionOf);
 

@@ -35,7 +35,7 @@ internal sealed record RingDocument(
         ring.Cluster, ring.Epoch, ring.Level, ring.Replicas,
         [.. ring.Members.Select(member => new Member(member.Id, member.Address, member.Rack, member.Weight, member.Status))],
         [.. ring.Owners], [.. ring.NextOwners], [.. ring.Phases], [.. ring.Removed],
-        [.. ring.Buckets.Definitions.Select(Bucket.From)],
+        [.. ring.Buckets.Definitions.Select(bucket => Bucket.From(bucket, ring.Level))],
         [.. ring.Buckets.Dropped.Select(bucket => new Dropped(bucket.Name, bucket.CreatedAt, bucket.DroppedAt))])
     {
         MigratingSince = ring.IsMigrating ? ring.StrongEpochs.Migration : null,
@@ -50,7 +50,7 @@ internal sealed record RingDocument(
         var members = Members.OfType<Member>()
             .Select(member => new RingMember(member.Id, member.Address, member.Rack, member.Weight, member.Status));
         var buckets = new BucketCatalogue(
-            [.. Buckets.OfType<Bucket>().Select(bucket => bucket.ToDefinition())],
+            [.. Buckets.OfType<Bucket>().Select(bucket => bucket.ToDefinition(Level))],
             [.. DroppedBuckets.OfType<Dropped>()
                 .Select(bucket => new DroppedBucket(bucket.Name, bucket.CreatedAt, bucket.DroppedAt))]);
         return new Ring(Cluster, Epoch, Replicas, [.. members], [.. Owners], [.. NextOwners], [.. Phases], [.. Removed], buckets)
@@ -76,16 +76,23 @@ internal sealed record RingDocument(
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
         public WhenFull WhenFull { get; init; }
 
-        public static Bucket From(BucketDefinition bucket) => new(
+        /// <summary>
+        /// Written from cluster version 6. If it is missing there, the kv of release 0.4.0 has dropped it, and it counts as on.
+        /// </summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        public bool? SplitBrainProtection { get; init; }
+
+        public static Bucket From(BucketDefinition bucket, int clusterVersion) => new(
             bucket.Name, bucket.CreatedAt, bucket.Policy, bucket.Placement, bucket.Quorum.N, bucket.Quorum.R, bucket.Quorum.W,
             bucket.Quorum.PR, bucket.Quorum.PW, bucket.Quorum.DW, bucket.Quorum.Sloppy,
             (long?)bucket.DefaultTtl?.TotalMilliseconds)
         {
             MaxBytes = bucket.MaxBytes,
             WhenFull = bucket.WhenFull,
+            SplitBrainProtection = clusterVersion >= ClusterVersion.V6 ? bucket.SplitBrainProtection : null,
         };
 
-        public BucketDefinition ToDefinition() =>
+        public BucketDefinition ToDefinition(int clusterVersion) =>
             new(
                 Name, CreatedAt, Policy, Quorum.Create(N, R, W, Pr, Pw, Dw, Sloppy),
                 TtlMilliseconds is { } ttl ? TimeSpan.FromMilliseconds(ttl) : null)
@@ -93,6 +100,7 @@ internal sealed record RingDocument(
                 Placement = Placement,
                 MaxBytes = MaxBytes,
                 WhenFull = WhenFull,
+                SplitBrainProtection = clusterVersion >= ClusterVersion.V6 && SplitBrainProtection != false,
             };
     }
 }

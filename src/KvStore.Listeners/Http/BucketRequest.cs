@@ -10,13 +10,15 @@ namespace KvStore.Listeners.Http;
 
 /// <summary>
 /// Parses the parameters of a bucket request: <c>n r w pr pw dw</c> (numbers), <c>sloppy</c> (true or false), <c>ttl</c> (whole
-/// seconds, 0 for none), <c>policy</c> (siblings, lww or strong), <c>placement</c>, <c>max_bytes</c> and <c>when_full</c>. An
-/// omitted parameter keeps its current value, or takes the default in a new bucket. Pure.
+/// seconds, 0 for none), <c>policy</c> (siblings, lww or strong), <c>placement</c>, <c>max_bytes</c>, <c>when_full</c> and
+/// <c>split_brain_protection</c> (true or false). An omitted parameter keeps its current value, or takes the default in a new
+/// bucket. Pure.
 /// </summary>
 internal static class BucketRequest
 {
     private static readonly string[] Numbers = ["n", "r", "w", "pr", "pw", "dw"];
-    private static readonly string[] Names = [.. Numbers, "sloppy", "ttl", "policy", "placement", "max_bytes", "when_full"];
+    private static readonly string[] Names =
+        [.. Numbers, "sloppy", "ttl", "policy", "placement", "max_bytes", "when_full", "split_brain_protection"];
 
     /// <summary>Returns a change that needs only the bucket's name.</summary>
     public static Outcome<BucketChange> Of(string name, Func<BucketName, BucketChange> change) =>
@@ -40,12 +42,14 @@ internal static class BucketRequest
         if (!TtlOf(parameters, known?.DefaultTtl).TryGet(out var ttl, out problem)) return problem;
         if (ReadPlacement(parameters, out var placement) is { } unplaced) return unplaced;
         if (ReadLimit(parameters, out var maxBytes, out var whenFull) is { } invalid) return invalid;
+        if (ReadProtection(parameters, out var isProtected) is { } unreadable) return unreadable;
         if (known is null)
             return new BucketChange.Create(bucket, policy, quorum, ttl.Value)
             {
                 Placement = placement,
                 MaxBytes = maxBytes ?? 0,
                 WhenFull = whenFull ?? WhenFull.Refuse,
+                SplitBrainProtection = isProtected,
             };
         if (placement is null || placement == known.Placement)
             return new BucketChange.Alter(bucket, quorum, ttl.Value)
@@ -53,6 +57,7 @@ internal static class BucketRequest
                 // A form repeats the current values, also while nodes of an earlier release could not read them.
                 MaxBytes = maxBytes == known.MaxBytes ? null : maxBytes,
                 WhenFull = whenFull == known.WhenFull ? null : whenFull,
+                SplitBrainProtection = isProtected,
             };
         return Problem.Wrong($"The placement of '{bucket}' is {PlacementNames.Of(known.Placement)}. Nothing was changed. "
             + "It can change only when the bucket is emptied: see kv bucket empty.");
@@ -91,6 +96,16 @@ internal static class BucketRequest
         return action is not null && whenFull is null
             ? Problem.Wrong($"'{action}' is not an action for a full bucket. Use {WhenFullNames.All}. Nothing was changed.")
             : null;
+    }
+
+    private static Problem? ReadProtection(IReadOnlyDictionary<string, string> parameters, out bool? isProtected)
+    {
+        isProtected = null;
+        if (!parameters.TryGetValue("split_brain_protection", out var text)) return null;
+        if (!bool.TryParse(text, out var value))
+            return Problem.Wrong($"split_brain_protection must be true or false, and '{text}' is neither. Nothing was changed.");
+        isProtected = value;
+        return null;
     }
 
     private static Outcome<BucketPolicy> PolicyOf(IReadOnlyDictionary<string, string> parameters, BucketDefinition? known)

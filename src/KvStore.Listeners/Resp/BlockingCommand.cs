@@ -14,6 +14,7 @@ internal sealed class BlockingCommand(RespPipeline pipeline, PipelinedCommand co
     private readonly TaskCompletionSource _interrupted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Interruption _cause;
     private volatile bool _isAbandoned;
+    private volatile bool _isRefused;
 
     /// <summary>Completes when the command must stop waiting. It never fails.</summary>
     public Task Interrupted => _interrupted.Task;
@@ -23,6 +24,9 @@ internal sealed class BlockingCommand(RespPipeline pipeline, PipelinedCommand co
 
     /// <summary>Whether the command waits with a timeout.</summary>
     public bool HasTimeout { get; private set; }
+
+    /// <summary>Whether the command waits because its last attempt was refused, and not for an element.</summary>
+    public bool IsRefused { get => _isRefused; set => _isRefused = value; }
 
     /// <summary>Whether later commands must not start: it is unfinished, or has ended without a reply.</summary>
     public bool HoldsConnection => !command.IsFinished || _isAbandoned;

@@ -86,13 +86,36 @@ internal static class BucketFields
         return new BucketCatalogue(limited.ToImmutable(), catalogue.Dropped);
     }
 
+    /// <summary>One flag for each bucket, in the catalogue's order.</summary>
+    public static void SplitBrainProtections(this WireWriter writer, BucketCatalogue catalogue)
+    {
+        foreach (var bucket in catalogue.Definitions)
+            writer.Flag(bucket.SplitBrainProtection);
+    }
+
+    public static BucketCatalogue SplitBrainProtections(this ref WireReader reader, BucketCatalogue catalogue)
+    {
+        var buckets = catalogue.Definitions.ToBuilder();
+        for (var i = 0; i < buckets.Count; i++)
+            buckets[i] = buckets[i] with { SplitBrainProtection = reader.Flag() };
+        return new BucketCatalogue(buckets.ToImmutable(), catalogue.Dropped);
+    }
+
     /// <summary>
     /// Writes a change as <c>kind | name</c>, followed for Create and Alter by <c>[policy] | quorum | TTL in ms</c>. A change
     /// with a trailing placement has its own kind, because an earlier release rejects an unknown kind, but would silently
-    /// skip an unknown field. For the same reason, a size limit is a prefix with its own kind.
+    /// skip an unknown field. For the same reason, the split-brain protection and the size limit are prefixes with their own
+    /// kinds, in that order.
     /// </summary>
     public static void BucketChange(this WireWriter writer, BucketChange change)
     {
+        var protection = (change as Core.Buckets.BucketChange.Create)?.SplitBrainProtection
+            ?? (change as Core.Buckets.BucketChange.Alter)?.SplitBrainProtection;
+        if (protection is { } isProtected)
+        {
+            writer.Byte((byte)ChangeKind.SplitBrainProtection);
+            writer.Flag(isProtected);
+        }
         if (change is Core.Buckets.BucketChange.Create { MaxBytes: var bytes, WhenFull: var action }
             && (bytes != 0 || action != WhenFull.Refuse))
             writer.SizeLimit(bytes, action);
@@ -132,6 +155,19 @@ internal static class BucketFields
     public static BucketChange BucketChange(this ref WireReader reader)
     {
         var kind = reader.Choice<ChangeKind>();
+        if (kind != ChangeKind.SplitBrainProtection)
+            return reader.LimitedChangeOf(kind);
+        var isProtected = reader.Flag();
+        return reader.LimitedChangeOf(reader.Choice<ChangeKind>()) switch
+        {
+            Core.Buckets.BucketChange.Create create => create with { SplitBrainProtection = isProtected },
+            Core.Buckets.BucketChange.Alter alter => alter with { SplitBrainProtection = isProtected },
+            _ => throw new WireFormatException("this change of a bucket takes no split-brain protection"),
+        };
+    }
+
+    private static BucketChange LimitedChangeOf(this ref WireReader reader, ChangeKind kind)
+    {
         if (kind != ChangeKind.SizeLimit)
             return reader.ChangeOf(kind);
         long? bytes = reader.Flag() ? (long)reader.Number() : null;
@@ -164,7 +200,7 @@ internal static class BucketFields
         ChangeKind.CreateWithPlacement => reader.Creation() with { Placement = reader.Choice<KeyPlacement>() },
         ChangeKind.EmptyWithPlacement =>
             new Core.Buckets.BucketChange.Empty(reader.Bucket()) { Placement = reader.Choice<KeyPlacement>() },
-        _ => throw new WireFormatException("a change of a bucket has two size limits"),
+        _ => throw new WireFormatException("a change of a bucket has a repeated or misplaced prefix"),
     };
 
     public static void QuorumOrNone(this WireWriter writer, Quorum? quorum)
@@ -213,5 +249,6 @@ internal static class BucketFields
         CreateWithPlacement = 5,
         EmptyWithPlacement = 6,
         SizeLimit = 7,
+        SplitBrainProtection = 8,
     }
 }

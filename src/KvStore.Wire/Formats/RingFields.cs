@@ -9,7 +9,8 @@ namespace KvStore.Wire.Formats;
 /// <summary>
 /// Encodes a ring as <c>cluster | epoch | replicas | members | Q | primary of each partition | changing (1 byte) | [next
 /// primaries | phase of each partition] | removed | buckets | dropped buckets | [cluster version | placement of each bucket |
-/// [strong epochs | accounts | [limits | rewinds | partition epochs | membership | size limits | sites]]]</c>.
+/// [strong epochs | accounts | [limits | rewinds | partition epochs | membership | size limits | sites | [split-brain
+/// protections]]]]</c>.
 /// Primaries are varint indexes into the member list: a ring of 256 partitions and 10 nodes takes about 1 KB.
 /// <para>The same bytes are stored on disk. Every release must be able to parse as far as the cluster version, to report that it
 /// does not support it. So existing fields keep their positions and values, and new attributes of members, partitions or buckets
@@ -63,6 +64,8 @@ internal static class RingFields
         writer.Flag(ring.ChosenSites is not null);
         if (ring.ChosenSites is { } sites)
             writer.List(sites, static (target, site) => target.Text(site));
+        if (ring.Level >= ClusterVersion.V6)
+            writer.SplitBrainProtections(ring.Buckets);
     }
 
     public static Ring Ring(this ref WireReader reader)
@@ -97,6 +100,8 @@ internal static class RingFields
         ImmutableArray<string>? sites = clusterVersion >= ClusterVersion.V5 && reader.Flag()
             ? reader.List(SiteRules.MaxSites, 1, static (ref WireReader source) => source.Text())
             : null;
+        if (clusterVersion >= ClusterVersion.V6)
+            buckets = reader.SplitBrainProtections(buckets);
         try
         {
             return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)

@@ -11,7 +11,7 @@ public sealed class CacheRestoreSpec(AccountCommandsSpec.OpenNode node) : IClass
     public async Task A_restore_keeps_the_size_limits_and_leaves_out_the_keys_of_a_cache_unless_they_are_asked_for()
     {
         var folder = Path.Combine(node.Folder, "backups");
-        await Kv("bucket", "create", "pages", "--max-bytes", "1MiB", "--when-full", "evict");
+        await Kv("bucket", "create", "pages", "--max-bytes", "1MiB", "--when-full", "evict", "--split-brain-protection", "false");
         Assert.Equal(("+OK", "+OK"), (Ask("pages", "SET", "k", "v"), Ask("default", "SET", "k", "v")));
         // This bucket is saved above its limit.
         await Kv("bucket", "change", "default", "--max-bytes", "1");
@@ -20,7 +20,7 @@ public sealed class CacheRestoreSpec(AccountCommandsSpec.OpenNode node) : IClass
         await Clear();
         Assert.Contains("bucket 'pages' is a cache", await Kv("restore", folder));
         Assert.Equal((":0", ":1"), (Ask("pages", "EXISTS", "k"), Ask("default", "EXISTS", "k")));
-        Assert.Matches(@"(?s)\t1\trefuse\n.*\t1048576\tevict\n", await Kv("bucket", "list"));
+        Assert.Matches(@"(?s)\t1\trefuse\tyes\n.*\t1048576\tevict\tno\n", await Kv("bucket", "list"));
         await Kv("restore", folder, "--bucket", "pages", "--yes");
         Assert.Equal(":1", Ask("pages", "EXISTS", "k"));
 

@@ -13,7 +13,7 @@ namespace KvStore.Listeners.Tests.Resp;
 /// <summary>Checks that docs/reference/redis-commands.md matches the command table. KV_REWRITE=1 regenerates it.</summary>
 public sealed class RedisDocumentSpec
 {
-    private const string Header = "|---|---|---|---|---|";
+    private const string Header = "|---|---|---|---|---|---|";
 
     [Fact]
     public void The_manual_lists_every_command_as_the_command_table_describes_it()
@@ -25,6 +25,18 @@ public sealed class RedisDocumentSpec
         if (Environment.GetEnvironmentVariable("KV_REWRITE") == "1")
             File.WriteAllLines(Document(), [.. lines[..first], .. rows, .. lines[last..]]);
         Assert.Equal(rows, lines[first..last]);
+    }
+
+    [Fact]
+    public void Every_write_either_is_available_or_needs_the_majority()
+    {
+        CommandMetadata[] commands = [.. Table().All, .. CommandTable.All];
+        Assert.All(commands.Where(command => command.IsWrite), command =>
+            Assert.NotEqual(command.Has(CommandFlags.Available), command.Has(CommandFlags.NeedsMajority)));
+        Assert.All(CommandTable.All, command =>
+            Assert.True(command.Has(CommandFlags.Reads | CommandFlags.Available | CommandFlags.NeedsMajority)));
+        Assert.All(commands.Where(command => command.MajorityOptions is not null), command =>
+            Assert.True(command.Has(CommandFlags.Available)));
     }
 
     [Fact]
@@ -51,9 +63,18 @@ public sealed class RedisDocumentSpec
     }
 
     private static string Row(RespCommandInfo command) =>
-        $"| `{command.Name}` | {command.InEventual.ToString().ToLowerInvariant()} | "
+        $"| `{command.Name}` | {command.InEventual.ToString().ToLowerInvariant()} | {ClassOf(command)} | "
         + $"{command.InStrong.ToString().ToLowerInvariant()} | {Roles(command.Rule!)} | "
         + $"{command.Summary.Replace("|", "\\|", StringComparison.Ordinal)} |";
+
+    private static string ClassOf(RespCommandInfo command) => command switch
+    {
+        { MajorityOptions: { } options } => $"with {options.Text}",
+        { Name: "EXEC" } => "after WATCH, or if a command does",
+        _ when command.Has(CommandFlags.NeedsMajority) => "yes",
+        _ when command.Has(CommandFlags.Available | CommandFlags.Reads) => "no",
+        _ => "",
+    };
 
     private static string Roles(CommandRule rule) => string.Join(
         ", ",

@@ -65,7 +65,7 @@ public sealed class ConcurrentExpirySpec
             var wrong = Cases.Zip(await Send(side, one => one.Read)).Where(pair => pair.First.Expected != pair.Second).ToList();
             Assert.True(wrong.Count == 0, string.Join('\n', wrong));
         }
-    });
+    }, settings: Sides.Unprotected);
 
     private static async Task<List<string>> Send(RedisConnection connection, Func<Case, string> commands)
     {

@@ -5,8 +5,8 @@ namespace KvStore.Simulator.Objects;
 
 /// <summary>
 /// Checks the reads of one mergeable object. Every acknowledged item is present, unless a command saw and removed it, or a later
-/// or concurrent write to the same name hides it. No removed item reappears, no item appears twice, and no two elements change
-/// order.
+/// or concurrent write to the same name hides it. No removed item reappears, no item appears or is popped twice, and no two
+/// elements change order.
 /// </summary>
 internal sealed class ObjectChecker
 {
@@ -34,6 +34,8 @@ internal sealed class ObjectChecker
 
     private IEnumerable<string> Check(TimeSpan sureFrom)
     {
+        foreach (var removers in _removers.Where(removers => removers.Count(call => call.Change.Words is ["LPOP", ..]) > 1))
+            yield return $"popped twice: {removers.Key} by {string.Join(", ", removers)}";
         var readers = Array.FindAll(_calls, call => call.Found is not null);
         foreach (var (i, reader) in readers.Index())
         {

@@ -28,8 +28,8 @@ internal sealed class ObjectClients(World world, SimulatedCluster cluster, bool 
     private readonly ObjectKey[] _deleted = KeysOf(world, Bucket, type => $"{{b}}{type}", deletes: 0.12);
     private readonly ObjectKey[] _strong = KeysOf(world, RegisterClients.Bucket, type => $"{type}", deletes: 0.1);
     private readonly ObjectKey[] _mixed = KeysOf(world, Bucket, _ => Mixed, deletes: 0.1);
-    private readonly StreamClients _streams = new(world, cluster, Bucket, isSloppy);
-    private readonly StreamClients _strongStreams = new(world, cluster, RegisterClients.Bucket, isSloppy: false);
+    private readonly StreamClients _streams = new(world, cluster, Bucket);
+    private readonly StreamClients _strongStreams = new(world, cluster, RegisterClients.Bucket);
     private readonly List<ObjectCall> _history = [];
     private ulong _lastSession = 2000;
 

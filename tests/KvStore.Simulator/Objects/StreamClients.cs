@@ -10,10 +10,10 @@ namespace KvStore.Simulator.Objects;
 /// <summary>
 /// Producers and a consumer group on a stream, and producers on a capped stream, in one bucket. Each entry has a unique token.
 /// <para>Checks: (1) no two acknowledged entries have the same ID, even if trimming has emptied the stream; (2) every
-/// acknowledged entry is in the stream, and no token is there twice; (3) the group delivers every acknowledged entry; (4) with
-/// strict quorums, it delivers none twice.</para>
+/// acknowledged entry is in the stream, and no token is there twice; (3) the group delivers every acknowledged entry; (4) it
+/// delivers none twice.</para>
 /// </summary>
-internal sealed class StreamClients(World world, SimulatedCluster cluster, BucketName bucket, bool isSloppy)
+internal sealed class StreamClients(World world, SimulatedCluster cluster, BucketName bucket)
 {
     private const string Log = "{s}log", Capped = "{s}capped", Group = "workers";
     private const int Fewest = 15, Most = 60;
@@ -63,7 +63,7 @@ internal sealed class StreamClients(World world, SimulatedCluster cluster, Bucke
             if (!inStream.Contains((id, token))) yield return $"lost entry: {id} of {bucket}, sent at {sent}";
             else if (!received.Contains(token)) yield return $"undelivered entry: {id} of {bucket}, sent at {sent}";
         }
-        foreach (var same in _delivered.CountBy(token => token).Where(same => same.Value > 1 && !isSloppy))
+        foreach (var same in _delivered.CountBy(token => token).Where(same => same.Value > 1))
             yield return $"entry delivered twice: {same.Key.TrimEnd('.')} of {bucket}";
 
         static StreamId IdOf(string text) => StreamId.Parse(Encoding.ASCII.GetBytes(text))!.Value;

@@ -61,7 +61,8 @@ public sealed partial class BucketCatalogue
 
     /// <summary>The lowest cluster version that supports these buckets.</summary>
     internal int Level =>
-        Definitions.Any(bucket => bucket.HasSizeSettings) ? ClusterVersion.V5
+        Definitions.Any(bucket => bucket.SplitBrainProtection) ? ClusterVersion.V6
+        : Definitions.Any(bucket => bucket.HasSizeSettings) ? ClusterVersion.V5
         : Definitions.All(bucket => bucket.Placement == KeyPlacement.Key) ? ClusterVersion.First : ClusterVersion.Commands;
 
     /// <summary>Returns the bucket with this name, or null if none currently exists.</summary>
@@ -139,6 +140,7 @@ public sealed partial class BucketCatalogue
                 Placement = create.Placement ?? database?.Placement ?? default,
                 MaxBytes = create.MaxBytes,
                 WhenFull = create.WhenFull,
+                SplitBrainProtection = create.SplitBrainProtection ?? database?.SplitBrainProtection ?? false,
             },
         (BucketChange.Alter alter, { } known) => known with
         {
@@ -146,6 +148,7 @@ public sealed partial class BucketCatalogue
             DefaultTtl = alter.DefaultTtl,
             MaxBytes = alter.MaxBytes ?? known.MaxBytes,
             WhenFull = alter.WhenFull ?? known.WhenFull,
+            SplitBrainProtection = alter.SplitBrainProtection ?? known.SplitBrainProtection,
         },
         (BucketChange.Empty { Placement: { } placement }, { } known) when placement != known.Placement =>
             known with { Placement = placement },
@@ -181,7 +184,11 @@ public sealed partial class BucketCatalogue
                 "Create another bucket with that N and copy the keys.");
         }
 
-        return null;
+        var unprotectsStrongKeys = change is BucketChange.Create { Policy: BucketPolicy.Strong, SplitBrainProtection: false }
+            || (change is BucketChange.Alter { SplitBrainProtection: false } && known!.IsStrong);
+        return unprotectsStrongKeys
+            ? Refusal(BucketProblem.Invalid, "A strong bucket always needs a majority.", "Leave out the split-brain protection.")
+            : null;
     }
 
     private string Missing(BucketName name)

@@ -21,6 +21,12 @@ public abstract record BucketChange(BucketName Name)
         /// <inheritdoc cref="BucketDefinition.WhenFull"/>
         public WhenFull WhenFull { get; init; }
 
+        /// <summary>
+        /// See <see cref="BucketDefinition.SplitBrainProtection"/>. Null means on if the cluster version allows it, except that a
+        /// database keeps what it has inherited.
+        /// </summary>
+        public bool? SplitBrainProtection { get; init; }
+
         public override string ToString() => $"create {Name}";
     }
 
@@ -32,6 +38,9 @@ public abstract record BucketChange(BucketName Name)
 
         /// <summary>What happens above the size limit; null keeps the current action.</summary>
         public WhenFull? WhenFull { get; init; }
+
+        /// <summary>The new <see cref="BucketDefinition.SplitBrainProtection"/>; null keeps the current one.</summary>
+        public bool? SplitBrainProtection { get; init; }
 
         public override string ToString() => $"alter {Name}";
     }

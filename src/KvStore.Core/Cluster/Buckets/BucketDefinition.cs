@@ -31,6 +31,13 @@ public sealed record BucketDefinition(
     /// <summary>What happens above <see cref="MaxBytes"/>.</summary>
     public WhenFull WhenFull { get; init; }
 
+    /// <summary>
+    /// Whether conditional writes, pops, scripts and other commands whose results do not merge need a majority of the key's
+    /// primaries. Otherwise they run on each side of a network partition that has a quorum. It has no effect on a strong bucket,
+    /// or with a quorum that elects no leaders. A bucket that was created before cluster version 6 starts without it.
+    /// </summary>
+    public bool SplitBrainProtection { get; init; }
+
     /// <summary>Whether any of its keys may be evicted.</summary>
     internal bool IsCache => MaxBytes > 0 && WhenFull == WhenFull.Evict;
 

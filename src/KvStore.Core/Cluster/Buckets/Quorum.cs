@@ -55,6 +55,9 @@ public sealed record Quorum
     /// <summary>The same numbers, with R raised to a majority.</summary>
     internal Quorum ReadingMajority => R > N / 2 ? this : this with { R = N / 2 + 1 };
 
+    /// <summary>The same numbers, with PW raised to a majority.</summary>
+    internal Quorum WritingMajority => PW >= Majority ? this : this with { PW = Majority };
+
     /// <summary>
     /// Returns a quorum of primaries in which R and W are at least a majority. Beyond that, a sloppy quorum does without the
     /// unreachable primaries, because their fallbacks store no prepared part.

@@ -98,14 +98,24 @@ internal static class RingSteps
         if (change is BucketChange.Create { Placement: null } create && ring.Level >= ClusterVersion.Commands
             && !ring.Buckets.IsImplicit(create.Name))
             change = create with { Placement = KeyPlacement.Tag };
+        // The store's own buckets use no fallbacks, and accept only their fixed definitions.
+        var isProtectedByDefault =
+            ring.Level >= ClusterVersion.V6 && !change.Name.IsReserved && !ring.Buckets.IsImplicit(change.Name);
+        if (change is BucketChange.Create { SplitBrainProtection: null } unspecified && isProtectedByDefault)
+            change = unspecified with { SplitBrainProtection = true };
         if (ring.Buckets.Apply(change, ring.Epoch.Next(), ring.Replicas, vacant, out var buckets) is { } refusal)
             return refusal;
         if (buckets!.Level > ring.Level)
             return new BucketRefusal(
                 BucketProblem.Invalid,
-                buckets.Level >= ClusterVersion.V5
-                    ? "Size limits need cluster version 5. Nothing was changed. Update all nodes; see kv status."
-                    : "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.");
+                buckets.Level switch
+                {
+                    ClusterVersion.V6 =>
+                        "Split-brain protection needs cluster version 6. Nothing was changed. Update all nodes; see kv status.",
+                    ClusterVersion.V5 =>
+                        "Size limits need cluster version 5. Nothing was changed. Update all nodes; see kv status.",
+                    _ => "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.",
+                });
         if (ring.HasSites && buckets.Find(change.Name) is { } changed && SiteRules.ProblemOf(ring, changed) is { } problem)
             return new BucketRefusal(BucketProblem.Invalid, $"{problem} Nothing was changed.");
         var isFirstStrong = ring.Level >= ClusterVersion.V4 && buckets.HasStrong && ring.LogsSince is null;

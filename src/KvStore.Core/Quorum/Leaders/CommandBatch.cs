@@ -94,6 +94,9 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// <summary>Whether the batch may store a value. Other batches still run when the disk is full.</summary>
     public bool MayStoreValue => Any(static call => call.Function.MayStoreValue);
 
+    /// <summary>Whether the bucket's split-brain protection applies to any of its calls.</summary>
+    public bool NeedsMajority => Bucket.SplitBrainProtection && Any(static call => call.Function.NeedsMajority);
+
     /// <inheritdoc cref="IKeyFunction.MayRunLong"/>
     public bool MayRunLong => Any(static call => call.Function.MayRunLong);
 

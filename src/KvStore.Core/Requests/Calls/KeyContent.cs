@@ -76,6 +76,9 @@ internal interface IKeyFunction
     /// <summary>Whether it is read-only. Its reply is then not cached, and a retry runs again.</summary>
     bool OnlyReads => false;
 
+    /// <summary>Whether its result does not merge with a concurrent one, so that split-brain protection applies to it.</summary>
+    bool NeedsMajority => false;
+
     /// <summary>Whether it may take milliseconds even on small keys, as a script does.</summary>
     bool MayRunLong => false;
 

@@ -46,6 +46,9 @@ internal sealed record RestoreBatch(ImmutableArray<RestoredKey> Keys, bool Repla
 
     public bool MayRunBeforeRead => true;
 
+    /// <summary>Only a majority can tell that a key has no value to keep.</summary>
+    public bool NeedsMajority => !Replaces;
+
     public bool HasObjects => Keys.Any(static key => key.Part is not null);
 
     public static bool HasRoomFor(RestoredKey key) => key.Values.Length <= MaxValues && key.Bytes <= MaxPerKey;

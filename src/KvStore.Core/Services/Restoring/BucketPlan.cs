@@ -34,14 +34,21 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
         var warning = copies == saved.Quorum.N
             ? null
             : $"bucket '{name}' had N={saved.Quorum.N}. Here it gets N={copies}, R={quorum.R}, W={quorum.W}.";
+        var protection = saved.IsStrong || ring.Level < ClusterVersion.V6 ? default(bool?) : saved.SplitBrainProtection;
+        if (saved is { IsStrong: false, SplitBrainProtection: true } && protection is null)
+            warning = $"{warning} bucket '{name}' loses its split-brain protection, which needs cluster version 6.".TrimStart();
         if (found is null)
-            return new BucketPlan(
-                [new BucketChange.Create(name, saved.Policy, quorum, saved.DefaultTtl) { Placement = saved.Placement }], warning);
+        {
+            var create = new BucketChange.Create(name, saved.Policy, quorum, saved.DefaultTtl);
+            return new BucketPlan([create with { Placement = saved.Placement, SplitBrainProtection = protection }], warning);
+        }
+
         ImmutableArray<BucketChange> changes = found.Placement == saved.Placement
             ? []
             : [new BucketChange.Empty(name) { Placement = saved.Placement }];
-        if (found.Quorum != quorum || found.DefaultTtl != saved.DefaultTtl)
-            changes = changes.Add(new BucketChange.Alter(name, quorum, saved.DefaultTtl));
+        var changesProtection = protection is { } wanted && wanted != found.SplitBrainProtection;
+        if (found.Quorum != quorum || found.DefaultTtl != saved.DefaultTtl || changesProtection)
+            changes = changes.Add(new BucketChange.Alter(name, quorum, saved.DefaultTtl) { SplitBrainProtection = protection });
         return new BucketPlan(changes, warning);
     }
 }

@@ -136,6 +136,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
         using var timer = Gateway.Time.CreateTimer(_ => client.Signal.Set());
         for (var hasFailed = !hasLooked; ;)
         {
+            connection.IsRefused = hasFailed;
             if (hasFailed || wait.Timeout > 0) timer.Change(Pause(hasFailed), Timeout.InfiniteTimeSpan);
             await client.Signal.Wait();
             // A write that follows a change of the rights may wake the command before the change has closed its connection.

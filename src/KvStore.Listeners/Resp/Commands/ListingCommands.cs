@@ -52,7 +52,8 @@ internal static class ListingCommands
 
     private static RespCommandInfo Flushing(string name, string summary, KeySpaces spaces) =>
         RespCommandGroup.Server.Async(
-            name, -1, CommandFlags.Removes | CommandFlags.TouchesAnyKey, summary, request => Flush(spaces, request))
+            name, -1, CommandFlags.Removes | CommandFlags.TouchesAnyKey | CommandFlags.NeedsMajority, summary,
+            request => Flush(spaces, request))
             with { InEventual = RedisCompatibility.Exact, Tips = $"{AllShards} {AllSucceeded}" };
 
     private static async ValueTask<RespResult> Keys(KeySpaces spaces, KeyListing listing, RespRequest request)

@@ -30,7 +30,7 @@ internal static class TransactionCommands
         AtOnce("DISCARD", "Cancels the transaction without running its commands.", session =>
             session.Transaction is { IsOpen: true } ? Forget(session) : new RespReply.Error("ERR", "DISCARD without MULTI")),
         AtOnce("UNWATCH", "Stops watching all keys.", Forget),
-        RespCommandGroup.Transactions.Async("WATCH", -2, CommandFlags.ChangesSession,
+        RespCommandGroup.Transactions.Async("WATCH", -2, CommandFlags.ChangesSession | CommandFlags.NeedsMajority,
             "Aborts the next EXEC if one of these keys changes before it.", async request => await Watch(keys, request))
             with { Keys = KeyRange.All, InEventual = RedisCompatibility.Eventual },
         RespCommandGroup.Transactions.Async("EXEC", 1, CommandFlags.None,

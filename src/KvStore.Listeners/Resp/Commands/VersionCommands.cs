@@ -18,11 +18,11 @@ internal static class VersionCommands
         Define("KV.GET", -2, CommandFlags.Reads,
             "Returns all siblings and the causal context. [BUCKET b] [N|R|PR n] [SLOPPY|STRICT] [MONOTONIC]",
                 request => Get(keys, request)),
-        Define("KV.PUT", -3, CommandFlags.Stores,
+        Define("KV.PUT", -3, CommandFlags.Stores | CommandFlags.Available,
             "Writes a value that replaces the versions in the context. "
             + "[CONTEXT token | VERSION n] [BUCKET b] [N|W|PW|DW n] [SLOPPY|STRICT] [EX s|PX ms|EXAT s|PXAT ms]",
             request => Write(keys, request, request.Arguments[1])),
-        Define("KV.DEL", -2, CommandFlags.Removes,
+        Define("KV.DEL", -2, CommandFlags.Removes | CommandFlags.Available,
             "Deletes the versions in the context. Takes the options of KV.PUT.",
                 request => Write(keys, request, value: null)),
     ];

@@ -68,9 +68,16 @@ internal sealed class ClientFailover(KvNode node, RespConnections connections, s
 
     private bool MustLeave(RespSession session)
     {
-        if (_isolatedTicks < GraceTicks) return session.IsBlocked && node.Ring.Buckets.Find(session.Selected)?.IsStrong == true;
+        if (_isolatedTicks < GraceTicks) return session.IsBlocked && WaitsForMajority(session);
         // Most Sentinel clients ask for the master only when they connect, and they look like any other client.
         return session.IsBlocked || session.IsSubscribed || session.Tracking is not null
             || (_isolatedTicks == GraceTicks && masterName.Length > 0 && session.Slots is null);
     }
+
+    private bool WaitsForMajority(RespSession blocked) => node.Ring.Buckets.Find(blocked.Selected) switch
+    {
+        { IsStrong: true } => true,
+        { SplitBrainProtection: true } => blocked.Blocking is { IsRefused: true },
+        _ => false,
+    };
 }

@@ -57,7 +57,7 @@ internal sealed class ScriptingCommands(KeyAccess keys)
         RespCommandGroup.Scripting.Async(
             name, -3,
             CommandFlags.CountsKeys | CommandFlags.UsesColocatedKeys
-                | (OnlyReads(name) ? CommandFlags.Reads : CommandFlags.Stores),
+                | (OnlyReads(name) ? CommandFlags.Reads : CommandFlags.Stores | CommandFlags.NeedsMajority),
             summary,
             async request => (await resolve(request)).TryGet(out var sent, out var problem)
                 ? await keys.Run(request, sent)

@@ -23,7 +23,7 @@ const WHEN_FULL = {
   'evict-expiring': 'the least recently used keys that have an expiry are deleted',
 };
 
-const COLUMNS = ['Bucket', 'Policy', '>N', '>R', '>W', '>Time to live', '>Keys', '>Events', '>Data', '>Limit'];
+const COLUMNS = ['Bucket', 'Policy', '>N', '>R', '>W', '>Time to live', '>Keys', '>Events', '>Data', '>Limit', 'Protected'];
 
 /** @type {Bucket[]} */
 let all = [];
@@ -49,6 +49,7 @@ export const buckets = {
         h('a', { href: addressOf({ bucket: bucket.name, hex: '' }) }, bucket.name), bucket.policy, bucket.n, bucket.r, bucket.w,
         duration((bucket.ttl_seconds ?? 0) * 1e6), ...[bucket.keys, bucket.events].map(amount => amount === null ? '–' : number(amount)),
         bucket.bytes === null ? '–' : size(bucket.bytes), bucket.max_bytes ? `${size(bucket.max_bytes)}, ${bucket.when_full}` : '–',
+        bucket.split_brain_protection ? 'yes' : 'no',
         ...isAdmin() ? [changesOf(bucket, cluster)] : [],
       ])),
       row(isAdmin() && button('New bucket', () => act(() => create(cluster)), { class: 'primary' }),
@@ -92,13 +93,16 @@ const limit = (value, action) => row(
   input('Size limit, such as 64 MiB (0: none)', 'max_bytes', { required: true, value }),
   select('When full', 'when_full', Object.keys(WHEN_FULL).map(one => [one]), action));
 
+/** @param {boolean} isOn */
+const protection = isOn => select('Split-brain protection', 'split_brain_protection', [['true', 'on'], ['false', 'off']], String(isOn));
+
 /** @param {Cluster} cluster */
 async function create({ ring }) {
   const majority = Math.floor(ring.replicas / 2) + 1;
   const typed = await ask({ title: 'New bucket', verb: 'Show the plan', content: [
     row(input('Name', 'name', { required: true }), select('Policy', 'policy', Object.keys(POLICIES).map(policy => [policy]))),
     row(copies('n', ring.replicas, ring.replicas), copies('r', majority), copies('w', majority)),
-    lifetime(0), limit(0, 'refuse'),
+    lifetime(0), limit(0, 'refuse'), protection(true),
   ] });
   if (!typed) return;
   const { name, ...terms } = typed;
@@ -108,8 +112,8 @@ async function create({ ring }) {
 }
 
 /** @param {Bucket} bucket @param {Cluster} cluster */
-async function alter({ name, policy, n, r, w, ttl_seconds, max_bytes, when_full }, { ring }) {
-  const rules = policy === 'strong' ? [] : [row(copies('r', r, n), copies('w', w, n)), lifetime(ttl_seconds ?? 0)];
+async function alter({ name, policy, n, r, w, ttl_seconds, max_bytes, when_full, split_brain_protection }, { ring }) {
+  const rules = policy === 'strong' ? [] : [row(copies('r', r, n), copies('w', w, n)), lifetime(ttl_seconds ?? 0), protection(split_brain_protection)];
   const content = [...rules, limit(max_bytes ?? 0, when_full ?? 'refuse')];
   const typed = await ask({ title: `Change ${name}`, verb: 'Show the plan', content });
   const warning = name === 'default' && ring.databases.length > 0 && callout('warn', 'The Redis databases without rules of their own change too, except for the size limit.');
@@ -117,20 +121,24 @@ async function alter({ name, policy, n, r, w, ttl_seconds, max_bytes, when_full 
 }
 
 /** @param {string} name @param {Record<string, string>} terms @param {string} verb @param {Child} [warning] */
-async function put(name, { policy, n, r, w, ttl = '0', max_bytes, when_full }, verb, warning) {
+async function put(name, { policy, n, r, w, ttl = '0', max_bytes, when_full, split_brain_protection }, verb, warning) {
   const isStrong = policy === 'strong';
   const content = [
     h('p', {}, h('b', {}, `${verb} the bucket ${name}. `), `Each key has ${count(Number(n), 'copy', 'copies')}. ${POLICIES[policy]} `,
       !isStrong && `A read waits for ${r}, a write for ${w}.`),
     !isStrong && Number(r) + Number(w) <= Number(n) && callout('warn', 'R + W is not more than N: a read may miss a confirmed write.'),
     Number(isStrong ? n : w) === 1 && callout('warn', 'One copy confirms a write. If its disk is lost, the write may be lost too.'),
+    !isStrong && split_brain_protection === 'false' && callout('warn', 'Both sides of a network partition can take the same lock or job.'),
     Number(ttl) > 0 && callout('warn', `Keys that are written from now on are deleted after ${count(Number(ttl), 'second')}.`),
     parseFloat(max_bytes) > 0 && callout('warn', `Above ${Number(max_bytes) ? size(Number(max_bytes)) : max_bytes}, ${WHEN_FULL[when_full]}.`),
     warning,
     quiet('No data moves. N and the policy cannot be changed later.'),
   ];
   if (!await ask({ title: 'The plan', verb, content })) return;
-  return await change('PUT', bucketPath(name), { policy, n, ttl, max_bytes, when_full, ...isStrong ? {} : { r, w } }) || `The bucket ${name} is ready.`;
+  // A new bucket is protected by default, unless the cluster version is too low for it.
+  const isDefault = verb === 'Create' && split_brain_protection === 'true';
+  const rules = isStrong ? {} : { r, w, ...isDefault ? {} : { split_brain_protection } };
+  return await change('PUT', bucketPath(name), { policy, n, ttl, max_bytes, when_full, ...rules }) || `The bucket ${name} is ready.`;
 }
 
 /** @param {Bucket} bucket @param {string} verb */

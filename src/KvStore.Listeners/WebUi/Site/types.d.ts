@@ -92,7 +92,7 @@ interface Plan {
 }
 interface Bucket {
   name: string; policy: string; n: number; r: number; w: number; ttl_seconds: number | null;
-  max_bytes: number | null; when_full: string | null;
+  max_bytes: number | null; when_full: string | null; split_brain_protection: boolean;
   keys: number | null; bytes: number | null; events: number | null; snapshots: number | null;
 }
 interface KeyElement { AttributeName: string; KeyType: string }

@@ -21,8 +21,8 @@ internal static class StaticRing
         Of(settings, buckets, settings.Cluster.Placement, ClusterVersion.Highest, ClusterId.None);
 
     /// <summary>
-    /// Returns the cluster's initial ring. Once the data has a cluster id, that id determines the placement, the policy and the
-    /// cluster version, regardless of the current settings.
+    /// Returns the cluster's initial ring. Once the data has a cluster id, that id determines the placement, the policy, the
+    /// split-brain protection and the cluster version, regardless of the current settings.
     /// </summary>
     internal static Ring Of(NodeSettings settings, NodeStartup startup, ClusterId joined) =>
         Of(
@@ -44,11 +44,17 @@ internal static class StaticRing
         var policy = buckets is null ? settings.Cluster.Policy : BucketPolicy.Siblings;
         buckets ??= Placed(BucketCatalogue.New(quorum), placement);
         var wanted = buckets.Definitions.Max(bucket => bucket.Placement);
+        var configured = Founding.Of(wanted, highest) with
+        {
+            Policy = policy,
+            DeclinesProtection = !settings.Cluster.SplitBrainProtection,
+        };
         var founded = Enum.GetValues<KeyPlacement>()
             .SelectMany(_ => Enumerable.Range(ClusterVersion.First, ClusterVersion.Highest), Founding.Of)
             .SelectMany(_ => Enum.GetValues<BucketPolicy>(), (founding, other) => founding with { Policy = other })
-            .FirstOrDefault(
-                one => ClusterOf(members, one).High == joined.High, Founding.Of(wanted, highest) with { Policy = policy });
+            .SelectMany(founding => new[] { founding, founding with { DeclinesProtection = true } })
+            .FirstOrDefault(one => ClusterOf(members, one).High == joined.High, configured);
+        if (founded.IsProtected) buckets = Protected(buckets);
         if (founded.Policy != BucketPolicy.Siblings) buckets = WithPolicy(buckets, founded.Policy);
         var ring = RingPlanner.Create(
             ClusterOf(members, founded), members, settings.Cluster.Partitions, quorum.N,
@@ -73,6 +79,9 @@ internal static class StaticRing
     private static BucketCatalogue Placed(BucketCatalogue buckets, KeyPlacement placement) =>
         new([.. buckets.Definitions.Select(bucket => bucket with { Placement = placement })], buckets.Dropped);
 
+    private static BucketCatalogue Protected(BucketCatalogue buckets) =>
+        new([.. buckets.Definitions.Select(bucket => bucket with { SplitBrainProtection = true })], buckets.Dropped);
+
     private static BucketCatalogue WithPolicy(BucketCatalogue buckets, BucketPolicy policy) => new(
         [
             .. buckets.Definitions.Select(bucket => bucket with
@@ -84,13 +93,14 @@ internal static class StaticRing
         buckets.Dropped);
 
     /// <summary>
-    /// Derives the cluster id from the members, the placement, the policy and the initial cluster version. The first ring is not
-    /// voted on, so only the id keeps founders with different settings from forming one cluster.
+    /// Derives the cluster id from the members and the <see cref="Founding"/>. The first ring is not voted on, so only the id
+    /// keeps founders with different settings from forming one cluster.
     /// </summary>
     private static ClusterId ClusterOf(ImmutableArray<RingMember> members, Founding founding)
     {
         ulong high = 0, low = (ulong)founding.Placement + ((ulong)Math.Max(0, founding.Level - ClusterVersion.Commands) << 8);
         low += (ulong)founding.Policy << 32;
+        if (founding is { Level: >= ClusterVersion.V6, DeclinesProtection: true }) low += 1UL << 40;
         foreach (var member in members)
         {
             var bytes = new byte[2 * NodeId.Size];
@@ -105,6 +115,11 @@ internal static class StaticRing
     private readonly record struct Founding(KeyPlacement Placement, int Level)
     {
         public BucketPolicy Policy { get; init; }
+
+        /// <summary>Whether the founders have turned split-brain protection off. It means nothing below version 6.</summary>
+        public bool DeclinesProtection { get; init; }
+
+        public bool IsProtected => Level >= ClusterVersion.V6 && !DeclinesProtection;
 
         /// <summary>
         /// Below version 3, a cluster with placement by key was founded at version 1, and any other at version 2.

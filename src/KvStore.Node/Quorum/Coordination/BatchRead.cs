@@ -29,6 +29,9 @@ internal sealed class BatchRead(
     /// <summary>The preference list under the newest ring that any read has seen.</summary>
     public PreferenceList PreferenceList { get; private set; } = preferenceList;
 
+    /// <summary>Whether any key was read without R complete primaries.</summary>
+    public bool IsSloppy { get; private set; }
+
     public void StartMore(TimeSpan timeout)
     {
         for (; Outcome is null && _open.Count < MaxConcurrent && _next < batch.Keys.Length; _next++)
@@ -61,6 +64,7 @@ internal sealed class BatchRead(
     {
         if (read.Outcome is not { } outcome) return;
         _open.Remove(index);
+        IsSloppy |= read.IsSloppy;
         if (read.PreferenceList.Epoch > PreferenceList.Epoch) PreferenceList = read.PreferenceList;
         foreach (var state in batch.Keys[index].PeerStates) _bytes += state.ValueBytes();
         if (outcome != GetResult.Done) Outcome = CommandFailure.TooFewPrimaries;

@@ -48,6 +48,9 @@ internal sealed class KeyRead(
     /// <summary>Null while the read is in flight.</summary>
     public GetResult? Outcome { get; private set; }
 
+    /// <summary>Whether too few complete primaries could be read, so that other replicas count.</summary>
+    public bool IsSloppy => _isSloppy;
+
     protected override ImmutableArray<RequestId> Repeats => batch.Repeats;
 
     protected override BucketName Bucket => batch.Bucket.Name;

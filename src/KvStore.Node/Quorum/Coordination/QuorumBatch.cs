@@ -42,6 +42,7 @@ internal sealed class QuorumBatch : WriteDriver
     private bool _runsAgain;
     private bool _changesNothing;
     private bool _isReplicaDone;
+    private bool _hasReadSloppily;
 
     public QuorumBatch(PreferenceList preferenceList, CommandBatch batch, bool reads, Quorum quorum, IActorRef leader)
         : base(preferenceList, quorum) => (_batch, _reads, _leader) = (batch, reads, leader);
@@ -55,6 +56,8 @@ internal sealed class QuorumBatch : WriteDriver
     protected override bool PrimariesFirst => true;
 
     protected override bool OnlyReads => _batch.OnlyReads;
+
+    private bool NeedsMajority => Mandate is not null && _batch.NeedsMajority;
 
     private TimeSpan Remaining =>
         _batch.Deadline - Now is var left && left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
@@ -186,7 +189,8 @@ internal sealed class QuorumBatch : WriteDriver
     {
         _confirmedAt = Now;
         _memory ??= BatchMemory.Of(_batch, Node.Memory);
-        _read = new BatchRead(Node, PreferenceList, Quorum, _batch, Self, Owner.Outbox, _memory);
+        var quorum = NeedsMajority ? MajorityRule.ForRead(Quorum, PreferenceList.Primaries.Count(Node.IsReachable)) : Quorum;
+        _read = new BatchRead(Node, PreferenceList, quorum, _batch, Self, Owner.Outbox, _memory);
         ContinueRead(_read);
     }
 
@@ -201,9 +205,21 @@ internal sealed class QuorumBatch : WriteDriver
         if (read.Outcome is not { } outcome) return;
         read.Stop();
         (PreferenceList, _read) = (read.PreferenceList, null);
+        _hasReadSloppily = read.IsSloppy;
         if (outcome == CommandFailure.None) Write();
         else if (_memory is { Missing: > 0 }) RefuseForMemory(_memory);
-        else Abort(outcome);
+        else Abort(FailureOfRead(outcome));
+    }
+
+    /// <summary>Has the origin retry a batch whose read has found no majority, if another attempt can end differently.</summary>
+    private CommandFailure FailureOfRead(CommandFailure failure)
+    {
+        if (failure != CommandFailure.TooFewPrimaries || !NeedsMajority) return failure;
+        // The origin waits for links to reconnect, and then gives up the term.
+        var isCutOff = !new PartitionView(PreferenceList, Node.IsReachable, Node.IsSlow, Now).ReachesMajority;
+        // Such a call would have succeeded in a batch of its own.
+        var hasAvailableCall = _batch.Calls.Any(static call => !call.Function.NeedsMajority);
+        return isCutOff || hasAvailableCall ? CommandFailure.Unreachable : failure;
     }
 
     private void RefuseForMemory(BatchMemory memory)
@@ -258,7 +274,8 @@ internal sealed class QuorumBatch : WriteDriver
             if (_batch.Part is null) Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Aggregate);
         }
 
-        OnReplied(RequestResult.Done, confirmedAt);
+        // A sloppy read may have missed a write, so the next batch, which may need the majority, must not skip its own.
+        OnReplied(RequestResult.Done, _hasReadSloppily && Mandate is not null ? null : confirmedAt);
     }
 
     private void Fail(RequestResult result, CommandFailure failure)

@@ -225,6 +225,14 @@ internal sealed class PartitionLeader
 
     private void Call(in LeaderRun run, BucketKey[] keys, IKeyFunction function)
     {
+        var view = View();
+        // The other side of a network partition may have an elected leader, which would take the same lock or element.
+        if (run.Mandate is null && MajorityRule.NeedsTerm(function, run.Bucket, _ring!, _preferenceList))
+        {
+            Refuse(run, BadRequestCodec.Temporary(MajorityRule.Refusal(run.Bucket)));
+            return;
+        }
+
         var request = run.Request;
         var call = new LeaderCall(request, function, run.Deadline, run.Client)
         {
@@ -237,8 +245,8 @@ internal sealed class PartitionLeader
             Settled = request.Settled,
             CommittedEffects = function is PartStep { Finishes: true } finish ? _parts.EffectsOf(finish.Step) : null,
         };
-        if (run.Mandate is null) _termless.OnCall(keys, run.Bucket, call, View(), _effects);
-        else _inTerm.OnCall(keys, run.Bucket, call, View(), _effects);
+        if (run.Mandate is null) _termless.OnCall(keys, run.Bucket, call, view, _effects);
+        else _inTerm.OnCall(keys, run.Bucket, call, view, _effects);
     }
 
     private void OnBatchEnded(CommandBatch batch, bool isDone, TimeSpan? confirmedAt)
@@ -289,7 +297,7 @@ internal sealed class PartitionLeader
     private void Begin(CommandBatch commandBatch, bool reads)
     {
         var needsTerm = commandBatch.Mandate is null && Mandate.IsRequired(_ring!, _preferenceList, commandBatch.Bucket.Quorum)
-            && (commandBatch.Part is not null
+            && (commandBatch.Part is not null || commandBatch.NeedsMajority
                 || new PartitionView(_preferenceList, _isReachable, _context.IsSlow, Now).ReachesMajority);
         if (!needsTerm && _ring!.Buckets.Find(commandBatch.Bucket.Name)?.CreatedAt == commandBatch.Bucket.CreatedAt)
         {
@@ -309,7 +317,8 @@ internal sealed class PartitionLeader
     {
         if (batch.Part is not null) return batch.Bucket.Quorum.ForPreparedPart(list.Primaries.Count(_isReachable));
         var quorum = TermlessBatchScheduler.QuorumOf(batch.Bucket, Now - _context.StartedAt);
-        return batch.Mandate is null ? quorum : quorum.ReadingMajority;
+        if (batch.Mandate is null) return quorum;
+        return batch.NeedsMajority ? MajorityRule.ForWrite(quorum.ReadingMajority) : quorum.ReadingMajority;
     }
 
     private void Perform()

@@ -50,6 +50,8 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
 
     public string Name => invocation.Name;
 
+    public bool NeedsMajority => command.NeedsMajority(invocation);
+
     /// <summary>The command's distinct declared keys. The first is the key by which it was routed.</summary>
     public BucketKey[] Keys => keys;
 

@@ -150,6 +150,9 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
     /// <summary>The policy of a new cluster's default bucket.</summary>
     public BucketPolicy Policy { get; init; } = BucketPolicy.Siblings;
 
+    /// <summary>Whether a new cluster's default bucket has <see cref="BucketDefinition.SplitBrainProtection"/>.</summary>
+    public bool SplitBrainProtection { get; init; } = true;
+
     /// <summary>The highest cluster version that this node allows, or null for no limit.</summary>
     public int? MaxLevel { get; init; }
 
@@ -212,6 +215,7 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
             Sites = ReadSites(reader, isListed: members.Count > 0),
             Placement = ReadPlacement(reader),
             Policy = ReadPolicy(reader),
+            SplitBrainProtection = reader.Flag("kv-store.cluster.split-brain-protection"),
             MaxLevel = reader.Int("kv-store.node.max-cluster-version", 0, ClusterVersion.Most) is > 0 and var clusterVersion
                 ? clusterVersion : null,
         };

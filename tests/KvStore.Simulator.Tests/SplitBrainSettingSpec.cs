@@ -1,0 +1,98 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Restoring;
+using KvStore.Data.Backups;
+using KvStore.Wire;
+
+namespace KvStore.Simulator.Tests;
+
+/// <summary>Follows a bucket's split-brain protection through changes, upgrades, messages, backups and restores.</summary>
+public sealed class SplitBrainSettingSpec
+{
+    private static readonly BucketName Jobs = BucketName.Create("jobs");
+    private static readonly BucketChange.Create Create = new(Jobs, BucketPolicy.Siblings, Quorum.Default);
+    private static readonly BucketChange.Alter Alter = new(Jobs, Quorum.Default, TimeSpan.FromHours(1));
+
+    private static readonly Ring Old = RingPlanner
+        .Create(new ClusterId(1, 2), [.. Enumerable.Range(1, 3).Select(i => RingMember.Of(new((ulong)i, 1), $"h:{i}"))], 64)
+        .Next(level: ClusterVersion.V5);
+
+    private static readonly Ring Upgraded = Raised(Old);
+
+    private static readonly Ring New = After(Upgraded, Alter with { Name = BucketName.Default, SplitBrainProtection = true });
+
+    [Fact]
+    public void Only_a_bucket_that_is_created_at_version_6_starts_with_it()
+    {
+        Assert.True(IsProtected(After(Upgraded, Create)));
+        Assert.False(IsProtected(After(Upgraded, Create with { SplitBrainProtection = false })));
+        Assert.False(IsProtected(Raised(After(Old, Create))));
+        Assert.StartsWith(
+            "Split-brain protection needs cluster version 6",
+            RingSteps.ChangeBucket(Old, Create with { SplitBrainProtection = true }, out _)!.Words, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Other_changes_keep_it_and_databases_inherit_it(bool isOn)
+    {
+        var ring = After(isOn ? New : Upgraded, Create with { SplitBrainProtection = isOn, MaxBytes = 5 });
+        Assert.Equal(isOn, IsProtected(After(After(ring, Alter), new BucketChange.Empty(Jobs))));
+        Assert.Equal(!isOn, IsProtected(After(ring, Alter with { SplitBrainProtection = !isOn, MaxBytes = 0 })));
+        Assert.Equal(isOn, IsProtected(ring, "db1"));
+        Assert.Equal(isOn, IsProtected(After(ring, Create with { Name = BucketName.Create("db1") }), "db1"));
+    }
+
+    [Fact]
+    public void A_strong_bucket_cannot_do_without_it()
+    {
+        var strong = new BucketChange.Create(Jobs, BucketPolicy.Strong, Quorum.OfMajorities(3, sloppy: false));
+        Assert.NotNull(RingSteps.ChangeBucket(New, strong with { SplitBrainProtection = false }, out _));
+        Assert.NotNull(Restored(After(Old, strong)).Buckets.Find(Jobs));
+    }
+
+    [Fact]
+    public void A_restore_gives_each_bucket_the_setting_that_it_had()
+    {
+        var ofOldBackup = Restored(After(Old, Create));
+        Assert.Equal((false, false), (IsProtected(ofOldBackup), IsProtected(ofOldBackup, "default")));
+        var ofNewBackup = Restored(After(Upgraded, Create));
+        Assert.Equal((true, false), (IsProtected(ofNewBackup), IsProtected(ofNewBackup, "default")));
+    }
+
+    [Fact]
+    public void A_manifest_of_version_6_that_has_lost_the_field_keeps_the_protection()
+    {
+        var manifest = JsonSerializer.SerializeToNode(After(New, Create), BackupJson.Options)!;
+        foreach (var bucket in manifest["buckets"]!.AsArray().Cast<JsonObject>())
+            Assert.True(bucket.Remove("split_brain_protection"));
+        Assert.True(IsProtected(manifest.Deserialize<Ring>(BackupJson.Options)!));
+    }
+
+    private static bool IsProtected(Ring ring, string bucket = "jobs") =>
+        ring.Buckets.Find(BucketName.Create(bucket))!.SplitBrainProtection;
+
+    private static Ring Raised(Ring ring) => RingSteps.Raise(ring, _ => ClusterVersion.V6)!;
+
+    /// <summary>Both the change and the resulting ring pass through their encodings.</summary>
+    private static Ring After(Ring ring, BucketChange change)
+    {
+        var sent = WireCodec.EncodeNumbered(new ClientProtocol.ChangeBucket(new RequestId(1, 2), change));
+        var received = (ClientProtocol.ChangeBucket)WireCodec.DecodeNumbered(sent);
+        Assert.Null(RingSteps.ChangeBucket(ring, received.Change, out var next));
+        return WireCodec.DecodeRing(WireCodec.EncodeRing(next!));
+    }
+
+    private static Ring Restored(Ring source)
+    {
+        var saved = JsonSerializer.Deserialize<Ring>(JsonSerializer.Serialize(source, BackupJson.Options), BackupJson.Options)!;
+        var plans = saved.Buckets.Definitions.Select(bucket => BucketPlan.Of(bucket, New, isEmpty: true)).ToList();
+        Assert.All(plans, plan => Assert.Null(plan.Refusal ?? plan.Warning));
+        return plans.SelectMany(plan => plan.Changes).Aggregate(New, After);
+    }
+}
