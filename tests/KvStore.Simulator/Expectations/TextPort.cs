@@ -11,6 +11,8 @@ internal sealed class TextPort(string name, Func<int, string[], Task<(string[] V
 
     public bool HasExpiry => false;
 
+    public bool ChoosesNode { get; init; }
+
     public IReadOnlyList<Verb> Verbs { get; } = [Verb.Get, Verb.Set, Verb.Set, Verb.Delete];
 
     public async Task<UserReply> Send(int node, IReadOnlyList<UserRequest> requests)

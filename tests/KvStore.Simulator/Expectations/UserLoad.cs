@@ -42,20 +42,27 @@ internal sealed class UserLoad(Func<TimeSpan> now, Func<int, int> draw, Func<int
         }
     }
 
-    /// <summary>Sends one random request. It usually reads a written key back, before another write can hide a fault.</summary>
-    public async Task Step(IUserPort port, IUserPort reader)
+    /// <summary>Returns the name of a key that is not contended.</summary>
+    public static string KeyOf(int number) => $"key{number}";
+
+    /// <summary>
+    /// Sends one random request, and returns its call. It usually reads a written key back, before another write can hide a
+    /// fault.
+    /// </summary>
+    public async Task<UserCall> Step(IUserPort port, IUserPort reader)
     {
         var verb = port.Verbs[Draw(port.Verbs.Count)];
         var requests = DrawRequests(verb, port.HasExpiry);
         if (verb is Verb.SetIfUnchanged or Verb.SetWithContext or Verb.DeleteWithContext)
         {
             var basis = await Send(port, Draw(nodes()), new UserRequest(Verb.Get, requests[0].Key));
-            if (basis.Reply.Values is not { Count: > 0 }) return;
+            if (basis.Reply.Values is not { Count: > 0 }) return basis;
             requests = [requests[0] with { Basis = basis }];
         }
-        await Send(port, Draw(nodes()), requests);
+        var call = await Send(port, Draw(nodes()), requests);
         var isReadBack = verb != Verb.Get && !requests[0].IsOnCounter && Draw(4) > 0;
         if (isReadBack) await Send(reader, Draw(nodes()), new UserRequest(Verb.Get, requests[0].Key));
+        return call;
     }
 
     /// <summary>Sends requests together, and returns the call of the first.</summary>
@@ -138,12 +145,12 @@ internal sealed class UserLoad(Func<TimeSpan> now, Func<int, int> draw, Func<int
     private IEnumerable<string> DrawKeys(int count)
     {
         var first = draw(Keys);
-        return Enumerable.Range(first, Math.Min(count, Keys)).Select(number => $"key{number % Keys}");
+        return Enumerable.Range(first, Math.Min(count, Keys)).Select(number => KeyOf(number % Keys));
     }
 
     private string DrawKey()
     {
-        if (draw(3) > 0) return $"key{draw(Keys)}";
+        if (draw(3) > 0) return KeyOf(draw(Keys));
         _contendedDraws++;
         return $"contended{_contendedDraws / DrawsPerContendedKeys}-{draw(ContendedKeys)}";
     }

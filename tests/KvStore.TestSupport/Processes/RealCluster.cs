@@ -53,15 +53,18 @@ internal sealed class RealCluster(int size, int portOffset, string? parentFolder
     public async Task Down() => (await Kv("down")).EnsureSuccess("kv down");
 
     /// <summary>Kills the node with SIGKILL, so it cannot notify its peers, and waits until it has ended.</summary>
-    public Task Kill(int node) => KillProcess(Pid(node));
+    public Task Kill(int node) => EndProcess(Pid(node), Posix.SigKill);
 
-    protected override Task KillDetachedNodes() => Task.WhenAll(Pids().Select(KillProcess));
+    /// <summary>Asks the node to stop with SIGTERM, and waits until it has ended.</summary>
+    public Task Stop(int node) => EndProcess(Pid(node), Posix.SigTerm);
 
-    private Task KillProcess(int pid)
+    protected override Task KillDetachedNodes() => Task.WhenAll(Pids().Select(pid => EndProcess(pid, Posix.SigKill)));
+
+    private Task EndProcess(int pid, int signal)
     {
         // The id of a node that has ended may now belong to another process.
         if (!ProcessStatus.HasArgumentIn(pid, Folder)) return Task.CompletedTask;
-        Posix.Signal(pid, Posix.SigKill);
+        Posix.Signal(pid, signal);
         return Waiting.Until(() => Task.FromResult(ProcessStatus.HasEnded(pid)), $"process {pid} has ended");
     }
 
