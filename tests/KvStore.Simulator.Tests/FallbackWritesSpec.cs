@@ -24,6 +24,21 @@ public sealed class FallbackWritesSpec
     private ulong _requests;
 
     [Fact]
+    public void Leaving_nodes_deliver_their_hints_before_they_stop() => Run("", async (world, cluster) =>
+    {
+        cluster.HealAll();
+        await cluster.Connected();
+        await cluster.StageLeave(via: 0, First);
+        await cluster.StageLeave(via: 0, Second);
+        var stopped = cluster.Node(First)!.Stopped;
+        await cluster.CommitStaged(0, ring => ring.IsChanging);
+        while (cluster.Ring(0)!.IsChanging) await world.Delay(TimeSpan.FromSeconds(1));
+
+        await AssertKeys(cluster, Enumerable.Range(0, Keys));
+        Assert.Contains("has handed over its data", await stopped, StringComparison.Ordinal);
+    });
+
+    [Fact]
     public void A_node_is_removed_only_when_the_other_holder_of_its_writes_has_delivered_them() =>
         Run(MembershipScenarios.Settings, async (world, cluster) =>
         {

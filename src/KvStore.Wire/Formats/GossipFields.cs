@@ -139,7 +139,7 @@ internal static class GossipFields
         writer.Text(beat.Description.Http);
         writer.Text(beat.Description.RedisCluster);
         var (copies, disk, dataSet) = (beat.Description.Copies, beat.Description.Disk, beat.Description.DataSet);
-        var hasVersion6Fields = !beat.Description.HintsFor.IsEmpty;
+        var hasVersion6Fields = !beat.Description.HintsFor.IsEmpty || beat.Description.IsDrained;
         if (copies.Faults == CopyFaults.None && !beat.Description.IsUnready && disk is null && dataSet == 0 && !hasVersion6Fields)
             return;
         writer.Bytes(copies.Keys.ToByteArray(isUnsigned: true));
@@ -156,6 +156,7 @@ internal static class GossipFields
         if (!hasVersion6Fields)
             return;
         writer.List(beat.Description.HintsFor, static (target, node) => target.Node(node));
+        writer.Flag(beat.Description.IsDrained);
     }
 
     private static Heartbeat Heartbeat(this ref WireReader reader) => new(
@@ -179,6 +180,7 @@ internal static class GossipFields
             HintsFor = reader.HasMore
                 ? reader.List(Ring.MaxMembers, NodeId.Size, static (ref WireReader source) => source.Node())
                 : [],
+            IsDrained = reader.HasMore && reader.Flag(),
         },
     };
 

@@ -42,4 +42,7 @@ public sealed record NodeDescription
 
     /// <summary>The nodes for which it has a backlog of hints; at most <see cref="Ring.MaxMembers"/>.</summary>
     internal ImmutableArray<NodeId> HintsFor { get; init; } = [];
+
+    /// <summary>Whether it is leaving, has delivered its hints, and accepts no further copy as a fallback.</summary>
+    internal bool IsDrained { get; init; }
 }

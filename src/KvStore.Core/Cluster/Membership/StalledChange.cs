@@ -10,11 +10,16 @@ internal static class StalledChange
     /// Returns whether a change whose moves are done may end. Its departing members then stop, and their hints are gone.
     /// </summary>
     /// <param name="ring">The current ring.</param>
-    /// <param name="isMissing">Selects the members that are unreachable, or have just returned.</param>
+    /// <param name="isMissing">Selects the unreachable members.</param>
     /// <param name="descriptionOf">Returns a member's last description, or null.</param>
     public static bool MayEnd(Ring ring, Func<NodeId, bool> isMissing, Func<NodeId, NodeDescription?> descriptionOf)
     {
         if (LeaverWithHints(ring, descriptionOf) is not null) return false;
+
+        // A change can be faster than gossip and failure detection, so the absence of a backlog must be confirmed.
+        var leavers = ring.Members.Where(member => member.Status == RingMemberStatus.Leaving && !isMissing(member.Id));
+        var areDrained = leavers.All(member => descriptionOf(member.Id) is { IsDrained: true });
+        if (ring.Level >= ClusterVersion.V6 && !areDrained) return false;
 
         // The risk of the lost members alone was accepted with the plan.
         if (!ring.Members.Any(member => !ring.IsLost(member.Id) && isMissing(member.Id))) return true;

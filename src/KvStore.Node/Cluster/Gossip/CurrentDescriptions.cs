@@ -15,6 +15,7 @@ internal sealed class CurrentDescriptions
     private volatile NodeDescription _own = NodeDescription.None;
     private volatile DiskUse? _ownDisk;
     private volatile IReadOnlyList<NodeId> _ownHintsFor = [];
+    private volatile bool _isDrained;
 
     /// <summary>This node's description, which is sent with its next heartbeat.</summary>
     public NodeDescription Own
@@ -35,6 +36,13 @@ internal sealed class CurrentDescriptions
     {
         get => _ownHintsFor;
         set => _ownHintsFor = value;
+    }
+
+    /// <summary>Written by the hint actor too.</summary>
+    public bool IsDrained
+    {
+        get => _isDrained;
+        set => _isDrained = value;
     }
 
     /// <summary>Returns a node's description, or null if none has been received.</summary>

@@ -54,7 +54,10 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
         Receive<CurrentRing.RingChanged>(changed => _table.OnRing(changed.Ring, Now));
         Receive<Beat>(_ => Do(() =>
         {
-            var own = _descriptions.Own with { Disk = _descriptions.OwnDisk, HintsFor = [.. _descriptions.OwnHintsFor] };
+            var own = _descriptions.Own with
+            {
+                Disk = _descriptions.OwnDisk, HintsFor = [.. _descriptions.OwnHintsFor], IsDrained = _descriptions.IsDrained,
+            };
             if (node.Ring.Value!.Level >= ClusterVersion.V5)
                 own = own with { Copies = NodeSafety.OwnCopies(node), DataSet = node.DataSetId };
             _table.OnDescribed(own, _effects);

@@ -6,18 +6,12 @@ using KvStore.Node.RingOwner;
 namespace KvStore.Node.Membership;
 
 /// <summary>
-/// This node's view of the members: which are live, which cluster versions they support, and which one coordinates moves.
-/// Owned by the ring owner, and used only on its thread.
+/// This node's view of the members: which are live, which cluster versions they support, and which one coordinates moves. It has
+/// no state of its own. Owned by the ring owner, and used only on its thread.
 /// </summary>
 internal sealed class MemberView(RingOwnerContext context, RingLog rings)
 {
-    private readonly Returns _returns = new();
-
     public NodeId Self => context.Self.Id;
-
-    public void OnTick(TimeSpan now) => _returns.OnTick(context.Reachability.Opinion.Unreachable, now);
-
-    public bool HasJustReturned(NodeId node) => _returns.Contains(node) && IsReachable(node);
 
     public bool IsReachable(NodeId node) => node == Self || context.Reachability.IsReachable(node);
 

@@ -23,6 +23,7 @@ internal sealed class AutomaticMembership(
     private const int TicksBetweenDecisions = 2;
 
     private readonly Absences _absences = new();
+    private readonly Returns _returns = new();
     private readonly Applicants _applicants = new();
     private bool _wasAutomatic;
     private long _ticks;
@@ -46,7 +47,7 @@ internal sealed class AutomaticMembership(
     public void OnTick(Ring ring)
     {
         if (!ring.Contains(members.Self)) return;
-        members.OnTick(clock.MonotonicClock);
+        _returns.OnTick(context.Reachability.Opinion.Unreachable, clock.MonotonicClock);
         if (ring.IsAutomatic != _wasAutomatic)
         {
             (_wasAutomatic, _ticks) = (ring.IsAutomatic, 0);
@@ -69,7 +70,7 @@ internal sealed class AutomaticMembership(
             new MembershipFacts(ring, DescriptionOf, _absences.Of, applicants, context.RemoveAfter)
             {
                 HasStagedChange = staged.Changes.Any(change => change is not RingChange.Join),
-                HasJustReturned = members.HasJustReturned,
+                HasJustReturned = _returns.Contains,
             });
         // A member counts as missing until its first heartbeat, which is not worth reporting.
         waits = [.. waits.Where(wait => !members.IsLive(wait.Node))];

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Handoff;
-using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
@@ -72,12 +71,10 @@ internal sealed class AutomaticRingChanges(
         var effects = new List<MoveEffect>();
         moves.Observe(clock.MonotonicClock, context.LongestRoundTrip());
         moves.MayEnd = rings.Current is { } ring && RingSteps.CanSettle(ring)
-            && StalledChange.MayEnd(ring, IsMissing, members.DescriptionOf);
+            && StalledChange.MayEnd(ring, node => !members.IsReachable(node), members.DescriptionOf);
         step(effects);
         foreach (var effect in effects) Perform(effect);
     }
-
-    private bool IsMissing(NodeId node) => !members.IsReachable(node) || members.HasJustReturned(node);
 
     private void Perform(MoveEffect move)
     {

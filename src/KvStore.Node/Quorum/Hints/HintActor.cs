@@ -78,6 +78,9 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
 
     private bool IsReady => _isLoaded && _generation >= 0;
 
+    private bool IsAboutToLeave =>
+        _context.Ring.Member(_context.Self) is { Status: RingMemberStatus.Leaving } && RingSteps.CanSettle(_context.Ring);
+
     public static Props Props(HintContext context) => LocalProps.Of(() => new HintActor(context));
 
     protected override void PreStart()
@@ -102,7 +105,8 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
         }
         var kept = Array.ConvertAll(
             copies, copy => new CopyStored(new HintId(primary, partition, CopyOf(copy.Key)), SizeOf(copy.ValueBytes)));
-        if (!IsReady) Refuse(Core.Calls.Refusal.NotReady);
+        // A node that has reported itself as drained can be removed at any moment, and the copy with it.
+        if (!IsReady || IsAboutToLeave) Refuse(Core.Calls.Refusal.NotReady);
         else if (kept.All(copy => _table.TryKeep(copy.Hint, copy.Bytes, counts: true, Now, _effects)))
             _context.Replicas.Tell(request, new HintedCopyRef(Sender, Self, kept));
         else Refuse(Core.Calls.Refusal.Busy);
@@ -163,15 +167,22 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     {
         _admission.OnHealth(isHealthy: !_context.Disk.IsBehind);
         _context.Counters.SetHints(_table.Count, _table.Bytes);
-        // Until the hints are loaded, any member may have a backlog here.
-        var backlogged = _isLoaded ? _table.Backlogged(Now) : _context.Ring.Members.Select(member => member.Id);
-        _context.Descriptions.OwnHintsFor = [.. backlogged.Take(Ring.MaxMembers)];
+        DescribeBacklog();
         foreach (var (node, _) in _quotaRequestedAt.Where(asked => Now - asked.Value > AnswerTimeout).ToList())
         {
             _quotaRequestedAt.Remove(node);
             _table.OnUnanswered(node);
         }
         RequestQuota();
+    }
+
+    private void DescribeBacklog()
+    {
+        var ring = _context.Ring;
+        // Until the hints are loaded, any member may have a backlog here.
+        var backlogged = _isLoaded ? _table.Backlogged(Now) : ring.Members.Select(member => member.Id);
+        _context.Descriptions.OwnHintsFor = [.. backlogged.Take(Ring.MaxMembers)];
+        _context.Descriptions.IsDrained = _isLoaded && IsAboutToLeave && _table.ByPrimary.All(one => ring.IsLost(one.Primary));
     }
 
     private void RequestQuota()
