@@ -26,6 +26,7 @@ internal static class DataKeys
     private const byte NodeSpace = 0x00;
     private const byte PartitionSpace = 0x01;
     private const byte PeerArea = 0x04;
+    private const byte StartArea = 0x0C;
     private const byte HintArea = 0x10;
     private const byte JournalArea = 0x20;
     private const byte MetaArea = 0x00;
@@ -56,6 +57,8 @@ internal static class DataKeys
     private static readonly byte[] ScrubKey = [NodeSpace, 0x08];
     private static readonly byte[] MarkKey = [NodeSpace, 0x09];
     private static readonly byte[] FollowersKey = [NodeSpace, 0x0A];
+    private static readonly byte[] StartFloorKey = [NodeSpace, 0x0D];
+    private static readonly byte[] PeerPositionsKey = [NodeSpace, 0x0E];
 
     /// <summary>The identity of the data set: an <see cref="IdentityRecord"/>.</summary>
     public static ReadOnlySpan<byte> Identity => IdentityKey;
@@ -85,6 +88,20 @@ internal static class DataKeys
 
     /// <summary>The progress of the continuous backups: a <see cref="Backups.FollowerTable"/>.</summary>
     public static ReadOnlySpan<byte> Followers => FollowersKey;
+
+    /// <summary>The first start that the <see cref="StartHistory"/> checks.</summary>
+    public static ReadOnlySpan<byte> StartFloor => StartFloorKey;
+
+    /// <summary>A <see cref="PeerPositionsRecord"/>.</summary>
+    public static ReadOnlySpan<byte> PeerPositions => PeerPositionsKey;
+
+    /// <summary>One start in the <see cref="StartHistory"/>.</summary>
+    public static byte[] Start(uint number)
+    {
+        byte[] key = [NodeSpace, StartArea, 0, 0, 0, 0];
+        BinaryPrimitives.WriteUInt32BigEndian(key.AsSpan(2), number);
+        return key;
+    }
 
     /// <summary>All <see cref="PeerStart"/> keys.</summary>
     public static byte[] PeerStarts() => [NodeSpace, PeerArea];

@@ -20,6 +20,10 @@ public sealed class DataSet : IDisposable
 {
     private const string Unreadable = "Nothing was changed. Use the release that wrote it, or replace this node.";
     private const string TakeItsPlace = "Replace it by a node with a new id and an empty data directory (kv replace).";
+
+    /// <summary>More starts than a node has had since a copy of its directory was made.</summary>
+    private const uint StartsSinceCopy = 10_000;
+
     private static readonly WriteOptions Synced = new() { Durability = Durability.Group };
 
     private readonly string _directory;
@@ -46,6 +50,8 @@ public sealed class DataSet : IDisposable
     internal CutMarks Marks { get; }
 
     internal FollowerTable Followers { get; }
+
+    internal StartHistory History { get; private init; } = null!;
 
     /// <summary>Opens a node's data, or creates it if the directory has none.</summary>
     /// <param name="directory">The engine's directory.</param>
@@ -79,11 +85,12 @@ public sealed class DataSet : IDisposable
             var start = checked(ReadNumber(store, DataKeys.StartNumber) + 1);
             var isUnbroken = known is not null && ReadNumber(store, DataKeys.CleanStop) == start - 1;
             var batch = new WriteBatch();
+            var history = new StartHistory(store, identity.DataSet, start, batch);
             if (known is null)
                 batch.Put(DataKeys.Identity, identity.ToBytes());
             batch.Put(DataKeys.StartNumber, Bytes(start)).Delete(DataKeys.CleanStop);
             store.Write(batch, Synced).ThrowIfRefused();
-            return new DataSet(directory, store, identity, start, isUnbroken);
+            return new DataSet(directory, store, identity, start, isUnbroken) { History = history };
         }
         catch
         {
@@ -118,9 +125,25 @@ public sealed class DataSet : IDisposable
         Identity = joined;
     }
 
-    /// <summary>Adds the identity and the start number to a batch, to replace records that may be damaged.</summary>
-    internal void RewriteIdentity(WriteBatch batch) =>
+    /// <summary>Adds the identity and the starts to a batch, to replace records that may be damaged.</summary>
+    internal void RewriteIdentity(WriteBatch batch)
+    {
         batch.Put(DataKeys.Identity, Identity.ToBytes()).Put(DataKeys.StartNumber, Bytes(StartNumber));
+        History.Rewrite(batch);
+    }
+
+    /// <summary>
+    /// Makes the positions that peers have seen void, from the next opening on. Durable when it returns. The start number jumps,
+    /// so the next start is not clean, and repeats no dot or ballot that was used after the directory was copied.
+    /// </summary>
+    /// <param name="requiredRewinds">See <see cref="StartHistory.RequiredRewinds"/>.</param>
+    internal void Readmit(int requiredRewinds)
+    {
+        var start = checked(StartNumber + StartsSinceCopy);
+        var batch = new WriteBatch().Put(DataKeys.StartNumber, Bytes(start));
+        StartHistory.Readmit(batch, start, requiredRewinds);
+        Store.Write(batch, Synced).ThrowIfRefused();
+    }
 
     /// <summary>The last start seen of each other node.</summary>
     public IReadOnlyList<(NodeId Peer, PeerStartRecord Last)> PeerStarts()

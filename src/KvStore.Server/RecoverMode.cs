@@ -10,7 +10,7 @@ namespace KvStore.Server;
 /// <summary>
 /// Implements <c>--recover</c>: prints as JSON a stopped node's ring, and the ring that would result without the lost nodes. With
 /// <c>--confirmed</c>, it stores the new ring. If recovery is refused, the exit code is 1, <c>refusal</c> gives the reason, and
-/// nothing is changed.
+/// nothing is changed. With <c>--accept-risk --confirmed</c> and no lost node, it readmits a restored directory.
 /// </summary>
 internal static class RecoverMode
 {
@@ -29,6 +29,7 @@ internal static class RecoverMode
         var refusal = lost.Count == 0 ? null : recovery.Refusal(lost, arguments.AcceptsRisk);
         var next = refusal is null && lost.Count > 0 ? recovery.After(lost, arguments.AcceptsRisk) : null;
         if (next is not null && arguments.IsConfirmed) next = await recovery.Begin(next);
+        if (lost.Count == 0 && arguments is { AcceptsRisk: true, IsConfirmed: true }) recovery.Readmit();
         var risk = DisasterRecovery.RiskOf(recovery.Ring, lost);
         Console.WriteLine(JsonSerializer.Serialize(new
         {

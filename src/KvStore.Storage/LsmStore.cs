@@ -66,6 +66,9 @@ public sealed class LsmStore : IDisposable
     /// <summary>The failure that has stopped writes, or null if the store is healthy.</summary>
     public StoreFailedException? Failure => _context.Health.Failure;
 
+    /// <summary>The number of the newest write that survives a power failure.</summary>
+    internal SequenceNumber SyncedSequence => _commits.Synced;
+
     /// <inheritdoc cref="Recovery.DiscardedTail"/>
     internal string? DiscardedTail { get; }
 

@@ -1,3 +1,4 @@
+using KvStore.Core.Gossip;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
@@ -31,12 +32,20 @@ internal static class NodeProtocol
     public sealed record Hello(
         ClusterId Cluster, NodeId Node, ulong DataSet, uint Start, ulong Process, int MaxClusterVersion, ulong Features,
         string Runtime)
-        : IWireMessage;
+        : IWireMessage
+    {
+        /// <summary>What the sender knows of the receiver's data, from cluster version 6.</summary>
+        public LastSeen? LastSeen { get; init; }
+    }
 
     /// <summary>Accepts a <see cref="Hello"/>, and carries the same fields for the replying node.</summary>
     public sealed record Welcome(
         ClusterId Cluster, NodeId Node, ulong DataSet, uint Start, ulong Process, int MaxClusterVersion, ulong Features)
-        : IWireMessage;
+        : IWireMessage
+    {
+        /// <inheritdoc cref="Hello.LastSeen"/>
+        public LastSeen? LastSeen { get; init; }
+    }
 
     /// <summary>Rejects a <see cref="Hello"/>.</summary>
     /// <param name="Cluster">The cluster of the replying node.</param>
@@ -45,7 +54,11 @@ internal static class NodeProtocol
     /// <param name="IsPermanent">Whether that process and its data are rejected permanently.</param>
     /// <param name="Reason">An explanation for the operator.</param>
     public sealed record HelloRejected(ClusterId Cluster, NodeId Node, ulong Process, bool IsPermanent, string Reason)
-        : IWireMessage;
+        : IWireMessage
+    {
+        /// <inheritdoc cref="Hello.LastSeen"/>
+        public LastSeen? LastSeen { get; init; }
+    }
 
     /// <summary>The receiver does not know the sending process, which must send <see cref="Hello"/> first.</summary>
     public sealed record IdentityRequest(ClusterId Cluster, NodeId Node) : IWireMessage;

@@ -65,7 +65,7 @@ public sealed class AutomaticMembershipSpec
 
     [Fact]
     [Trait("Run", "Release")]
-    public void A_node_whose_disk_was_reverted_is_replaced() => Run(3, async (_, cluster, nodes) =>
+    public void A_node_whose_disk_was_reverted_is_replaced() => Run(3, async (world, cluster, nodes) =>
     {
         MemoryFileSystem? snapshot = null;
         for (var start = 0; start < 2; start++)
@@ -75,6 +75,7 @@ public sealed class AutomaticMembershipSpec
             await cluster.Start(1);
             await cluster.Connected();
         }
+        await world.Delay(TimeSpan.FromSeconds(6));
         await cluster.Stop(1);
         cluster.Revert(1, snapshot!);
         await nodes.StartTwice(1);

@@ -248,17 +248,15 @@ internal sealed class SimulatedCluster
     public void Empty(int index)
     {
         HasLostVotes = true;
-        var node = _nodes[index];
-        if (!node.Machine.IsUp) node.Machine.Restart();
-        var options = new EngineOptions
-        {
-            FileSystem = node.Files,
-            Scheduler = () => new SimulatedEngineScheduler(node.Machine.Process),
-            MemtableBytes = 64 << 10,
-            ReserveBytes = 0,
-        };
-        using var store = LsmStore.Open("/data", options);
+        using var store = LsmStore.Open("/data", OfflineOptions(_nodes[index]));
         store.DeleteRange([PartitionSpace], [PartitionSpace + 1], new WriteOptions { Durability = Durability.Group });
+    }
+
+    /// <summary>Does what kv recover --accept-risk does to a node that is down, in a ring that has had no rewind.</summary>
+    public void Readmit(int index)
+    {
+        using var data = DataSet.Open("/data", OfflineOptions(_nodes[index]), NodeId.None, NodeId.None, freshBits: 0);
+        data.Readmit(requiredRewinds: 1);
     }
 
     /// <summary>Replaces the node's disk with an empty one.</summary>
@@ -284,6 +282,19 @@ internal sealed class SimulatedCluster
     public void HealAll() => _world.Network.HealAll();
 
     private static string IdOf(int index) => $"{index + 1:x2}{new string('0', 30)}";
+
+    /// <summary>Starts the machine of a node that is down, and returns the options with which a tool opens its data.</summary>
+    private static EngineOptions OfflineOptions(Member node)
+    {
+        if (!node.Machine.IsUp) node.Machine.Restart();
+        return new EngineOptions
+        {
+            FileSystem = node.Files,
+            Scheduler = () => new SimulatedEngineScheduler(node.Machine.Process),
+            MemtableBytes = 64 << 10,
+            ReserveBytes = 0,
+        };
+    }
 
     private async Task Waiting(string what, Func<Task> wait)
     {

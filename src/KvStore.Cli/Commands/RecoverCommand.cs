@@ -30,7 +30,8 @@ internal static class RecoverCommand
         node.AcceptExistingOnly();
         var risk = new Option<bool>("--accept-risk")
         {
-            Description = "continue even if strong keys, tables and journals may lack their latest writes",
+            Description = "continue even if strong keys, tables and journals may lack their latest writes. "
+                + "Without --lost, readmit nodes that were restored from snapshots",
         };
         var data = DataOption.Create();
         var command = new Command(
@@ -48,14 +49,22 @@ internal static class RecoverCommand
                 (null, { } folder) => RecoveryProgram.OfDirectory(folder.FullName),
                 _ => throw new CliException(ExitCode.Usage, "give either --config or --directory; nothing was done."),
             };
+            var readmits = acceptsRisk && named.Length == 0;
+            if (given is not null && readmits) return await Readmission.Run([given], cancelled);
             if (given is not null) return await Recover(given.Accepting(acceptsRisk), named, null, null, cancelled);
-            if (named.Length == 0) throw new CliException(ExitCode.Usage, "--lost is required; nothing was done.");
+            if (named.Length == 0 && !readmits) throw new CliException(ExitCode.Usage, "--lost is required; nothing was done.");
             var directory = ClusterDirectory.At(parsed.GetValue(data));
             var layout = directory.Load()
                 ?? throw new CliException(
                     ExitCode.NothingThere,
                     $"there is no cluster in {directory.Path}; nothing was done. "
                     + "--config FILE names the settings file of a surviving node.");
+            if (layout.Nodes.FirstOrDefault(NodeProcess.IsRunning) is { } running)
+                throw new CliException(
+                    ExitCode.Failed,
+                    $"node {running.Index} is running; nothing was changed. Stop all nodes first: {Installation.Kv} down.");
+            var members = layout.Active.Where(one => one.IsAdmitted).Select(one => directory.ConfigFile(one));
+            if (readmits) return await Readmission.Run([.. members.Select(RecoveryProgram.OfSettings)], cancelled);
             var newest = RecoveryProgram.OfSettings(await Newest(directory, layout, named, cancelled));
             return await Recover(newest.Accepting(acceptsRisk), named, directory, layout, cancelled);
         });
@@ -66,10 +75,6 @@ internal static class RecoverCommand
     private static async Task<string> Newest(
         ClusterDirectory directory, ClusterLayout layout, string[] named, CancellationToken cancelled)
     {
-        if (layout.Nodes.FirstOrDefault(NodeProcess.IsRunning) is { } running)
-            throw new CliException(
-                ExitCode.Failed,
-                $"node {running.Index} is running; nothing was changed. Stop all nodes first: {Installation.Kv} down.");
         var found = new List<(string File, JsonElement Ring)>();
         foreach (var node in layout.Active.Where(node => !named.Any(name => IsNamed(node, name))))
         {

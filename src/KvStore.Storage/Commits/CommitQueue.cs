@@ -29,6 +29,7 @@ internal sealed class CommitQueue(
     /// <summary>The writes up to this number are as durable as requested.</summary>
     private ulong _safe = last.Value;
     private ulong _visible = last.Value;
+    private ulong _synced = last.Value;
     private Action? _job;
     private bool _jobQueued;
     private bool _syncsLater;
@@ -48,6 +49,9 @@ internal sealed class CommitQueue(
                 return _durable;
         }
     }
+
+    /// <summary>Like <see cref="Durable"/>, for a reader that must not wait for the gate while the disk hangs.</summary>
+    internal SequenceNumber Synced => new(Volatile.Read(ref _synced));
 
     /// <summary>Set before the store is shared between threads.</summary>
     internal ILogMarker? Marker { get; set; }
@@ -396,6 +400,7 @@ internal sealed class CommitQueue(
     {
         log.Synced(segments);
         _durable = upTo > _durable ? upTo : _durable;
+        Volatile.Write(ref _synced, _durable.Value);
         Publish((_mustSync <= _durable ? _last : _durable).Value);
         _completions.Reached(_visible);
     }

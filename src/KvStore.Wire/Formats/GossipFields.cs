@@ -76,6 +76,19 @@ internal static class GossipFields
             (long)reader.Number(MaxTime), (long)reader.Number(MaxTime), reader.Flag() ? (long)reader.Number(MaxTime) : null)
         : null;
 
+    /// <summary>Writes nothing for null, so a message without the field has the bytes of earlier releases.</summary>
+    public static void LastSeen(this WireWriter writer, LastSeen? seen)
+    {
+        if (seen is null)
+            return;
+        writer.Flag(true);
+        writer.Position(seen.Position);
+        writer.Flag(seen.CanBeSpared);
+    }
+
+    public static LastSeen? LastSeen(this ref WireReader reader) =>
+        reader.HasMore && reader.Flag() ? new LastSeen(reader.Position(), reader.Flag()) : null;
+
     public static void RingLog(this WireWriter writer, RingLogMessage message)
     {
         switch (message)
@@ -139,7 +152,7 @@ internal static class GossipFields
         writer.Text(beat.Description.Http);
         writer.Text(beat.Description.RedisCluster);
         var (copies, disk, dataSet) = (beat.Description.Copies, beat.Description.Disk, beat.Description.DataSet);
-        var hasVersion6Fields = !beat.Description.HintsFor.IsEmpty || beat.Description.IsDrained;
+        var hasVersion6Fields = !beat.Description.HintsFor.IsEmpty || beat.Description.IsDrained || beat.Position is not null;
         if (copies.Faults == CopyFaults.None && !beat.Description.IsUnready && disk is null && dataSet == 0 && !hasVersion6Fields)
             return;
         writer.Bytes(copies.Keys.ToByteArray(isUnsigned: true));
@@ -157,6 +170,9 @@ internal static class GossipFields
             return;
         writer.List(beat.Description.HintsFor, static (target, node) => target.Node(node));
         writer.Flag(beat.Description.IsDrained);
+        writer.Flag(beat.Position is not null);
+        if (beat.Position is { } position)
+            writer.Position(position);
     }
 
     private static Heartbeat Heartbeat(this ref WireReader reader) => new(
@@ -182,7 +198,19 @@ internal static class GossipFields
                 : [],
             IsDrained = reader.HasMore && reader.Flag(),
         },
+        Position = reader.HasMore && reader.Flag() ? reader.Position() : null,
     };
+
+    private static void Position(this WireWriter writer, DataPosition position)
+    {
+        writer.Number(position.DataSet);
+        writer.Number(position.Start);
+        writer.Number(position.Process);
+        writer.Number(position.Synced);
+    }
+
+    private static DataPosition Position(this ref WireReader reader) =>
+        new(reader.Number(), (uint)reader.Number(uint.MaxValue), reader.Number(), reader.Number());
 
     private static BigInteger PartitionBits(this ref WireReader reader) =>
         new(reader.Bytes(PartitionId.MaxCount / 8).Span, isUnsigned: true);

@@ -22,10 +22,11 @@ internal static class NodeFormats
                 writer.Count(message.MaxClusterVersion);
                 writer.Number(message.Features);
                 writer.Text(message.Runtime);
+                writer.LastSeen(message.LastSeen);
             },
             static (ref WireReader reader) => new(
                 reader.Cluster(), reader.Node(), reader.Number(), (uint)reader.Number(uint.MaxValue), reader.Number(),
-                reader.Count(ClusterVersion.Most), reader.Number(), reader.Text())),
+                reader.Count(ClusterVersion.Most), reader.Number(), reader.Text()) { LastSeen = reader.LastSeen() }),
         new MessageFormat<NodeProtocol.Welcome>(
             61,
             static (writer, message) =>
@@ -37,10 +38,11 @@ internal static class NodeFormats
                 writer.Number(message.Process);
                 writer.Count(message.MaxClusterVersion);
                 writer.Number(message.Features);
+                writer.LastSeen(message.LastSeen);
             },
             static (ref WireReader reader) => new(
                 reader.Cluster(), reader.Node(), reader.Number(), (uint)reader.Number(uint.MaxValue), reader.Number(),
-                reader.Count(ClusterVersion.Most), reader.Number())),
+                reader.Count(ClusterVersion.Most), reader.Number()) { LastSeen = reader.LastSeen() }),
         new MessageFormat<NodeProtocol.HelloRejected>(
             62,
             static (writer, message) =>
@@ -50,9 +52,12 @@ internal static class NodeFormats
                 writer.Number(message.Process);
                 writer.Flag(message.IsPermanent);
                 writer.Text(message.Reason);
+                writer.LastSeen(message.LastSeen);
             },
-            static (ref WireReader reader) =>
-                new(reader.Cluster(), reader.Node(), reader.Number(), reader.Flag(), reader.Text())),
+            static (ref WireReader reader) => new(reader.Cluster(), reader.Node(), reader.Number(), reader.Flag(), reader.Text())
+            {
+                LastSeen = reader.LastSeen(),
+            }),
         new MessageFormat<NodeProtocol.IdentityRequest>(
             70,
             static (writer, message) =>

@@ -21,7 +21,7 @@ public sealed class GossipActorSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.A
     public void After_a_failure_gossip_resumes_its_heartbeat_counter_so_that_peers_accept_it()
     {
         var node = NodeOf(gossipInterval: TimeSpan.FromMilliseconds(50));
-        var gossip = Sys.ActorOf(GossipActor.Props(node, TestActor), "gossip");
+        var gossip = Sys.ActorOf(GossipActor.Props(node, TestActor, storage: TestActor), "gossip");
         var before = Enumerable.Range(0, 3).Select(_ => NextCount()).ToList();
         Fail(gossip);
         var all = before.Concat(Enumerable.Range(0, 3).Select(_ => NextCount())).ToList();
@@ -33,7 +33,7 @@ public sealed class GossipActorSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.A
     {
         // After a few intervals, the silent peer is rightly suspected again.
         var node = NodeOf(gossipInterval: TimeSpan.FromMinutes(1));
-        var gossip = Sys.ActorOf(GossipActor.Props(node, TestActor), "gossip");
+        var gossip = Sys.ActorOf(GossipActor.Props(node, TestActor, storage: TestActor), "gossip");
         NextCount();
         node.Reachability.Publish(new Reachability(1, [Other]));
         Fail(gossip);

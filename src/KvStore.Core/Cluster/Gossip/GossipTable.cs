@@ -61,6 +61,9 @@ internal sealed class GossipTable
         Describe(_own, effects);
     }
 
+    /// <summary>Sets the position that this node reports.</summary>
+    public void OnSynced(DataPosition? position) => _own = _own with { Position = position };
+
     /// <summary>
     /// Updates reachability, advances this node's heartbeat and gossips with a few peers. Call once per interval.
     /// </summary>

@@ -20,15 +20,21 @@ internal sealed class PeerStarts
     /// <param name="process">The random number generated at its start; the same for all its connections.</param>
     public PeerAdmission Admit(NodeId node, ulong dataSet, uint start, ulong process)
     {
-        if (_last.TryGetValue(node, out var last))
-        {
-            if (dataSet != last.DataSet)
-                return PeerAdmission.OtherData;
-            if (start < last.Start || (start == last.Start && process != last.Process))
-                return PeerAdmission.EarlierStart;
-        }
+        var admission = Check(node, dataSet, start, process);
+        if (admission == PeerAdmission.Admitted)
+            _last[node] = (dataSet, start, process);
+        return admission;
+    }
 
-        _last[node] = (dataSet, start, process);
+    /// <summary>Like <see cref="Admit"/>, but records nothing.</summary>
+    public PeerAdmission Check(NodeId node, ulong dataSet, uint start, ulong process)
+    {
+        if (!_last.TryGetValue(node, out var last))
+            return PeerAdmission.Admitted;
+        if (dataSet != last.DataSet)
+            return PeerAdmission.OtherData;
+        if (start < last.Start || (start == last.Start && process != last.Process))
+            return PeerAdmission.EarlierStart;
         return PeerAdmission.Admitted;
     }
 }

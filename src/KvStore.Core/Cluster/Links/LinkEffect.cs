@@ -20,7 +20,11 @@ internal abstract record LinkEffect<TAsk>
     /// Reject a process's hello, with the reason. <c>IsPermanent</c> means that the process and its data are
     /// permanently excluded.
     /// </summary>
-    public sealed record Refuse(ulong Process, bool IsPermanent, string Reason) : LinkEffect<TAsk>;
+    public sealed record Refuse(ulong Process, bool IsPermanent, string Reason) : LinkEffect<TAsk>
+    {
+        /// <summary>Whether the process runs at the same time as the admitted one.</summary>
+        public bool IsClone { get; init; }
+    }
 
     /// <summary>Notify the peer that this process does not know it, so it must send a hello first.</summary>
     public sealed record RequestIdentity : LinkEffect<TAsk>;

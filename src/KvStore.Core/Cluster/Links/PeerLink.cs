@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 
 namespace KvStore.Core.Links;
 
@@ -131,10 +132,14 @@ internal sealed class PeerLink<TAsk>(
             return false;
         if (Refusal(other, clusterVersion, out var isPermanent) is { } reason)
         {
-            effects.Add(new LinkEffect<TAsk>.Refuse(other.Process, isPermanent, reason));
+            effects.Add(new LinkEffect<TAsk>.Refuse(other.Process, isPermanent, reason) { IsClone = IsClone(other) });
             return false;
         }
 
+        // From this version on, only a welcome shows that the peer has checked its last position. Recording a restored copy
+        // before that would lock out the current directory.
+        if (clusterVersion < ClusterVersion.V6)
+            _starts.Admit(other.Node, other.DataSet, other.Start, other.Process);
         var isRepeated = _state == State.Handshake && _peer?.Process == other.Process;
         SetPeer(other, now, effects);
         effects.Add(new LinkEffect<TAsk>.Welcome());
@@ -156,6 +161,7 @@ internal sealed class PeerLink<TAsk>(
             return;
         }
 
+        _starts.Admit(other.Node, other.DataSet, other.Start, other.Process);
         SetPeer(other, now, effects);
         _rival?.OnOldProcess();
         if (!IsOpen)
@@ -289,6 +295,8 @@ internal sealed class PeerLink<TAsk>(
         return true;
     }
 
+    private bool IsClone(PeerIdentity other) => _rival is { IsClone: true } && _rival.Process == other.Process;
+
     /// <summary>Returns the reason to refuse a process, or null if it is admitted.</summary>
     /// <param name="other">The identity that the peer presents.</param>
     /// <param name="clusterVersion">The ring's cluster version.</param>
@@ -304,10 +312,10 @@ internal sealed class PeerLink<TAsk>(
         if (other.MaxClusterVersion < clusterVersion)
             return $"the cluster version is {clusterVersion}, and node {other.Node} supports version {other.MaxClusterVersion} "
                 + "at most: it runs an older release. Update it";
-        isPermanent = _rival is { IsClone: true } && _rival.Process == other.Process;
+        isPermanent = IsClone(other);
         if (isPermanent)
             return $"node {other.Node} is still running elsewhere. This process has a copy of its data";
-        var admission = _starts.Admit(other.Node, other.DataSet, other.Start, other.Process);
+        var admission = _starts.Check(other.Node, other.DataSet, other.Start, other.Process);
         isPermanent = admission != PeerAdmission.Admitted;
         return admission switch
         {

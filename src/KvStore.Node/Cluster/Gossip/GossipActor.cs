@@ -36,9 +36,11 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     private readonly List<GossipEffect> _effects = [];
     private readonly HeartbeatCounter _beats;
     private readonly ClockExchange _clocks;
+    private readonly PeerPositions _positions;
 
-    public GossipActor(ClusterContext node, IActorRef ringOwner, HeartbeatCounter beats)
+    public GossipActor(ClusterContext node, IActorRef ringOwner, IActorRef storage, HeartbeatCounter beats)
     {
+        _positions = new PeerPositions(node, storage);
         (_beats, _descriptions) = (beats, node.Descriptions);
         (_peers, _reachability, _interval, _ringOwner) =
             (node.Peers, node.Reachability, node.Settings.Timeouts.GossipInterval, ringOwner);
@@ -61,6 +63,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
             if (node.Ring.Value!.Level >= ClusterVersion.V5)
                 own = own with { Copies = NodeSafety.OwnCopies(node), DataSet = node.DataSetId };
             _table.OnDescribed(own, _effects);
+            _table.OnSynced(node.Disk.Position);
             foreach (var beat in _table.Heartbeats) ReportDataSet(beat.Node);
             _table.OnTick(Now, NextRandom(), _effects);
             _reachability.Absent = Absences.Find(node.Ring.Value!, _table.Reachability, _table.Heartbeats);
@@ -82,10 +85,10 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(ClusterContext node, IActorRef ringOwner)
+    public static Props Props(ClusterContext node, IActorRef ringOwner, IActorRef storage)
     {
         var beats = new HeartbeatCounter();
-        return LocalProps.Of(() => new GossipActor(node, ringOwner, beats));
+        return LocalProps.Of(() => new GossipActor(node, ringOwner, storage, beats));
     }
 
     protected override void PreStart()
@@ -107,6 +110,7 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     {
         Do(() => _table.OnMessage(gossip.From, gossip.Message, Now, _effects), answered: gossip.Clock);
         _clocks.OnMessage(gossip.From, gossip.Clock, _table.Reachability);
+        _positions.OnHeartbeats(_table.Heartbeats, Now);
     }
 
     /// <summary>A link that has never met its peer would admit it even after the loss of its data.</summary>

@@ -8,8 +8,22 @@ namespace KvStore.Node.Health;
 /// <summary>Computes the <see cref="DataSafety"/> from this node's disk and the others' heartbeats. Thread-safe.</summary>
 internal static class NodeSafety
 {
-    public static DataSafety Of(ClusterContext node) => DataSafety.Of(node.Ring.Value!, member =>
-        member == node.Self.Id ? OwnCopies(node) : node.IsReachable(member) ? node.Descriptions.Of(member)?.Copies : null);
+    /// <summary>Enough for a node that has gone back in time to meet a peer that knows that, and to stop.</summary>
+    private static readonly TimeSpan LinkedFor = TimeSpan.FromSeconds(5);
+
+    public static DataSafety Of(ClusterContext node) => DataSafety.Of(node.Ring.Value!, member => ReportOf(node, member));
+
+    /// <summary>Returns whether a member may set its data aside without an operator.</summary>
+    public static bool CanSpare(ClusterContext node, NodeId spared)
+    {
+        if (node.Ring.Value is not { IsAutomatic: true } ring) return false;
+        var now = node.Disk.ActorSystem.Scheduler.MonotonicClock;
+        return DataSafety.Of(ring, member => Counts(member) ? ReportOf(node, member) : null).Level != SafetyLevel.AtRisk;
+
+        // If all nodes were restored from snapshots, those that have just connected may be about to stop too.
+        bool Counts(NodeId member) =>
+            member == node.Self.Id || (member != spared && now - node.Peers.Find(member)?.OpenedAt >= LinkedFor);
+    }
 
     /// <summary>A new primary that is still being filled is not a copy yet, so it is not reported.</summary>
     public static CopyReport OwnCopies(ClusterContext node)
@@ -28,6 +42,9 @@ internal static class NodeSafety
 
         bool Serves(PartitionId partition) => ring.PreferenceList(partition, ring.Replicas).Primaries.Contains(node.Self.Id);
     }
+
+    private static CopyReport? ReportOf(ClusterContext node, NodeId member) =>
+        member == node.Self.Id ? OwnCopies(node) : node.IsReachable(member) ? node.Descriptions.Of(member)?.Copies : null;
 
     private static CopyFaults FaultOf(LogHealth health) => health switch
     {

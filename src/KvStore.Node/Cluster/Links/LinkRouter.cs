@@ -185,7 +185,10 @@ internal sealed class LinkRouter
     private void SendHello(IActorRef route) => route.Tell(
         new NodeProtocol.Hello(
             _self.Cluster, _self.Node, _self.DataSet, _self.Start, _self.Process, _self.MaxClusterVersion, _self.Features,
-            NodeProtocol.Runtime),
+            NodeProtocol.Runtime)
+        {
+            LastSeen = _peer.DescribeLastSeen(),
+        },
         _link);
 
     private IActorRef RouteOf(IActorRef sender) => sender as PeerConnection ?? _remote;

@@ -18,6 +18,8 @@ internal sealed class PeerAddress(NodeId node, Address address, CurrentHealth? h
     private volatile bool _isMute;
     private volatile bool _isAwaited = true;
     private volatile Address _address = address;
+    private volatile DataPosition? _position;
+    private long _openedAtTicks;
 
     public NodeId Node => node;
 
@@ -57,6 +59,26 @@ internal sealed class PeerAddress(NodeId node, Address address, CurrentHealth? h
 
     /// <summary>The process id in the peer's last handshake. Written like <see cref="MaxClusterVersion"/>.</summary>
     internal ulong Process { get; set; }
+
+    /// <summary>The time of the last handshake, on the monotonic clock. Written like <see cref="MaxClusterVersion"/>.</summary>
+    internal TimeSpan OpenedAt
+    {
+        get => TimeSpan.FromTicks(Volatile.Read(ref _openedAtTicks));
+        set => Volatile.Write(ref _openedAtTicks, value.Ticks);
+    }
+
+    /// <summary>The peer's last known position. Once the link has started, only the gossip actor writes it.</summary>
+    internal DataPosition? Position
+    {
+        get => _position;
+        set => _position = value;
+    }
+
+    /// <summary>Computes <see cref="LastSeen.CanBeSpared"/>. Set before the link starts.</summary>
+    internal Func<bool> CanBeSpared { get; set; } = () => false;
+
+    /// <summary>Returns what a handshake tells the peer about its data, or null if nothing is known.</summary>
+    internal LastSeen? DescribeLastSeen() => Position is { } position ? new LastSeen(position, CanBeSpared()) : null;
 
     /// <summary>The number of times that the connection has opened or closed.</summary>
     public int Changes => Volatile.Read(ref _changes);

@@ -208,6 +208,12 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     /// <summary>Handles a link protocol message. Returns false for any other message.</summary>
     private bool OnPeer(IWireMessage message)
     {
+        // The handshake must not complete, because this node may have forgotten its votes.
+        if (LastSeenIn(message) is { } seen && !_isBlocked && _disk.Data.History.Lacks(seen.Position))
+        {
+            Context.Parent.Tell(new RolledBack(_peer.Node, seen.CanBeSpared));
+            return true;
+        }
         switch (message)
         {
             case NodeProtocol.Batch or NodeProtocol.Hello or NodeProtocol.Welcome or NodeProtocol.IdentityRequest when _isBlocked:
@@ -237,6 +243,14 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 return false;
         }
     }
+
+    private static LastSeen? LastSeenIn(IWireMessage message) => message switch
+    {
+        NodeProtocol.Hello hello => hello.LastSeen,
+        NodeProtocol.Welcome welcome => welcome.LastSeen,
+        NodeProtocol.HelloRejected rejected => rejected.LastSeen,
+        _ => null,
+    };
 
     private void Perform()
     {
@@ -298,13 +312,19 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 _router.Reply(Sender,
                     new NodeProtocol.Welcome(
                         _self.Cluster, _self.Node, _self.DataSet, _self.Start, _self.Process, _self.MaxClusterVersion,
-                        _self.Features));
+                        _self.Features)
+                    {
+                        LastSeen = _peer.DescribeLastSeen(),
+                    });
                 break;
             case LinkEffect<PendingRequest>.Refuse refuse:
                 _log.Warning("Rejected the node at {Address}: {Reason}", _peer.Address, refuse.Reason);
                 // Reply to the sender: a copy of the peer's data may be running at an address other than the one in the ring.
                 Sender.Tell(
-                    new NodeProtocol.HelloRejected(_self.Cluster, _self.Node, refuse.Process, refuse.IsPermanent, refuse.Reason));
+                    new NodeProtocol.HelloRejected(_self.Cluster, _self.Node, refuse.Process, refuse.IsPermanent, refuse.Reason)
+                    {
+                        LastSeen = refuse.IsClone ? null : _peer.DescribeLastSeen(),
+                    });
                 break;
             case LinkEffect<PendingRequest>.Rejected rejected:
                 Context.Parent.Tell(new Rejected(_peer.Node, rejected.Reason));
@@ -316,6 +336,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 _router.OnOpened(Sender, opened.Peer.Process);
                 _messages.IsPeerStopping = false;
                 (_peer.MaxClusterVersion, _peer.Process) = (opened.Peer.MaxClusterVersion, opened.Peer.Process);
+                _peer.OpenedAt = Now;
                 (_peer.IsOpen, _peer.IsAwaited, _peer.IsUnresponsive) = (true, false, false);
                 _dispatcher.Gossip?.Tell(new GossipActor.Connected(_peer.Node));
                 _dispatcher.PubSub?.Tell(PeersChanged.Instance);
@@ -350,6 +371,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
 
     /// <summary>Tells the parent that the peer has permanently rejected this process and its data.</summary>
     public sealed record Rejected(NodeId By, string Reason) : ILocalMessage;
+
+    /// <summary>Tells the parent that the peer has seen a position that this node's data directory lacks.</summary>
+    public sealed record RolledBack(NodeId SeenBy, bool CanBeSpared) : ILocalMessage;
 
     /// <summary>Sent by the parent when the peer's address has changed.</summary>
     public sealed class Relocated : ILocalMessage

@@ -12,6 +12,11 @@ namespace KvStore.Node.Membership;
 /// </summary>
 internal sealed class NodeRetirement(ClusterContext node, ILoggingAdapter log)
 {
+    public const string AfterRollback =
+        "This node stops, and its data is kept. Start it with its current directory, if that exists. "
+        + "If most nodes have their current data, replace it (kv replace), or, with automatic membership, start it again. "
+        + "If most were restored from snapshots, stop all nodes, and run kv recover --accept-risk on each.";
+
     private bool _isJoining;
     private bool _isLeaving;
     private bool _hasHandedOver;

@@ -29,6 +29,7 @@ internal sealed class AutomaticRingChanges(
         Relocate(ring);
         Raise(ring);
         AdoptSites(ring);
+        ResumeLogs(ring);
         AdvanceMoves();
     }
 
@@ -120,6 +121,13 @@ internal sealed class AutomaticRingChanges(
                 address, known.Address);
         _hasWarnedOfAddress = true;
         proposals.ProposeAutomatic(RingSteps.Relocate(ring, members.Self, address));
+    }
+
+    /// <summary>After a readmission, logs may end at different times, and may lack numbers that they gave out.</summary>
+    private void ResumeLogs(Ring ring)
+    {
+        var isDue = ring.Rewinds.Count < context.RequiredRewinds && ring.Level >= ClusterVersion.V6;
+        if (isDue && !rings.IsProposing) proposals.ProposeAutomatic(LogRewinds.ResumeAll(ring));
     }
 
     /// <summary>Gives the configured sites to a cluster that was founded without any, as soon as it can have them.</summary>

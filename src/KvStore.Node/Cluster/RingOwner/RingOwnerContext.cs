@@ -65,6 +65,9 @@ internal sealed record RingOwnerContext(
     /// <summary>The lost member whose place this node asks for, or empty.</summary>
     public string Replaces { get; init; } = "";
 
+    /// <inheritdoc cref="Data.StartHistory.RequiredRewinds"/>
+    public int RequiredRewinds { get; init; }
+
     public CurrentWaits Waits { get; init; } = new();
 
     /// <summary>Starts a <see cref="Disk.DiskUseJob"/> for the given actor.</summary>

@@ -99,6 +99,9 @@ internal sealed class RingRecovery : IAsyncDisposable
     public async Task<Ring> Begin(Ring recovered) =>
         (await _journal.Ask<RingRecoveryActor.Found>(new RingRecoveryActor.Begin(recovered), Timeout)).Ring!;
 
+    /// <summary>Lets the node start although its directory has gone back in time. Durable on return.</summary>
+    public void Readmit() => _data.Readmit(requiredRewinds: Ring.Rewinds.Count + 1);
+
     /// <summary>
     /// Closes the data. If the node had stopped cleanly, the marker is restored so that the next start needs no scan.
     /// </summary>

@@ -92,8 +92,8 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(MarkDirty));
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
         _replicas.Tell(ReportIfIncomplete.Instance);
-        // The discarded writes are unreadable, so they may have belonged to any partition.
-        if (NodeDisk.Get(Context.System).HasDiscardedTail) MarkAll(_ => true);
+        // The writes that were discarded, or made after a restored copy, may have belonged to any partition.
+        if (NodeDisk.Get(Context.System) is { HasDiscardedTail: true } or { IsReadmitted: true }) MarkAll(_ => true);
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickEvery);
     }
 

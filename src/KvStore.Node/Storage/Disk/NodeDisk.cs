@@ -4,6 +4,7 @@ using Akka.Event;
 using KvStore.Core.Binary;
 using KvStore.Core.Causality;
 using KvStore.Core.Counting;
+using KvStore.Core.Gossip;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -54,6 +55,9 @@ public sealed class NodeDisk : IExtension
 
     /// <summary>Null while the data set is not open.</summary>
     internal CutMarks? Marks => _data?.Marks;
+
+    /// <summary>The position that heartbeats report, or null.</summary>
+    internal DataPosition? Position => _data?.History.Position;
 
     internal BackgroundPace Pace { get; }
 
@@ -114,6 +118,9 @@ public sealed class NodeDisk : IExtension
 
     /// <summary>Whether this start has discarded the end of the commit log.</summary>
     internal bool HasDiscardedTail => _data?.Store.DiscardedTail is not null;
+
+    /// <inheritdoc cref="StartHistory.IsReadmitted"/>
+    internal bool IsReadmitted => _data?.History.IsReadmitted == true;
 
     /// <summary>Null until the storage actor has started.</summary>
     internal DiskReaders? Readers => _readers;

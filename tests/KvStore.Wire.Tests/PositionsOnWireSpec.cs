@@ -1,0 +1,43 @@
+using KvStore.Core.Gossip;
+using KvStore.Core.Identity;
+using KvStore.Core.Membership;
+
+namespace KvStore.Wire.Tests;
+
+/// <summary>Tests the fields that cluster version 6 appends to heartbeats and handshakes.</summary>
+public sealed class PositionsOnWireSpec
+{
+    private static readonly ClusterId Cluster = new(1, 2);
+    private static readonly NodeId Node = new(3, 4);
+    private static readonly DataPosition Position = new(DataSet: 5, Start: 6, Process: 7, Synced: 8);
+    private static readonly LastSeen Seen = new(Position, CanBeSpared: true);
+
+    [Fact]
+    public void Each_message_of_a_handshake_keeps_the_last_position()
+    {
+        AssertRoundTrip(new NodeProtocol.Hello(Cluster, Node, 1, 2, 3, 6, 0, NodeProtocol.Runtime) { LastSeen = Seen });
+        AssertRoundTrip(new NodeProtocol.Welcome(Cluster, Node, 1, 2, 3, 6, 0) { LastSeen = Seen });
+        AssertRoundTrip(new NodeProtocol.HelloRejected(Cluster, Node, 3, true, "why") { LastSeen = Seen });
+    }
+
+    [Fact]
+    public void A_heartbeat_keeps_its_hints_and_its_position()
+    {
+        var beat = new Heartbeat(Node, 6, 1, "a:1", RingEpoch.First, 0, [])
+        {
+            Description = new NodeDescription { HintsFor = [Node], IsDrained = true },
+            Position = Position,
+        };
+
+        var decoded = (GossipProtocol.Gossip)RoundTrip(new GossipProtocol.Gossip(Node, new GossipMessage.Rest(Cluster, [beat])));
+
+        var read = Assert.Single(((GossipMessage.Rest)decoded.Message).Newer);
+        Assert.Equal(Node, Assert.Single(read.Description.HintsFor));
+        Assert.Equal((true, Position), (read.Description.IsDrained, read.Position));
+    }
+
+    private static void AssertRoundTrip(IWireMessage message) => Assert.Equal(message, RoundTrip(message));
+
+    private static object RoundTrip(IWireMessage message) =>
+        WireCodec.Decode(WireCodec.ManifestOf(message), WireCodec.Encode(message));
+}
