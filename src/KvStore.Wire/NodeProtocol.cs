@@ -1,5 +1,6 @@
 using KvStore.Core.Gossip;
 using KvStore.Core.Handoff;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Core.Membership;
@@ -98,7 +99,11 @@ internal static class NodeProtocol
     /// <param name="Join">The node.</param>
     /// <param name="Replaces">The HOST:PORT or the id of a lost member whose place it takes, or empty.</param>
     /// <param name="IsRelayed">Whether the member that received it is passing it on to the others.</param>
-    public sealed record Apply(ClusterId Cluster, RingChange.Join Join, string Replaces, bool IsRelayed) : IWireMessage;
+    public sealed record Apply(ClusterId Cluster, RingChange.Join Join, string Replaces, bool IsRelayed) : IWireMessage
+    {
+        /// <summary>The node's disk; null if it has not been measured.</summary>
+        public DiskUse? Disk { get; init; }
+    }
 
     /// <summary>Confirms that the change is staged, or gives the reason for refusing it.</summary>
     public sealed record ChangeAnswered(NodeId From, RingRefusal? Refusal) : IWireMessage;

@@ -1,9 +1,11 @@
 using Akka.Actor;
+using KvStore.Core.Identity;
 using KvStore.Node.RingOwner;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Scenarios;
 using KvStore.Simulator.Worlds;
 using KvStore.Storage.Vfs;
+using KvStore.Wire;
 
 namespace KvStore.Simulator.Tests;
 
@@ -61,6 +63,35 @@ public sealed class AutomaticMembershipSpec
             cluster.Node(0)!.MembershipWaits.Count == 2 && cluster.Node(2)!.MembershipWaits.Count == 2);
         await nodes.UntilSafe(members: 3);
         Assert.Contains(manifest, cluster.Files(1).List("/data/former/1"));
+    });
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public void A_refill_waits_until_the_former_data_is_deleted_if_both_do_not_fit() => Run(3, async (world, cluster, nodes) =>
+    {
+        const int Keys = 60, ValueBytes = 100_000;
+        var random = new Random(1);
+        for (var key = 1ul; key <= Keys; key++)
+        {
+            var value = new byte[ValueBytes];
+            random.NextBytes(value);
+            var put = new ClientProtocol.Put(
+                new RequestId(9, key), new BucketKey(BucketName.Default, Key.Of($"k{key}")), value, TimeSpan.FromSeconds(3));
+            await cluster.Coordinator(0)!.Ask(put, Timeout.InfiniteTimeSpan);
+        }
+        await world.Delay(MembershipScenarios.RemoveAfter);
+        await cluster.Stop(1);
+        var files = cluster.Files(1);
+        files.CapacityBytes = files.CapacityBytes - files.FreeBytes("/data") + Keys * ValueBytes * 2 / 3;
+        files.Delete("/data/CURRENT");
+        nodes.Start(1);
+
+        await world.Delay(2 * MembershipScenarios.RemoveAfter);
+
+        Assert.False(cluster.Ring(0)!.IsChanging);
+        Assert.Contains(cluster.Node(0)!.MembershipWaits, wait => wait.Why.Contains("Free space", StringComparison.Ordinal));
+        foreach (var name in files.List("/data/former/1")) files.Delete($"/data/former/1/{name}");
+        await nodes.UntilSafe(members: 3);
     });
 
     [Fact]

@@ -89,6 +89,19 @@ internal static class GossipFields
     public static LastSeen? LastSeen(this ref WireReader reader) =>
         reader.HasMore && reader.Flag() ? new LastSeen(reader.Position(), reader.Flag()) : null;
 
+    public static void DiskUse(this WireWriter writer, DiskUse? disk)
+    {
+        writer.Flag(disk is not null);
+        if (disk is null)
+            return;
+        writer.Number((ulong)disk.DataBytes);
+        writer.Number((ulong)disk.FreeBytes);
+    }
+
+    public static DiskUse? DiskUse(this ref WireReader reader) => reader.HasMore && reader.Flag()
+        ? new DiskUse((long)reader.Number(long.MaxValue), (long)reader.Number(long.MaxValue))
+        : null;
+
     public static void RingLog(this WireWriter writer, RingLogMessage message)
     {
         switch (message)
@@ -159,12 +172,7 @@ internal static class GossipFields
         writer.Bytes(copies.Logs.ToByteArray(isUnsigned: true));
         writer.Count((int)copies.Faults);
         writer.Flag(beat.Description.IsUnready);
-        writer.Flag(disk is not null);
-        if (disk is not null)
-        {
-            writer.Number((ulong)disk.DataBytes);
-            writer.Number((ulong)disk.FreeBytes);
-        }
+        writer.DiskUse(disk);
         writer.Number(dataSet);
         if (!hasVersion6Fields)
             return;
@@ -189,9 +197,7 @@ internal static class GossipFields
                 ? new CopyReport(reader.PartitionBits(), reader.PartitionBits(), (CopyFaults)reader.Count(int.MaxValue))
                 : default,
             IsUnready = reader.HasMore && reader.Flag(),
-            Disk = reader.HasMore && reader.Flag()
-                ? new DiskUse((long)reader.Number(long.MaxValue), (long)reader.Number(long.MaxValue))
-                : null,
+            Disk = reader.DiskUse(),
             DataSet = reader.HasMore ? reader.Number() : 0,
             HintsFor = reader.HasMore
                 ? reader.List(Ring.MaxMembers, NodeId.Size, static (ref WireReader source) => source.Node())

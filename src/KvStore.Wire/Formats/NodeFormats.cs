@@ -114,10 +114,11 @@ internal static class NodeFormats
                 writer.Count(message.Join.Level);
                 writer.Text(message.Replaces);
                 writer.Flag(message.IsRelayed);
+                if (message.Disk is not null) writer.DiskUse(message.Disk);
             },
             static (ref WireReader reader) => new(
                 reader.Cluster(), new RingChange.Join(reader.Member()) { Level = reader.Count(ClusterVersion.Most) },
-                reader.Text(), reader.Flag())),
+                reader.Text(), reader.Flag()) { Disk = reader.DiskUse() }),
         new MessageFormat<NodeProtocol.AskEpoch>(
             72,
             static (writer, message) =>

@@ -136,6 +136,30 @@ public sealed class MembershipPolicySpec
     }
 
     [Theory]
+    [InlineData("n3:1")]
+    [InlineData("n9:1")]
+    public void A_replacement_waits_until_its_disk_can_hold_the_partitions(string address)
+    {
+        _ring = RingOf(3);
+        _others = _others with { Disk = new DiskUse(DataBytes: 600L << 20, FreeBytes: 400L << 20) };
+        Down(3, minutes: 30);
+        Apply(9, address, freeBytes: 400L << 20);
+        Waits("need about 670 MiB");
+        _applicants.Clear();
+        Apply(9, address, freeBytes: 1000L << 20);
+        Assert.IsType<RingChange.Replace>(Commit());
+    }
+
+    [Fact]
+    public void A_joiner_whose_disk_is_too_small_does_not_hold_up_the_others()
+    {
+        Apply(8, freeBytes: 1);
+        Waits("Free space there");
+        Apply(9);
+        Assert.Equal(Id(9), Commit().Node);
+    }
+
+    [Theory]
     [InlineData(1, 0)]
     [InlineData(0, 1)]
     public void Nothing_is_replaced_while_another_copy_is_incomplete_or_abstains(int keys, int logs)
@@ -218,9 +242,11 @@ public sealed class MembershipPolicySpec
 
     private void Down(int node, double minutes) => _down[Id(node)] = TimeSpan.FromMinutes(minutes);
 
-    private void Apply(int node, string? address = null, string rack = "", string replaces = "") => _applicants.Add(new Applicant(
-        new RingChange.Join(RingMember.Of(Id(node), address ?? $"n{node}:1", rack)) { Level = ClusterVersion.V5 }, replaces,
-        Waited: TimeSpan.FromSeconds(2)));
+    private void Apply(int node, string? address = null, string rack = "", string replaces = "", long freeBytes = 100)
+    {
+        var join = new RingChange.Join(RingMember.Of(Id(node), address ?? $"n{node}:1", rack)) { Level = ClusterVersion.V5 };
+        _applicants.Add(new Applicant(join, replaces, Waited: TimeSpan.FromSeconds(2)) { Disk = new DiskUse(0, freeBytes) });
+    }
 
     private MembershipDecision Decide() => MembershipPolicy.Decide(new MembershipFacts(
         _ring, node => _down.ContainsKey(node) ? null : _others, node => _down.GetValueOrDefault(node), _applicants,

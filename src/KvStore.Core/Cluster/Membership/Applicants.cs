@@ -1,3 +1,4 @@
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -14,12 +15,12 @@ internal sealed class Applicants
 
     private readonly List<(Applicant Applicant, TimeSpan At)> _requests = [];
 
-    public void OnRequest(RingChange.Join join, string replaces, TimeSpan now)
+    public void OnRequest(RingChange.Join join, string replaces, TimeSpan now, DiskUse? disk = null)
     {
         var (earlier, at) = _requests.Find(known => known.Applicant.Join == join);
         _requests.RemoveAll(known => known.Applicant.Id == join.Node || known.Applicant.Address == join.Member.Address);
-        if (_requests.Count < Ring.MaxMembers)
-            _requests.Add((new Applicant(join, replaces, earlier is null ? TimeSpan.Zero : earlier.Waited + now - at), now));
+        var waited = earlier is null ? TimeSpan.Zero : earlier.Waited + now - at;
+        if (_requests.Count < Ring.MaxMembers) _requests.Add((new Applicant(join, replaces, waited) { Disk = disk }, now));
     }
 
     /// <summary>Returns those that the ring can admit, ordered by id.</summary>
@@ -38,6 +39,9 @@ internal sealed class Applicants
 internal sealed record Applicant(RingChange.Join Join, string Replaces, TimeSpan Waited)
 {
     private const int ShortestIdPrefix = 4;
+
+    /// <summary>Its disk, if it has reported that.</summary>
+    public DiskUse? Disk { get; init; }
 
     public NodeId Id => Join.Node;
 

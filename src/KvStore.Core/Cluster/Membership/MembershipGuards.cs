@@ -11,6 +11,11 @@ internal static class MembershipGuards
 {
     private const int MaxDiskPercent = 80;
 
+    /// <summary>Higher, so that an equal disk can replace a lost one even if the cluster is quite full.</summary>
+    private const int MaxNewDiskPercent = 90;
+
+    private const double Mebibyte = 1 << 20;
+
     /// <summary>A partition has as many racks as the ring, up to N, so counting the members' racks is enough.</summary>
     public static string? Shrinks(Ring ring, IReadOnlyList<RingMember> staying)
     {
@@ -94,8 +99,7 @@ internal static class MembershipGuards
     public static string? FillsDisk(MembershipFacts facts, RingPlan plan)
     {
         var ring = facts.Ring;
-        var partitionBytes = ring.Members.ToDictionary(member => member.Id, member =>
-            (double)(DiskOf(member.Id)?.DataBytes ?? 0) / Math.Max(1, ring.PartitionsOf(member.Id, ring.Replicas).Count()));
+        var partitionBytes = ring.Members.ToDictionary(member => member.Id, member => PartitionBytes(facts, member.Id));
         var gains =
             from move in plan.Moves
             from receiver in move.New.Except(move.Old)
@@ -111,4 +115,30 @@ internal static class MembershipGuards
 
         DiskUse? DiskOf(NodeId node) => facts.DescriptionOf(node)?.Disk;
     }
+
+    /// <summary>A refill that fills the disk never ends, and blocks all other changes.</summary>
+    /// <param name="facts">The members' disks are known only while membership is automatic.</param>
+    /// <param name="applicant">An empty node. The data of its former id may still take up its disk.</param>
+    /// <param name="partitions">The number of partitions that it would receive.</param>
+    public static string? LacksSpace(MembershipFacts facts, Applicant applicant, int partitions)
+    {
+        if (!facts.Ring.IsAutomatic) return null;
+        if (applicant.Disk is not { } disk)
+            return applicant.Join.Level >= ClusterVersion.V6 ? "it has not reported its free space." : null;
+        var sources = facts.Ring.Members.Where(member => member.Status == RingMemberStatus.Valid);
+        var bytes = partitions * sources.Select(member => PartitionBytes(facts, member.Id)).DefaultIfEmpty().Max();
+        var needed = bytes * 100 / MaxNewDiskPercent;
+        if (needed <= disk.FreeBytes) return null;
+        return $"its partitions need about {RoundedUp(needed / Mebibyte)} MiB, and its disk has less. Free space there. "
+            + "Unless the data is at risk, you can delete the folders in its subfolder former.";
+
+        // The text is logged whenever it changes.
+        static long RoundedUp(double value) => (long)(Math.Ceiling(value / StepOf(value)) * StepOf(value));
+
+        static double StepOf(double value) => Math.Pow(10, Math.Max(0, Math.Floor(Math.Log10(value)) - 1));
+    }
+
+    private static double PartitionBytes(MembershipFacts facts, NodeId node) =>
+        (double)(facts.DescriptionOf(node)?.Disk?.DataBytes ?? 0)
+        / Math.Max(1, facts.Ring.PartitionsOf(node, facts.Ring.Replicas).Count());
 }

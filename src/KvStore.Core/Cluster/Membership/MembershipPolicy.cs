@@ -67,6 +67,7 @@ internal sealed class MembershipPolicy
                 : $"it is to replace node {former.Id}, which is running. Stop that node first.");
         else if (_losses.Exists(loss => loss.Member == former))
             Refuse(applicant, $"another node replaces node {former.Id.Short()}.");
+        else if (LacksSpaceFor(former, applicant) is { } shortage) Refuse(applicant, shortage);
         else if (isOrdered) _losses.Add(new Loss(former, applicant, IsOrdered: true));
         else
         {
@@ -85,11 +86,30 @@ internal sealed class MembershipPolicy
             _waits.Add(new(missing.Id, "is unreachable, and keeps its place in case it returns.", remaining));
         else
         {
+            RefuseJoiners(joiner => LacksSpaceFor(missing, joiner));
             var successor = _joiners.Find(joiner => joiner.Join.Member.Rack == missing.Rack)
                 ?? (_ring.HasSites ? null : _joiners.FirstOrDefault());
             if (successor is not null) _joiners.Remove(successor);
             _losses.Add(new Loss(missing, successor));
         }
+    }
+
+    private string? LacksSpaceFor(RingMember lost, Applicant successor) =>
+        MembershipGuards.LacksSpace(_facts, successor, ShareOf(_ring, lost.Id));
+
+    private static int ShareOf(Ring ring, NodeId node) => ring.Partitions.Count(one => ring.NextPrimaries(one).Contains(node));
+
+    /// <summary>Refuses the joiners to which there is an objection, and returns whether there were any.</summary>
+    private bool RefuseJoiners(Func<Applicant, string?> objectionTo)
+    {
+        var before = _joiners.Count;
+        foreach (var joiner in _joiners.ToList())
+        {
+            if (objectionTo(joiner) is not { } objection) continue;
+            Refuse(joiner, objection);
+            _joiners.Remove(joiner);
+        }
+        return _joiners.Count < before;
     }
 
     private TimeSpan GraceOf(RingMember member) =>
@@ -144,9 +164,15 @@ internal sealed class MembershipPolicy
         RingPlan? plan = null;
         // Joiners vote. If they all fail, the others must still be a majority to remove them.
         var joins = _joiners.Take(Math.Max(1, _ring.Members.Length - 1)).Select(joiner => joiner.Join);
-        if ((WhyNoChange ?? WhyNoJoin() ?? Plan([.. joins], out plan)) is not { } objection) return plan;
-        foreach (var joiner in _joiners) Refuse(joiner, objection);
-        return null;
+        var objection = WhyNoChange ?? WhyNoJoin() ?? Plan([.. joins], out plan);
+        if (objection is not null)
+        {
+            RefuseJoiners(_ => objection);
+            return null;
+        }
+        // Without the refused ones, the others get larger shares.
+        var isAnyTooSmall = RefuseJoiners(joiner => MembershipGuards.LacksSpace(_facts, joiner, ShareOf(plan!.Next, joiner.Id)));
+        return isAnyTooSmall ? Join() : plan;
     }
 
     private string? WhyNoJoin() =>

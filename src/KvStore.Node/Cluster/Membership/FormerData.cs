@@ -69,7 +69,8 @@ internal static class FormerData
 
         void MoveBecause(string why) => Logging.GetLogger(system, typeof(FormerData)).Warning(
             "{Why}. The data was moved to {Folder}, and this node joins under a new id. "
-            + "Delete that folder when kv status reports that the data is safe. "
+            + "Delete that folder when kv status reports that the data is safe, "
+            + "or that this node lacks space while the data is not at risk. "
             + "If no majority of the nodes is left, run kv recover or restore a backup", why, SetAside(settings, files));
     }
 

@@ -31,7 +31,7 @@ internal sealed class AutomaticMembership(
     public void OnApplication(NodeProtocol.Apply request)
     {
         if (rings.Current is not { IsAutomatic: true } ring || request.Cluster != ring.Cluster) return;
-        _applicants.OnRequest(request.Join, request.Replaces, clock.MonotonicClock);
+        _applicants.OnRequest(request.Join, request.Replaces, clock.MonotonicClock, request.Disk);
         if (request.IsRelayed) return;
         foreach (var member in ring.Members.Where(member => member.Id != members.Self && members.IsLive(member.Id)))
             context.Routes.RingOf(member.Id).Tell(request with { IsRelayed = true }, ActorRefs.NoSender);

@@ -29,6 +29,9 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
     private bool _hasReply;
     private (IActorRef Member, ClusterId Cluster)? _automatic;
 
+    /// <summary>Whether this node asks a cluster with automatic membership to admit it.</summary>
+    public bool IsApplying => _automatic is not null && rings.Current is null;
+
     /// <summary>Asks a seed to stage this node's join and to send its current ring.</summary>
     public void ContactSeed()
     {
@@ -40,7 +43,10 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
         seed.Tell(new NodeProtocol.StageChange(context.Cluster, join));
         // An application expires, so it goes to the seed that answered last rather than to one that may be down.
         if (_automatic is var (member, cluster))
-            member.Tell(new NodeProtocol.Apply(cluster, join, context.Replaces, IsRelayed: false));
+            member.Tell(new NodeProtocol.Apply(cluster, join, context.Replaces, IsRelayed: false)
+            {
+                Disk = context.Descriptions.OwnDisk,
+            });
         RequestRing(seed, RingEpoch.None);
     }
 

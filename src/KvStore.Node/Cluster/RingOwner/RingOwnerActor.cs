@@ -197,6 +197,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         {
             _sender.OnReceived(envelope.From, envelope.Stamp, Sender);
             _discovery.OnReceived(envelope, Sender);
+            if (_discovery.IsApplying) _context.MeasureDisk(Self);
         }
         if (_abstains && envelope.Message is (RingLogMessage.Prepare or RingLogMessage.Accept)) return;
         Run(effects => _rings.OnMessage(envelope.From, envelope.Message, NextRandom(), effects));
