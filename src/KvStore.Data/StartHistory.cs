@@ -56,11 +56,18 @@ internal sealed class StartHistory
     /// <summary>Records this start, unless that is done. If the disk refuses, the start reports no position.</summary>
     public void Begin(ulong process)
     {
-        if (_current is not null || _store.Failure is not null) return;
+        if (_current is not null) return;
         var current = new RecordedStart(process, Recovered: null);
         var options = new WriteOptions { Durability = Durability.Group, UsesReserve = true };
-        var result = _store.Put(DataKeys.Start(_start), Encode(current), options);
-        if (result.IsDone) _current = current;
+        try
+        {
+            var result = _store.Put(DataKeys.Start(_start), Encode(current), options);
+            if (result.IsDone) _current = current;
+        }
+        catch (StorageException)
+        {
+            // The next write of the node reports a failed disk.
+        }
     }
 
     /// <summary>Whether the directory has gone back in time since a peer saw it. May block on the disk.</summary>

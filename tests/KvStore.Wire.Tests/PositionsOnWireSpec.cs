@@ -1,10 +1,12 @@
 using KvStore.Core.Gossip;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
+using KvStore.Core.Placement;
 
 namespace KvStore.Wire.Tests;
 
-/// <summary>Tests the fields that cluster version 6 appends to heartbeats and handshakes.</summary>
+/// <summary>Tests the fields that cluster version 6 appends to heartbeats, handshakes and applications.</summary>
 public sealed class PositionsOnWireSpec
 {
     private static readonly ClusterId Cluster = new(1, 2);
@@ -34,6 +36,15 @@ public sealed class PositionsOnWireSpec
         var read = Assert.Single(((GossipMessage.Rest)decoded.Message).Newer);
         Assert.Equal(Node, Assert.Single(read.Description.HintsFor));
         Assert.Equal((true, Position), (read.Description.IsDrained, read.Position));
+    }
+
+    [Fact]
+    public void An_application_keeps_its_disk()
+    {
+        var join = new RingChange.Join(RingMember.Of(Node, "a:1") with { Status = RingMemberStatus.Joining }) { Level = 6 };
+        var application = new NodeProtocol.Apply(Cluster, join, "", IsRelayed: false) { Disk = new DiskUse(1, 2) };
+
+        Assert.Equal(application.Disk, ((NodeProtocol.Apply)RoundTrip(application)).Disk);
     }
 
     private static void AssertRoundTrip(IWireMessage message) => Assert.Equal(message, RoundTrip(message));

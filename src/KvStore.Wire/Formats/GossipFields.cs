@@ -82,12 +82,12 @@ internal static class GossipFields
         if (seen is null)
             return;
         writer.Flag(true);
-        writer.Position(seen.Position);
+        writer.DataPosition(seen.Position);
         writer.Flag(seen.CanBeSpared);
     }
 
     public static LastSeen? LastSeen(this ref WireReader reader) =>
-        reader.HasMore && reader.Flag() ? new LastSeen(reader.Position(), reader.Flag()) : null;
+        reader.HasMore && reader.Flag() ? new LastSeen(reader.DataPosition(), reader.Flag()) : null;
 
     public static void DiskUse(this WireWriter writer, DiskUse? disk)
     {
@@ -180,7 +180,7 @@ internal static class GossipFields
         writer.Flag(beat.Description.IsDrained);
         writer.Flag(beat.Position is not null);
         if (beat.Position is { } position)
-            writer.Position(position);
+            writer.DataPosition(position);
     }
 
     private static Heartbeat Heartbeat(this ref WireReader reader) => new(
@@ -204,10 +204,10 @@ internal static class GossipFields
                 : [],
             IsDrained = reader.HasMore && reader.Flag(),
         },
-        Position = reader.HasMore && reader.Flag() ? reader.Position() : null,
+        Position = reader.HasMore && reader.Flag() ? reader.DataPosition() : null,
     };
 
-    private static void Position(this WireWriter writer, DataPosition position)
+    private static void DataPosition(this WireWriter writer, DataPosition position)
     {
         writer.Number(position.DataSet);
         writer.Number(position.Start);
@@ -215,7 +215,7 @@ internal static class GossipFields
         writer.Number(position.Synced);
     }
 
-    private static DataPosition Position(this ref WireReader reader) =>
+    private static DataPosition DataPosition(this ref WireReader reader) =>
         new(reader.Number(), (uint)reader.Number(uint.MaxValue), reader.Number(), reader.Number());
 
     private static BigInteger PartitionBits(this ref WireReader reader) =>
