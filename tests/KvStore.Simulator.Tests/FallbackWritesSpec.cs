@@ -73,6 +73,10 @@ public sealed class FallbackWritesSpec
 
     private static BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"k{number}"));
 
+    private static bool IsSplitNoticed(SimulatedCluster cluster) => Enumerable.Range(0, First).All(node =>
+        new[] { First, Second }.All(
+            other => !cluster.Node(node)!.IsReachable(cluster.Id(other)) && !cluster.Node(other)!.IsReachable(cluster.Id(node))));
+
     private void Run(string settings, Func<World, SimulatedCluster, Task> script)
     {
         using var world = new World(new SimulationOptions { MaxSteps = 5_000_000 });
@@ -82,7 +86,7 @@ public sealed class FallbackWritesSpec
             await cluster.StartAll();
             await Task.WhenAll(cluster.Connected(), world.Delay(TimeSpan.FromSeconds(3)));
             cluster.Split([First, Second]);
-            await world.Delay(TimeSpan.FromSeconds(8));
+            while (!IsSplitNoticed(cluster)) await world.Delay(TimeSpan.FromMilliseconds(100));
             await Task.WhenAll(Enumerable.Range(0, Keys).Select(key => Write(cluster, key)));
             await script(world, cluster);
         });

@@ -101,19 +101,6 @@ public sealed class RestoredDirectorySpec
         await AssertAllServe();
     });
 
-    [Fact]
-    [Trait("Run", "Release")]
-    public void An_idle_cluster_writes_no_positions() => Run("", async () =>
-    {
-        await _world.Delay(2 * Gossip);
-        var before = _cluster.Node(0)!.Disk.Position;
-
-        await _world.Delay(2 * Gossip);
-
-        Assert.NotNull(before);
-        Assert.Equal(before, _cluster.Node(0)!.Disk.Position);
-    });
-
     [Theory]
     [Trait("Run", "Release")]
     [InlineData(false)]

@@ -31,6 +31,7 @@ public sealed class LaterReleaseSpec
             ClientProtocol.RunCommand or ClientProtocol.StrongKeyRequest or ReplicaProtocol.ReplicaRefused => 1,
             LeaderProtocol.TermPromised => 1,
             LogProtocol.FindOldestReservation { Absent.IsEmpty: true } or LogProtocol.OldestReservation { Silence.Ticks: 0 } => 1,
+            NodeProtocol.Hello or NodeProtocol.Welcome or NodeProtocol.HelloRejected or NodeProtocol.Apply => 1,
             ClientProtocol.Get get => get.KnowsStreams ? 1 : 2,
             BatchProtocol.ReadKeys reads => reads.Count,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,
@@ -166,6 +167,10 @@ public sealed class LaterReleaseSpec
         writer.Text("redis:2");
         writer.Bytes([]);
         writer.Bytes([]);
+        writer.Count(0);
+        writer.Flag(false);
+        writer.Flag(false);
+        writer.Number(0);
         writer.Count(0);
         writer.Flag(false);
         writer.Flag(false);
