@@ -70,6 +70,21 @@ public sealed class LostOriginsSpec : IDisposable
 
     [Fact]
     [Trait("Run", "Release")]
+    public void The_expired_keys_of_a_node_that_has_healed_a_block_are_reaped() => Run(3, async () =>
+    {
+        await WriteExpiring();
+        var victim = _cluster.Node(2)!;
+        victim.Disk.Store.Compact();
+        await _world.Delay(Second);
+        _cluster.DamageLargestTable(2);
+        victim.Repairs.Start();
+        for (var waits = 0; waits < 120 && victim.Disk.Damage.Healed == 0; waits++) await _world.Delay(Second);
+        Assert.True(victim.Disk.Damage.Healed > 0);
+        await UntilStored(0);
+    });
+
+    [Fact]
+    [Trait("Run", "Release")]
     public void What_a_cluster_has_kept_at_version_5_is_reaped_after_the_upgrade() => Run(3, async () =>
     {
         await WriteExpiring();
