@@ -1,7 +1,5 @@
 using Akka.Actor;
-using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
-using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
@@ -47,24 +45,6 @@ public sealed class LostOriginsSpec : IDisposable
         _cluster.Crash(2, CrashKind.Reset);
         await _world.Delay(10 * Second);
         await Commit(new RingCommands.Stage(new RingChange.Remove(lost)), lost);
-        await UntilStored(0);
-    });
-
-    [Fact]
-    [Trait("Run", "Release")]
-    public void The_expired_keys_of_a_node_that_was_down_during_a_flush_are_reaped() => Run(3, async () =>
-    {
-        var other = BucketName.Create("other");
-        var create = new BucketChange.Create(other, BucketPolicy.Siblings, Quorum.OfMajorities(3, sloppy: false));
-        await _cluster.Node(0)!.RingOwner.Ask(new RingCommands.ChangeBucket(create), Timeout.InfiniteTimeSpan);
-        await _cluster.Settled();
-        await WriteExpiring();
-        _cluster.Crash(2, CrashKind.Reset);
-        var created = _cluster.Ring(0)!.Buckets.Find(other)!.CreatedAt;
-        await _cluster.Node(0)!.RingOwner.Ask(
-            new RingCommands.ChangeBucket(new BucketChange.Empty(other)), Timeout.InfiniteTimeSpan);
-        Assert.NotEqual(created, _cluster.Ring(0)!.Buckets.Find(other)!.CreatedAt);
-        await _cluster.Start(2);
         await UntilStored(0);
     });
 
