@@ -46,18 +46,19 @@ public sealed class LsmStore : IDisposable
         _catalog = recovery.Catalog;
         DiscardedTail = recovery.DiscardedTail;
         _space = new DiskSpace(context);
-        _log = new LogSegments(context, _catalog, recovery.KeptLogs);
+        _log = new LogSegments(context, _catalog, _space, recovery.KeptLogs);
         (List<MemTable> full, MemTable active) = recovery.Divide(_log.Current.Number);
         _views = new StoreViews(_catalog, full, active);
         _admission = new WriteAdmission(context, _log, _views, _space);
         _commits = new CommitQueue(context, _log, _views, _admission, recovery.LastSequence);
         _background = new BackgroundWork(context, _catalog, _views, _log, _commits, _admission, _space);
-        _reclaimer = new SpaceReclaimer(context, _views, _commits, _admission, _background);
+        _reclaimer = new SpaceReclaimer(context, _views, _commits, _admission, _background, _space);
         Repair = new StoreRepair(context, _catalog, _views, _commits, _admission, _background);
         _installer = new TableInstaller(context, _catalog, _views, _commits, _background);
         Feed = new LogFeed(context, _catalog, _commits, _installer);
         _admission.Schedule = _background.Schedule;
         _space.Regained = _background.Look;
+        _space.UnflushedBytes = UnflushedBytes;
     }
 
     /// <summary>The number of the newest write that reads see.</summary>
@@ -332,6 +333,7 @@ public sealed class LsmStore : IDisposable
     }
 
     /// <summary>Returns when everything written before is in tables.</summary>
+    /// <exception cref="DiskFullException">The disk has no room for the tables. The writes stay in the commit log.</exception>
     public void Flush()
     {
         lock (_context.Gate)
@@ -355,6 +357,7 @@ public sealed class LsmStore : IDisposable
     /// <summary>
     /// Flushes, then rewrites all tables in a range into one level; a null bound is open. Blocks until it has finished.
     /// </summary>
+    /// <exception cref="DiskFullException">The disk has no room for its next step. No data is lost.</exception>
     public void Compact(byte[]? begin = null, byte[]? end = null)
     {
         Flush();
@@ -476,9 +479,22 @@ public sealed class LsmStore : IDisposable
     /// </summary>
     private void TidyUp()
     {
-        Flush();
-        if (_catalog.Current.Levels[0].Length >= _context.Options.Level0SlowdownTrigger)
-            WaitForBackgroundWork();
+        try
+        {
+            Flush();
+            if (_catalog.Current.Levels[0].Length >= _context.Options.Level0SlowdownTrigger)
+                WaitForBackgroundWork();
+        }
+        catch (DiskFullException)
+        {
+            // The store must open on a full disk, for reads and deletes.
+        }
+    }
+
+    private long UnflushedBytes()
+    {
+        lock (_context.Gate)
+            return _views.ImmutableBytes;
     }
 
     private void Start()

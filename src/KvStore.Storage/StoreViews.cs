@@ -29,6 +29,9 @@ internal sealed class StoreViews
 
     internal int ImmutableCount => _immutables.Count;
 
+    /// <summary>The bytes of the memtables that wait for their flush.</summary>
+    internal long ImmutableBytes => _immutables.Sum(table => table.UsedBytes);
+
     /// <summary>
     /// Whether any view is still referenced. After <see cref="Close"/>, only reads and iterators hold views, and their number
     /// only falls.

@@ -1,3 +1,4 @@
+using KvStore.Storage.Commits;
 using KvStore.Storage.Format;
 using KvStore.Storage.Manifests;
 using KvStore.Storage.Scheduling;
@@ -7,7 +8,7 @@ namespace KvStore.Storage.CommitLog;
 
 /// <summary>
 /// The commit log segments of an open store: the current one, older ones whose entries are not yet in tables, and a spare that
-/// becomes the next. Used under the store's gate. Syncs run outside the gate, one at a time (<see cref="Commits.CommitQueue"/>).
+/// becomes the next. Used under the store's gate. Syncs run outside the gate, one at a time (<see cref="CommitQueue"/>).
 /// <para>If possible the spare is a recycled segment, because overwriting allocated space makes a sync about twice as
 /// fast.</para>
 /// <para>Invariants:
@@ -23,6 +24,7 @@ internal sealed class LogSegments : IDisposable
 
     private readonly StoreContext _context;
     private readonly TableCatalog _catalog;
+    private readonly DiskSpace _space;
     private readonly List<SegmentWriter> _older = [];
     private readonly List<FileNumber> _recovered;
     private readonly Queue<FileNumber> _retired = new();
@@ -34,11 +36,13 @@ internal sealed class LogSegments : IDisposable
 
     /// <param name="context">The store.</param>
     /// <param name="catalog">Allocates file numbers.</param>
+    /// <param name="space">Tells whether a segment may be preallocated.</param>
     /// <param name="recovered">Sealed, durable segments that recovery has read and that are not in tables yet.</param>
-    internal LogSegments(StoreContext context, TableCatalog catalog, List<FileNumber> recovered)
+    internal LogSegments(StoreContext context, TableCatalog catalog, DiskSpace space, List<FileNumber> recovered)
     {
         _context = context;
         _catalog = catalog;
+        _space = space;
         _recovered = recovered;
         Current = NewSegment();
         Current.EarlierAreDurable();
@@ -273,6 +277,9 @@ internal sealed class LogSegments : IDisposable
     /// </summary>
     private void TryAllocate(IWritableFile file)
     {
+        // An empty segment must not take the space of the flush that frees the previous one.
+        if (_space.UnclaimedBytes < SegmentBytes + _context.Options.MemtableBytes)
+            return;
         try
         {
             file.Allocate(SegmentBytes);

@@ -5,9 +5,11 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Storage.Commits;
 
 /// <summary>
-/// Handles a full disk. A reserve file of <see cref="EngineOptions.ReserveBytes"/> holds space back. When a write, flush or
-/// compaction runs out of space, the file is deleted, writes other than deletes are refused, and background work continues in the
-/// released space. Once twice the reserve is free, the file is recreated and writes resume. Thread-safe.
+/// Handles a full disk. A reserve file of <see cref="EngineOptions.ReserveBytes"/> holds space back. When a write or a flush runs
+/// out of space, the file is deleted, writes other than deletes are refused, and background work continues in the released space.
+/// Thread-safe.
+/// <para>Invariant: writes resume only if the recreated reserve leaves room for them, beyond what flushes and running compactions
+/// will take. They would otherwise be refused again at once.</para>
 /// </summary>
 internal sealed class DiskSpace(StoreContext context)
 {
@@ -15,11 +17,43 @@ internal sealed class DiskSpace(StoreContext context)
     private static readonly TimeSpan ResetScan = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
     private volatile bool _full;
+    private long _claimedBytes;
 
     /// <summary>Called when enough space may be available again.</summary>
     internal Action? Regained { get; set; }
 
+    /// <summary>Returns the bytes of the memtables that wait for their flush. It takes the store's gate.</summary>
+    internal Func<long> UnflushedBytes { get; set; } = () => 0;
+
     internal bool IsFull => _full;
+
+    /// <summary>Unlimited if the system cannot tell, so that work is attempted and reports its own failure.</summary>
+    internal long FreeBytes
+    {
+        get
+        {
+            try
+            {
+                return context.Files.FreeBytes(context.Directory);
+            }
+            catch (StorageIOException)
+            {
+                return long.MaxValue;
+            }
+        }
+    }
+
+    /// <summary>The free bytes that no running compaction may need.</summary>
+    internal long UnclaimedBytes => FreeBytes - Interlocked.Read(ref _claimedBytes);
+
+    private long NeededToResume
+    {
+        get
+        {
+            long reserve = context.Options.ReserveBytes;
+            return Math.Max(reserve + Math.Max(reserve, context.Options.MemtableBytes), NeededToOpen);
+        }
+    }
 
     private string ReservePath => context.PathOf(FileNames.Reserve);
 
@@ -46,6 +80,18 @@ internal sealed class DiskSpace(StoreContext context)
         }
     }
 
+    /// <summary>Sets bytes aside for a compaction that starts, until <see cref="Release"/>.</summary>
+    internal void Claim(long bytes) => Interlocked.Add(ref _claimedBytes, bytes);
+
+    internal void Release(long bytes) => Interlocked.Add(ref _claimedBytes, -bytes);
+
+    /// <summary>For work that has run out of space and deleted its output: writes go on if that has left room for them.</summary>
+    internal void NoteFullIfShort()
+    {
+        if (FreeBytes < NeededToResume)
+            NoteFull();
+    }
+
     internal void NoteFull()
     {
         lock (_lock)
@@ -66,7 +112,7 @@ internal sealed class DiskSpace(StoreContext context)
         context.Retention.TryFreeSpace();
         try
         {
-            if (context.Files.FreeBytes(context.Directory) >= Math.Max(2 * context.Options.ReserveBytes, 1 << 20))
+            if (UnclaimedBytes - UnflushedBytes() >= NeededToResume)
             {
                 lock (_lock)
                 {

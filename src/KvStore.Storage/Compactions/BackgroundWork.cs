@@ -12,7 +12,8 @@ namespace KvStore.Storage.Compactions;
 /// <para>Invariants:
 /// 1. One flush runs at a time, oldest memtable first.
 /// 2. No table is in two compactions at once.
-/// 3. A damaged table is excluded from compactions until it is replaced. They continue around it.</para>
+/// 3. A damaged table is excluded from compactions until it is replaced. They continue around it.
+/// 4. A compaction starts only if the <see cref="SpaceBudget"/> has room for it.</para>
 /// </summary>
 internal sealed class BackgroundWork(
     StoreContext context,
@@ -23,7 +24,7 @@ internal sealed class BackgroundWork(
     WriteAdmission admission,
     DiskSpace space)
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200), RoomCheckPause = TimeSpan.FromSeconds(1);
     private readonly HashSet<FileNumber> _busy = [];
     private readonly List<Compaction> _begun = [];
     private readonly RateLimiter _limiter = new(
@@ -31,6 +32,9 @@ internal sealed class BackgroundWork(
 
     private readonly FullCompactionProgress _full = new();
     private readonly WriteBurst _burst = new(context.Options);
+    private readonly SpaceBudget _budget = new(context, views, space);
+    private bool _isHeldBack;
+    private bool _checksRoomLater;
     private bool _flushing;
     private bool _manual;
     private bool _erasesAfterFull;
@@ -40,6 +44,9 @@ internal sealed class BackgroundWork(
     internal int Running { get; private set; }
 
     internal bool IsIdle => !_flushing && !_erasing && Running == 0 && views.ImmutableCount == 0;
+
+    /// <summary>Whether the disk is full, or has no room for a compaction that is due. Read under the gate.</summary>
+    internal bool IsShortOfSpace => space.IsFull || _isHeldBack;
 
     /// <summary>The bytes that the full compaction has yet to rewrite, or null if there is none. Read under the gate.</summary>
     internal long? FullRemainingBytes =>
@@ -63,7 +70,9 @@ internal sealed class BackgroundWork(
             return;
         if (_full.IsRequested && views.ImmutableCount == 0)
             BeginFull();
-        if (!_flushing && views.ImmutableCount > 0)
+        if (_budget.IsFlushBlocked)
+            _full.Abandon(); // Even the reserve is too small for the flush that it waits for.
+        else if (!_flushing && views.ImmutableCount > 0)
         {
             _flushing = true;
             context.Scheduler.Enqueue(JobLane.Flush, Flush);
@@ -81,6 +90,13 @@ internal sealed class BackgroundWork(
     {
         lock (context.Gate)
             Schedule();
+    }
+
+    /// <summary>Whether other work may write a table of this size without taking the space of writes and compactions.</summary>
+    internal bool HasRoomFor(long bytes)
+    {
+        lock (context.Gate)
+            return !space.IsFull && bytes <= _budget.ForMerge;
     }
 
     /// <summary>
@@ -107,13 +123,17 @@ internal sealed class BackgroundWork(
 
         try
         {
-            FullCompaction full = NewFullCompaction() with { Range = (begin, end) };
-            while (full.Next(catalog.Current) is { } step)
+            var full = new FullCompactionProgress();
+            full.Begin(NewFullCompaction() with { Range = (begin, end) });
+            while (NextStepOf(full) is { } step)
             {
                 RunCompaction(step);
                 lock (context.Gate)
                     views.Publish();
             }
+
+            if (full.IsAbandoned)
+                throw new DiskFullException("compact", context.Directory, 28, "no space for the next step of the compaction");
         }
         finally
         {
@@ -210,12 +230,19 @@ internal sealed class BackgroundWork(
     {
         context.Health.ThrowIfFailed();
         ObjectDisposedException.ThrowIf(context.Closing, typeof(LsmStore));
+        if (_budget.IsFlushBlocked)
+            throw new DiskFullException("flush", context.Directory, 28, "no space for the table of a memtable");
         context.Scheduler.Wait(context.Gate, RetryPause);
+    }
+
+    private Compaction? NextStepOf(FullCompactionProgress full)
+    {
+        lock (context.Gate)
+            return full.NextStep(catalog.Current, _budget);
     }
 
     private Compaction? Pick(HashSet<FileNumber> damaged)
     {
-        SequenceNumber oldest = context.Snapshots.With(() => commits.Visible)[0];
         var avoid = new HashSet<FileNumber>(_busy);
         avoid.UnionWith(damaged);
         // A merge of neighbors closes the gaps between them, so nothing may move into those.
@@ -226,6 +253,21 @@ internal sealed class BackgroundWork(
             avoid.UnionWith(catalog.Current.Overlapping(merge.Level - 1, first, last).Select(table => table.Number));
         }
 
+        Compaction? due = PickDue(avoid, damaged);
+        _isHeldBack = due is not null && (_budget.IsPaused || !_budget.Fits(due));
+        if (_isHeldBack)
+        {
+            CheckRoomLater();
+            due = _budget.IsPaused ? null : SmallCompactions.Pick(catalog.Current, context.Options, avoid, _budget.ForMerge);
+        }
+
+        return due ?? PickFullStep();
+    }
+
+    /// <summary>Returns the most urgent compaction, whatever its size.</summary>
+    private Compaction? PickDue(HashSet<FileNumber> avoid, HashSet<FileNumber> damaged)
+    {
+        SequenceNumber oldest = context.Snapshots.With(() => commits.Visible)[0];
         if (damaged.Count == 0 && !space.IsFull && !_full.IsRunning
             && _burst.Decides(catalog.Current, avoid, context.Scheduler.Now, out Compaction? ofBurst))
         {
@@ -235,7 +277,26 @@ internal sealed class BackgroundWork(
         }
 
         return (damaged.Count > 0 ? CompactionPicker.PickAboveDamage(catalog.Current, context.Options, _busy, damaged) : null)
-            ?? CompactionPicker.Pick(catalog.Current, context.Options, avoid, oldest) ?? PickFullStep();
+            ?? CompactionPicker.Pick(catalog.Current, context.Options, avoid, oldest);
+    }
+
+    /// <summary>Other programs free space without notice.</summary>
+    private void CheckRoomLater()
+    {
+        if (_checksRoomLater)
+            return;
+        _checksRoomLater = true;
+        context.Scheduler.After(RoomCheckPause, JobLane.Flush, () =>
+        {
+            // The files that are kept for the log's readers must not throttle writes.
+            if (admission.Level0Tables >= context.Options.Level0SlowdownTrigger)
+                context.Retention.TryFreeSpace();
+            lock (context.Gate)
+            {
+                _checksRoomLater = false;
+                Schedule();
+            }
+        });
     }
 
     private FullCompaction NewFullCompaction() => new(commits.Visible, catalog.NewNumber(), catalog.Current.Depth);
@@ -266,7 +327,7 @@ internal sealed class BackgroundWork(
         // A quarantined table would block it forever.
         if (Quarantined.Count > 0)
             _full.Abandon();
-        Compaction? step = _full.NextStep(catalog.Current);
+        Compaction? step = _full.NextStep(catalog.Current, _budget);
         if (step is null && _erasesAfterFull && !_full.IsAbandoned)
         {
             (_erasesAfterFull, _erasing) = (false, true);
@@ -279,7 +340,7 @@ internal sealed class BackgroundWork(
     /// <summary>Recycled log segments still hold old records, and the manifest holds the bounds of deleted tables.</summary>
     private void EraseRemnants()
     {
-        Guarded([], () =>
+        Guarded([], space.NoteFull, () =>
         {
             log.EraseOldRecords();
             catalog.RenewManifest();
@@ -296,6 +357,7 @@ internal sealed class BackgroundWork(
     {
         _begun.Add(compaction);
         Running++;
+        space.Claim(compaction.MaxOutputBytes);
         foreach (TableInfo table in compaction.All)
             _busy.Add(table.Number);
     }
@@ -304,6 +366,7 @@ internal sealed class BackgroundWork(
     {
         _begun.Remove(compaction);
         Running--;
+        space.Release(compaction.MaxOutputBytes);
         foreach (TableInfo table in compaction.All)
             _busy.Remove(table.Number);
     }
@@ -319,7 +382,7 @@ internal sealed class BackgroundWork(
         }
 
         bool wasFull = space.IsFull;
-        bool done = Guarded([], () =>
+        bool done = Guarded([], OnOutOfSpace, () =>
         {
             // Entries must be visible before they reach a table, because a compaction may drop only what no future read can see.
             if (commits.Visible < memtable.LastSequence || log.OlderNeedSync)
@@ -338,6 +401,7 @@ internal sealed class BackgroundWork(
             {
                 if (_burst.OnFlushed(memtable.UsedBytes, context.Scheduler.Now) && !context.Closing)
                     context.Scheduler.After(context.Options.BurstPause * 1.1, JobLane.Flush, Look); // A timer may fire early.
+                _budget.OnFlushed();
                 views.DropOldest();
                 log.Retire(firstLogAfter, commits.Syncing);
                 context.Scheduler.Wake(context.Gate);
@@ -353,23 +417,42 @@ internal sealed class BackgroundWork(
             context.Scheduler.Wake(context.Gate);
             if (done)
                 Schedule();
-            else if (wasFull)
-                _full.Abandon(); // Even the reserve is too small for the flush that it waits for.
+        }
+
+        void OnOutOfSpace()
+        {
+            space.NoteFull();
+            // The first failure has released the reserve, in which the next attempt may fit.
+            if (!wasFull)
+                return;
+            lock (context.Gate)
+            {
+                _budget.OnFlushOutOfSpace(memtable.UsedBytes);
+                _full.Abandon();
+            }
         }
     }
 
     private void Compact(Compaction compaction)
     {
-        bool done = Guarded(compaction.All, () => RunCompaction(compaction));
+        bool done = Guarded(compaction.All, OnOutOfSpace, () => RunCompaction(compaction));
         lock (context.Gate)
         {
             End(compaction);
             if (!done)
                 _full.OnFailed(compaction);
+            else if (compaction.Kind == CompactionKind.Merge)
+                _budget.OnMerged();
             views.Publish();
             context.Scheduler.Wake(context.Gate);
-            if (done || !space.IsFull)
-                Schedule(); // Otherwise the timer retries: an immediate retry would fill the disk again.
+            Schedule();
+        }
+
+        void OnOutOfSpace()
+        {
+            space.NoteFullIfShort();
+            lock (context.Gate)
+                _budget.OnCompactionOutOfSpace();
         }
     }
 
@@ -377,12 +460,19 @@ internal sealed class BackgroundWork(
     {
         TimeSpan start = context.Scheduler.Now, yielded = TimeSpan.Zero;
         TableSet tables = catalog.PinCurrent();
+        ReadView? view = compaction.Kind == CompactionKind.Purge ? views.Take() : null;
         try
         {
-            ManifestEdit edit = CompactionJob.Run(
-                context, catalog, tables, compaction, context.Snapshots.With(() => commits.Visible), Pace);
+            SequenceNumber[] snapshots = context.Snapshots.With(() => commits.Visible);
+            SequenceNumber flushed = catalog.LastSequence;
+            TablePurge? purge = view is null
+                ? null
+                : new TablePurge(context.TableCache, view, snapshots[0] < flushed ? snapshots[0] : flushed);
+            if (purge?.IsWorthwhile(compaction.Inputs[0], compaction.PurgeRoom) == false)
+                return;
+            ManifestEdit edit = CompactionJob.Run(context, catalog, tables, compaction, snapshots, Pace, purge);
             catalog.Install(edit);
-            if (compaction.Kind != CompactionKind.Merge)
+            if (compaction.Kind is CompactionKind.Move or CompactionKind.Drop)
                 return;
             Interlocked.Increment(ref context.Counters.Compactions);
             Interlocked.Add(ref context.Counters.CompactionReadBytes, compaction.InputBytes);
@@ -390,11 +480,12 @@ internal sealed class BackgroundWork(
             double seconds = (context.Scheduler.Now - start - yielded).TotalSeconds;
             // Writers are throttled by their uncompressed bytes, and only while compactions do not yield.
             long merged = compaction.All.Sum(table => table.RawBytes);
-            if (seconds > 0.01)
+            if (seconds > 0.01 && purge is null)
                 admission.MergeBytesPerSecond = (admission.MergeBytesPerSecond + (long)(merged / seconds)) / 2;
         }
         finally
         {
+            view?.Release();
             catalog.Unpin(tables);
         }
 
@@ -432,7 +523,7 @@ internal sealed class BackgroundWork(
 
     /// <summary>Runs background work and handles its failures.</summary>
     /// <returns>Whether the work completed.</returns>
-    private bool Guarded(IEnumerable<TableInfo> inputs, Action work)
+    private bool Guarded(IEnumerable<TableInfo> inputs, Action onOutOfSpace, Action work)
     {
         try
         {
@@ -446,7 +537,7 @@ internal sealed class BackgroundWork(
         catch (DiskFullException e) when (e.Operation != "fdatasync")
         {
             if (!context.Retention.TryFreeSpace())
-                space.NoteFull();
+                onOutOfSpace();
             context.Scheduler.After(RetryPause, JobLane.Flush, Look);
         }
         catch (CorruptionException e)

@@ -18,7 +18,8 @@ internal static class CompactionJob
         TableSet tables,
         Compaction compaction,
         SequenceNumber[] snapshots,
-        Action<long> pace)
+        Action<long> pace,
+        TablePurge? purge)
     {
         var edit = new ManifestEdit();
         foreach (TableInfo table in compaction.Inputs)
@@ -27,8 +28,8 @@ internal static class CompactionJob
             edit.Removed.Add((compaction.OutputLevel, table.Number));
         if (compaction.Kind == CompactionKind.Move)
             edit.Added.Add((compaction.OutputLevel, compaction.Inputs[0]));
-        else if (compaction.Kind == CompactionKind.Merge)
-            Merge(context, catalog, tables, compaction, snapshots, pace, edit);
+        else if (compaction.Kind != CompactionKind.Drop)
+            Merge(context, catalog, tables, compaction, snapshots, pace, purge, edit);
         return edit;
     }
 
@@ -39,6 +40,7 @@ internal static class CompactionJob
         Compaction compaction,
         SequenceNumber[] snapshots,
         Action<long> pace,
+        TablePurge? purge,
         ManifestEdit edit)
     {
         RangeTombstoneSet ranges = RangesOf(context, compaction);
@@ -55,7 +57,7 @@ internal static class CompactionJob
         long unpaced = 0;
         for (entries.SeekToFirst(); entries.Valid; entries.Next())
         {
-            if (filter.Keep(entries.Key))
+            if (filter.Keep(entries.Key) && purge?.Drops(entries.Key) != true)
                 writing.Add(entries.Key, entries.Value);
             unpaced += entries.Key.Length + entries.Value.Length;
             if (unpaced < PaceBytes)

@@ -163,7 +163,7 @@ internal static class CompactionPicker
         && inputs.Sum(table => table.Tombstones) < options.TombstoneCompactionRatio * inputs.Sum(table => table.Entries);
 
     /// <summary>Omits the oldest table while it is over twice as large as the newer ones together.</summary>
-    private static TableInfo[] WithoutLargeOldest(TableInfo[] newestFirst) =>
+    internal static TableInfo[] WithoutLargeOldest(TableInfo[] newestFirst) =>
         newestFirst is [.. { Length: > 1 } newer, var oldest] && oldest.RawBytes > 2 * newer.Sum(table => table.RawBytes)
             ? WithoutLargeOldest(newer)
             : newestFirst;

@@ -32,6 +32,13 @@ internal sealed record FullCompaction(SequenceNumber Through, FileNumber FirstNe
         return null;
     }
 
+    /// <summary>Returns a purge of each table that has data from before the start, deepest level first.</summary>
+    internal IEnumerable<Compaction> Purges(TableSet tables) =>
+        from level in Enumerable.Range(0, tables.Depth).Reverse()
+        from table in tables.Overlapping(level, Range.Begin, Range.End)
+        where table.SmallestSequence <= Through
+        select new Compaction(CompactionKind.Purge, level, level, [table], []);
+
     internal long RemainingBytes(TableSet tables) =>
         Enumerable.Range(0, BottomOf(tables) + 1).SelectMany(level => Due(tables, level)).Sum(table => table.FileSize);
 

@@ -1,14 +1,18 @@
+using KvStore.Storage.Format;
 using KvStore.Storage.Manifests;
 
 namespace KvStore.Storage.Compactions;
 
 /// <summary>
-/// The state of the full compaction that runs in the background: requested, running, finished or abandoned. Used under the gate.
+/// The state of a full compaction: requested, running, finished or abandoned. While its next merge does not fit on the disk, it
+/// makes room by purging single tables, in passes over all of them. Used under the gate.
 /// </summary>
 internal sealed class FullCompactionProgress
 {
+    private readonly HashSet<FileNumber> _visited = [];
     private FullCompaction? _running;
     private Compaction? _step;
+    private long _bytesBeforePass;
 
     /// <summary>Whether one waits for its start.</summary>
     internal bool IsRequested { get; private set; }
@@ -25,14 +29,26 @@ internal sealed class FullCompactionProgress
     /// <summary>Supersedes one that is running. The outcome of its last step no longer counts.</summary>
     internal void Request() => (IsRequested, IsAbandoned, _running, _step) = (true, false, null, null);
 
-    internal void Begin(FullCompaction full) => (IsRequested, _running) = (false, full);
+    internal void Begin(FullCompaction full)
+    {
+        IsRequested = false;
+        _running = full;
+        _visited.Clear();
+    }
 
-    /// <summary>Returns the next step, or null if the compaction has finished.</summary>
-    internal Compaction? NextStep(TableSet tables)
+    /// <summary>Returns the next step, or null if the compaction has finished or is abandoned for lack of space.</summary>
+    internal Compaction? NextStep(TableSet tables, SpaceBudget budget)
     {
         _step = _running?.Next(tables);
         if (_step is null)
             _running = null;
+        else if (!budget.Fits(_step))
+        {
+            _step = NextPurge(tables, budget.ForPurge);
+            if (_step is null)
+                Abandon();
+        }
+
         return _step;
     }
 
@@ -49,4 +65,21 @@ internal sealed class FullCompactionProgress
         if (IsRequested || IsRunning)
             (IsRequested, IsAbandoned, _running, _step) = (false, true, null, null);
     }
+
+    /// <summary>A pass that has freed space is repeated, for the tables that had no room in it.</summary>
+    private Compaction? NextPurge(TableSet tables, long room)
+    {
+        long bytes = tables.All.Sum(table => table.FileSize);
+        if (FirstUnvisited(tables) is null && bytes < _bytesBeforePass)
+            _visited.Clear();
+        if (_visited.Count == 0)
+            _bytesBeforePass = bytes;
+        if (FirstUnvisited(tables) is not { } purge)
+            return null;
+        _visited.Add(purge.Inputs[0].Number);
+        return purge with { PurgeRoom = room };
+    }
+
+    private Compaction? FirstUnvisited(TableSet tables) =>
+        _running!.Purges(tables).FirstOrDefault(purge => !_visited.Contains(purge.Inputs[0].Number));
 }

@@ -25,6 +25,11 @@ internal sealed class TableIngestion(
     /// <summary>Whether a table could be committed in an inclusive range: it has no entry, not even a tombstone.</summary>
     internal bool IsVacant(byte[] first, byte[] last) => installer.IsVacant(first, last, sequence);
 
+    /// <summary>
+    /// Whether the disk has room for more entries. If not, write them in the ordinary way, which a full disk refuses cleanly.
+    /// </summary>
+    internal bool HasRoom => installer.HasRoom;
+
     internal void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         Limits.Check(context.Options, key.Length, value.Length);

@@ -19,6 +19,8 @@ internal sealed class TableInstaller(
 {
     private readonly Lock _installing = new();
 
+    internal bool HasRoom => background.HasRoomFor(context.Options.MemtableBytes);
+
     internal TableIngestion Begin(bool isSmall)
     {
         // While the store fits into level 1, the next compaction out of level 0 rewrites the table.

@@ -176,7 +176,7 @@ public sealed class ReclaimSpec : IDisposable
             _store.Put(Key(i), "x"u8);
         _store.Flush();
         _scheduler.RunAll();
-        LeaveFree(100 << 10);
+        LeaveFree(10 << 10);
         long compactions = _store.Statistics().Compactions;
         PassMinute(() => Assert.False(_store.Statistics().DiskIsFull));
         Assert.Equal(compactions, _store.Statistics().Compactions);
@@ -195,7 +195,7 @@ public sealed class ReclaimSpec : IDisposable
             _store.Put(Key(i), "x"u8);
         _store.Flush();
         _scheduler.RunAll();
-        LeaveFree(100 << 10);
+        LeaveFree(10 << 10);
         PassMinute();
         Assert.InRange(TableBytes, Full, 2 * Full);
 

@@ -45,6 +45,7 @@ internal sealed class StreamedTable(LsmStore store, PartitionId partition, Bucke
     /// <summary>Adds a batch, unless the rest of the partition has local keys, or a state needs more than its record.</summary>
     public bool TryAdd(IReadOnlyList<KeyState> items)
     {
+        if (!_ingestion.HasRoom) return false;
         byte[] first = after is { } key ? [.. DataKeys.State(partition, key), 0] : DataKeys.States(partition);
         if (!items.All(IsOneRecord) || !_ingestion.IsVacant(first, [.. DataKeys.States(partition), byte.MaxValue])) return false;
         foreach (var item in items) Add(item.Key, item.Set);

@@ -61,7 +61,7 @@ internal sealed class TableWriterActor(NodeDisk disk) : UntypedActor
         if (!disk.Store.Delete(noNotice.Key, new WriteOptions { Durability = Durability.None, NeverWait = true }).IsDone)
             return writes;
         using var table = disk.Store.BeginIngestion(isSmall: true);
-        if (!table.IsVacant(states[0].Key, states[^1].Key)) return writes;
+        if (!table.HasRoom || !table.IsVacant(states[0].Key, states[^1].Key)) return writes;
         foreach (var state in states) table.Add(state.Key, state.Value!.Value.Span);
         table.Finish();
         return table.TryCommit(noNotice.Key, before) ? after : writes;
