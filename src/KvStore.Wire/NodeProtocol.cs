@@ -59,6 +59,9 @@ internal static class NodeProtocol
     {
         /// <inheritdoc cref="Hello.LastSeen"/>
         public LastSeen? LastSeen { get; init; }
+
+        /// <summary>The data set of the replying node; 0 from an earlier release.</summary>
+        public ulong DataSet { get; init; }
     }
 
     /// <summary>The receiver does not know the sending process, which must send <see cref="Hello"/> first.</summary>

@@ -53,10 +53,16 @@ internal static class NodeFormats
                 writer.Flag(message.IsPermanent);
                 writer.Text(message.Reason);
                 writer.LastSeen(message.LastSeen);
+                if (message.DataSet == 0)
+                    return;
+                if (message.LastSeen is null)
+                    writer.Flag(false);
+                writer.Number(message.DataSet);
             },
             static (ref WireReader reader) => new(reader.Cluster(), reader.Node(), reader.Number(), reader.Flag(), reader.Text())
             {
                 LastSeen = reader.LastSeen(),
+                DataSet = reader.HasMore ? reader.Number() : 0,
             }),
         new MessageFormat<NodeProtocol.IdentityRequest>(
             70,

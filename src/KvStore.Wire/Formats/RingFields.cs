@@ -10,7 +10,7 @@ namespace KvStore.Wire.Formats;
 /// Encodes a ring as <c>cluster | epoch | replicas | members | Q | primary of each partition | changing (1 byte) | [next
 /// primaries | phase of each partition] | removed | buckets | dropped buckets | [cluster version | placement of each bucket |
 /// [strong epochs | accounts | [limits | rewinds | partition epochs | membership | size limits | sites | [split-brain
-/// protections]]]]</c>.
+/// protections | identity]]]]</c>.
 /// Primaries are varint indexes into the member list: a ring of 256 partitions and 10 nodes takes about 1 KB.
 /// <para>The same bytes are stored on disk. Every release must be able to parse as far as the cluster version, to report that it
 /// does not support it. So existing fields keep their positions and values, and new attributes of members, partitions or buckets
@@ -64,9 +64,22 @@ internal static class RingFields
         writer.Flag(ring.ChosenSites is not null);
         if (ring.ChosenSites is { } sites)
             writer.List(sites, static (target, site) => target.Text(site));
-        if (ring.Level >= ClusterVersion.V6)
-            writer.SplitBrainProtections(ring.Buckets);
+        if (ring.Level < ClusterVersion.V6)
+            return;
+        writer.SplitBrainProtections(ring.Buckets);
+        writer.Identity(ring.Identity);
     }
+
+    private static void Identity(this WireWriter writer, ImmutableArray<ulong>? identity)
+    {
+        writer.Flag(identity is not null);
+        if (identity is { } dataSets)
+            writer.List(dataSets, static (target, dataSet) => target.Number(dataSet));
+    }
+
+    private static ImmutableArray<ulong>? Identity(this ref WireReader reader) => reader.Flag()
+        ? reader.List(Core.Placement.Ring.MaxMembers, 1, static (ref WireReader source) => source.Number())
+        : null;
 
     public static Ring Ring(this ref WireReader reader)
     {
@@ -102,6 +115,7 @@ internal static class RingFields
             : null;
         if (clusterVersion >= ClusterVersion.V6)
             buckets = reader.SplitBrainProtections(buckets);
+        var identity = clusterVersion >= ClusterVersion.V6 ? reader.Identity() : null;
         try
         {
             return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)
@@ -111,6 +125,7 @@ internal static class RingFields
                 Accounts = accounts,
                 Membership = membership,
                 ChosenSites = sites,
+                Identity = identity,
             }.WithPartitionEpochs(partitionEpochs);
         }
         catch (ArgumentException wrong)

@@ -47,6 +47,9 @@ internal sealed class RingLog
     /// <summary>The highest cluster version that this node supports.</summary>
     public int Highest { get; init; } = ClusterVersion.Highest;
 
+    /// <summary>Completes the first proposal, and recognizes the rings of an earlier cluster with the same id.</summary>
+    public ClusterIdentity? Identity { get; init; }
+
     /// <summary>The cluster this node belongs to; none until it has learned its first ring.</summary>
     public ClusterId Cluster { get; private set; }
 
@@ -80,7 +83,7 @@ internal sealed class RingLog
         if (IsProposing || Current is null || next.Cluster != Cluster || next.Epoch != Epoch.Next())
             return false;
         next.ReuseOrdersOf(Current);
-        _ownProposal = PartitionEpochs.Carry(Current, next);
+        _ownProposal = PartitionEpochs.Carry(Current, Identity?.RecordIn(next) ?? next);
         _backoff.Reset();
         BeginRound(effects);
         return true;
@@ -158,6 +161,10 @@ internal sealed class RingLog
     private bool IsForeign(NodeId from, RingLogMessage message, List<RingLogEffect> effects)
     {
         if (message is RingLogMessage.OtherCluster)
+            return true;
+        // A cluster that was created again has the id of the old one, whose rings have higher epochs.
+        if (Current is not null && message is RingLogMessage.Learned { Ring: var offered }
+            && Identity?.IsOfOtherCluster(Current, offered) == true)
             return true;
         if (Cluster.IsNone || message.Cluster == Cluster || (message.Cluster.IsNone && message is RingLogMessage.Behind))
             return false;

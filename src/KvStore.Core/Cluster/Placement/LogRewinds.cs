@@ -51,6 +51,7 @@ internal sealed class LogRewinds : IEquatable<LogRewinds>
             Accounts = after.Accounts,
             Membership = after.Membership,
             ChosenSites = after.ChosenSites,
+            Identity = after.Identity,
         };
 
         NodeId OnlySurvivorOf(PartitionId partition) => before.PreferenceList(partition, before.Replicas).AllPrimaries

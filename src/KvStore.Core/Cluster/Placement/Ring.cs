@@ -36,6 +36,7 @@ public sealed class Ring
     private readonly PreferenceList?[]?[] _lists = new PreferenceList?[]?[MaxReplicas + 1];
     private readonly int _clusterVersion = ClusterVersion.First;
     private ImmutableArray<RingEpoch> _partitionEpochs = [];
+    private ImmutableArray<ulong>? _identity;
 
     /// <summary>The orders that have been computed: those of the owners, then those of the next owners.</summary>
     private ImmutableArray<NodeId>[]? _orders;
@@ -130,6 +131,12 @@ public sealed class Ring
     /// </summary>
     internal ImmutableArray<string>? ChosenSites { get; init; }
 
+    /// <summary>
+    /// The data sets that identify the cluster: see <see cref="ClusterIdentity"/>. Empty until the ring first changes, and null
+    /// if the cluster was founded below cluster version 6.
+    /// </summary>
+    internal ImmutableArray<ulong>? Identity { get => _identity; init => _identity = value; }
+
     /// <summary>The racks that are sites, in the order of preference for leaders. Empty if the cluster has no sites.</summary>
     internal ImmutableArray<string> Sites => ChosenSites ?? [];
 
@@ -210,6 +217,7 @@ public sealed class Ring
         || (Cluster == other.Cluster && Epoch == other.Epoch && Replicas == other.Replicas && Level == other.Level
             && StrongEpochs == other.StrongEpochs && Accounts.IsSameAs(other.Accounts) && Membership == other.Membership
             && ChosenSites.HasValue == other.ChosenSites.HasValue && Sites.SequenceEqual(other.Sites)
+            && Identity.HasValue == other.Identity.HasValue && (Identity ?? []).SequenceEqual(other.Identity ?? [])
             && Members.SequenceEqual(other.Members)
             && Owners.SequenceEqual(other.Owners)
             && NextOwners.SequenceEqual(other.NextOwners)
@@ -234,6 +242,7 @@ public sealed class Ring
             Accounts = Accounts,
             Membership = Membership,
             ChosenSites = ChosenSites,
+            Identity = Identity,
         };
     }
 
@@ -246,6 +255,7 @@ public sealed class Ring
             Accounts = Accounts,
             Membership = Membership,
             ChosenSites = sites,
+            Identity = Identity,
         };
 
     /// <summary>
@@ -261,6 +271,7 @@ public sealed class Ring
             Accounts = accounts ?? Accounts,
             Membership = membership ?? Membership,
             ChosenSites = ChosenSites,
+            Identity = Identity,
         };
 
     /// <summary>Returns the last epoch that affected a partition: see <see cref="PartitionEpochs"/>.</summary>
@@ -271,6 +282,14 @@ public sealed class Ring
     {
         var copy = (Ring)MemberwiseClone();
         copy._partitionEpochs = epochs;
+        return copy;
+    }
+
+    /// <summary>Returns this ring with another identity, at the same epoch.</summary>
+    internal Ring WithIdentity(ImmutableArray<ulong> dataSets)
+    {
+        var copy = (Ring)MemberwiseClone();
+        copy._identity = dataSets;
         return copy;
     }
 

@@ -10,13 +10,14 @@ namespace KvStore.Core.Causality;
 /// Converts a <see cref="CausalContext"/> to and from the token that clients carry. A token is bound to its bucket and key, and
 /// signed with the cluster's secret: a forged one could claim future events, whose writes would then be dropped as already seen.
 /// Immutable and thread-safe.
-/// <para>Token: <c>version (1 byte) | latest timestamp (varint) | entries (<see cref="ClockCodec"/>) | seal (16 bytes)</c>. The
-/// seal is the first half of an HMAC-SHA-256 over the bucket, the key and the preceding bytes.</para>
+/// <para>Token: <c>version (1 byte) | [issuer (8 bytes)] | latest timestamp (varint) | entries (<see cref="ClockCodec"/>) | seal
+/// (16 bytes)</c>. The seal is the first half of an HMAC-SHA-256 over the bucket, the key and the preceding bytes. A cluster uses
+/// one format for its whole life.</para>
 /// </summary>
 internal sealed class CausalContextCodec
 {
-    /// <summary>The token's format. Never reused for another.</summary>
-    public const byte Version = 1;
+    /// <summary>The formats of a token without and with an issuer. Never reused for another.</summary>
+    public const byte Version = 1, VersionWithIssuer = 2;
 
     /// <summary>The maximum length of an accepted token, in bytes.</summary>
     public const int MaxLength = 64 * 1024;
@@ -28,24 +29,33 @@ internal sealed class CausalContextCodec
     private static (CausalContextCodec? Owner, IncrementalHash? Hash) _hmac;
 
     private readonly byte[] _secret;
+    private readonly IContextIssuer? _issuer;
 
     /// <param name="secret">The cluster's secret, the same on every node; at least 16 bytes.</param>
+    /// <param name="issuer">Null for a cluster that has no identity besides its secret.</param>
     /// <exception cref="ArgumentException">The secret is too short.</exception>
-    public CausalContextCodec(ReadOnlySpan<byte> secret)
+    public CausalContextCodec(ReadOnlySpan<byte> secret, IContextIssuer? issuer = null)
     {
         if (secret.Length < SealSize)
             throw new ArgumentException($"The secret has {secret.Length} bytes; it needs at least {SealSize}.", nameof(secret));
         _secret = secret.ToArray();
+        _issuer = issuer;
     }
+
+    private byte Format => _issuer is null ? Version : VersionWithIssuer;
+
+    private int HeaderSize => _issuer is null ? 1 : 1 + sizeof(ulong);
 
     /// <summary>The token for a reader of one key. Empty for <see cref="CausalContext.None"/>.</summary>
     public byte[] Seal(BucketKey key, CausalContext context)
     {
         if (context.Seen.IsEmpty)
             return [];
-        var body = new byte[1 + ClockCodec.MaxVarint + ClockCodec.MaxSize(context.Seen)];
-        body[0] = Version;
-        var length = 1 + ClockCodec.WriteVarint(body.AsSpan(1), context.Latest.Value);
+        var body = new byte[HeaderSize + ClockCodec.MaxVarint + ClockCodec.MaxSize(context.Seen)];
+        body[0] = Format;
+        if (_issuer is not null)
+            BinaryPrimitives.WriteUInt64BigEndian(body.AsSpan(1), _issuer.Current);
+        var length = HeaderSize + ClockCodec.WriteVarint(body.AsSpan(HeaderSize), context.Latest.Value);
         length += ClockCodec.Write(body.AsSpan(length), context.Seen);
         var token = new byte[length + SealSize];
         body.AsSpan(0, length).CopyTo(token);
@@ -74,7 +84,7 @@ internal sealed class CausalContextCodec
         error = Refusal(key, token);
         if (error is not null)
             return false;
-        var body = token[1..^SealSize];
+        var body = token[HeaderSize..^SealSize];
         if (!ClockCodec.TryReadVarint(ref body, out var latest) || !ClockCodec.TryReadVector(ref body, out var seen)
             || !body.IsEmpty)
         {
@@ -86,19 +96,34 @@ internal sealed class CausalContextCodec
         return true;
     }
 
+    /// <summary>Whether a refused token may be from a founder that this node has not heard of yet.</summary>
+    public bool MayOpenLater(BucketKey key, ReadOnlySpan<byte> token) =>
+        _issuer is { IsIncomplete: true } && HasValidLength(token) && IsSealedFor(key, token) && !IsOfThisCluster(token);
+
     private string? Refusal(BucketKey key, ReadOnlySpan<byte> token)
     {
         const string Advice = "Nothing was written. Read the key again and use that answer's context.";
-        if (token.Length is <= SealSize + 1 or > MaxLength)
+        if (!HasValidLength(token))
             return $"The causal context has {token.Length} bytes, which is not a valid length. {Advice}";
-        if (token[0] != Version)
-            return $"The causal context has format {token[0]}; this node reads format {Version}. {Advice}";
-        Span<byte> seal = stackalloc byte[SealSize];
-        ComputeSeal(key, token[..^SealSize], seal);
-        return CryptographicOperations.FixedTimeEquals(seal, token[^SealSize..])
+        if (token[0] is not (Version or VersionWithIssuer))
+            return $"The causal context has format {token[0]}; this node reads format {Format}. {Advice}";
+        // A cluster that is created again with the same secret mints the old one's dots again, and an old token covers them.
+        return IsSealedFor(key, token) && IsOfThisCluster(token)
             ? null
             : $"The causal context was not made for this key by this cluster, or was altered. {Advice}";
     }
+
+    private bool HasValidLength(ReadOnlySpan<byte> token) => token.Length > HeaderSize + SealSize && token.Length <= MaxLength;
+
+    private bool IsSealedFor(BucketKey key, ReadOnlySpan<byte> token)
+    {
+        Span<byte> seal = stackalloc byte[SealSize];
+        ComputeSeal(key, token[..^SealSize], seal);
+        return token[0] == Format && CryptographicOperations.FixedTimeEquals(seal, token[^SealSize..]);
+    }
+
+    private bool IsOfThisCluster(ReadOnlySpan<byte> token) =>
+        _issuer is null || _issuer.Recognizes(BinaryPrimitives.ReadUInt64BigEndian(token[1..]));
 
     private IncrementalHash Hmac()
     {

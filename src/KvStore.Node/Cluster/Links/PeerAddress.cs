@@ -117,6 +117,9 @@ internal sealed class PeerAddress(NodeId node, Address address, CurrentHealth? h
     /// <summary>The stored form of the peer's last start, from which a damaged record is rewritten.</summary>
     internal byte[]? StartRecord { get; set; }
 
+    /// <summary>The id of the peer's data set, or null if this node has neither met the peer nor heard of it.</summary>
+    internal ulong? DataSet => StartRecord is { } record && PeerStartRecord.TryRead(record, out var last) ? last.DataSet : null;
+
     /// <summary>The send time of the link's oldest unanswered request, or null. Only the link's actor sets it.</summary>
     internal TimeSpan? OldestRequestAt
     {

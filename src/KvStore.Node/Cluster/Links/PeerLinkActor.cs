@@ -230,7 +230,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 if (_router.OnAnswered(Sender, m.Process)) _link.OnWelcome(IdentityOf(m), CurrentClusterVersion, Now, _effects);
                 return true;
             case NodeProtocol.HelloRejected m:
-                _link.OnHelloRejected(m.Process, m.IsPermanent, m.Reason, _effects);
+                // A node of an earlier cluster with equal settings has this peer's id, and would stop every node of this one.
+                var isFromStranger = m.DataSet != 0 && _peer.DataSet is { } known && known != m.DataSet;
+                _link.OnHelloRejected(m.Process, m.IsPermanent && !isFromStranger, m.Reason, _effects);
                 return true;
             case NodeProtocol.Drain m:
                 if (Sender is PeerConnection connection && _router.OnPeerDrained(connection, m.IsReply))
@@ -324,6 +326,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                     new NodeProtocol.HelloRejected(_self.Cluster, _self.Node, refuse.Process, refuse.IsPermanent, refuse.Reason)
                     {
                         LastSeen = refuse.IsClone ? null : _peer.DescribeLastSeen(),
+                        DataSet = _self.DataSet,
                     });
                 break;
             case LinkEffect<PendingRequest>.Rejected rejected:

@@ -29,6 +29,8 @@ internal record ClusterContext(
     /// <summary>The id of this node's data set.</summary>
     public ulong DataSetId { get; init; }
 
+    internal ClusterIdentity ClusterIdentity => new(() => Ring.Value!, Self.Id, DataSetId, peer => Peers.Find(peer)?.DataSet);
+
     /// <summary>The file system that holds the data directory.</summary>
     public IFileSystem FileSystem { get; init; } = RealFileSystem.Instance;
 

@@ -64,6 +64,7 @@ internal static class StaticRing
         ring = new Ring(cluster, ring.Epoch, ring.Replicas, ring.Members, ring.Owners, buckets: ring.Buckets)
         {
             Level = founded.Level,
+            Identity = founded.Level >= ClusterVersion.V6 ? ImmutableArray<ulong>.Empty : null,
         };
         if (sites.IsEmpty) return ring;
         if (SiteRules.ProblemOf(ring, sites) is not { } problem) return RingPlanner.FoundWithSites(ring, sites);

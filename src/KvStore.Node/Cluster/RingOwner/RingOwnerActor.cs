@@ -51,7 +51,11 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
     {
         _context = context;
         if (context.Plugins.Journal.Length > 0) (JournalPluginId, SnapshotPluginId) = context.Plugins;
-        _rings = new RingLog(context.Self.Id, context.Cluster, context.Ballots, context.Rounds) { Highest = context.Highest };
+        _rings = new RingLog(context.Self.Id, context.Cluster, context.Ballots, context.Rounds)
+        {
+            Highest = context.Highest,
+            Identity = context.Identity,
+        };
         var (members, moves) = (new MemberView(context, _rings), new MoveCoordinator(context.Moves));
         _sender = new RingLogSender(Me, Self, Context.System.DeadLetters, context.Routes, NodeDisk.Get(Context.System));
         _publisher = new RingPublisher(Me, context.Ring, Context.System.EventStream);

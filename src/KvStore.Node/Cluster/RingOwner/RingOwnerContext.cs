@@ -22,6 +22,9 @@ internal sealed record RingOwnerContext(
     /// <summary>The cluster that the node's data belongs to; none if it was never admitted to one.</summary>
     public ClusterId Cluster { get; init; }
 
+    /// <inheritdoc cref="RingLog.Identity"/>
+    public ClusterIdentity? Identity { get; init; }
+
     /// <summary>The initial ring if there is none on disk; null for a joining node.</summary>
     public Ring? First { get; init; }
 

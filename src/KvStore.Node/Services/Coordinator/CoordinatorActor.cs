@@ -315,7 +315,8 @@ internal sealed class CoordinatorActor : UntypedActor
             return;
         if (!_context.Contexts.TryOpen(put.Key, put.Context.Span, out var context, out var error))
         {
-            Refuse(put, client, error);
+            if (_context.Contexts.MayOpenLater(put.Key, put.Context.Span)) RefuseAsBusy(put, client);
+            else Refuse(put, client, error);
             return;
         }
         var preferenceList = PreferenceListOf(put.Key, quorum);
