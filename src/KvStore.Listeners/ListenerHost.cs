@@ -16,6 +16,7 @@ using KvStore.Listeners.Settings;
 using KvStore.Listeners.WebUi;
 using KvStore.Listeners.WebUi.Playing;
 using KvStore.Node;
+using KvStore.Node.Actors;
 using KvStore.Node.Clients;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Builder;
@@ -53,6 +54,8 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         builder => builder.Logging.AddSimpleConsole(options => options.SingleLine = true);
 
     private ActorSystem ActorSystem => node.Disk.ActorSystem;
+
+    private PortFailures Failures => PortFailures.Get(ActorSystem);
 
     private Address Address => ((ExtendedActorSystem)ActorSystem).Provider.DefaultAddress;
 
@@ -107,9 +110,11 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
             .WithMetrics(metrics => metrics.AddMeter("KvStore.*").AddRuntimeInstrumentation().AddPrometheusExporter()
                 // Meters are process-wide, and a client's labels name buckets that the scraping account may not see.
                 .AddView(instrument => instrument.Meter.Name == "KvStore.Client" ? MetricStreamConfiguration.Drop : null));
-        builder.Services.AddSingleton(new RespConnections(listeners.Resp.MaxConnections) { FirstBucket = listeners.Resp.Bucket });
+        var runtime = ListenerRuntime.Of(Failures);
         builder.Services.AddSingleton(
-            services => KeySpaces.For(node, services.GetRequiredService<ListenerMetrics>(), Loop, ListenerRuntime.Machine));
+            new RespConnections(listeners.Resp.MaxConnections, runtime) { FirstBucket = listeners.Resp.Bucket });
+        builder.Services.AddSingleton(
+            services => KeySpaces.For(node, services.GetRequiredService<ListenerMetrics>(), Loop ?? Failures.Queue, runtime));
         builder.Services.AddSingleton(
             services => new ClientFailover(node, services.GetRequiredService<RespConnections>(), listeners.Resp.SentinelName));
         builder.Services.AddSingleton(services => new RespListener(
@@ -145,6 +150,8 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
 
     private WebApplication MapRoutes(WebApplication app)
     {
+        var failures = Failures;
+        app.Use(next => context => FailureMiddleware.Guard(failures, context, next));
         if (listeners.DynamoDb is not null) app.Use(DynamoDbListener.Intercept);
         // By default routing comes first, and would match DynamoDB's requests too.
         app.UseRouting();
@@ -159,7 +166,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         JournalEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         RingEndpoints.Map(app, node);
         BucketEndpoints.Map(app, node);
-        CheckpointEndpoints.Map(app, node.OpenCheckpoints(ListenerRuntime.Machine.Time), node.Disk.Pace);
+        CheckpointEndpoints.Map(app, node.OpenCheckpoints(new GuardedTime(failures)), node.Disk.Pace);
         StatusEndpoints.Map(app, node, Address);
         ValueEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         WebUiEndpoints.Map(app, node, app.Services.GetRequiredService<KeySpaces>(), Playground);

@@ -1,13 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Client.Connection;
+using KvStore.Node.Actors;
 using KvStore.Node.Clients;
 using KvStore.Node.Coordinator;
 using KvStore.Node.Membership;
 using KvStore.Node.Overload;
 using KvStore.Transport;
 using KvStore.Transport.Connections;
-using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node;
@@ -34,7 +34,7 @@ internal static class ClientListener
         var cluster = node.Ring.Value!.Cluster;
         var connections = SystemRuntime.Of(system).Connections;
         var batcher = RequestBatcher.For(system, coordinators);
-        var work = (IWorkQueue?)EventLoop.Of(system) ?? ThreadPoolQueue.Instance;
+        var failures = PortFailures.Get(system);
         var requests = NewQueue();
         var admission = node.Clients = new ClientAdmission(node.Accounts, batcher, NewQueue);
         LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, SendLocally, node.Settings.Shards));
@@ -52,7 +52,7 @@ internal static class ClientListener
         Answer(Connector.ForAssociations, connection => new ApplicationClient(connection, admission, service).Run(system));
         SocketTransport.Of(system)?.Tls?.AdmitsApplications = true;
 
-        ClientQueue NewQueue() => new(batcher, node.Admission, work);
+        ClientQueue NewQueue() => new(batcher, node.Admission, failures.Queue);
 
         void SendLocally(IWireMessage request, TimeSpan? startBy, IActorRef client)
         {
@@ -68,11 +68,14 @@ internal static class ClientListener
         // The transport outlives an embedded node. Closing the connection makes the client turn to another node without waiting
         // for a timeout.
         void Answer(string name, Func<DirectConnection, Task> serve) => connections.Answer(
-            name, BufferBytes, connection => _ = EndWithNode(connection, serve(connection)), admitsApplications: true);
+            name, BufferBytes, connection => _ = EndWithNode(connection, serve), admitsApplications: true);
 
-        async Task EndWithNode(DirectConnection connection, Task serving)
+        async Task EndWithNode(DirectConnection connection, Func<DirectConnection, Task> serve)
         {
+            connection.OnFailure = failure => failures.Report(PortFailures.Client, failure);
+            var serving = serve(connection);
             await Task.WhenAny(serving, stopped);
+            if (serving.Exception?.InnerException is { } failure && !Disconnects.Include(failure)) connection.Fail(failure);
             connection.End();
         }
 

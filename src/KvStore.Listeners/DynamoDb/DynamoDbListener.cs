@@ -9,6 +9,7 @@ using KvStore.Listeners.Runtime;
 using KvStore.Listeners.Settings;
 using KvStore.Node;
 using KvStore.Node.Accounts;
+using KvStore.Node.Actors;
 using KvStore.Node.Health;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
@@ -32,7 +33,7 @@ internal sealed class DynamoDbListener : IRequestGuard
     private readonly LoginPort _port;
     private readonly DynamoDbApi _api;
     private readonly AdmissionGate _admission;
-    private readonly EventLoop? _loop;
+    private readonly IWorkQueue _queue;
 
     private DynamoDbListener(KvNode node, DynamoDbListenerSettings settings, DynamoDbMetrics metrics)
     {
@@ -43,7 +44,8 @@ internal sealed class DynamoDbListener : IRequestGuard
             Origins = settings.Origins,
         };
         _port = new LoginPort("dynamodb", password: "", settings.AdmitsAnonymous);
-        (_admission, _loop) = (node.Admission, EventLoop.Of(node.Disk.ActorSystem));
+        _admission = node.Admission;
+        _queue = PortFailures.Get(node.Disk.ActorSystem).Queue;
         _api = new DynamoDbApi(
             node.OpenTables(settings.WaitsForIndexes), node.Accounts, this, node.RequestMemory, metrics,
             ListenerRuntime.Machine.Time, () => node.Backups, ProtectionOf(node, settings));
@@ -73,7 +75,7 @@ internal sealed class DynamoDbListener : IRequestGuard
         return listen;
     }
 
-    /// <summary>The application's first middleware.</summary>
+    /// <summary>The middleware that precedes routing.</summary>
     public static RequestDelegate Intercept(RequestDelegate next) => context =>
         context.Features.Get<DynamoDbListener>() is { } listener ? listener.Serve(context) : next(context);
 
@@ -103,7 +105,7 @@ internal sealed class DynamoDbListener : IRequestGuard
             throw TableException.Serialization("The request's body is incomplete. Nothing was changed.");
         }
         if (read.TryGet(out var body, out var problem))
-            return await _admission.Admit(_loop)
+            return await _admission.Admit(_queue)
                 ? body
                 : throw new TableException(new TableError(ErrorType.Throttling, AdmissionGate.Refusal));
         if (problem.Code == ValueBody.TooLarge) throw ProtocolErrors.TooLarge();

@@ -3,7 +3,7 @@ using KvStore.Listeners.Requests;
 
 namespace KvStore.Listeners.Keys;
 
-/// <summary>Receives the result of a command on one key. Exactly one method is called, once, on any thread.</summary>
+/// <summary>Receives the result of a command on one key. One method is called, once, on any thread.</summary>
 internal interface IKeyCaller
 {
     /// <summary>Whether other work waits for the result, and continues on the thread that delivers it.</summary>
@@ -18,7 +18,7 @@ internal interface IKeyCaller
     /// <summary>Handles the result, which was known at the timestamp.</summary>
     void OnOutcome(Outcome<Reply> outcome, long timestamp);
 
-    /// <summary>Handles an exception of the listener's own code.</summary>
+    /// <summary>Handles an exception of the listener's own code, including one of <see cref="OnOutcome"/>.</summary>
     void OnFailure(Exception failure);
 }
 
@@ -33,5 +33,5 @@ internal sealed class AwaitingCaller : TaskCompletionSource<Outcome<Reply>>, IKe
 
     public void OnOutcome(Outcome<Reply> outcome, long timestamp) => SetResult(outcome);
 
-    public void OnFailure(Exception failure) => SetException(failure);
+    public void OnFailure(Exception failure) => TrySetException(failure);
 }

@@ -16,20 +16,10 @@ internal abstract class KeyRequest(IKeyCaller caller) : PendingRequest
     /// <summary>Returns the command's outcome. A null reply means a timeout.</summary>
     protected abstract Outcome<Reply> OutcomeOf(IWireMessage? reply, ref ReplyTime time);
 
-    protected sealed override void OnEnded(IWireMessage? reply, ref ReplyTime time)
-    {
-        Outcome<Reply> outcome;
-        try
-        {
-            outcome = OutcomeOf(reply, ref time);
-        }
-        catch (Exception failure)
-        {
-            caller.OnFailure(failure);
-            return;
-        }
-        caller.OnOutcome(outcome, time.Timestamp);
-    }
+    protected sealed override void OnEnded(IWireMessage? reply, ref ReplyTime time) =>
+        caller.OnOutcome(OutcomeOf(reply, ref time), time.Timestamp);
+
+    protected sealed override void OnFailed(Exception failure) => caller.OnFailure(failure);
 }
 
 /// <summary>A command that runs on its key's leader.</summary>

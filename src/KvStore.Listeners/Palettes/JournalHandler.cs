@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Listeners.Journals;
 using KvStore.Listeners.Keys;
+using KvStore.Node.Actors;
 using Microsoft.AspNetCore.Http;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
@@ -16,6 +17,7 @@ internal sealed class JournalHandler : CommandHandlerActor
     /// <summary>The host disconnects a client that has much unread output.</summary>
     private const string PageRows = "50", PayloadBytes = "2048";
 
+    private readonly PortFailures _failures = PortFailures.Get(Context.System);
     private readonly KeySpaces _spaces;
 
     public JournalHandler(KeySpaces spaces) : base(JournalPalette.Commands)
@@ -68,8 +70,12 @@ internal sealed class JournalHandler : CommandHandlerActor
             : ResponseLines.Of(Results.Json(new { found = page.Items }), last: more);
     }
 
-    private static ErroredCommandResponse ErrorOf(Exception problem) =>
-        new(ResponseLines.OneLine(problem.GetBaseException().Message));
+    private ErroredCommandResponse ErrorOf(Exception problem)
+    {
+        var cause = problem.GetBaseException();
+        if (cause is not (JournalException or AskTimeoutException)) _failures.Report(PortFailures.Console, problem);
+        return new(ResponseLines.OneLine(cause.Message));
+    }
 
     private void Serve(string name, Func<JournalViews, Task<JournalPage>> list) => Process(name, (command, given) =>
         list(ViewsFor(command, QueryOf(given.ArgumentValues))).PipeTo(Sender, success: LinesOf, failure: ErrorOf));

@@ -6,6 +6,7 @@ using KvStore.Core.Placement;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Keys;
 using KvStore.Node;
+using KvStore.Node.Actors;
 using KvStore.Node.Clients;
 using KvStore.Node.RingOwner;
 using Microsoft.AspNetCore.Http;
@@ -23,6 +24,7 @@ internal sealed class KvHandler : CommandHandlerActor
     private const string Staged = "staged: nothing moves yet. 'kv plan' shows what would move, 'kv commit' starts it";
     private const string Committed = "committed: 'kv transfers' and 'kv ring' show the progress";
 
+    private readonly PortFailures _failures = PortFailures.Get(Context.System);
     private readonly KvNode _node;
 
     public KvHandler(KvNode node, Address address) : base(KvCommands.Palette)
@@ -67,6 +69,18 @@ internal sealed class KvHandler : CommandHandlerActor
             async (key, bucket) => [await keys.Write(key, given.ArgumentValues("value").Last(), bucket)]));
         Process(KvCommands.Delete.Name, (command, given) => OnKey(
             command, "DEL", given.ArgumentValues, async (key, bucket) => [await keys.Write(key, value: null, bucket)]));
+    }
+
+    protected override void PreRestart(Exception reason, object message)
+    {
+        _failures.Report(PortFailures.Console, reason);
+        base.PreRestart(reason, message);
+    }
+
+    private List<CommandResponse> OnFailure(Exception problem, bool isRead)
+    {
+        if (problem is not AskTimeoutException) _failures.Report(PortFailures.Console, problem);
+        return ResponseLines.OfFailure(problem, isRead);
     }
 
     /// <summary>Runs a request on a key and its bucket if the account may use them, and prints its lines.</summary>
@@ -119,12 +133,12 @@ internal sealed class KvHandler : CommandHandlerActor
     private void Show(Func<Task<IResult>> ask, string except = "") =>
         ask().PipeTo(
             Sender, success: answer => ResponseLines.Of(answer, except),
-            failure: problem => ResponseLines.OfFailure(problem, isRead: true));
+            failure: problem => OnFailure(problem, isRead: true));
 
     /// <param name="ask">Makes the change.</param>
     /// <param name="done">The line to print on success.</param>
     private void Change(Func<Task<IResult>> ask, string done) =>
         ask().PipeTo(
             Sender, success: answer => ResponseLines.Of(answer, last: done),
-            failure: problem => ResponseLines.OfFailure(problem, isRead: false));
+            failure: problem => OnFailure(problem, isRead: false));
 }

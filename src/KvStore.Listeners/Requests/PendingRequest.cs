@@ -13,7 +13,8 @@ namespace KvStore.Listeners.Requests;
 /// <summary>
 /// A listener's request to this node's coordinator. It sends and waits as <see cref="RequestAttempts"/> decides. The object is
 /// its own reply address and list node, so a request needs no task, timer or registered actor path. Thread-safe.
-/// <para>Invariant: <see cref="OnEnded"/> is called once, on the work queue and never inside an actor.</para>
+/// <para>Invariants: (1) <see cref="OnEnded"/> is called once, on the work queue and never inside an actor; (2) an exception
+/// goes to <see cref="OnFailed"/>, and never to a pass that other requests share.</para>
 /// </summary>
 internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
 {
@@ -32,7 +33,11 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     private ByteWindow.Entry? _large;
     private RequestAttempts _attempts;
     private TimeSpan _budget;
+    private Exception? _failure;
     private bool _isAwaiting, _hasBegun;
+
+    /// <summary>Whether the sender has been told that the present request id has ended.</summary>
+    private bool _isSettled;
 
     /// <summary>Whether it has timed out, and is being repeated to learn its outcome.</summary>
     private bool _isResolving;
@@ -75,12 +80,89 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         // Several clients may await one read of an internal bucket, so it must not wait for the memory of any.
         if (request is ClientProtocol.ILimitedRequest limited && HasMemory && !request.Key.Bucket.IsReserved)
             limited.ReplyLimit = sender.FirstReplyLimit();
-        if (sender.WriteObserver is { } observer && request is ClientProtocol.ILeaderRequest write) observer(write, cancelled);
-        Send(reserved: 0);
+        try
+        {
+            if (request is ClientProtocol.ILeaderRequest write) sender.WriteObserver?.Invoke(write, cancelled);
+            Send(reserved: 0);
+        }
+        catch
+        {
+            Release(isServed: false);
+            throw;
+        }
     }
 
-    /// <summary>Returns the message for the coordinator, or null if no time remains.</summary>
+    /// <summary>Returns the message for the coordinator, or null if the request must end without it.</summary>
     internal object? BeginAttempt(TimeSpan now)
+    {
+        try
+        {
+            return NextMessage(now);
+        }
+        catch (Exception failure)
+        {
+            _failure = failure;
+            return null;
+        }
+    }
+
+    /// <summary>Ends the present attempt, unless it has ended already. A null reply means a timeout.</summary>
+    internal void EndAttempt(IWireMessage? reply)
+    {
+        if (!Interlocked.Exchange(ref _isAwaiting, false)) return;
+        _reply = reply;
+        _sender.Answered.Add(this);
+    }
+
+    /// <summary>Schedules the next attempt, or ends the request.</summary>
+    internal void OnAttemptEnded(TimeSpan now, ref ReplyTime time)
+    {
+        if (_failure is not null)
+        {
+            Fail(_failure);
+            return;
+        }
+        try
+        {
+            // An answer is final, whatever the schedule allows.
+            if (_attempts.IsInFlight && RoutedReplies.KindOf(_reply) is not ReplyKind.Answered and var kind
+                && _attempts.OnReply(kind, now, _cancelled.IsCancellationRequested) is { } pause)
+                _ = Guard(AttemptAfter(pause));
+            else if (ResumesOtherWork) _sender.Queue.Post(this);
+            else End(ref time);
+        }
+        catch (Exception failure)
+        {
+            Fail(failure);
+        }
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        StageMeter.Enter(Stage.Port);
+        var time = new ReplyTime(_sender.Time.GetTimestamp());
+        try
+        {
+            End(ref time);
+        }
+        catch (Exception failure)
+        {
+            Fail(failure);
+        }
+    }
+
+    /// <summary>Handles the final reply, or null after a timeout.</summary>
+    protected abstract void OnEnded(IWireMessage? reply, ref ReplyTime time);
+
+    /// <summary>Passes a bug to the connection that waits for the reply. It must not throw.</summary>
+    protected abstract void OnFailed(Exception failure);
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        if (message is IWireMessage reply) EndAttempt(reply);
+    }
+
+    private object? NextMessage(TimeSpan now)
     {
         var command = _request as ClientProtocol.RunCommand;
         if (!_hasBegun)
@@ -96,40 +178,6 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         Deadline = now + _request.Budget + _sender.Grace;
         Volatile.Write(ref _isAwaiting, true);
         return command is not null && _sender.IsInternal ? new InternalCommand(command) : (object)_request;
-    }
-
-    /// <summary>Ends the present attempt, unless it has ended already. A null reply means a timeout.</summary>
-    internal void EndAttempt(IWireMessage? reply)
-    {
-        if (!Interlocked.Exchange(ref _isAwaiting, false)) return;
-        _reply = reply;
-        _sender.Answered.Add(this);
-    }
-
-    /// <summary>Schedules the next attempt, or ends the request.</summary>
-    internal void OnAttemptEnded(TimeSpan now, ref ReplyTime time)
-    {
-        // An answer is final, whatever the schedule allows.
-        if (_attempts.IsInFlight && RoutedReplies.KindOf(_reply) is not ReplyKind.Answered and var kind
-            && _attempts.OnReply(kind, now, _cancelled.IsCancellationRequested) is { } pause)
-            _ = AttemptAfter(pause);
-        else if (ResumesOtherWork) _sender.Queue.Post(this);
-        else End(ref time);
-    }
-
-    void IThreadPoolWorkItem.Execute()
-    {
-        StageMeter.Enter(Stage.Port);
-        var time = new ReplyTime(_sender.Time.GetTimestamp());
-        End(ref time);
-    }
-
-    /// <summary>Handles the final reply, or null after a timeout. It must not throw.</summary>
-    protected abstract void OnEnded(IWireMessage? reply, ref ReplyTime time);
-
-    protected override void TellInternal(object message, IActorRef sender)
-    {
-        if (message is IWireMessage reply) EndAttempt(reply);
     }
 
     /// <summary>Queues the first attempt under its present id. A large request to a leader first waits for its turn.</summary>
@@ -183,21 +231,44 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     {
         if (_attempts.MayHaveRun && TryResolve()) return;
         if (_isResolving && _reply is not null) _reply = (IWireMessage)RoutedReplies.AfterUnknown(_request, _reply);
-        _sender.OnEnded(_request);
         var lacks = _hasBegun ? ShortageOf(_reply) : null;
-        if (_large is { } large)
-        {
-            _large = null;
-            _sender.Window.End(large, isServed: lacks is null && RoutedReplies.KindOf(_reply) == ReplyKind.Answered);
-        }
+        Release(isServed: _large is not null && lacks is null && RoutedReplies.KindOf(_reply) == ReplyKind.Answered);
         if (lacks is { } shortage && _request is ClientProtocol.ILimitedRequest { ReplyLimit: > 0 } limited)
         {
-            _ = RepeatWithMemory(limited, shortage);
+            _ = Guard(RepeatWithMemory(limited, shortage));
             return;
         }
         if (_refusals > 0) Memory!.Settle(((ClientProtocol.ILimitedRequest)_request).ReplyLimit, MayBeLarge(_reply));
         var hasTimedOut = _reply is null && (_attempts.MayHaveRun || _isResolving);
         OnEnded(hasTimedOut ? null : _attempts.FinalReply(_request, _reply), ref time);
+    }
+
+    /// <summary>Ends the request's id, which would otherwise keep all later replies cached, and its turn.</summary>
+    private void Release(bool isServed)
+    {
+        if (!_isSettled) _sender.OnEnded(_request);
+        _isSettled = true;
+        if (_large is not { } large) return;
+        _large = null;
+        _sender.Window.End(large, isServed);
+    }
+
+    private void Fail(Exception failure)
+    {
+        Release(isServed: false);
+        OnFailed(failure);
+    }
+
+    private async Task Guard(Task continuation)
+    {
+        try
+        {
+            await continuation;
+        }
+        catch (Exception failure)
+        {
+            Fail(failure);
+        }
     }
 
     /// <summary>In a burst of large requests, even finding their sizes can take too long. They then join the queue.</summary>
@@ -237,6 +308,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         };
         next.ReplyLimit = limit;
         (_request, _reply, _hasBegun, _isResolving) = (next, null, false, false);
+        _isSettled = false;
         if (next is ClientProtocol.ILeaderRequest write) _sender.WriteObserver?.Invoke(write, _cancelled);
         Send(reserved: limit);
     }

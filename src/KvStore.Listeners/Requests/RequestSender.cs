@@ -149,5 +149,7 @@ internal sealed class RequestSender
         protected override ReplyMemory? Memory { get; } = ReplyMemory.Current;
 
         protected override void OnEnded(IWireMessage? reply, ref ReplyTime time) => _reply.SetResult(reply);
+
+        protected override void OnFailed(Exception failure) => _reply.TrySetException(failure);
     }
 }

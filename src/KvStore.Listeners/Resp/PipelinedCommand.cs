@@ -119,8 +119,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
     }
 
     /// <summary>The reply writer rethrows the exception, which ends the connection.</summary>
-    public void OnFailure(Exception failure) =>
-        Finish(ExceptionDispatchInfo.Capture(failure), RespReply.Null, pipeline.Time.GetTimestamp());
+    public void OnFailure(Exception failure) => Finish(Captured(failure), RespReply.Null, pipeline.Time.GetTimestamp());
 
     public void Block() => (Duration, _hasBlocked) = (pipeline.Time.GetElapsedTime(StartedAt), true);
 
@@ -142,12 +141,27 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
             return;
         }
         if (!_hasBlocked) Duration = pipeline.Time.GetElapsedTime(startedAt, timestamp);
-        pipeline.Charge(this, charged);
-        _replies?.Close();
+        try
+        {
+            pipeline.Charge(this, charged);
+            _replies?.Close();
+        }
+        catch (Exception failure)
+        {
+            // An unfinished command would keep its connection waiting forever.
+            result = Captured(failure);
+        }
         _result = result;
         var end = Interlocked.Exchange(ref _end, Finished);
         pipeline.OnFinished();
         end?.SetResult();
+    }
+
+    /// <summary>The reply writer may never see the exception, if the client has left.</summary>
+    private ExceptionDispatchInfo Captured(Exception failure)
+    {
+        pipeline.Failures?.StopIfFatal(failure);
+        return ExceptionDispatchInfo.Capture(failure);
     }
 
     /// <summary>Later commands wait only for the last script of a sequence, so it must not finish before the others.</summary>

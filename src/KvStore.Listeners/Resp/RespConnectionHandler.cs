@@ -3,6 +3,8 @@ using System.Net;
 using System.Net.Sockets;
 using KvStore.Listeners.Resp.Slots;
 using KvStore.Listeners.Runtime;
+using KvStore.Node.Actors;
+using KvStore.Transport.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -22,6 +24,7 @@ namespace KvStore.Listeners.Resp;
 /// <item>When the node stops, no more commands are accepted. Accepted ones get their replies; then the connection is
 /// closed.</item>
 /// <item>Behind a blocked command, input is read but not parsed, so that a disconnect ends the wait.</item>
+/// <item>An exception in any of a connection's commands ends that connection, and releases what it holds.</item>
 /// </list>
 /// </summary>
 internal sealed class RespConnectionHandler(RespListener listener, RespLimits limits, ListenerMetrics metrics) : ConnectionHandler
@@ -63,14 +66,19 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
             if (await listener.Accounts.Begin(session) is { } notYet) await Refuse(output, notYet);
             else await Serve(session, socket, input, output, gone, stopping);
         }
-        catch (Exception left)
-            when (left is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception left) when (Disconnects.Include(left))
         {
             // Disconnecting in the middle of a request is normal and is not reported. A client that does not read is aborted,
             // because its unsent replies would keep the connection open.
             if (left is ConnectionAbortedException unread) connection.Abort(unread);
             // Discards the unsent replies, which Kestrel's TLS layer would otherwise try to send again.
             await output.CompleteAsync(left);
+        }
+        catch (Exception failure) when (session.Runtime.Failures is { } failures)
+        {
+            failures.Report(PortFailures.Resp, failure);
+            Abort();
+            await output.CompleteAsync(failure);
         }
         finally
         {

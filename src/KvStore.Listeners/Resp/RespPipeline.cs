@@ -5,6 +5,7 @@ using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Resp.Pushes;
 using KvStore.Listeners.Resp.Statistics;
+using KvStore.Node.Actors;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 
@@ -87,6 +88,8 @@ internal sealed class RespPipeline(
     public RetryCodes RetryCodes { get; } = new(session);
 
     internal TimeProvider Time { get; } = session.Runtime.Time;
+
+    internal PortFailures? Failures => session.Runtime.Failures;
 
     private PipelinedCommand? NextToWrite => _written is null ? Volatile.Read(ref _first) : _written.Next;
 

@@ -11,6 +11,7 @@ using KvStore.Listeners.Resp.Slots;
 using KvStore.Listeners.Resp.Statistics;
 using KvStore.Listeners.Resp.Tracking;
 using KvStore.Listeners.Runtime;
+using KvStore.Node.Actors;
 using KvStore.Transport.Loop;
 
 namespace KvStore.Listeners.Resp;
@@ -165,7 +166,14 @@ internal sealed class RespSession(
     {
         if (Interlocked.Exchange(ref _isClosing, true)) return;
         _blocking?.Interrupt(Interruption.Closed);
-        ThreadPoolQueue.Instance.Post(this);
+        new ThreadPoolQueue(Runtime.Failures is null ? null : (_, failure) => Report(failure)).Post(this);
+    }
+
+    /// <summary>Reports a bug in the work for this connection, and closes it.</summary>
+    public void Fail(Exception failure)
+    {
+        Report(failure);
+        Close();
     }
 
     void IThreadPoolWorkItem.Execute() => Abort?.Invoke();
@@ -199,8 +207,21 @@ internal sealed class RespSession(
     {
         List<Action>? cleanups;
         lock (_lock) (cleanups, _cleanups) = (_cleanups, null);
-        cleanups?.ForEach(cleanup => cleanup());
+        foreach (var cleanup in cleanups ?? [])
+        {
+            try
+            {
+                cleanup();
+            }
+            catch (Exception failure) when (Runtime.Failures is not null)
+            {
+                // The other cleanups must still release what the connection holds.
+                Fail(failure);
+            }
+        }
     }
+
+    private void Report(Exception failure) => Runtime.Failures?.Report(PortFailures.Resp, failure);
 }
 
 /// <summary>Whether a connection's replies are sent, as CLIENT REPLY has chosen.</summary>

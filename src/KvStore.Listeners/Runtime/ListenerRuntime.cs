@@ -1,3 +1,5 @@
+using KvStore.Node.Actors;
+
 namespace KvStore.Listeners.Runtime;
 
 /// <summary>
@@ -14,9 +16,16 @@ internal sealed record ListenerRuntime(TimeProvider Time, Func<TimeSpan> CoarseC
         new(TimeProvider.System, static () => new(Environment.TickCount64 * TimeSpan.TicksPerMillisecond), Random.Shared);
 #pragma warning restore RS0030
 
+    /// <summary>Handles the listeners' bugs. If null, as in the simulator, their exceptions propagate.</summary>
+    public PortFailures? Failures { get; private init; }
+
     public long CoarseMilliseconds => CoarseClock().Ticks / TimeSpan.TicksPerMillisecond;
 
     public long UnixMicroseconds => (Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    /// <summary>Returns the machine's runtime for a node, in which a timer that throws does not end the process.</summary>
+    public static ListenerRuntime Of(PortFailures failures) =>
+        Machine with { Time = new GuardedTime(failures), Failures = failures };
 
     /// <summary>Returns the session of a new series of request IDs. It is never zero.</summary>
     public ulong NewSession() => (ulong)Random.NextInt64() | 1;

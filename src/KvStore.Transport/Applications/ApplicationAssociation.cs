@@ -96,10 +96,18 @@ internal sealed class ApplicationAssociation(
 
         void Reply(object reply)
         {
-            var serializer = system.Serialization.FindSerializerFor(reply);
-            Answer(new(
-                serializer.Identifier, Serialization.ManifestFor(serializer, reply),
-                UnsafeByteOperations.UnsafeWrap(serializer.ToBinary(reply))));
+            try
+            {
+                var serializer = system.Serialization.FindSerializerFor(reply);
+                Answer(new(
+                    serializer.Identifier, Serialization.ManifestFor(serializer, reply),
+                    UnsafeByteOperations.UnsafeWrap(serializer.ToBinary(reply))));
+            }
+            catch (Exception failure)
+            {
+                // This runs in the actor that replies, whose failure would affect the requests of other clients.
+                connection.Fail(failure);
+            }
         }
     }
 }

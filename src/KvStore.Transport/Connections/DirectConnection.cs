@@ -27,6 +27,9 @@ internal sealed class DirectConnection(SocketChannel channel, TransportSettings 
 
     public SocketChannel Channel => channel;
 
+    /// <summary>Is given an exception of the code that serves the connection, which is then closed.</summary>
+    public Action<Exception>? OnFailure { get; set; }
+
     /// <summary>The time that an application has to send its first frame.</summary>
     public TimeSpan HandshakeTimeout => settings.HandshakeTimeout;
 
@@ -66,6 +69,13 @@ internal sealed class DirectConnection(SocketChannel channel, TransportSettings 
 
     /// <summary>Aborts the connection. Queued frames are lost.</summary>
     public void Cut() => Cut("it was closed locally");
+
+    /// <summary>Aborts the connection because the code that serves it has thrown.</summary>
+    public void Fail(Exception failure)
+    {
+        OnFailure?.Invoke(failure);
+        Cut(failure.Message);
+    }
 
     /// <summary>Aborts a connection on which <see cref="Read"/> is never called.</summary>
     public void Abandon() => _outlet.Close();
@@ -129,6 +139,8 @@ internal sealed class DirectConnection(SocketChannel channel, TransportSettings 
         catch (Exception problem)
         {
             reason = problem.Message;
+            // An oversized frame is the peer's fault.
+            if (problem is not InvalidDataException && !Disconnects.Include(problem)) OnFailure?.Invoke(problem);
         }
         _outlet.Close();
         return _whyCut ?? reason;

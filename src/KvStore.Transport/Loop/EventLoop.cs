@@ -67,6 +67,9 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
     /// <summary>The number of threads that run work at the same time.</summary>
     public int Threads => _slots;
 
+    /// <summary>Is given an item that has thrown, and the loop goes on. If null, the exception ends the process.</summary>
+    public Action<IThreadPoolWorkItem, Exception>? OnFailure { get; set; }
+
     internal Poller Poller { get; } = new();
 
     private bool HasWork => !_ready.IsEmpty || !_deferred.IsEmpty;
@@ -135,7 +138,7 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
         {
             StageMeter.Enter(Stage.Other);
             worker.Steps++;
-            work.Execute();
+            Execute(work);
             worker.Steps++;
             var elapsed = Stopwatch.GetTimestamp() - began;
             if (_slots > 1 && elapsed > shareAt && !_ready.IsEmpty)
@@ -146,6 +149,18 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
             if (elapsed < IterationLimit) continue;
             while (_deferred.TryDequeue(out var overdue)) _ready.Enqueue(overdue);
             return;
+        }
+    }
+
+    private void Execute(IThreadPoolWorkItem work)
+    {
+        try
+        {
+            work.Execute();
+        }
+        catch (Exception failure) when (OnFailure is { } handle)
+        {
+            handle(work, failure);
         }
     }
 

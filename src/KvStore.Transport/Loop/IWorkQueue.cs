@@ -11,11 +11,28 @@ internal interface IWorkQueue
 }
 
 /// <summary>The work queue of a process without an <see cref="EventLoop"/>.</summary>
-internal sealed class ThreadPoolQueue : IWorkQueue
+/// <param name="onFailure">Is given an item that has thrown. If null, the exception ends the process.</param>
+internal sealed class ThreadPoolQueue(Action<IThreadPoolWorkItem, Exception>? onFailure = null) : IWorkQueue
 {
     public static readonly ThreadPoolQueue Instance = new();
 
-    public void Post(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+    public void Post(IThreadPoolWorkItem work) =>
+        ThreadPool.UnsafeQueueUserWorkItem(onFailure is null ? work : new Guarded(work, onFailure), preferLocal: false);
 
     public void Defer(IThreadPoolWorkItem work) => Post(work);
+
+    private sealed class Guarded(IThreadPoolWorkItem work, Action<IThreadPoolWorkItem, Exception> onFailure) : IThreadPoolWorkItem
+    {
+        public void Execute()
+        {
+            try
+            {
+                work.Execute();
+            }
+            catch (Exception failure)
+            {
+                onFailure(work, failure);
+            }
+        }
+    }
 }

@@ -44,8 +44,9 @@ internal abstract class LoopOperation(EventLoop loop, Stage stage) : IValueTaskS
         {
             result = Attempt();
         }
-        catch (Exception problem) when (problem is IOException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception problem)
         {
+            // Whatever has failed, the connection that awaits the operation must learn of it, and close.
             _registration.Unregister();
             _completion.SetException(problem);
             return;

@@ -54,6 +54,25 @@ public sealed class RequestBatchingSpec : ActorSpec
     }
 
     [Fact]
+    public void A_bug_in_the_handling_of_one_reply_fails_only_its_own_request()
+    {
+        var sender = new RequestSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
+        var failing = new FailingCaller();
+        var command = sender.NextCommand(Reads(1)[0].Key, new byte[1], HangGuard.Timeout);
+        new LeaderRequest(failing, onlyReads: true).Start(sender, command, default);
+        var other = sender.Send(Reads(1)[0], default);
+        Assert.True(_loop.RunOne());
+        foreach (var entry in ExpectMsg<MessageBatch>().Entries)
+            entry.Sender.Tell(new ClientProtocol.BadRequest(default, "refused"));
+
+        Assert.True(_loop.RunOne());
+
+        Assert.IsType<InvalidOperationException>(failing.Failure);
+        Assert.True(other.IsCompletedSuccessfully);
+        Assert.Equal(command.Request.Sequence, sender.NextCommand(command.Key, new byte[1], HangGuard.Timeout).Settled);
+    }
+
+    [Fact]
     public void Large_writes_leave_one_at_a_time_and_small_requests_pass_them()
     {
         var sender = new RequestSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
@@ -147,6 +166,21 @@ public sealed class RequestBatchingSpec : ActorSpec
         .. Enumerable.Range(1, count).Select(i => new ClientProtocol.Get(
             new RequestId(1, (ulong)i), new BucketKey(BucketName.Default, Key.Of($"{i}")), HangGuard.Timeout)),
     ];
+
+    private sealed class FailingCaller : IKeyCaller
+    {
+        public Exception? Failure { get; private set; }
+
+        public bool IsAwaited => false;
+
+        public bool HasMemory => false;
+
+        public ReplyMemory? Memory => null;
+
+        public void OnOutcome(Outcome<Reply> outcome, long timestamp) => throw new InvalidOperationException("planted");
+
+        public void OnFailure(Exception failure) => Failure = failure;
+    }
 
     private sealed class ContendedMemory : ReplyMemory
     {

@@ -30,6 +30,20 @@ public sealed class EventLoopSpec
         Assert.True(deferredAfterReady || deferredOn != postedOn);
     }
 
+    [Fact]
+    public async Task An_item_that_throws_is_reported_and_the_loop_goes_on()
+    {
+        var reported = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var loop = new EventLoop(threads: 1) { OnFailure = (_, failure) => reported.SetResult(failure) };
+        var planted = new InvalidOperationException("planted");
+
+        loop.Post(new Work(() => throw planted));
+
+        Assert.Same(planted, await reported.Task.WaitAsync(TestSystem.Timeout));
+        loop.Post(new Work(_done.SetResult));
+        await Done;
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(4)]

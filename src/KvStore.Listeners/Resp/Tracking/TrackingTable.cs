@@ -126,7 +126,7 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
             else if (due < tracked.Due)
             {
                 tracked.Due = due;
-                tracked.Timer ??= gateway.Time.CreateTimer(_ => InvalidateAfter(key, TimeSpan.Zero));
+                tracked.Timer ??= gateway.Time.CreateTimer(_ => OnDue(key));
                 tracked.Timer.Change(delay, Timeout.InfiniteTimeSpan);
             }
         }
@@ -164,6 +164,20 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
     public void OnFlushed(IReadOnlyList<BucketName> buckets) => OnMissed();
 
     private static Interest InterestIn(ReadOnlyMemory<byte> prefix) => Interest.InPrefix(Interest.AnyBucket, prefix);
+
+    private void OnDue(BucketKey key)
+    {
+        try
+        {
+            InvalidateAfter(key, TimeSpan.Zero);
+        }
+        catch
+        {
+            // A client that has missed an invalidation would keep a stale value.
+            OnMissed();
+            throw;
+        }
+    }
 
     private LinkedListNode<TrackedKey> Add(BucketKey key)
     {

@@ -48,7 +48,19 @@ internal sealed class ClientConnection(
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is not IWireMessage reply) return;
+        try
+        {
+            if (message is IWireMessage reply) Queue(reply);
+        }
+        catch (Exception failure)
+        {
+            // This runs in the actor that replies, whose failure would affect the requests of other clients.
+            connection.Fail(failure);
+        }
+    }
+
+    private void Queue(IWireMessage reply)
+    {
         var frame = WireCodec.EncodeTransient(reply);
         var read = frame.Length > RequestMemory.SmallBytes ? reply as ClientProtocol.GetDone : null;
         if (_memory.TryQueue(FrameReader.PrefixBytes + frame.Length, mayWithhold: read is not null)) connection.SendSoon(frame);

@@ -23,7 +23,7 @@ internal sealed class RequestBatcher(IActorRef coordinator, IWorkQueue queue) : 
     public IWorkQueue Queue => queue;
 
     public static RequestBatcher For(ActorSystem system, IActorRef coordinator) =>
-        new(coordinator, (IWorkQueue?)EventLoop.Of(system) ?? ThreadPoolQueue.Instance);
+        new(coordinator, PortFailures.Get(system).Queue);
 
     void IThreadPoolWorkItem.Execute()
     {

@@ -1,0 +1,63 @@
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Client;
+using KvStore.Core.Identity;
+using KvStore.Node.Clients;
+using KvStore.Node.Memory;
+using KvStore.Transport;
+using KvStore.Transport.Connections;
+using KvStore.Wire;
+
+namespace KvStore.Listeners.Tests.Requests;
+
+/// <summary>Plants bugs in the node's end of a .NET client's connection. The test plays the client and the coordinator.</summary>
+public sealed class ClientConnectionFailureSpec() : ActorSpec(KvClient.Configuration)
+{
+    private const int Room = 1 << 20;
+
+    private readonly TaskCompletionSource<Exception> _reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly RequestMemory _memory = new(Room);
+
+    [Fact]
+    public async Task A_bug_in_reading_a_request_closes_the_connection_and_is_reported()
+    {
+        var client = await SendRequest(accepts: _ => throw new InvalidOperationException("planted"));
+
+        await AssertClosed(client);
+    }
+
+    [Fact]
+    public async Task A_reply_that_cannot_be_encoded_closes_the_connection_and_does_not_fail_its_sender()
+    {
+        var client = await SendRequest(accepts: _ => true);
+        ExpectMsg<ClientProtocol.Get>();
+
+        LastSender.Tell(new Unregistered());
+
+        await AssertClosed(client);
+    }
+
+    private async Task<DirectConnection> SendRequest(Func<IWireMessage, bool> accepts)
+    {
+        var connections = SocketTransport.Of(Sys)!.Connections;
+        connections.Answer("node", Room, served =>
+        {
+            served.OnFailure = failure => _reported.TrySetResult(failure);
+            _ = new ClientConnection(served, TestActor, accepts, Sys.Scheduler, () => default, _memory, NoLogger.Instance).Read();
+        });
+        var own = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
+        var client = (await connections.OpenConnection(own, "node", Room)).DirectConnection!;
+        var key = new BucketKey(BucketName.Default, Key.Of("k"));
+        client.Send(WireCodec.EncodeNumbered(new ClientProtocol.Get(new RequestId(1, 1), key, HangGuard.Timeout)));
+        return client;
+    }
+
+    private async Task AssertClosed(DirectConnection client)
+    {
+        await client.Read(_ => { }).WaitAsync(HangGuard.Timeout);
+        await _reported.Task.WaitAsync(HangGuard.Timeout);
+        await AwaitAssertAsync(() => Assert.Equal(0, _memory.Held));
+    }
+
+    private sealed class Unregistered : IWireMessage;
+}
