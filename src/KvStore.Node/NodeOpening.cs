@@ -72,7 +72,6 @@ internal static class NodeOpening
             Highest = startup.Highest,
             ReplicaOptions = startup.ReplicaOptions,
             LogOptions = startup.LogOptions,
-            ForcesSloppyCommit = startup.ForcesSloppyCommit,
         };
         context.Descriptions.Own = new NodeDescription { Level = startup.Highest };
         // A node that has been removed may have got its last ring as a client does, without the accounts.

@@ -4,7 +4,6 @@ using KvStore.Commands.Transactions;
 using KvStore.Core.Calls;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
-using KvStore.Core.Transactions;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
@@ -27,6 +26,7 @@ public sealed class CrossPartitionSpec : IDisposable
     private SimulatedCluster _cluster = null!;
     private SingleAttempts _client = null!;
     private CrossPartitionSession _session = null!;
+    private SloppySession _sloppy = null!;
     private int _prefixes;
     private bool _isSloppy;
 
@@ -39,16 +39,18 @@ public sealed class CrossPartitionSpec : IDisposable
         foreach (var instant in Instants)
         {
             var keys = await NewKeys(3);
-            var transaction = _session.Send(A, [.. keys.Select(key => (string[])["RPUSH", key, "x"])]);
+            var transaction = Send(A, [.. keys.Select(key => (string[])["RPUSH", key, "x"])]);
             await _world.Delay(instant);
             if (crashes) _cluster.Crash(A, CrashKind.Reset);
+            else if (_isSloppy) _sloppy.Pause();
             else _cluster.Machine(A).Pause();
             var lengths = await LengthsOf(keys);
 
             // The paused coordinator continues after the others have decided without it, and repeats an aborted attempt.
             if (crashes) await _cluster.Start(A);
+            else if (_isSloppy) _sloppy.Resume();
             else _cluster.Machine(A).Resume();
-            var (result, _) = await transaction;
+            var result = await transaction;
             await Wait(6);
             Assert.Empty(ReservationsLeft.In(_cluster));
             var final = Assert.Single(await LengthsOf(keys));
@@ -67,6 +69,8 @@ public sealed class CrossPartitionSpec : IDisposable
         int reached, int missed) => RunWithoutLog(async () =>
         {
             var keys = await CrashLeaderAfterOneCopy(part: 0, reached, missed);
+            _cluster.HealAll();
+            await _cluster.Start(A);
 
             while (HasReservation(reached)) await Wait(0.01);
             await Wait(0.1);
@@ -130,7 +134,7 @@ public sealed class CrossPartitionSpec : IDisposable
             var write = SetAfter(instant, keys[2]);
             // The first writes get a head start, because all parts are reserved at once.
             await Wait(0.002);
-            results.Add((await _session.Send(A, [.. keys.Select(key => (string[])["SET", key, "transaction"])], watched)).Result);
+            results.Add(await Send(A, [.. keys.Select(key => (string[])["SET", key, "transaction"])], watched));
             await write;
 
             // Either the write came first and the transaction did not run, or the write came last.
@@ -155,11 +159,11 @@ public sealed class CrossPartitionSpec : IDisposable
             var (queue, job) = round % 2 == 0 ? (keys[0], keys[1]) : (keys[1], keys[0]);
             var slow = _cluster.Machine(round % 3);
             slow.SyncDelay = TimeSpan.FromMilliseconds(20);
-            var transaction = _session.Send(A, [["SET", job, "work"], ["RPUSH", queue, job]]);
+            var transaction = Send(A, [["SET", job, "work"], ["RPUSH", queue, job]]);
             while ((await _client.Run(B, KeyOf(queue), "LPOP")).Done() is []) Assert.False(transaction.IsFaulted);
 
             Assert.Equal(["work"], (await _client.Get(C, KeyOf(job))).Done());
-            Assert.Equal(RequestResult.Done, (await transaction).Result);
+            Assert.Equal(RequestResult.Done, await transaction);
             slow.SyncDelay = TimeSpan.Zero;
         }
     });
@@ -255,28 +259,24 @@ public sealed class CrossPartitionSpec : IDisposable
         foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(B, KeyOf(key))).Done());
     });
 
-    [Fact]
-    public void Without_a_log_a_reserved_key_becomes_available_although_its_decider_stays_unreachable() => RunWithoutLog(
-        async () =>
-        {
-            var ring = _cluster.Ring(A)!;
-            int[] PrimariesOf(string key) =>
-                [.. Enumerable.Range(0, 5)
-                    .Where(node => ring.PreferenceList(KeyOf(key), 3).IsPrimary(_cluster.Node(node)!.Settings.Id))];
-            var keys = KeysApart(ring, "key", 40);
-            var (decider, reserved) = (keys[0], keys.First(key => PrimariesOf(keys[0]).Except(PrimariesOf(key)).Count() == 2));
-            var (lost, coordinator) = (PrimariesOf(decider).Except(PrimariesOf(reserved)), PrimariesOf(reserved));
-            foreach (var node in lost) _cluster.Machine(node).Pause();
-            _ = _session.Send(coordinator[0], [["SET", decider, "x"], ["SET", reserved, "x"]]);
-            while (!ReservationsLeft.In(_cluster).Any()) await Wait(0.001);
-            _cluster.Crash(coordinator[0], CrashKind.Reset);
-            await _cluster.Start(coordinator[0]);
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Sloppy_recovery_waits_for_the_only_primary_that_has_run_a_part(int part) => RunWithoutLog(async () =>
+    {
+        var keys = await CrashLeaderAfterOneCopy(part, reached: B, missed: C);
+        _cluster.Machine(B).Pause();
+        // The messages that the cut has held back must not reach C.
+        _cluster.BreakConnections();
+        _cluster.HealAll();
+        await _cluster.Start(A);
+        await Wait(40);
 
-            Assert.False((await _client.Get(coordinator[1], KeyOf(reserved))).IsDone);
-            await _world.Delay(ReservationRecovery.MaxWait + TimeSpan.FromSeconds(10));
-            Assert.Empty((await _client.Get(coordinator[1], KeyOf(reserved))).Done());
-        },
-        nodes: 5, settings: "kv-store.quorum.sloppy = off");
+        _cluster.Machine(B).Resume();
+        while (ReservationsLeft.In(_cluster).Any()) await Wait(0.1);
+        Assert.Empty(await Convergence.Check(_world, _cluster, keys.Select(KeyOf)));
+        foreach (var key in keys) Assert.Equal(["2"], (await _client.Get(A, KeyOf(key))).Done());
+    });
 
     [Fact]
     public void Scripts_that_each_discover_the_key_of_the_other_both_finish() => Run(async () =>
@@ -344,16 +344,17 @@ public sealed class CrossPartitionSpec : IDisposable
 
     private long Batches => Enumerable.Range(0, _cluster.Count).Sum(node => _cluster.Node(node)!.Requests.Started);
 
-    /// <summary>Runs with the sloppy commit, whose decisions are ordinary keys.</summary>
-    private void RunWithoutLog(Func<Task> test, int nodes = 3, string settings = "")
+    /// <summary>Runs with the sloppy commit of release 0.4.0, whose decisions are ordinary keys.</summary>
+    private void RunWithoutLog(Func<Task> test)
     {
         _isSloppy = true;
-        Run(test, nodes, settings);
+        Run(test);
     }
 
-    private void Run(Func<Task> test, int nodes = 3, string settings = "")
+    private void Run(Func<Task> test)
     {
-        _cluster = new SimulatedCluster(_world, nodes, settings) { ForcesSloppyCommit = _isSloppy };
+        _cluster = new SimulatedCluster(_world, nodes: 3);
+        _sloppy = new SloppySession(_world, _cluster);
         (_client, _session) = (new SingleAttempts(_world, _cluster), new CrossPartitionSession(_world, _cluster));
         _world.Run(async () =>
         {
@@ -363,6 +364,9 @@ public sealed class CrossPartitionSpec : IDisposable
             await test();
         });
     }
+
+    private async Task<RequestResult> Send(int node, IReadOnlyList<string[]> commands, params WatchedKey[] watched) =>
+        _isSloppy ? await _sloppy.Send(node, commands, watched) : (await _session.Send(node, commands, watched)).Result;
 
     private bool HasReservation(int node) =>
         ReservationsLeft.In(_cluster).Any(found => found.StartsWith($"n{node + 1} ", StringComparison.Ordinal));
@@ -400,7 +404,7 @@ public sealed class CrossPartitionSpec : IDisposable
         // The acknowledgment must be slower than the polling, or the leader may store the change too. If only the leader
         // shall have it, the network must be slower than its disk.
         _world.Network.ExtraDelay = TimeSpan.FromMilliseconds(reached == A ? 15 : 1);
-        _ = _session.Send(A, [.. keys.Select(key => (string[])["INCR", key])]);
+        _ = Send(A, [.. keys.Select(key => (string[])["INCR", key])]);
         while ((await CopyOn(reached, keys[2 * part])).Set.StateEquals(before)) await Wait(0.00001);
         _cluster.Crash(A, CrashKind.Silent);
         _world.Network.ExtraDelay = TimeSpan.Zero;

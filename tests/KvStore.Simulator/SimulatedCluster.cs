@@ -56,9 +56,6 @@ internal sealed class SimulatedCluster
 
     public LogOptions LogOptions { get; init; } = new();
 
-    /// <summary>Whether transactions take the sloppy commit although a log could decide them.</summary>
-    public bool ForcesSloppyCommit { get; init; }
-
     /// <summary>Called when a process has its actor system, before its node starts.</summary>
     public Action<SimulatedProcess>? OnProcessStarted { get; init; }
 
@@ -335,7 +332,6 @@ internal sealed class SimulatedCluster
             Highest = node.Highest,
             ReplicaOptions = ReplicaOptions,
             LogOptions = LogOptions,
-            ForcesSloppyCommit = ForcesSloppyCommit,
             FileSystem = new TracedFileSystem(node.Files, _world, node.Machine.Index),
             Scheduler = () => new SimulatedEngineScheduler(process),
             Network = _ => _world.Network.RouteOf(process, Port),

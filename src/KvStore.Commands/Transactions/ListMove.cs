@@ -7,7 +7,8 @@ internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte
 {
     /// <summary>
     /// <c>KV.EXPECTLIST key [index element [position]]</c>: replies OK if the key is absent or a list, and has the element if one
-    /// is given. After any other reply, its transaction changes nothing. Release 0.3.0 ignores the position.
+    /// is given. After any other reply, its transaction changes nothing. Only the sloppy commits of releases 0.3.0 and 0.4.0
+    /// contain it, and 0.3.0 ignores the position.
     /// </summary>
     internal const string Condition = "KV.EXPECTLIST";
 
@@ -38,10 +39,6 @@ internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte
     };
 
     public Invocation PushPart(ReadOnlyMemory<byte> element) => Transaction.Of([], [Push(element)]);
-
-    /// <summary>Returns both parts for a sloppy commit. They reply nil if another client has taken the element.</summary>
-    public Transaction TransactionFor(ReadOnlyMemory<byte> element) => Transaction.Parse(new Arguments(Transaction.Of(
-        [], [new(Condition, [Source, Index, element]), Pop, new(Condition, [Destination]), Push(element)])));
 
     /// <summary>
     /// Adds the element's position to the part that pops it; returns null for any other part. Recovery can run the part on a list

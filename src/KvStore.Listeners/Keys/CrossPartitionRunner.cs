@@ -15,9 +15,9 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
     public static bool RunsOnePartAsCommand(BucketDefinition bucket) => bucket.IsStrong;
 
     public async Task<Outcome<Reply>> Run(
-        SplitTransaction transaction, IEnumerable<TransactionPart> parts, int decider, CancellationToken cancelled)
+        SplitTransaction transaction, IEnumerable<TransactionPart> parts, CancellationToken cancelled)
     {
-        var result = await new OpenTransaction(gateway).Run(parts, decider, cancelled);
+        var result = await new OpenTransaction(gateway).Run(parts, cancelled);
         return result.Replies is { } replies ? transaction.Gather(replies) : result.ToFailure();
     }
 }

@@ -30,7 +30,6 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
             if (!peeked.TryGet(out var found, out _) || found is not Reply.Bytes expected) return peeked;
             if (isOnePart) return await MoveAsOnePart(source, move);
             var (result, element) = await PopAndPush(source, destination, move, expected);
-            if (result.IsSloppy) result = await MoveIfUnchanged(bucket, move, element);
             if (!result.IsConflict) return result.Replies is null ? result.ToFailure() : element;
         }
 
@@ -46,7 +45,7 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
 
     private async Task<Outcome<Reply>> MoveAsOnePart(BucketKey source, ListMove move)
     {
-        var result = await new OpenTransaction(gateway).Run([PartOf(source, move.Whole)], decider: 0, CancellationToken.None);
+        var result = await new OpenTransaction(gateway).Run([PartOf(source, move.Whole)], CancellationToken.None);
         return result.Replies is [{ Items: [var only] }] ? only : result.ToFailure();
     }
 
@@ -54,7 +53,7 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
     private async Task<(PartReplies Result, Reply.Bytes Element)> PopAndPush(
         BucketKey source, BucketKey destination, ListMove move, Reply.Bytes expected)
     {
-        var transaction = new OpenTransaction(gateway) { MayBeSloppy = true };
+        var transaction = new OpenTransaction(gateway);
         try
         {
             var held = await transaction.Hold(
@@ -72,19 +71,5 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
         {
             transaction.Abort();
         }
-    }
-
-    /// <summary>The move as a single call, which can commit without a log.</summary>
-    private async Task<PartReplies> MoveIfUnchanged(BucketDefinition bucket, ListMove move, Reply.Bytes element)
-    {
-        var current = ring();
-        var parts = move.TransactionFor(element.Value).Split(name => current.PartitionOf(KeyOf(bucket, name))).Parts
-            .Select(part => PartOf(KeyOf(bucket, part.Key), part.Transaction)).ToList();
-        // The bucket has just been created again, with another placement.
-        if (parts.Count == 1) return Conflict;
-        // A failure can leave the deciding part applied alone. That must be the push, because a pop would lose the element.
-        var decider = parts[1].Key == KeyOf(bucket, move.Destination) ? 1 : 0;
-        var result = await new OpenTransaction(gateway).Run(parts, decider, CancellationToken.None);
-        return result.Rejection is null or Reply.Error ? result : Conflict;
     }
 }

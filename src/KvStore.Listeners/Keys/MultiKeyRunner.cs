@@ -173,7 +173,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         if (parts is not [var only] || !CrossPartitionRunner.RunsOnePartAsCommand(bucket))
             return await _acrossPartitions.Run(
                 split, parts.Select(part => new TransactionPart(part.Key, InvocationCodec.Encode(part.Transaction))),
-                decider: 0, cancelled);
+                cancelled);
         var outcome = await RunAt(only.Key, only.Transaction, isRead: false, cancelled);
         return outcome.TryGet(out var reply, out _) && reply is Reply.List replies ? split.Gather([replies]) : outcome;
     }

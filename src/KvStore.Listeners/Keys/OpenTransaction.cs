@@ -27,15 +27,11 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     private TransactionCoordinator? _open;
     private BucketKey? _shard;
 
-    /// <summary>Whether the caller handles <see cref="PartReplies.IsSloppy"/>.</summary>
-    public bool MayBeSloppy { get; init; }
-
     /// <summary>Runs a whole transaction in one call.</summary>
     /// <param name="parts">The parts, in partition order.</param>
-    /// <param name="decider">The index of the part that decides if no log can.</param>
     /// <param name="cancelled">Ends the wait, but not the transaction.</param>
-    public Task<PartReplies> Run(IEnumerable<TransactionPart> parts, int decider, CancellationToken cancelled) =>
-        Call(new TransactionsActor.Run([.. parts], gateway.MaxBudget, decider), cancelled);
+    public Task<PartReplies> Run(IEnumerable<TransactionPart> parts, CancellationToken cancelled) =>
+        Call(new TransactionsActor.Run([.. parts], gateway.MaxBudget), cancelled);
 
     /// <summary>Prepares parts. The first call waits for their keys; a later one only if that cannot deadlock.</summary>
     public Task<PartReplies> Hold(IEnumerable<TransactionPart> parts, bool isContended = true) =>
@@ -56,7 +52,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     {
         if (_shard is not null && _open is null) throw new InvalidOperationException("The transaction has ended.");
         _shard ??= call.Parts.Concat(call.Reads).First().Key;
-        return new TransactionsActor.Run(call.Parts, gateway.MaxBudget, Decider: 0)
+        return new TransactionsActor.Run(call.Parts, gateway.MaxBudget)
         {
             Call = call with { SurvivesRejection = true },
             Key = _shard.Value,
@@ -101,12 +97,11 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
         int LimitOf(BucketKey part) => Math.Max(common, larger.GetValueOrDefault(part.Key));
     }
 
-    private PartReplies ResultOf(TransactionsActor.Run run, TransactionsActor.Ended? ended) => ended switch
+    private static PartReplies ResultOf(TransactionsActor.Run run, TransactionsActor.Ended? ended) => ended switch
     {
         null when run.Call?.Ending == CallEnding.StayOpen =>
             PartReplies.Of(new TransactionOutcome.NotDone(CommandFailure.TooFewPrimaries)),
         null => PartReplies.Failed(Problems.OfCommand(answer: null, onlyReads: false)),
-        { IsSloppy: true } when MayBeSloppy => new PartReplies { IsSloppy = true },
         { Refusal: { } refusal } => PartReplies.Failed(new Problem("TRYAGAIN", refusal)),
         _ => PartReplies.Of(ended.Outcome),
     };

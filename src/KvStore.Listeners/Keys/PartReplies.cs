@@ -22,9 +22,6 @@ internal sealed record PartReplies
     /// <summary>Whether another transaction was in the way. Nothing was changed, and a new attempt may succeed.</summary>
     public bool IsConflict { get; init; }
 
-    /// <summary>Whether it has not begun, because no log can decide it, and a single call may commit without one.</summary>
-    public bool IsSloppy { get; init; }
-
     public Problem? Problem { get; init; }
 
     /// <param name="outcome">Null if the node was too busy to begin.</param>
@@ -35,7 +32,6 @@ internal sealed record PartReplies
         TransactionOutcome.Rejected rejected => Failed(OutcomeOf(RequestResult.Done, CommandFailure.None, rejected.Reply)),
         TransactionOutcome.NotDone { Reason: CommandFailure.Contention } => new() { IsConflict = true },
         TransactionOutcome.NotDone notDone => Failed(OutcomeOf(RequestResult.NotDone, notDone.Reason)),
-        TransactionOutcome.Unknown { IsCommitted: true } => Failed(RepliesLost),
         _ => Failed(OutcomeOf(RequestResult.Unknown, CommandFailure.TooFewPrimaries)),
     };
 
@@ -55,11 +51,7 @@ internal sealed record PartReplies
         var replies = new List<Reply.List>(done.Replies.Length);
         foreach (var bytes in done.Replies)
         {
-            if (!ReplyCodec.TryRead(bytes, out var reply)) return Failed(RepliesLost);
-            // A sloppy commit runs a part again, which can then reach a limit if a script depends on the time.
-            if (reply is not Reply.List list)
-                return Failed(new Problem(
-                    "UNKNOWN", $"the transaction ran only in part; one partition replied: {(reply as Reply.Error)?.Text}"));
+            if (!ReplyCodec.TryRead(bytes, out var reply) || reply is not Reply.List list) return Failed(RepliesLost);
             replies.Add(list);
         }
 

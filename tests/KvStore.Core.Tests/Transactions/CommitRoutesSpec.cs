@@ -2,6 +2,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Routing;
 using KvStore.Core.Tests.Placement;
 using KvStore.Core.Transactions;
 
@@ -10,7 +11,7 @@ namespace KvStore.Core.Tests.Transactions;
 public sealed class CommitRoutesSpec
 {
     private static readonly PartitionId Part = new(9);
-    private static readonly TimeSpan Later = CommitRoutes.FallbackAfter;
+    private static readonly TimeSpan Later = PartitionRoute.ReconnectGrace;
 
     private readonly HashSet<NodeId> _down = [];
     private BucketDefinition _bucket = BucketDefinition.Default(replicas: 3);
@@ -24,18 +25,16 @@ public sealed class CommitRoutesSpec
 
         var route = Assert.Single(_ring.Partitions.Select(part => _routes.Choose(_ring, _bucket, [part], default)).Distinct());
 
-        Assert.Equal(self, _ring.PreferenceList(route.Decider!.Value, 3).Primaries[0]);
+        Assert.Equal(self, _ring.PreferenceList(route!.Value, 3).Primaries[0]);
     }
 
     [Fact]
-    public void Fallbacks_replace_a_majority_only_in_a_sloppy_bucket_and_after_a_lasting_outage()
+    public void A_transaction_is_refused_after_a_lasting_outage_although_fallbacks_are_reachable()
     {
         Start(nodes: 5, primariesDown: 2);
-        Assert.False(Choose(Later / 2).IsSloppy);
-        Assert.True(Choose(Later).IsSloppy);
 
-        _bucket = _bucket with { Quorum = _bucket.Quorum.Strict };
-        Assert.False(Choose(Later).IsSloppy);
+        Assert.NotNull(Choose(Later / 2));
+        Assert.Null(Choose(Later));
     }
 
     [Fact]
@@ -47,17 +46,16 @@ public sealed class CommitRoutesSpec
         _routes.OnAvailabilityChanged(_ring, Later / 2);
         _down.Add(returning);
 
-        Assert.False(Choose(Later).IsSloppy);
+        Assert.NotNull(Choose(Later));
     }
 
     [Fact]
-    public void Without_fallbacks_only_a_bucket_that_writes_to_a_minority_commits_without_a_log()
+    public void A_bucket_that_writes_to_a_minority_needs_the_majority_too()
     {
         Start(nodes: 3, primariesDown: 2);
-        Assert.False(Choose(Later).IsSloppy);
-
         _bucket = _bucket with { Quorum = Quorum.Create(3, 1, 1, sloppy: false) };
-        Assert.True(Choose(Later).IsSloppy);
+
+        Assert.Null(Choose(Later));
     }
 
     [Fact]
@@ -66,8 +64,8 @@ public sealed class CommitRoutesSpec
         var self = Start(nodes: 3, primariesDown: 2);
         var (single, own) = (_bucket with { Quorum = Quorum.Create(1, 1, 1) }, _ring.PartitionsOf(self, 1).First());
 
-        Assert.Equal(default, _routes.Choose(_ring, single, [own], Later / 2));
-        Assert.True(_routes.Choose(_ring, single, [own], Later).IsSloppy);
+        Assert.Null(_routes.Choose(_ring, single, [own], Later / 2));
+        Assert.Null(_routes.Choose(_ring, single, [own], Later));
     }
 
     private NodeId Start(int nodes, int primariesDown)
@@ -80,5 +78,5 @@ public sealed class CommitRoutesSpec
         return primaries[2];
     }
 
-    private CommitRoute Choose(TimeSpan now) => _routes.Choose(_ring, _bucket, [Part], now);
+    private PartitionId? Choose(TimeSpan now) => _routes.Choose(_ring, _bucket, [Part], now);
 }

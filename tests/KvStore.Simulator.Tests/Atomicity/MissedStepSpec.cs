@@ -58,9 +58,9 @@ public sealed class MissedStepSpec : IDisposable
         Assert.Equal("10", await FinalValue());
     });
 
-    /// <summary>A majority that is missing only briefly, as after a power failure, may hold a committed reservation.</summary>
+    /// <summary>The missing majority may hold a committed reservation.</summary>
     [Fact]
-    public void Fallbacks_serve_a_transaction_only_after_its_majority_has_been_missing_for_a_while() => Run(
+    public void Fallbacks_serve_no_transaction_however_long_its_majority_is_missing() => Run(
         async (leader, next, last) =>
         {
             var (client, list) = (await _cluster.Connect(leader), $"{{{Counter}}}list");
@@ -71,9 +71,9 @@ public sealed class MissedStepSpec : IDisposable
             await Wait(1);
             Assert.Equal(RequestResult.NotDone, (await IncrementTwo(client)).Result);
 
-            await _world.Delay(CommitRoutes.FallbackAfter);
-            Assert.Equal("*[:2 :1]", $"{await IncrementTwo(client)}");
-            await client.Expect($"LMOVE {list} taken LEFT RIGHT", "$job");
+            await Wait(15);
+            Assert.Equal(RequestResult.NotDone, (await IncrementTwo(client)).Result);
+            Assert.Equal(RequestResult.NotDone, (await client.Ask($"LMOVE {list} taken LEFT RIGHT")).Result);
         },
         nodes: 5);
 

@@ -1,30 +1,19 @@
 using KvStore.Core.Buckets;
-using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Routing;
 
 namespace KvStore.Core.Transactions;
 
-/// <summary>How a transaction across partitions commits. With neither a decider nor the sloppy commit, it cannot begin.</summary>
-/// <param name="Decider">The partition whose log decides it.</param>
-/// <param name="IsSloppy">Whether it commits without a log, which is atomic only in the absence of further failures.</param>
-internal readonly record struct CommitRoute(PartitionId? Decider, bool IsSloppy = false);
-
-/// <summary>Chooses how each transaction of a node commits, before its first step. One owner; not thread-safe.</summary>
+/// <summary>
+/// Chooses the log that decides each transaction of a node, before its first step. One owner; not thread-safe.
+/// </summary>
 /// <param name="self">This node.</param>
 /// <param name="isReachable">Tests whether a node is reachable.</param>
 /// <param name="isSlow">Tests whether a node is slow.</param>
 internal sealed class CommitRoutes(NodeId self, Func<NodeId, bool> isReachable, Func<NodeId, bool> isSlow)
 {
-    /// <summary>
-    /// How long a majority must be missing before fallbacks replace it. Every node misses it briefly after a power failure, and
-    /// must not then take an element that a reservation on the other primaries has already moved.
-    /// </summary>
-    public static readonly TimeSpan FallbackAfter = TimeSpan.FromSeconds(10);
-
-    public static readonly CommitRoute Sloppy = new(Decider: null, IsSloppy: true);
-
     private readonly Dictionary<PartitionId, PartitionId> _deciders = [];
     private Dictionary<NodeId, TimeSpan> _missingSince = [];
     private RingEpoch _epoch;
@@ -37,37 +26,32 @@ internal sealed class CommitRoutes(NodeId self, Func<NodeId, bool> isReachable, 
             .ToDictionary(node => node, node => _missingSince.GetValueOrDefault(node, now));
     }
 
-    public CommitRoute Choose(Ring ring, BucketDefinition bucket, PartitionId[] parts, TimeSpan now)
+    /// <summary>Returns the deciding partition, or null if the transaction lacks a majority and must be refused.</summary>
+    public PartitionId? Choose(Ring ring, BucketDefinition bucket, PartitionId[] parts, TimeSpan now)
     {
         if (ring.Epoch != _epoch) OnAvailabilityChanged(ring, now);
-        var decider = DeciderFor(ring, parts[0]);
         var lacking = parts.Select(part => ring.PreferenceList(part, ring.CopiesOf(bucket)))
             .Where(list => !IsMajority(list, isReachable)).ToList();
-        if (lacking.Count == 0 && decider is not null) return new CommitRoute(decider);
-        // Without a log, the parts would be prepared and stay reserved.
-        if (lacking.Count == 0)
-            return !bucket.IsStrong && IsLasting(ring.PreferenceList(parts[0], ring.Replicas), now) ? Sloppy : default;
-        // Otherwise the steps wait briefly for the majority, or fail, as other requests do.
-        return !bucket.IsStrong && lacking.TrueForAll(list => IsWritable(list, ring.InForce(bucket.Quorum), now))
-            ? Sloppy
-            : new CommitRoute(decider ?? lacking[0].Partition);
+        // The other parts would keep their keys reserved until this one has failed.
+        if (lacking.Exists(list => IsLasting(list, now))) return null;
+
+        if (DeciderFor(ring, parts[0]) is { } decider) return decider;
+
+        // The steps wait briefly for a majority that is reconnecting, as other requests do, and its log returns with it. If no
+        // part waits, all would be prepared, and stay reserved for lack of a decision.
+        return lacking.Count > 0 ? lacking[0].Partition : null;
     }
 
     private bool IsMajority(PreferenceList list, Func<NodeId, bool> matches) =>
         new PartitionView(list, matches, isSlow, Now: default).ReachesMajority && list.Spans(matches);
 
-    private bool IsWritable(PreferenceList list, Quorum quorum, TimeSpan now)
-    {
-        var primaries = Math.Min(list.OldPrimaries.Count(isReachable), list.NewPrimaries.Count(isReachable));
-        return (primaries >= quorum.W && list.Spans(isReachable))
-            || (quorum.Sloppy && primaries + list.Fallbacks.Count(isReachable) >= quorum.W && IsLasting(list, now));
-    }
-
-    /// <summary>Whether a majority has been missing for <see cref="FallbackAfter"/>.</summary>
+    /// <summary>Whether a majority has been missing for longer than a reconnect takes.</summary>
     private bool IsLasting(PreferenceList list, TimeSpan now)
     {
         foreach (var node in list.WriteTargets.Where(node => !isReachable(node))) _missingSince.TryAdd(node, now);
-        return !IsMajority(list, node => isReachable(node) || now - _missingSince.GetValueOrDefault(node, now) < FallbackAfter);
+        return !IsMajority(list, node => isReachable(node) || MayBeReconnecting(node));
+
+        bool MayBeReconnecting(NodeId node) => now - _missingSince.GetValueOrDefault(node, now) < PartitionRoute.ReconnectGrace;
     }
 
     /// <summary>

@@ -222,7 +222,7 @@ internal sealed class TransactionCoordinator(
         {
             DecisionKind.Committed => new TransactionOutcome.Done([.. _replies]),
             DecisionKind.Aborted => Conflict,
-            _ => new TransactionOutcome.Unknown(IsCommitted: false),
+            _ => new TransactionOutcome.Unknown(),
         };
         if (decision is null) Outcome = outcome;
         else Finish(decision, outcome, now, requests);

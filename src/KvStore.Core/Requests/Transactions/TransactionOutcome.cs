@@ -19,6 +19,6 @@ internal abstract record TransactionOutcome
     /// <summary>Nothing has run, and nothing will.</summary>
     public sealed record NotDone(CommandFailure Reason) : TransactionOutcome;
 
-    /// <summary>There are no replies. If the transaction is committed, its remaining parts run without the coordinator.</summary>
-    public sealed record Unknown(bool IsCommitted) : TransactionOutcome;
+    /// <summary>The decision is not known. Recovery commits or aborts all parts.</summary>
+    public sealed record Unknown : TransactionOutcome;
 }

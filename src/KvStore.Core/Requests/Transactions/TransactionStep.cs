@@ -5,7 +5,8 @@ namespace KvStore.Core.Transactions;
 
 /// <summary>
 /// The request of a <see cref="TransactionStep"/>. The numbers are sent between nodes. Those from <see cref="Prepare"/> belong to
-/// transactions that a log decides, and need cluster version 5.
+/// transactions that a log decides, and need cluster version 5. The others, except for the two that wait, belong to the sloppy
+/// commit of releases 0.3.0 and 0.4.0.
 /// </summary>
 internal enum StepKind : byte
 {

@@ -1,5 +1,6 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Leaders;
+using KvStore.Core.SloppyCommit;
 using KvStore.Core.Transactions;
 using KvStore.Node.Leaders;
 using KvStore.Node.Memory;
@@ -21,7 +22,7 @@ internal sealed class BatchMemory(RequestMemory reads)
     /// <summary>Returns null for a batch that must not be refused, because it settles an earlier attempt or step.</summary>
     public static BatchMemory? Of(CommandBatch batch, RequestMemory node) =>
         node.Reads is { } stage && batch.Calls.All(static call => !call.IsRepeat
-            && call.Function is CommandFunction or StepFunction { Role: not ReservationRole.Settles, Part: CommandFunction }
+            && call.Function is CommandFunction or SloppyStep { Role: not ReservationRole.Settles, Part: CommandFunction }
                 or PartStep { Commands: CommandFunction })
             ? new BatchMemory(stage)
             : null;
@@ -37,7 +38,7 @@ internal sealed class BatchMemory(RequestMemory reads)
         var command = CommandFunction.CommandOf(call.Function)!;
         if (command.ReplyLimit == 0) return new ClientProtocol.Busy(call.Request);
         var answer = command.Refusal(Missing).Answer;
-        if (call.Function is StepFunction or PartStep) answer = StepResult.Encode(StepOutcome.Rejected, answer);
+        if (call.Function is SloppyStep or PartStep) answer = StepResult.Encode(StepOutcome.Rejected, answer);
         return new ClientProtocol.CommandDone(call.Request, RequestResult.Done, CommandFailure.None, answer);
     }
 

@@ -30,10 +30,10 @@ internal sealed class KeyRead(
     private readonly bool _needsAll = batch.ReadsAllPrimaries;
 
     /// <summary>
-    /// Whether the batch recovers a sloppy commit. A slow primary may be the only one with the deciding part, and without its
-    /// reply the other parts would be committed or aborted alone.
+    /// Whether the batch recovers a sloppy commit. Any primary may be the only one on which a part has run. Without its reply,
+    /// recovery would abort the other parts or run that one again, so the read fails instead.
     /// </summary>
-    private readonly bool _awaitsSlow = batch.ReadsAllPrimaries && batch.Part is null;
+    private readonly bool _needsEveryPrimary = batch.ReadsAllPrimaries && batch.Part is null;
     private List<Witness>? _witnesses;
 
     /// <summary>The states that the outcome may lack: late ones, and those of incomplete primaries.</summary>
@@ -61,8 +61,11 @@ internal sealed class KeyRead(
 
     private bool AsksAll => _needsAll || !Repeats.IsEmpty;
 
-    public void Start(IActorRef self) =>
-        StartRead(self, _isSloppy ? quorum : quorum.Strict, AsksAll ? int.MaxValue : quorum.R, monotonic: false);
+    private Quorum ReadQuorum => _needsEveryPrimary ? Quorum.Create(quorum.N, r: quorum.N, quorum.W, sloppy: false)
+        : _isSloppy ? quorum
+        : quorum.Strict;
+
+    public void Start(IActorRef self) => StartRead(self, ReadQuorum, AsksAll ? int.MaxValue : quorum.R, monotonic: false);
 
     public override bool OnMessage(object message)
     {
@@ -94,7 +97,7 @@ internal sealed class KeyRead(
 
     protected override void OnOutcome(GetOutcome outcome)
     {
-        if (outcome.Result == GetResult.QuorumImpossible && !_isSloppy && quorum.Sloppy)
+        if (outcome.Result == GetResult.QuorumImpossible && !_isSloppy && quorum.Sloppy && !_needsEveryPrimary)
         {
             _isSloppy = true;
             Start(Self);
@@ -129,7 +132,7 @@ internal sealed class KeyRead(
             node => witnesses.Exists(witness => witness.Node == node) || !IsAwaited(node));
     }
 
-    private bool IsAwaited(NodeId primary) => Node.IsReachable(primary) && (_awaitsSlow || !Node.IsSlow(primary));
+    private bool IsAwaited(NodeId primary) => Node.IsReachable(primary) && !Node.IsSlow(primary);
 
     private void AddStates(List<SiblingSet> states)
     {

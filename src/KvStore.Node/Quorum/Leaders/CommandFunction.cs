@@ -8,6 +8,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
+using KvStore.Core.SloppyCommit;
 using KvStore.Core.Transactions;
 using KvStore.Node.Calls;
 
@@ -53,7 +54,7 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
 
     /// <summary>Returns the command of a call or of its transaction's part, if it has one.</summary>
     public static ReceivedCommand? CommandOf(IKeyFunction function) =>
-        (((function as StepFunction)?.Part ?? (function as PartStep)?.Commands ?? function) as CommandFunction)?.Received;
+        (((function as SloppyStep)?.Part ?? (function as PartStep)?.Commands ?? function) as CommandFunction)?.Received;
 
     /// <summary>Adopts the keys and the time of a reservation's trial run, so that the next run uses the same keys.</summary>
     public void Continue(Reservation reserved) => (Keys, _now) = ([.. Keys.Union(reserved.BucketKeys)], reserved.Time);

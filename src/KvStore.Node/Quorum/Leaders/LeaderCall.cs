@@ -3,7 +3,7 @@ using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Leaders;
-using KvStore.Core.Transactions;
+using KvStore.Core.SloppyCommit;
 using KvStore.Node.Overload;
 using KvStore.Wire;
 
@@ -19,7 +19,7 @@ internal sealed class LeaderCall(ClientProtocol.RunCommand request, IKeyFunction
     /// <summary>Returns the effects to announce if the command has run in its batch; otherwise null.</summary>
     public CommandEffects? TakeEffects() => Result != RequestResult.Done ? null
         : CommittedEffects is { } committed ? Interlocked.Exchange(ref committed.Value, null)
-        : (Function is StepFunction step ? step.HasAppliedPart ? step.Part : null : Function) is CommandFunction command
+        : (Function is SloppyStep step ? step.HasAppliedPart ? step.Part : null : Function) is CommandFunction command
             ? command.Effects
             : null;
 

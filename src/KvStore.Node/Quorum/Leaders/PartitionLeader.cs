@@ -9,6 +9,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Core.SizeLimits;
+using KvStore.Core.SloppyCommit;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
@@ -166,7 +167,13 @@ internal sealed class PartitionLeader
 
     private bool TryCallStep(LeaderRun run, TransactionStep step)
     {
-        var function = new StepFunction(step, run.Request.Key, run.Bucket, (commands, held) => PartOf(run, step, commands, held));
+        if (step.Kind is StepKind.AwaitRead or StepKind.AwaitWrite)
+        {
+            Call(run, [run.Request.Key], new AwaitStep(isWrite: step.Kind == StepKind.AwaitWrite));
+            return true;
+        }
+
+        var function = new SloppyStep(step, run.Request.Key, run.Bucket, (commands, held) => PartOf(run, step, commands, held));
         if (function.Keys is not { IsEmpty: false } keys) return false;
         Call(run, [.. keys], function);
         return true;

@@ -12,7 +12,7 @@ namespace KvStore.Node.Transactions;
 
 /// <summary>
 /// Sends transaction steps to their leaders through this node's coordinator, as often as <see cref="RequestAttempts"/> decides.
-/// Owned by the <see cref="TransactionsActor"/>, which passes it the <see cref="Tagged"/> messages.
+/// Owned by one actor, which passes it the <see cref="Tagged"/> messages.
 /// <para>Invariant: each step gets one result.</para>
 /// </summary>
 internal sealed class StepSender(Alarms alarms, Func<IActorRef> coordinator, IActorRef self, ulong session)

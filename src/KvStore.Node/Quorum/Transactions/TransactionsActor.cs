@@ -24,6 +24,10 @@ namespace KvStore.Node.Transactions;
 /// </summary>
 internal sealed class TransactionsActor : ReceiveActor
 {
+    /// <summary>The error for a transaction that cannot begin.</summary>
+    public const string NoMajority = "the transaction needs a majority of the primaries of each of its partitions, and this "
+        + "node cannot reach one; nothing was changed. Try again, or use another node. kv status lists the unreachable nodes.";
+
     private static readonly Counter<long> Outcomes = new Meter("KvStore.Transactions").CreateCounter<long>(
         "kv.transactions", "{transaction}", "Transactions across partitions, and reservations that were recovered, by outcome");
 
@@ -32,13 +36,11 @@ internal sealed class TransactionsActor : ReceiveActor
 
     private static readonly TransactionOutcome Unavailable = new TransactionOutcome.NotDone(CommandFailure.TooFewPrimaries);
 
-    private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly RequestContext _context;
     private readonly Func<IActorRef> _coordinator;
     private readonly int _limit, _number;
     private readonly ulong _session;
     private readonly StepSender _steps;
-    private readonly HashSet<(RequestId Transaction, Key Key)> _recovering = [];
     private readonly HashSet<OverduePart> _overdue = [];
     private readonly DecisionSender _decisions;
     private readonly CommitRoutes _routes;
@@ -58,7 +60,6 @@ internal sealed class TransactionsActor : ReceiveActor
         Receive<Tagged>(_steps.OnMessage);
         Receive<Run>(run => OnRun(run, Sender));
         Receive<AwaitRelease>(OnAwaitRelease);
-        Receive<Overdue>(overdue => Recover(overdue.Reservation));
         Receive<OverduePart>(OnOverdue);
         Receive<AvailabilityChanged>(_ => OnAvailabilityChanged());
     }
@@ -79,9 +80,7 @@ internal sealed class TransactionsActor : ReceiveActor
     {
         Context.System.EventStream.Subscribe(Self, typeof(AvailabilityChanged));
         OnAvailabilityChanged();
-        if (_number != 0) return;
-        Context.System.EventStream.Subscribe(Self, typeof(Overdue));
-        Context.System.EventStream.Subscribe(Self, typeof(OverduePart));
+        if (_number == 0) Context.System.EventStream.Subscribe(Self, typeof(OverduePart));
     }
 
     protected override void PostStop()
@@ -91,14 +90,14 @@ internal sealed class TransactionsActor : ReceiveActor
     }
 
     /// <summary>Returns an ID that differs for each instance of this actor, without a source of randomness.</summary>
-    private static ulong SessionOf(NodeId node, ulong start, int number, TimeSpan now)
+    public static ulong SessionOf(NodeId node, ulong start, int number, TimeSpan now)
     {
         Span<byte> id = stackalloc byte[NodeId.Size];
         node.Write(id);
         return CommandSeed.Of(new RequestId(StableHash.Of(id, (ulong)number), start), (ulong)now.Ticks) | 1;
     }
 
-    private static void Count(string outcome) => Outcomes.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
+    public static void Count(string outcome) => Outcomes.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
 
     private void Reply(IActorRef client, TransactionOutcome outcome, TransactionCoordinator? open = null)
     {
@@ -132,24 +131,19 @@ internal sealed class TransactionsActor : ReceiveActor
         }
 
         PartitionId[] partitions = [.. call.Parts.Concat(call.Reads).Select(part => ring.PartitionOf(part.Key))];
-        var route = _context.ForcesSloppyCommit ? CommitRoutes.Sloppy : _routes.Choose(ring, bucket, partitions, Now);
-        if (route.Decider is { } decider)
+        if (_routes.Choose(ring, bucket, partitions, Now) is not { } decider)
         {
-            var name = new TransactionName(id, _decisions.StartTimeAt(decider), decider);
-            var transaction = new TransactionCoordinator(name, bucket.CreatedAt, ring.PartitionOf, run.Timeout)
-            {
-                SecondBucket = first == last ? null : (last, second.CreatedAt),
-            };
-            Serve(transaction, run, call, client, deadline);
+            Count("aborted");
+            client.Tell(new Ended(Unavailable) { Refusal = CutOff ?? NoMajority });
+            return;
         }
-        else if (route.IsSloppy && run.Call is null && call.Delay == TimeSpan.Zero)
+
+        var name = new TransactionName(id, _decisions.StartTimeAt(decider), decider);
+        var transaction = new TransactionCoordinator(name, bucket.CreatedAt, ring.PartitionOf, run.Timeout)
         {
-            RunSloppy(new SloppyCoordinator(id, run.Parts, run.Timeout, run.Decider), run, client);
-        }
-        else
-        {
-            client.Tell(new Ended(Unavailable) { IsSloppy = route.IsSloppy, Refusal = CutOff });
-        }
+            SecondBucket = first == last ? null : (last, second.CreatedAt),
+        };
+        Serve(transaction, run, call, client, deadline);
     }
 
     private void Serve(TransactionCoordinator transaction, Run run, TransactionCall call, IActorRef client, TimeSpan deadline)
@@ -170,18 +164,6 @@ internal sealed class TransactionsActor : ReceiveActor
                 && Now + RestartAfter < deadline)
                 Begin(run, call with { Delay = RestartAfter }, client, deadline);
             else Reply(client, outcome, transaction.IsOpen ? transaction : null);
-        }, run.ReplyLimitOf);
-    }
-
-    private void RunSloppy(SloppyCoordinator transaction, Run run, IActorRef client)
-    {
-        var hasReplied = false;
-        Count("sloppy");
-        Drive(transaction, _ =>
-        {
-            if (hasReplied || transaction.Outcome is not { } outcome) return;
-            hasReplied = true;
-            Reply(client, outcome);
         }, run.ReplyLimitOf);
     }
 
@@ -214,24 +196,6 @@ internal sealed class TransactionsActor : ReceiveActor
             _overdue.Remove(part);
             Count(recovery.Decision is null ? "undecided" : "recovered");
             if (recovery.Decision is { } decision) part.Holder?.Tell(new PartDecided(part, decision));
-        });
-    }
-
-    private void Recover(Reservation reservation)
-    {
-        var id = (reservation.Transaction, reservation.Keys[0]);
-        if (!_recovering.Add(id)) return;
-        var recovery = new ReservationRecovery(reservation, _context.Timeouts.Request);
-        Drive(recovery, hasEnded =>
-        {
-            if (!hasEnded) return;
-            _recovering.Remove(id);
-            Count(recovery.HasGivenUp ? "abandoned" : "recovered");
-            if (recovery.HasGivenUp)
-                _log.Warning(
-                    "The partition that decides transaction {Transaction} was unreachable for {Seconds} s. Its commands on {Key} "
-                    + "and the keys of that partition are discarded. Its other commands may have run",
-                    reservation.Transaction, ReservationRecovery.MaxWait.TotalSeconds, reservation.BucketKeys.First());
         });
     }
 
@@ -270,11 +234,10 @@ internal sealed class TransactionsActor : ReceiveActor
     /// <summary>Runs a transaction whose parts are given in partition order. The reply is <see cref="Ended"/>.</summary>
     /// <param name="Parts">The parts, in one bucket. The last part of a first <see cref="Call"/> may add another.</param>
     /// <param name="Timeout">The time allowed for each of the transaction's three phases.</param>
-    /// <param name="Decider">The index of the part that decides if no log can.</param>
-    public sealed record Run(ImmutableArray<TransactionPart> Parts, TimeSpan Timeout, int Decider) : ILocalMessage
+    public sealed record Run(ImmutableArray<TransactionPart> Parts, TimeSpan Timeout) : ILocalMessage
     {
         /// <summary>Selects the shard.</summary>
-        public BucketKey Key { get; init; } = Parts.IsEmpty ? default : Parts[Decider].Key;
+        public BucketKey Key { get; init; } = Parts.IsEmpty ? default : Parts[0].Key;
 
         /// <summary>Set if this is one of several calls of the transaction, and has any number of parts in any order.</summary>
         public TransactionCall? Call { get; init; }
@@ -292,10 +255,7 @@ internal sealed class TransactionsActor : ReceiveActor
         /// <summary>The transaction, if another call may follow.</summary>
         public TransactionCoordinator? Open { get; init; }
 
-        /// <summary>Whether a <see cref="Run.Call"/> was refused where a whole transaction would commit without a log.</summary>
-        public bool IsSloppy { get; init; }
-
-        /// <summary>The error for the client if it was not done because this site is cut off; otherwise null.</summary>
+        /// <summary>The error for the client if a majority is missing or this site is cut off; otherwise null.</summary>
         public string? Refusal { get; init; }
     }
 
@@ -306,6 +266,6 @@ internal sealed class TransactionsActor : ReceiveActor
         public IWireMessage? HeldReply { get; init; }
     }
 
-    /// <summary>Like <see cref="OverduePart"/>, for a reservation that no log decides.</summary>
+    /// <summary>Like <see cref="OverduePart"/>, for the reservation of a sloppy commit.</summary>
     public sealed record Overdue(Reservation Reservation) : ILocalMessage;
 }

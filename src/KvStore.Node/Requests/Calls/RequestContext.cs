@@ -82,9 +82,6 @@ internal sealed record RequestContext(
     /// <summary>Returns what the node is waiting for while it serves no requests (<see cref="VersionGate"/>).</summary>
     internal Func<string?> WhyNotServing { get; init; } = static () => null;
 
-    /// <summary>Whether transactions take the sloppy commit although a log could decide them. Only tests set it.</summary>
-    internal bool ForcesSloppyCommit { get; init; }
-
     /// <summary>Returns what logs in the clients that use Akka.Remote; null until the node has started.</summary>
     public Func<Clients.ClientAdmission?> Clients { get; init; } = static () => null;
 

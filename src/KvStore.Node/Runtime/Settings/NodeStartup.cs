@@ -48,9 +48,6 @@ public sealed record NodeStartup(NodeId FreshId)
     /// <summary>The partition logs' limits. Tests lower them so that members often need a copy.</summary>
     internal LogOptions LogOptions { get; init; } = new();
 
-    /// <summary>Whether no log decides transactions. Tests set it to run the sloppy commit without losing a majority.</summary>
-    internal bool ForcesSloppyCommit { get; init; }
-
     /// <summary>The network that connects to other nodes, or null for the actor system's remoting.</summary>
     internal Func<ActorSystem, IPeerNetwork>? Network { get; init; }
 

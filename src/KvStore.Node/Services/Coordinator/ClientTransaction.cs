@@ -45,7 +45,7 @@ internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IA
             var parts = divided.Parts.Select(part => new TransactionPart(
                 new BucketKey(bucket.Name, Key.Create(part.Key)), InvocationCodec.Encode(part.Transaction)));
             var timeout = request.Budget < context.Timeouts.Request ? request.Budget : context.Timeouts.Request;
-            var run = new TransactionsActor.Run([.. parts], timeout, Decider: 0);
+            var run = new TransactionsActor.Run([.. parts], timeout);
             context.Transactions().Tell(run, new ClientTransaction(request.Request, divided, client));
         }
     }

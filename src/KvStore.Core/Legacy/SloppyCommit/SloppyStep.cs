@@ -4,12 +4,13 @@ using KvStore.Core.Calls;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
+using KvStore.Core.Transactions;
 
-namespace KvStore.Core.Transactions;
+namespace KvStore.Core.SloppyCommit;
 
 /// <summary>
-/// Runs a <see cref="TransactionStep"/> in a leader's batch. Its first key is a record, and the keys of the part follow. Owned by
-/// one call.
+/// Runs a step of a sloppy commit in a leader's batch. Nodes of release 0.4.0 send such steps, and so does recovery. Its first
+/// key is a record, and the keys of the part follow. Owned by one call.
 /// <para>Invariants: (1) a decision is written only if there is none; (2) the deciding part's changes and the commit are written
 /// atomically, as are a reserved part's changes and the end of its reservation; (3) they are repaired atomically too.</para>
 /// </summary>
@@ -17,7 +18,7 @@ namespace KvStore.Core.Transactions;
 /// <param name="routedBy">The key by which the step was routed.</param>
 /// <param name="bucket">That key's bucket.</param>
 /// <param name="parse">Parses the part's commands.</param>
-internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, BucketDefinition bucket, ParsePart parse)
+internal sealed class SloppyStep(TransactionStep step, BucketKey routedBy, BucketDefinition bucket, ParsePart parse)
     : IKeyFunction
 {
     /// <summary>The part, once it has been parsed.</summary>
@@ -31,7 +32,6 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
     public ImmutableArray<BucketKey> Keys => step.Kind switch
     {
         _ when step.HasPart && Part is null => [],
-        StepKind.AwaitRead or StepKind.AwaitWrite => [routedBy],
         StepKind.Decide or StepKind.DecideReserved or StepKind.Resolve or StepKind.Forget =>
             [TransactionKeys.DecisionOf(step.Transaction), .. Part?.Keys ?? []],
         _ => [TransactionKeys.ReservationOf(routedBy), .. Part?.Keys ?? []],
@@ -43,8 +43,6 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
     /// <summary>The commands of a commit are known only once it has read its reservation.</summary>
     public bool MayRunLong => Part?.MayRunLong ?? step.Kind == StepKind.Commit;
 
-    public bool OnlyReads => step.Kind is StepKind.AwaitRead or StepKind.AwaitWrite;
-
     /// <summary>Recovery must not repeat a commit, or contradict a decision, that has reached only one primary.</summary>
     public bool ReadsAllPrimaries => step.Kind is StepKind.Inspect or StepKind.Resolve;
 
@@ -54,10 +52,9 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
 
     public ReservationRole Role => step.Kind switch
     {
-        StepKind.Decide or StepKind.AwaitRead => ReservationRole.Waits,
+        StepKind.Decide => ReservationRole.Waits,
         StepKind.Reserve => ReservationRole.Reserves,
         StepKind.TryReserve => ReservationRole.Tries,
-        StepKind.AwaitWrite => ReservationRole.AdmitsWrite,
         _ => ReservationRole.Settles,
     };
 
@@ -65,8 +62,7 @@ internal sealed class StepFunction(TransactionStep step, BucketKey routedBy, Buc
     {
         MissingKeys = [];
         HasAppliedPart = false;
-        // The leader may be the only one with a prepared part's result, and a read that has waited does not wait again.
-        ReplicatesUnchangedKeys = step.Kind == StepKind.AwaitRead;
+        ReplicatesUnchangedKeys = false;
         switch (step.Kind)
         {
             case StepKind.Reserve or StepKind.TryReserve:

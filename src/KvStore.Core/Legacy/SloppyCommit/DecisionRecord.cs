@@ -2,8 +2,9 @@ using KvStore.Core.Binary;
 using KvStore.Core.Calls;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
+using KvStore.Core.Transactions;
 
-namespace KvStore.Core.Transactions;
+namespace KvStore.Core.SloppyCommit;
 
 /// <summary>The record of whether a transaction across partitions has committed. Immutable.</summary>
 /// <param name="Outcome"><see cref="StepOutcome.Committed"/> or <see cref="StepOutcome.Aborted"/>.</param>
