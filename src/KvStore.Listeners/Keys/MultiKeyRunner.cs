@@ -47,7 +47,9 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         BucketDefinition bucket, Command command, Invocation invocation, CancellationToken cancelled) =>
         Run(bucket, command, invocation, origin: null, cancelled);
 
-    /// <summary>Runs the command. A <see cref="ScatterCommand"/> whose keys are not colocated is refused.</summary>
+    /// <summary>
+    /// Runs the command. Outside a strong bucket, a <see cref="ScatterCommand"/> whose keys are not colocated is refused.
+    /// </summary>
     public async Task<Outcome<Reply>> Run(
         BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
@@ -57,9 +59,10 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         {
             if (problem.Code != CrossSlot) return problem;
             if (KeySpaces.NotServingAt(ring()) is { } notServing) return notServing;
-            if (command is ScatterCommand) return problem;
+            if (command is ScatterCommand && !bucket.IsStrong) return problem;
             if (command.KeysIn(invocation).Select(InvalidKey).FirstOrDefault(wrong => wrong is not null) is { } invalid)
                 return invalid;
+            if (command is ScatterCommand) return await RunScattered(bucket, command, invocation, origin, cancelled);
             if (ListMove.Of(invocation) is { } move) return await Move(bucket, move, origin);
         }
 
@@ -85,6 +88,28 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     {
         origin?.Partitions = 2;
         return _mover.Move(bucket, move);
+    }
+
+    /// <summary>
+    /// Runs a command such as MSET or MGET across partitions. A write needs no copy of its keys. A read runs on copies, which
+    /// reserves and stores nothing unless it meets a writer.
+    /// </summary>
+    private async Task<Outcome<Reply>> RunScattered(
+        BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
+    {
+        if (command.KeysIn(invocation).Distinct(BytesComparer.Instance).Skip(BatchLimits.MaxKeys).Any()) return TooMany;
+        if (CommandTable.Find(invocation.Name)!.IsWrite)
+        {
+            var transaction = Transaction.Parse(new Arguments(Transaction.Of([], [invocation])));
+            var written = await RunSplit(bucket, transaction, origin, cancelled);
+            return written.TryGet(out var reply, out _) && reply is Reply.List { Items: [var only] } ? only : written;
+        }
+
+        // The cluster port's rule on slots would refuse a read that works key by key.
+        var read = await RunOnCopies(bucket, command, invocation, origin is { KeepsSlots: true } ? null : origin, cancelled);
+        return read.Problem is { Code: "UNKNOWN" } lost
+            ? new Problem("TRYAGAIN", $"{lost.Cause}; nothing was changed, try again")
+            : read;
     }
 
     private Task<Outcome<Reply>> RunOnCopies(

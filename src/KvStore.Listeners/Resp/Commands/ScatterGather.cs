@@ -5,9 +5,9 @@ using KvStore.Listeners.Requests;
 namespace KvStore.Listeners.Resp.Commands;
 
 /// <summary>
-/// Runs a <see cref="ScatterCommand"/>, such as MGET or DEL. Colocated keys are processed atomically. Other keys are processed
-/// concurrently and independently: if one write fails, the others remain applied, and the error says how many. Reads limit their
-/// concurrency so that the values fit in memory.
+/// Runs a <see cref="ScatterCommand"/>, such as MGET or DEL. Colocated keys, and any keys of a strong bucket, are processed
+/// atomically within the limits of a transaction. Other keys are processed concurrently and independently: if one write fails,
+/// the others remain applied, and the error says how many. Reads limit their concurrency so that the values fit in memory.
 /// </summary>
 internal static class ScatterGather
 {
@@ -34,21 +34,24 @@ internal static class ScatterGather
         KeyAccess keys, RespRequest request, ScatterCommand command, Invocation invocation)
     {
         var definition = CommandTable.Find(invocation.Name)!;
-        if (definition.Keys.CountOf(invocation.Arguments.Count) > 1
-            && await keys.RunTogether(request, command, invocation) is var atomic && IsFinal(atomic, definition.IsWrite))
-            return atomic;
+        if (definition.Keys.CountOf(invocation.Arguments.Count) > 1)
+        {
+            var isStrong = keys.Spaces.Of(request.Bucket).TryGet(out var space, out _) && space is StrongKeys;
+            var atomic = await keys.RunTogether(request, command, invocation);
+            if (IsFinal(atomic, failureIsFinal: definition.IsWrite || isStrong)) return atomic;
+        }
         return await (definition.IsWrite
             ? Write(keys, command, request, definition.Has(CommandFlags.Stores) ? "set" : "deleted")
             : Read(keys, command, request));
     }
 
     /// <summary>
-    /// Returns false if the atomic attempt did nothing because the keys are not colocated, too many or too large. A read is also
-    /// retried if the leader was lost, because the other primaries can still serve it.
+    /// Returns false if the atomic attempt did nothing because the keys are not colocated, too many or too large. A read of an
+    /// available bucket is also retried if the leader was lost, because the other primaries can still serve it.
     /// </summary>
-    private static bool IsFinal(Outcome<Reply> atomic, bool isWrite) => atomic.TryGet(out var reply, out var problem)
+    private static bool IsFinal(Outcome<Reply> atomic, bool failureIsFinal) => atomic.TryGet(out var reply, out var problem)
         ? reply is not Reply.Error { Code: "ERR" }
-        : isWrite && problem.Code is not ("ERR" or "CROSSSLOT");
+        : failureIsFinal && problem.Code is not ("ERR" or "CROSSSLOT");
 
     private static async Task<Outcome<Reply>> Read(KeyAccess keys, ScatterCommand command, RespRequest request)
     {
