@@ -2,7 +2,7 @@ using KvStore.Core.Objects;
 
 namespace KvStore.Commands.Transactions;
 
-/// <summary>LMOVE or one of its variants, as the parts of a transaction on two lists that are not colocated.</summary>
+/// <summary>LMOVE or one of its variants, as one command or as the parts of a transaction on two lists.</summary>
 internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte> Destination, bool FromRight, bool ToRight)
 {
     /// <summary>
@@ -20,8 +20,8 @@ internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte
     /// <summary>Returns the element to move, or nil.</summary>
     public Invocation Peek => new("LINDEX", [Source, Index]);
 
-    /// <summary>The move as one part, for lists that happen to be in one partition.</summary>
-    public Invocation Whole => Transaction.Of([], [new Invocation("LMOVE", [Source, Destination, End(FromRight), End(ToRight)])]);
+    /// <summary>The move as one command that does not block.</summary>
+    public Invocation Whole => new("LMOVE", [Source, Destination, End(FromRight), End(ToRight)]);
 
     public Invocation PopPart => Transaction.Of([], [Pop]);
 

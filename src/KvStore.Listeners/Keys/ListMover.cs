@@ -9,7 +9,7 @@ using KvStore.Core.Transactions;
 namespace KvStore.Listeners.Keys;
 
 /// <summary>Moves an element between lists that are not colocated. Only that element crosses partitions. Thread-safe.</summary>
-internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
+internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring, MoveLanes lanes)
 {
     private static readonly PartReplies Conflict = new() { IsConflict = true };
 
@@ -17,10 +17,10 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
     public async Task<Outcome<Reply>> Move(BucketDefinition bucket, ListMove move)
     {
         var (source, destination) = (KeyOf(bucket, move.Source), KeyOf(bucket, move.Destination));
-        var isOnePart = ring().PartitionOf(source) == ring().PartitionOf(destination);
-        if (isOnePart && CrossPartitionRunner.RunsOnePartAsCommand(bucket))
+        if (ring().PartitionOf(source) == ring().PartitionOf(destination))
         {
-            var outcome = await RunAt(source, move.Whole, isRead: false);
+            if (!CrossPartitionRunner.RunsOnePartAsCommand(bucket)) return await lanes.Run(source, move.Whole);
+            var outcome = await RunAt(source, Transaction.Of([], [move.Whole]), isRead: false);
             return outcome.TryGet(out var reply, out _) && reply is Reply.List { Items: [var only] } ? only : outcome;
         }
 
@@ -28,7 +28,6 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
         {
             var peeked = await RunAt(source, move.Peek, isRead: true);
             if (!peeked.TryGet(out var found, out _) || found is not Reply.Bytes expected) return peeked;
-            if (isOnePart) return await MoveAsOnePart(source, move);
             var (result, element) = await PopAndPush(source, destination, move, expected);
             if (!result.IsConflict) return result.Replies is null ? result.ToFailure() : element;
         }
@@ -42,12 +41,6 @@ internal sealed class ListMover(KeyValueGateway gateway, Func<Ring> ring)
 
     private async Task<Outcome<Reply>> RunAt(BucketKey key, Invocation invocation, bool isRead) =>
         Problems.OfCommand(await gateway.Run(key, invocation, CancellationToken.None), isRead);
-
-    private async Task<Outcome<Reply>> MoveAsOnePart(BucketKey source, ListMove move)
-    {
-        var result = await new OpenTransaction(gateway).Run([PartOf(source, move.Whole)], CancellationToken.None);
-        return result.Replies is [{ Items: [var only] }] ? only : result.ToFailure();
-    }
 
     /// <summary>If another client has taken the expected element, the move keeps its turn, and prepares the push again.</summary>
     private async Task<(PartReplies Result, Reply.Bytes Element)> PopAndPush(

@@ -10,6 +10,7 @@ using KvStore.Listeners.Requests;
 using KvStore.Node.Calls;
 using KvStore.Node.Overload;
 using KvStore.Node.PubSub;
+using KvStore.Node.Transactions;
 
 namespace KvStore.Listeners.Keys;
 
@@ -37,7 +38,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     private readonly LocalEvaluations _local = new(gateway.Admission, gateway.Time);
     private readonly CrossPartitionRunner _acrossPartitions = new(gateway);
     private readonly ScriptPublisher _publisher = new(gateway.PubSub);
-    private readonly ListMover _mover = new(gateway, ring);
+    private readonly MoveLanes _moves = new(gateway);
     private CopyLanes? _lanes;
 
     private CopyLanes Lanes =>
@@ -63,15 +64,15 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
             if (command.KeysIn(invocation).Select(InvalidKey).FirstOrDefault(wrong => wrong is not null) is { } invalid)
                 return invalid;
             if (command is ScatterCommand) return await RunScattered(bucket, command, invocation, origin, cancelled);
-            if (ListMove.Of(invocation) is { } move) return await Move(bucket, move, origin);
+            if (ListMove.Of(invocation) is { } move) return await MoveApart(bucket, move, origin);
         }
 
         if (problem is null || command is Transaction)
         {
             if (origin?.Previous is { } previous) await previous;
-            var outcome = await (problem is null
-                ? RunColocated(bucket, command, invocation, cancelled)
-                : RunSplit(bucket, (Transaction)command, origin, cancelled));
+            var outcome = await (problem is not null ? RunSplit(bucket, (Transaction)command, origin, cancelled)
+                : MovesThroughLog(bucket, command, invocation) ? MoveColocated(bucket, command, invocation, origin, cancelled)
+                : RunColocated(bucket, command, invocation, cancelled));
             // Also on the cluster port, where the script gets an error that it may catch, and keeps its other changes.
             if (outcome.TryGet(out var reply, out problem) && reply is Reply.Error { Code: UndeclaredKeys.ElsewhereCode })
                 return await RunOnCopies(bucket, command, invocation, origin, cancelled);
@@ -83,11 +84,34 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
         return await RunOnCopies(bucket, command, invocation, origin, cancelled);
     }
 
+    /// <summary>Whether a command on colocated keys is or contains a move that a log must decide.</summary>
+    public bool MovesThroughLog(BucketDefinition bucket, Command command, Invocation invocation)
+    {
+        var moves = command is Transaction transaction
+            ? transaction.Commands.Any(static step => MoveLanes.IsMove(step.Invocation))
+            : MoveLanes.IsMove(invocation);
+        return moves && MoveLanes.IsNeeded(ring(), bucket, FirstKeyOf(bucket, command, invocation));
+    }
+
+    private static BucketKey FirstKeyOf(BucketDefinition bucket, Command command, Invocation invocation) =>
+        new(bucket.Name, Key.Create(command.KeysIn(invocation).First()));
+
+    private async Task<Outcome<Reply>> MoveColocated(
+        BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
+    {
+        var outcome = await (command is Transaction transaction
+            ? RunSplit(bucket, transaction, origin, cancelled)
+            : _moves.Run(FirstKeyOf(bucket, command, invocation), invocation));
+        // The transaction has not begun, and such a bucket allows a move on each side of a network partition.
+        var runsWithoutMajority = outcome.Problem?.Text == TransactionsActor.NoMajority && !bucket.SplitBrainProtection;
+        return runsWithoutMajority ? await RunColocated(bucket, command, invocation, cancelled) : outcome;
+    }
+
     /// <summary>Moves an element between lists that are not colocated.</summary>
-    public Task<Outcome<Reply>> Move(BucketDefinition bucket, ListMove move, CommandOrigin? origin = null)
+    private Task<Outcome<Reply>> MoveApart(BucketDefinition bucket, ListMove move, CommandOrigin? origin)
     {
         origin?.Partitions = 2;
-        return _mover.Move(bucket, move);
+        return new ListMover(gateway, ring, _moves).Move(bucket, move);
     }
 
     /// <summary>

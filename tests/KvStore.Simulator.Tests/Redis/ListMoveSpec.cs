@@ -56,7 +56,7 @@ public sealed class ListMoveSpec
     });
 
     [Fact]
-    public void A_colocated_move_that_only_one_primary_has_is_repaired_soon() => Run(async (world, cluster) =>
+    public void A_colocated_script_that_only_one_primary_has_is_repaired_soon() => Run(async (world, cluster) =>
     {
         var (nodes, ring, client) = (cluster.Nodes, cluster.Nodes.Ring(A)!, await cluster.Connect(C));
         var from = KeysApart(ring, "list", 20).First(key => ring.PreferenceList(KeyOf(key), 3).Primaries[0] == nodes.Id(A));
@@ -65,7 +65,7 @@ public sealed class ListMoveSpec
         await client.Expect($"RPUSH {from} first second", ":2");
         await client.Expect($"LMOVE {from} {to} LEFT RIGHT", "$first");
         world.Network.CutOneWay(nodes.Machine(A), [nodes.Machine(C)]);
-        client.Send($"LMOVE {from} {to} LEFT RIGHT");
+        client.Send($"EVAL return(redis.call('LMOVE',KEYS[1],KEYS[2],'LEFT','RIGHT')) 2 {from} {to}");
         world.Network.CutOneWay(nodes.Machine(B), [nodes.Machine(A)]);
         while (await LengthOn(cluster, B, to) < 2) await world.Delay(Second / 1000);
         // Without its origin, the move is not repeated.

@@ -71,6 +71,34 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
         Assert.InRange(cost["bytes"], 1_000, 5_000);
     });
 
+    [Theory]
+    [InlineData(1, 16)]
+    [InlineData(48, 3)]
+    public void Concurrent_colocated_moves_share_their_messages(int workers, int remote) =>
+        RunWithDefaultMemory(async (world, cluster) =>
+        {
+            const int Rounds = 10;
+            var connections = await Task.WhenAll(Enumerable.Range(0, workers).Select(i => cluster.Connect(i % 3)));
+            var jobs = workers * (Rounds + 1);
+            await connections[0].Expect($"RPUSH {{q}}new {string.Join(' ', Enumerable.Repeat("job", jobs))}", $":{jobs}");
+            await Move(rounds: 1);
+            await world.Delay(Second);
+            using var meter = StageMeter.Start();
+            var before = TotalsOf(cluster);
+
+            var took = await world.Time(Move(Rounds));
+
+            var moves = workers * Rounds;
+            var cost = TotalsOf(cluster).ToDictionary(total => total.Key, total => (total.Value - before[total.Key]) / moves);
+            output.WriteLine($"{string.Join(' ', cost)} {moves / took.TotalSeconds:0} moves a second");
+            Assert.InRange(cost["remote items"], 0, remote);
+
+            Task Move(int rounds) => Task.WhenAll(connections.Select(async connection =>
+            {
+                for (var i = 0; i < rounds; i++) await connection.Expect("LMOVE {q}new {q}taken LEFT RIGHT", "$job");
+            }));
+        });
+
     /// <summary>The simulator's tiny memtables would be flushed all the time, and make reads miss the cache.</summary>
     private static void RunWithDefaultMemory(Func<World, RedisCluster, Task> script) =>
         Run(nodes: 3, script, settings: "kv-store.storage { memtable-bytes = auto, cache-bytes = auto }");

@@ -4,15 +4,15 @@ using KvStore.Simulator.Redis;
 namespace KvStore.Simulator.Atomicity;
 
 /// <summary>
-/// Moves unique elements between lists, and between sets, in different partitions. Pushes within one partition compete with the
-/// moves. The collections are short, so that they are often deleted and created again.
+/// Moves unique elements between lists, and between sets, in different partitions and with a common tag. Pushes within one
+/// partition compete with the moves. The collections are short, so that they are often deleted and created again.
 /// </summary>
 internal sealed class MoveWorkload(BucketClient client) : IAtomicWorkload
 {
     private static readonly string Script = BucketClient.Word(
         "local element = redis.call('RPOP', KEYS[1]) if element then redis.call('LPUSH', ARGV[1], element) end return element");
 
-    private readonly string[] _lists = client.KeysApart("l", 3), _sets = client.KeysApart("s", 2);
+    private readonly string[] _lists = WithColocated(client.KeysApart("l", 3)), _sets = WithColocated(client.KeysApart("s", 2));
     private readonly List<string> _initial = [], _violations = [];
     private readonly MoveChecker _checker = new();
     private int _pushes;
@@ -46,7 +46,8 @@ internal sealed class MoveWorkload(BucketClient client) : IAtomicWorkload
             0 or 1 => Move($"SMOVE {from} {to} {keys[kind]}a", member: $"{keys[kind]}a"),
             2 => Push(connection, to),
             3 => ReadAll(connection),
-            4 or 5 => Move($"EVAL {Script} 1 {from} {to}"),
+            // A script on colocated keys is an ordinary change, which can appear after its outcome was unknown.
+            4 or 5 when !AreColocated(from, to) => Move($"EVAL {Script} 1 {from} {to}"),
             6 or 7 => Move($"BLMOVE {from} {to} RIGHT LEFT 0.3"),
             _ => Move($"LMOVE {from} {to} LEFT RIGHT"),
         };
@@ -66,6 +67,12 @@ internal sealed class MoveWorkload(BucketClient client) : IAtomicWorkload
         var collections = Keys.Zip((await ReadAll(connection)).Items!);
         return [.. _violations, .. _checker.Check(collections.ToDictionary(pair => pair.First, pair => pair.Second.Texts))];
     }
+
+    private static string[] WithColocated(string[] keys) => [.. keys, ColocatedWith(keys[0])];
+
+    private static string ColocatedWith(string key) => $"{{{key}}}t";
+
+    private static bool AreColocated(string one, string other) => one == ColocatedWith(other) || other == ColocatedWith(one);
 
     private bool IsSet(string key) => _sets.Contains(key);
 

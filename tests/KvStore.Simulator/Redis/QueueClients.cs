@@ -44,12 +44,11 @@ internal sealed class QueueClients(RedisCluster cluster, string bucket, QueueKin
         return _violations;
     }
 
-    /// <summary>Outside a strong bucket, a move with an unknown outcome may appear later, beside another of its job.</summary>
     private void CheckTaken(string[] taken)
     {
         string[] distinct = [.. taken.Distinct()];
         _violations.AddRange(_jobs.Check(distinct));
-        if (taken.Length - distinct.Length > (bucket == RedisCluster.Strong ? 0 : _lostReplies))
+        if (taken.Length > distinct.Length)
             _violations.Add($"doubled: {kind.Name} in {bucket} has taken {string.Join(' ', taken)}");
     }
 

@@ -53,14 +53,13 @@ internal sealed class BlockingCommands(KeyAccess keys)
             return RespArguments.Error(problem);
         var pop = new BlockingPop(invocation);
         var runner = keys.Spaces.Together;
-        var move = ListMove.Of(invocation) is { } asked
-            && !bucket.KeepsTogether(Key.Create(asked.Source), Key.Create(asked.Destination))
-            ? asked
-            : null;
+        var isTransaction = ListMove.Of(invocation) is { } move
+            && (!bucket.KeepsTogether(Key.Create(move.Source), Key.Create(move.Destination))
+                || runner.MovesThroughLog(bucket, command, invocation));
         var wait = new PopWait(Gateway, request, bucket, pop)
         {
             Clients = _clients,
-            Move = move is null ? null : () => runner.Move(bucket, move, request.Origin),
+            Move = isTransaction ? () => runner.Run(bucket, command, invocation, request.Origin, CancellationToken.None) : null,
         };
         return await Run(request, wait, Gateway.Time.GetTimestamp());
     }

@@ -17,7 +17,7 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
 {
     public override long Timeout => pop.Timeout;
 
-    /// <summary>Runs the command if it moves an element between lists that are not colocated; otherwise null.</summary>
+    /// <summary>Runs the command if it is a move that needs a transaction; otherwise null.</summary>
     public Func<Task<Outcome<Reply>>>? Move { get; init; }
 
     protected override int Demand => pop.Count;
