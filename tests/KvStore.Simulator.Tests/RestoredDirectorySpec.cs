@@ -15,13 +15,13 @@ using KvStore.Wire;
 namespace KvStore.Simulator.Tests;
 
 /// <summary>Tests nodes that start from copies of their data directories, and nodes that must not be mistaken for them.</summary>
-public sealed class RestoredDirectorySpec
+public sealed class RestoredDirectorySpec : IDisposable
 {
     private const string GoneBack = "has gone back in time";
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(3), Gossip = TimeSpan.FromSeconds(7);
     private static readonly BucketKey Lock = new(RegisterClients.Bucket, Key.Of("lock"));
 
-    private World _world = null!;
+    private readonly World _world = new(new SimulationOptions { MaxSteps = 5_000_000 });
     private SimulatedCluster _cluster = null!;
     private ulong _requests;
     private int _keys;
@@ -135,14 +135,15 @@ public sealed class RestoredDirectorySpec
 
     private static BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"k{number}"));
 
+    public void Dispose() => _world.Dispose();
+
     private void Run(string settings, Func<Task> script) => Run(settings, ClusterVersion.Highest, script);
 
     private void Run(string settings, int version, Func<Task> script)
     {
-        using var world = _world = new World(new SimulationOptions { MaxSteps = 5_000_000 });
-        _cluster = new SimulatedCluster(world, nodes: 3, settings, Scenario.Named("strong")!.Buckets);
+        _cluster = new SimulatedCluster(_world, nodes: 3, settings, Scenario.Named("strong")!.Buckets);
         for (var node = 0; node < 3; node++) _cluster.Install(node, version);
-        world.Run(async () =>
+        _world.Run(async () =>
         {
             await _cluster.StartAll();
             await _cluster.Connected();

@@ -4,7 +4,6 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Calls;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
-using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
@@ -56,6 +55,7 @@ internal sealed class ReplicaServer
     private readonly CellSources _sources;
     private readonly ReplicaRepair _repair;
     private readonly ReplicaReservations _reservations;
+    private readonly ReplicaVoting _voting;
     private PreferenceList? _primaries;
     private Ring _applied = null!;
     private Requester _from;
@@ -88,6 +88,7 @@ internal sealed class ReplicaServer
         _repair = new ReplicaRepair(context, partition, _disk, _driver, _timers);
         _sources = new CellSources(_host, context.Disk.Store);
         _reservations = new ReplicaReservations(_host, context, Self);
+        _voting = new ReplicaVoting(context, Self, _driver, _calls);
     }
 
     private PartitionAddress Self => _slot.Address;
@@ -308,32 +309,14 @@ internal sealed class ReplicaServer
     {
         if (read.Term.IsNone || Replica.IsConfirmed(read.Term)) return true;
         if (read.Term < Replica.Promised) return Refuse(Refusal.StaleTerm);
-        ReadAfterPromise(read);
-        return false;
-    }
-
-    private void ReadAfterPromise(ReplicaProtocol.ReadReplica read)
-    {
-        var (self, sender) = (Self, Sender);
-        var call = _calls.Add(result =>
-        {
-            if (result is not ReplicaEffect.Refused refused) self.Tell(read, sender);
-            else sender.Tell(new ReplicaProtocol.ReplicaRefused(_context.Self, refused.Refusal, refused.Fence));
-        });
-        Replica.OnPromise(call, read.Term, Effects);
+        _voting.ReadAfterPromise(read, Sender);
         Perform();
+        return false;
     }
 
     private void OnPreVote(LeaderProtocol.RequestPreVote m)
     {
-        if (!Admits(m, isWrite: false)) return;
-        var view =
-            new PartitionView(PreferenceListIn(_context.Ring), _context.IsReachable, _context.Peers.Health.IsSlow, Now.Now);
-        var vote = PreVote.Of(Replica.Promised, view) with
-        {
-            IsDiskStalled = _context.Disk.Health.Delay >= _context.Settings.Timeouts.SlowNode,
-        };
-        Reply(new LeaderProtocol.PreVoteCast(_context.Self, _partition, m.Round, vote));
+        if (Admits(m, isWrite: false)) Reply(_voting.PreVoteOn(m));
     }
 
     private void OnPromise(LeaderProtocol.PromiseTerm m)
