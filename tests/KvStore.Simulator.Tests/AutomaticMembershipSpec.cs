@@ -69,7 +69,7 @@ public sealed class AutomaticMembershipSpec
     [Trait("Run", "Release")]
     public void A_refill_waits_until_the_former_data_is_deleted_if_both_do_not_fit() => Run(3, async (world, cluster, nodes) =>
     {
-        const int Keys = 60, ValueBytes = 30_000;
+        const int Keys = 60, ValueBytes = 100_000;
         var random = new Random(1);
         for (var key = 1ul; key <= Keys; key++)
         {
