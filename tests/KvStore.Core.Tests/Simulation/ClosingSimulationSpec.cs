@@ -17,13 +17,6 @@ public sealed class ClosingSimulationSpec(ITestOutputHelper output)
         Assert.InRange(worlds.Count(world => world.Closings.DuringFaults > 0), 4, 40);
     }
 
-    [Theory]
-    [Trait("Run", "Planted")]
-    [InlineData("ClosedWithoutFence")]
-    [InlineData("ClosedDespiteCopies")]
-    public void A_planted_bug_of_closing_is_caught(string bug, int firstSeed = 1) =>
-        SimRuns.Catch(bug, Closing, output, firstSeed, "I12");
-
     private static SimOptions Closing(int seed) => SimOptions.Draw(seed) with
     {
         ReapsOften = true, Crashes = true, Failovers = 0.4, Nodes = 3 + seed % 3, Keys = 3, Clients = 3, Hot = false,

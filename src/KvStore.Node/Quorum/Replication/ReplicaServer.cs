@@ -77,11 +77,8 @@ internal sealed class ReplicaServer
             context, partition, _driver, _disk, _calls, new ReplicaHost.Owner(Self, _timers, events, Perform, WhenOpen));
         _fill = new ReplicaFill(context, partition, _driver, _calls, _counts, _names);
         _closing = new ReplicaClosing(_host, context.Settings.AntiEntropy, context.Current);
-        _exchanges = new ReplicaExchanges(_host, context.Settings.AntiEntropy, context.Peers)
-        {
-            Fill = _fill,
-            Closing = _closing,
-        };
+        _exchanges =
+            new ReplicaExchanges(_host, context.Settings.AntiEntropy, context.Peers) { Fill = _fill, Closing = _closing };
         _reaping = new ReplicaReaping(_host, context.Settings.AntiEntropy) { Closing = _closing };
         _retirement = new ReplicaRetirement(_host, context.Settings.AntiEntropy);
         _fetches = new ReplicaFetches(_host, context, Self, _host.WritePages);
@@ -192,7 +189,7 @@ internal sealed class ReplicaServer
             case ReplicaReaping.Start m: OnStartReaping(m); break;
             case ReplicaProtocol.AskReap ask: WhenOpen(() => _reaping.OnProposed(ask, Sender)); break;
             case ReplicaProtocol.CommitReap commit: WhenOpen(() => _reaping.OnCommitted(commit)); break;
-            case ReplicaProtocol.AskClose ask: OnCloseQuestion(ask); break;
+            case ReplicaProtocol.AskClose m when Admits(m, isWrite: false): WhenOpen(() => _closing.OnAsked(m, Sender)); break;
             case DropCopy drop: WhenOpen(() => _retirement.Drop(drop, Sender)); break;
             case ReplicaProtocol.AskSeen ask: WhenOpen(() => _retirement.OnSeenRequest(ask, Sender)); break;
             case ReplicaProtocol.AdoptOrigins adopt: WhenOpen(() => _retirement.OnAdopt(adopt, Sender)); break;
@@ -408,12 +405,6 @@ internal sealed class ReplicaServer
     {
         if (!IfOpen(() => _exchanges.Begin(start)))
             _host.Publish(new ReplicaExchanges.Ended(new ExchangePair(_partition, start.Peer), true, ExchangeEnd.Failed, 0, 0));
-    }
-
-    /// <summary>The question may have created a fallback's replica, so it is queued until the replica is open.</summary>
-    private void OnCloseQuestion(ReplicaProtocol.AskClose ask)
-    {
-        if (Admits(ask, isWrite: false) && !IfOpen(() => _closing.OnAsked(ask, Sender))) Refuse(Refusal.NotReady);
     }
 
     private void OnStartReaping(ReplicaReaping.Start start)
