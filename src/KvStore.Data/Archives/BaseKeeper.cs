@@ -26,11 +26,15 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
     public bool NeedsLogs => _needsLogs;
 
     /// <summary>Starts the job that is due, if none is running. Throws what has ended the last one unexpectedly.</summary>
-    public async Task Tend(IReadOnlyList<NodeId> answering, DateTimeOffset now, CancellationToken cancelled)
+    /// <param name="answering">The nodes that have replied in this round.</param>
+    /// <param name="now">The time of the round's cut.</param>
+    /// <param name="gapEnd">A stamp that no log can bridge, so that only a later base makes times restorable again; or 0.</param>
+    /// <param name="cancelled">Ends the job.</param>
+    public async Task Tend(IReadOnlyList<NodeId> answering, DateTimeOffset now, long gapEnd, CancellationToken cancelled)
     {
         if (!Job.IsCompleted) return;
         await Job;
-        var isDue = answering.Any(node => NeedsBase(writer.Catalog.OpenRunOf(node), now));
+        var isDue = answering.Any(node => NeedsBase(writer.Catalog.OpenRunOf(node), now, gapEnd));
         if (!isDue) _pause = TimeSpan.Zero;
         if (isDue && (_pause == TimeSpan.Zero || _time.GetElapsedTime(_endedAt) >= _pause))
             Job = Guarded(() => TakeBase(answering, cancelled));
@@ -42,8 +46,8 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
         }
     }
 
-    private bool NeedsBase(LogRun? run, DateTimeOffset now) =>
-        run is not { Bases: [.., var newest] } || now - newest.Cut.Time >= options.BaseEvery
+    private bool NeedsBase(LogRun? run, DateTimeOffset now, long gapEnd) =>
+        run is not { Bases: [.., var newest] } || now - newest.Cut.Time >= options.BaseEvery || newest.Cut.Stamp < gapEnd
         || run.BytesSinceBase > Math.Max(newest.Bytes, options.MinLogBytes) || _unreadable.Contains(newest.Backup);
 
     private async Task TakeBase(IReadOnlyList<NodeId> nodes, CancellationToken cancelled)

@@ -107,7 +107,8 @@ internal sealed record Catalog
     /// <summary>Extends the intervals to the newest cut whose runs overlap every write quorum.</summary>
     /// <param name="ring">The newest ring.</param>
     /// <param name="whole">By run, the partitions that were complete at its last seal.</param>
-    public Catalog Advance(Ring ring, IReadOnlyDictionary<long, IReadOnlyList<int>> whole)
+    /// <param name="formerRings">The rings with members that are gone.</param>
+    public Catalog Advance(Ring ring, IReadOnlyDictionary<long, IReadOnlyList<int>> whole, IReadOnlyList<FormerRing> formerRings)
     {
         List<RestorableInterval> intervals = [.. Intervals, .. Candidates().Where(one => Covers(one.From, one.To)).Take(1)];
         // A node that returns with its log can also close the last gap.
@@ -118,7 +119,10 @@ internal sealed record Catalog
         }
         return this with { Intervals = intervals };
 
-        bool Covers(Moment start, Moment end) => CoverageOf(start, end, ring, whole) is { Gaps: [], Doubts: [] };
+        // A member that is gone may have acknowledged writes that no run has. Its removal must not close the gap that it left.
+        bool Covers(Moment start, Moment end) => formerRings
+            .Where(former => start.Stamp < former.Until).Select(former => former.Ring).Prepend(ring)
+            .All(one => CoverageOf(start, end, one, whole) is { Gaps: [], Doubts: [] });
     }
 
     public BackupCoverage CoverageOf(Moment start, Moment end, Ring ring, IReadOnlyDictionary<long, IReadOnlyList<int>> whole) =>

@@ -22,6 +22,7 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
     private readonly Dictionary<NodeId, Task> _releases = [];
     private readonly Dictionary<long, IReadOnlyList<int>> _whole = [];
     private readonly HashSet<string> _failing = [];
+    private readonly List<FormerRing> _formerRings = [];
     private Task<IReadOnlyList<NodeId>>? _finding;
     private IReadOnlyList<NodeId>? _members;
     private Ring? _ring;
@@ -85,7 +86,7 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         await CommitPulls();
         foreach (var node in positions.Keys.Where(one => _releases.GetValueOrDefault(one) is not { IsCompleted: false }))
             _releases[node] = Release(node, cancelled);
-        await _bases.Tend([.. positions.Keys], cut.Time, cancelled);
+        await _bases.Tend([.. positions.Keys], cut.Time, EndOfPermanentGap(), cancelled);
     }
 
     /// <summary>Returns the members that were last found, because a frozen node delays the search.</summary>
@@ -153,14 +154,14 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         foreach (var pull in ended)
         {
             if (pull.Seal is not { } seal) continue;
-            if (_ring is null || seal.Ring.Epoch > _ring.Epoch) _ring = seal.Ring;
+            if (_ring is null || seal.Ring.Epoch > _ring.Epoch) Adopt(seal.Ring);
             if (pull.IsSealed) _whole[pull.Run.Id] = seal.WholePartitions;
         }
         var before = writer.Catalog.LastRestorable;
         var committed = writer.Commit(catalog =>
         {
             var next = ended.Aggregate(catalog, (sum, pull) => pull.AddTo(sum)) with { FollowedAt = _time.GetUtcNow() };
-            if (_ring is { } ring) next = next.Advance(ring, _whole).Close(run => ring.Removed.Contains(run.Node));
+            if (_ring is { } ring) next = next.Advance(ring, _whole, _formerRings).Close(run => ring.Removed.Contains(run.Node));
             return next.Chunks.Count < LogIndex.ChunksPerPage ? next : LogIndex.ClosePage(writer.Folder.Objects, next);
         });
         foreach (var pull in ended)
@@ -180,6 +181,18 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         if (before is { } end) options.Warn($"the times from {end.Time:u} to {last.From.Time:u} cannot be restored");
         options.Backup.Remark?.Invoke($"every time from {last.From.Time.AddMilliseconds(999):u} on can be restored");
     }
+
+    private void Adopt(Ring newer)
+    {
+        var hasLostMember = _ring is not null && _ring.Members.Any(member => !newer.Contains(member.Id));
+        if (hasLostMember && writer.Catalog.Runs.Max(run => run.Sealed?.Stamp) is { } until)
+            _formerRings.Add(new FormerRing(_ring!, until));
+        _ring = newer;
+    }
+
+    /// <summary>Returns the stamp up to which a removed member keeps the restorable times from advancing, or 0.</summary>
+    private long EndOfPermanentGap() =>
+        _formerRings is [.., var last] && writer.Catalog.LastRestorable?.Stamp < last.Until ? last.Until : 0;
 
     private async Task Release(NodeId node, CancellationToken cancelled)
     {

@@ -17,6 +17,8 @@ internal sealed class SimulatedBackup(World world, SimulatedCluster cluster)
     private BackupWriter _writer = null!;
     private Task _following = Task.CompletedTask;
 
+    public TimeSpan BaseEvery { get; init; } = 9 * Second;
+
     public BackupFolder Folder => _writer.Folder;
 
     public string Remarks => string.Join('\n', _remarks);
@@ -35,7 +37,7 @@ internal sealed class SimulatedBackup(World world, SimulatedCluster cluster)
         {
             Remark = remark => _remarks.Add($"    {world.Now.TotalSeconds,8:0.000} {remark}"),
         };
-        _following = new LogFollower(source, _writer, new FollowOptions(options) { BaseEvery = 9 * Second })
+        _following = new LogFollower(source, _writer, new FollowOptions(options) { BaseEvery = BaseEvery })
             .Run(CancellationToken.None);
     }
 

@@ -1,0 +1,53 @@
+using Akka.Actor;
+using KvStore.Core.Placement;
+using KvStore.Data.Backups;
+using KvStore.Node.RingOwner;
+using KvStore.Simulator.Machines;
+using KvStore.Simulator.Restoring;
+using KvStore.Simulator.Worlds;
+
+namespace KvStore.Simulator.Tests.Restoring;
+
+/// <summary>A continuous backup lists only times that a restore accepts, also after nodes were removed.</summary>
+public sealed class BackupGapSpec
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    /// <summary>The two lost nodes could have acknowledged writes that no other node's log has.</summary>
+    [Fact]
+    [Trait("Run", "Release")]
+    public void Removing_two_lost_nodes_keeps_their_gap_and_later_times_are_restorable()
+    {
+        using var world = new World(new SimulationOptions());
+        var cluster = new SimulatedCluster(world, nodes: 5);
+        var backup = new SimulatedBackup(world, cluster) { BaseEvery = TimeSpan.FromDays(1) };
+        DateTimeOffset inGap = default, afterwards = default;
+        world.Run(() => ClusterSimulation.Bounded(world, cluster, TimeSpan.FromMinutes(5), isSound: true, async () =>
+        {
+            await cluster.StartAll();
+            await cluster.Connected();
+            backup.Start();
+            await backup.Reach(World.Epoch + world.Now);
+            int[] lost = [3, 4];
+            foreach (var node in lost) cluster.Crash(node, CrashKind.Reset);
+            await world.Delay(8 * Second);
+            inGap = World.Epoch + world.Now;
+            await world.Delay(8 * Second);
+
+            foreach (var node in lost)
+            {
+                var removal = new RingCommands.Stage(new RingChange.Remove(cluster.Id(node)));
+                await cluster.Node(0)!.RingOwner.Ask(removal, Timeout.InfiniteTimeSpan);
+            }
+            await cluster.CommitStaged(0, ring => ring.IsChanging || ring.Members.Length == 3, acceptsRisk: true);
+            await cluster.Settled();
+            await world.Delay(15 * Second);
+            afterwards = World.Epoch + world.Now;
+            await backup.Reach(afterwards);
+        }));
+
+        Assert.Throws<BackupException>(() => CutReader.Read(backup.Folder, inGap, PostingPlaces.Default));
+        Assert.DoesNotContain(backup.Folder.ReadCatalog().Intervals, one => one.From.Time <= inGap && inGap <= one.To.Time);
+        Assert.Empty(CutReader.Read(backup.Folder, afterwards, PostingPlaces.Default).Fields);
+    }
+}
