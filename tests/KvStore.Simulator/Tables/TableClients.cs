@@ -30,6 +30,11 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
     private TableTransfers _transfers = null!;
     private StreamMirror _mirror = null!;
 
+    /// <summary>
+    /// The tables of the cluster's other clients, or null if it has none. They use the outboxes too, which then need not be empty.
+    /// </summary>
+    public IReadOnlyList<string>? OtherTables { get; init; }
+
     public async Task Fill()
     {
         await (_transfers = new TableTransfers(world, _session)).Create();
@@ -74,10 +79,11 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
             if (await Follow(shard) == false) shard++;
         }
         if (!Sorted(_mirror.Items).SequenceEqual(Sorted(items))) _violations.Add("the stream does not rebuild the table");
+        var others = await Task.WhenAll((OtherTables ?? []).Select(name => _session.Until(one => one.Find(), table: name)));
         return
         [
             .. _violations, .. _mirror.Violations, .. await _transfers.Check(), .. CounterChecker.Check(_history),
-            .. Leftovers(table),
+            .. Leftovers(table, [.. others.OfType<TableDefinition>().Select(other => other.Id)]),
         ];
     }
 
@@ -176,7 +182,7 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
         }
     }
 
-    private IEnumerable<string> Leftovers(TableDefinition table)
+    private IEnumerable<string> Leftovers(TableDefinition table, ulong[] others)
     {
         foreach (var node in Enumerable.Range(0, cluster.Count).Where(node => cluster.Ring(node) is not null))
         {
@@ -185,14 +191,16 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
             var keys = new TableRowKeys(new BucketRows(ring.Buckets.Find(TableBucket.Name)!));
             RowRange[] deleted =
             [
-                keys.Fragments with { Begin = keys.Fragment(table.Id).End }, RowKeys.Outbox,
+                .. OtherTables is null ? [RowKeys.Outbox] : Array.Empty<RowRange>(),
                 .. Enumerable.Range(1, (int)table.Id).Select(id => keys.Intents((ulong)id)),
                 .. Enumerable.Range(1, (int)table.LastIndexId).Select(id => (uint)id).Where(table.HasDeleted)
                     .Select(id => RowRange.WithPrefix(keys.Index(table.Id, id))),
             ];
             foreach (var partition in ring.Partitions)
             {
-                if (deleted.Any(range => LogCheck.LogOf(cluster.Node(node)!, partition).Scan(range).Any()))
+                var log = LogCheck.LogOf(cluster.Node(node)!, partition);
+                var hasDeletedTable = keys.TablesIn(log, from: table.Id + 1).Except(others).Any();
+                if (hasDeletedTable || deleted.Any(range => log.Scan(range).Any()))
                     yield return $"n{node + 1} keeps outbox entries, intents or rows of a deleted table or index in {partition}";
             }
         }

@@ -10,6 +10,8 @@ namespace KvStore.Simulator.Combined.Features;
 /// </summary>
 internal sealed class BackupRun
 {
+    public const string Table = "postings";
+
     private static readonly BucketPolicy[] Policies = [BucketPolicy.LastWriterWins, BucketPolicy.Siblings, BucketPolicy.Strong];
 
     private readonly Testbed _testbed;
@@ -26,7 +28,7 @@ internal sealed class BackupRun
         _history = new PostingHistory(() => testbed.Now);
         _clients = new PostingClients(testbed.Redis, _history)
         {
-            Places = new PostingPlaces([.. Policies.Select(BucketOf)], "postings"), MaxPauseMilliseconds = 1000,
+            Places = new PostingPlaces([.. Policies.Select(BucketOf)], Table), MaxPauseMilliseconds = 1000,
         };
     }
 
