@@ -64,7 +64,7 @@ internal sealed class NodeCheckpoints : IDisposable
                     throw new BackupException(
                         $"This node has {Most} checkpoints already. Nothing was changed. "
                         + $"Wait until other backups have ended, or {Lease.TotalMinutes} minutes if they were killed.");
-                var checkpoint = Write($"{_data.StartNumber}-{++_taken}", keepsLog: Log.TryRegister(holder, log));
+                var checkpoint = Write(NextId(), keepsLog: Log.TryRegister(holder, log));
                 _held[checkpoint.Id] = new Held(holder, checkpoint) { AskedAt = _time.GetTimestamp() };
                 return checkpoint;
             }
@@ -113,6 +113,17 @@ internal sealed class NodeCheckpoints : IDisposable
         _held.Clear();
         Sweep();
         _sweeps.Dispose();
+    }
+
+    /// <summary>Start numbers begin again under a new node id, and a former checkpoint's directory may still exist.</summary>
+    private string NextId()
+    {
+        while (true)
+        {
+            _taken++;
+            var id = $"{_data.StartNumber}-{_taken}";
+            if (!_folder.Files.DirectoryExists(_folder.PathOf(id))) return id;
+        }
     }
 
     private Checkpoint Write(string id, bool keepsLog)
