@@ -28,6 +28,7 @@ internal sealed class RingLog
     private Ring? _ownProposal;
     private Ring? _proposed;
     private Ballot _highest;
+    private bool _hasFoundEpochOpen;
     private int _attempt;
     private ulong _random;
 
@@ -84,6 +85,7 @@ internal sealed class RingLog
             return false;
         next.ReuseOrdersOf(Current);
         _ownProposal = PartitionEpochs.Carry(Current, Identity?.RecordIn(next) ?? next);
+        _hasFoundEpochOpen = false;
         _backoff.Reset();
         BeginRound(effects);
         return true;
@@ -252,6 +254,8 @@ internal sealed class RingLog
         switch (round.Stage)
         {
             case RoundStage.Promised:
+                // A majority without an accepted ring proves that none was decided before this proposal.
+                if (round.Value is null) _hasFoundEpochOpen = true;
                 _proposed = round.Value ?? _ownProposal!;
                 round.BeginAccept();
                 RequestVotes(round, effects);
@@ -304,7 +308,8 @@ internal sealed class RingLog
         if (_ownProposal is not { } proposal)
             return;
         Abandon();
-        effects.Add(new RingLogEffect.ProposalSettled(proposal, OutcomeOf(proposal, decided)));
+        effects.Add(
+            new RingLogEffect.ProposalSettled(proposal, OutcomeOf(proposal, decided)) { MayBeEarlier = !_hasFoundEpochOpen });
     }
 
     /// <summary>

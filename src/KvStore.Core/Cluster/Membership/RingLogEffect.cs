@@ -39,7 +39,13 @@ internal abstract record RingLogEffect
     public sealed record StartTimer(int Number, TimeSpan Delay) : RingLogEffect;
 
     /// <summary>The local proposal is settled, because a ring of its epoch or a later one is decided.</summary>
-    public sealed record ProposalSettled(Ring Proposed, ProposalOutcome Outcome) : RingLogEffect;
+    public sealed record ProposalSettled(Ring Proposed, ProposalOutcome Outcome) : RingLogEffect
+    {
+        /// <summary>
+        /// Whether the epoch's ring may have been decided before the proposal was made. An equal ring is then a rival's.
+        /// </summary>
+        public bool MayBeEarlier { get; init; }
+    }
 }
 
 /// <summary>The outcome of a ring proposal, as far as the proposer knows.</summary>

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
@@ -88,6 +89,14 @@ internal sealed class RingProposals(
         }
         if (_operator is not var (requester, command, isRepeatable)) return;
         _operator = null;
+        // Two flushes propose equal rings. One that was decided earlier has not removed the writes that followed it.
+        var isFlush = command is RingCommands.ChangeBucket { Change: BucketChange.Empty };
+        if (isFlush && isDecided && settled.MayBeEarlier)
+        {
+            self.Tell(command, requester);
+            return;
+        }
+
         // No operator made the rival change, so none would expect a refusal.
         isRepeatable |= rings.Current!.IsAutomatic;
         _repeats = settled.Outcome == ProposalOutcome.Superseded && isRepeatable && _repeats < MaxRepeats ? _repeats + 1 : 0;
