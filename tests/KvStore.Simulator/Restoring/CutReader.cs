@@ -34,7 +34,9 @@ internal static class CutReader
             // Most parts are empty, and are not read again. An item can depend on a commit in a later part.
             if (RecordsIn(survey) > before || part.Bucket.Name == TableBucket.Name) parts.Add(part);
         }
-        if (string.Join(' ', survey.Warnings().Concat(saved.Manifest.Doubts)) is { Length: > 0 } warnings)
+        // Table streams are never restored, and every restore of a table that has one says so.
+        var unexpected = survey.Warnings().Where(warning => !warning.StartsWith("the stream of table", StringComparison.Ordinal));
+        if (string.Join(' ', unexpected.Concat(saved.Manifest.Doubts)) is { Length: > 0 } warnings)
             throw new BackupException(warnings);
 
         var books = new RestoredBooks();

@@ -31,7 +31,8 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
     private StreamMirror _mirror = null!;
 
     /// <summary>
-    /// The tables of the cluster's other clients, or null if it has none. They use the outboxes too, which then need not be empty.
+    /// The tables of the cluster's other clients, or null if it has none. They use the outboxes too, which then need not be
+    /// empty.
     /// </summary>
     public IReadOnlyList<string>? OtherTables { get; init; }
 
