@@ -26,6 +26,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
 
     private TransactionCoordinator? _open;
     private BucketKey? _shard;
+    private BucketName? _internalBucket;
 
     /// <summary>Runs a whole transaction in one call.</summary>
     /// <param name="parts">The parts, in partition order.</param>
@@ -66,9 +67,20 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
 
     private async Task<PartReplies> Call(TransactionsActor.Run run, CancellationToken cancelled)
     {
-        var result = await CallWithMemory(run, cancelled);
+        var result = RefusalOf(run) is { } refusal ? PartReplies.Failed(refusal) : await CallWithMemory(run, cancelled);
         if (result.Replies is null) await Release();
         return result;
+    }
+
+    /// <summary>The steps of a transaction are the node's own requests, which may change internal buckets.</summary>
+    private Problem? RefusalOf(TransactionsActor.Run run)
+    {
+        foreach (var part in run.Parts)
+        {
+            if (part.Key.Bucket.IsReserved) _internalBucket = part.Key.Bucket;
+        }
+        var commits = run.Call is null or { Ending: CallEnding.Commit };
+        return commits && _internalBucket is { } bucket ? Problem.Wrong(InternalBuckets.Refusal(bucket)) : null;
     }
 
     /// <summary>A part that lacks memory rejects the call, which is repeated once that memory is reserved.</summary>

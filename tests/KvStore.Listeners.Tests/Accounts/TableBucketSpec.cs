@@ -46,6 +46,11 @@ public sealed class TableBucketSpec(AccountsFixture node) : IClassFixture<Accoun
             Assert.Equal("+OK\r\n", redis.Ask("KV.USE", "kv.tables"));
             foreach (var command in (string[][])[["SET", "k", "1"], ["MSET", "a", "1", "b", "1"], ["INCR", "k"], ["FLUSHDB"]])
                 Assert.StartsWith("-", redis.Ask(command), StringComparison.Ordinal);
+            foreach (var command in (string[][])[["MULTI"], ["SET", "a", "1"], ["SET", "b", "1"]]) redis.Ask(command);
+            Assert.StartsWith("-", redis.Ask("EXEC"), StringComparison.Ordinal);
+            var script = "redis.call('SET', KEYS[1], 1) return redis.call('SET', KEYS[2], 1)";
+            Assert.StartsWith("-", redis.Ask("EVAL", script, "2", "a", "b"), StringComparison.Ordinal);
+            Assert.Equal("*2\r\n$-1\r\n$-1\r\n", redis.Ask("MGET", "a", "b"));
             Assert.Equal("*0\r\n", redis.Ask("KEYS", "*"));
         }
         Assert.Equal([Orders.Name], (await tables.ListTables(after: null, limit: 9)).Names);
