@@ -96,7 +96,8 @@ internal sealed class MoveLanes(KeyValueGateway gateway)
         List<Call> group = [.. byLateness[false]];
         if (group.Count == 0) return true;
 
-        ReplyMemory.Current = group[0].Memory;
+        // A client that does not read its replies gets no memory, and would hold up the lane.
+        ReplyMemory.Current = group[0].Memory?.WaitingAtMost(gateway.Memory.MaxWait, gateway.Time);
         // Workers poll empty queues, which must cost no write.
         var mayFindNothing = mayBeEmpty && group.TrueForAll(static call => call.Move.Name == "LMOVE");
         if (mayFindNothing && await IsEmpty(source))

@@ -51,7 +51,33 @@ internal abstract class ReplyMemory
         if (limit > 0) Return(RequestMemory.CopiesOfReply * limit, isUsed ? limit : 0);
     }
 
+    /// <summary>Returns the same memory with a bounded wait, for a request that other clients wait behind.</summary>
+    public ReplyMemory WaitingAtMost(TimeSpan longest, TimeProvider time) => new Impatient(this, longest, time);
+
     protected abstract Task<bool> Take(long bytes);
 
     protected abstract void Return(long taken, long kept);
+
+    private sealed class Impatient(ReplyMemory memory, TimeSpan longest, TimeProvider time) : ReplyMemory
+    {
+        public override bool IsContended => memory.IsContended;
+
+        protected override bool Continues(int refusals) => memory.Continues(refusals);
+
+        protected override async Task<bool> Take(long bytes)
+        {
+            var taking = memory.Take(bytes);
+            await taking.WaitAsync(longest, time).IgnoringFailure();
+            if (taking.IsCompleted) return await taking;
+            _ = ReturnIfGranted(taking, bytes);
+            return false;
+        }
+
+        protected override void Return(long taken, long kept) => memory.Return(taken, kept);
+
+        private async Task ReturnIfGranted(Task<bool> taking, long bytes)
+        {
+            if (await taking) memory.Return(bytes, kept: 0);
+        }
+    }
 }
