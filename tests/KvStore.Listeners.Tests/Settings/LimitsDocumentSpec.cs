@@ -239,6 +239,8 @@ public sealed class LimitsDocumentSpec
     [
         ("keys of a script or `MSETNX`, or of a transaction in one partition",
             $"{Number(BatchLimits.MaxKeys)}, including undeclared keys", Error),
+        ("keys of an atomic `MSET`, `MGET`, `DEL` or `EXISTS`", Number(BatchLimits.MaxKeys),
+            "it works key by key, as it does beyond the sizes below"),
         ("evaluations in which a script or `SORT` finds its undeclared keys", Number(UndeclaredKeys.MaxEvaluations), Error),
         ("data that a script or command moves between partitions",
             $"{Bytes(CopyLimits.MaxFetchedBytes)} read, {Bytes(CopyLimits.MaxChangedBytes)} written", Error),
