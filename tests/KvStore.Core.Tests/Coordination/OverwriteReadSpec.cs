@@ -45,6 +45,21 @@ public sealed class OverwriteReadSpec
         Assert.True(read.Versions.StateEquals(Missed));
     }
 
+    [Fact]
+    public void A_slow_primary_is_asked_only_when_the_majority_needs_it()
+    {
+        var view = View(Settled(), AllReachable, slow: C);
+        var read = new OverwriteRead(view);
+        Assert.Equal([A, B], read.TakeTargets(view));
+        read.OnAnswer(A, ReadReply.NotFound);
+        Assert.Empty(read.TakeTargets(view));
+
+        read.OnRefused(B, Refusal.Busy);
+
+        Assert.Null(read.MayWrite(view));
+        Assert.Equal([C], read.TakeTargets(view));
+    }
+
     [Theory]
     [InlineData(nameof(Refusal.Busy), false)]
     [InlineData(nameof(Refusal.StaleEpoch), false)]

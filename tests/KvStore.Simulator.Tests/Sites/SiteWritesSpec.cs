@@ -157,6 +157,8 @@ public sealed class SiteWritesSpec(ITestOutputHelper output)
         var version = Sibling.OfValue(new Dot(Incarnation.Of(new NodeId(7, 7), 1, 1), counter), value);
         var state = SiblingSet.Empty.Update(VersionVector.Empty, version);
         var store = new ReplicaProtocol.StoreReplica(ring.Epoch, ring.PartitionOf(key), key, state, null, Second);
+        // Large values overfill the simulator's small memtables, and a replica refuses writes until they are flushed.
+        while (sites.Nodes.Node(0)!.Disk.IsBehind) await sites.Redis.World.Delay(Second / 100);
         await sites.Nodes.Replicas(0).Ask<ReplicaProtocol.ReplicaStored>(store, Timeout.InfiniteTimeSpan);
     }
 }

@@ -6,23 +6,35 @@ using KvStore.Core.Identity;
 namespace KvStore.Core.Coordination;
 
 /// <summary>
-/// Collects the versions that an overwrite must supersede. The driver reads the key from <see cref="Targets"/>, and calls
-/// <see cref="MayWrite"/> after each reply and periodically. Owned by one write; not thread-safe.
+/// Collects the versions that an overwrite must supersede. After each reply and periodically, the driver reads the key from
+/// <see cref="TakeTargets"/>, and calls <see cref="MayWrite"/>. Owned by one write; not thread-safe.
 /// <para>Invariant: the write runs only if a majority of complete primaries has replied, or no such majority is reachable.</para>
 /// </summary>
 /// <param name="start">The coordinator's view at the start.</param>
 internal sealed class OverwriteRead(PartitionView start)
 {
     private readonly HashSet<NodeId> _awaited = [.. start.PreferenceList.Primaries.Where(start.IsReachable)];
+    private readonly HashSet<NodeId> _asked = [];
     private int _complete;
     private int _busy;
-
-    public IEnumerable<NodeId> Targets => start.PreferenceList.Primaries.Where(_awaited.Contains);
 
     /// <summary>The merge of the replies. It may lack values and members, and must not be stored.</summary>
     public SiblingSet Versions { get; private set; } = SiblingSet.Empty;
 
     private int Majority => (start.PreferenceList.Primaries.Length / 2) + 1;
+
+    /// <summary>
+    /// Returns the primaries to ask now. A slow one is asked only if the majority needs it, because unanswered reads would fill
+    /// its link.
+    /// </summary>
+    public List<NodeId> TakeTargets(PartitionView view)
+    {
+        var needsSlow = _complete + _awaited.Count(view.IsHealthy) < Majority;
+        var targets = start.PreferenceList.Primaries
+            .Where(node => _awaited.Contains(node) && !_asked.Contains(node) && (needsSlow || view.IsHealthy(node))).ToList();
+        _asked.UnionWith(targets);
+        return targets;
+    }
 
     public void OnAnswer(NodeId from, ReadReply answer)
     {

@@ -24,6 +24,7 @@ internal sealed class ReadBeforeWrite(
     private readonly TimeSpan _deadline = context.Alarms.Now + put.Budget;
     private EarlierWriteSearch? _search;
     private OverwriteRead? _overwrite;
+    private ReplicaProtocol.ReadReplica _request = null!;
     private Alarm? _review;
 
     /// <summary>Whether the write may begin; null while replies are awaited.</summary>
@@ -43,15 +44,14 @@ internal sealed class ReadBeforeWrite(
         if (earlier is not null) _search = new EarlierWriteSearch(put.Request, earlier, View, context.Timeouts.Replica);
         if (readsVersions) _overwrite = new OverwriteRead(View);
         var epoch = context.Ring.OldestLike(preferenceList.Partition, preferenceList.Epoch);
-        var read = new ReplicaProtocol.ReadReplica(epoch, preferenceList.Partition, put.Key, put.Budget)
+        _request = new ReplicaProtocol.ReadReplica(epoch, preferenceList.Partition, put.Key, put.Budget)
         {
             Term = mandate?.Term ?? Term.None,
             RepeatedWrite = _search is null ? default : put.Request,
             // An earlier attempt is replicated again, which needs its value.
             OmitsValues = _search is null,
         };
-        foreach (var node in _search?.Targets ?? _overwrite!.Targets)
-            context.ReplicaOf(node, preferenceList.Partition, preferenceList.Epoch).Tell(read, self);
+        if (_search is not null) Ask(_search.Targets);
         Review();
     }
 
@@ -81,6 +81,8 @@ internal sealed class ReadBeforeWrite(
         MayWrite = context.Alarms.Now > _deadline ? false : Decide(View);
         if (MayWrite is null)
         {
+            // A search has asked every reachable primary already.
+            if (_search is null) Ask(_overwrite!.TakeTargets(View));
             context.Alarms.Set(ref _review, context.Timeouts.SlowNode / 5, self);
             return;
         }
@@ -89,6 +91,11 @@ internal sealed class ReadBeforeWrite(
             new ReplicaProtocol.StoreReplica(
                 preferenceList.Epoch, preferenceList.Partition, put.Key, state, FallbackFor: null, put.Budget),
             self);
+    }
+
+    private void Ask(IEnumerable<NodeId> nodes)
+    {
+        foreach (var node in nodes) context.ReplicaOf(node, preferenceList.Partition, preferenceList.Epoch).Tell(_request, self);
     }
 
     private bool? Decide(PartitionView view)
