@@ -30,6 +30,9 @@ internal readonly record struct LogView(
     /// <summary>Whether a node is known to be slow; null if none is.</summary>
     public Func<NodeId, bool>? IsSlow { get; init; }
 
+    /// <inheritdoc cref="HealthTable.IsCutOff"/>
+    public bool IsCutOff { get; init; }
+
     public Distances Distances { get => field ?? Distances.None; init; }
 
     /// <summary>Whether a node is known to have a full disk; null if none is.</summary>

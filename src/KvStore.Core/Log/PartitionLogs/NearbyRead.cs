@@ -31,6 +31,9 @@ internal static class NearbyRead
     public static bool MayFollow(NodeId leader, bool isBehind, in LogView view)
     {
         if (!isBehind && view.List.IsPrimary(leader) && view.IsHealthy(leader)) return true;
+
+        // The nodes of the other sites become slow one after another. Meanwhile the read would wait for a silent leader.
+        if (view.IsCutOff) return true;
         var healthy = 0;
         foreach (var node in view.List.Primaries) healthy += view.IsHealthy(node) ? 1 : 0;
         return healthy <= view.List.Primaries.Length / 2;

@@ -115,6 +115,7 @@ internal sealed class LogDriver
             SpareBytes = MaxStalledBytes - _context.Requests.Memory.LogBacklog,
             IsDiskFull = disk.IsFull,
             IsSlow = _context.Requests.IsSlow,
+            IsCutOff = _context.Requests.Peers.Health.IsCutOff,
             Distances = _context.Requests.Peers.Distances,
             IsFull = _context.Requests.Peers.Health.Slow.IsEmpty ? null : _isFull,
         };
