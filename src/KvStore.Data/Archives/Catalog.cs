@@ -122,7 +122,7 @@ internal sealed record Catalog
         // A member that is gone may have acknowledged writes that no run has. Its removal must not close the gap that it left.
         bool Covers(Moment start, Moment end) => formerRings
             .Where(former => start.Stamp < former.Until).Select(former => former.Ring).Prepend(ring)
-            .All(one => one is not null && CoverageOf(start, end, one, whole) is { Gaps: [], Doubts: [] });
+            .All(one => CoverageOf(start, end, one, whole) is { Gaps: [], Doubts: [] });
     }
 
     public BackupCoverage CoverageOf(Moment start, Moment end, Ring ring, IReadOnlyDictionary<long, IReadOnlyList<int>> whole) =>

@@ -27,7 +27,6 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
     private IReadOnlyList<NodeId>? _members;
     private Ring? _ring;
     private TimeSpan _clockOffset;
-    private long _lastCutStamp;
     private bool _isBehind;
 
     /// <summary>The base or the pruning that runs beside the rounds.</summary>
@@ -76,7 +75,6 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         var positions = await Positions(members, cancelled);
         if (positions.Count == 0) return;
         var cut = CutOf([.. positions.Values], members.Count, askedAt);
-        _lastCutStamp = cut.Stamp;
         List<Task> started = [];
         foreach (var node in positions.Keys)
         {
@@ -186,14 +184,10 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
 
     private void Adopt(Ring newer)
     {
-        var older = _ring;
+        var hasLostMember = _ring is not null && _ring.Members.Any(member => !newer.Contains(member.Id));
+        if (hasLostMember && writer.Catalog.Runs.Max(run => run.Sealed?.Stamp) is { } until)
+            _formerRings.Add(new FormerRing(_ring!, until));
         _ring = newer;
-        if (older is null || older.Members.All(member => newer.Contains(member.Id))) return;
-
-        // A replacement within one round had a ring with both nodes, of which neither has a log for that time.
-        var hasMissedRing = newer.Members.Any(member => !older.Contains(member.Id));
-        if (hasMissedRing) _formerRings.Add(new FormerRing(Ring: null, _lastCutStamp));
-        else if (writer.Catalog.Runs.Max(run => run.Sealed?.Stamp) is { } until) _formerRings.Add(new FormerRing(older, until));
     }
 
     /// <summary>Returns the stamp up to which a removed member keeps the restorable times from advancing, or 0.</summary>
