@@ -54,7 +54,9 @@ public sealed class OldestNodeSpec
         await Waiting.UntilAkkaMembersAreUp(group[1].Ports.Console, Nodes);
         await group[2].Kill();
         await group[1].Api.Post($"ring/remove?id={NodeGroup.IdOf(2)}");
-        await RingChanges.Commit(group[1].Api);
+        await group[1].Api.Get("ring/plan");
+        // With W = 1, the dead node may have the only copy of a write.
+        await group[1].Api.Post("ring/commit?acceptRisk=true");
         await RingChanges.UntilSettled(group[1].Api);
 
         var place = $"127.0.0.1:{group[2].Ports.Remoting} is not in the ring any more";
