@@ -297,7 +297,8 @@ public sealed class StorageActorSpec : ActorSpec
             _engine.RunAll();
             return !_disk.IsBehind;
         });
-        ExpectMsg<StorageProtocol.Logged>();
+        // The engine may sync a batch before the actor has replied that it is logged, so Committed can arrive first.
+        FishForMessage(message => message is StorageProtocol.Logged);
     }
 
     /// <summary>TestKit's own interval is a tenth of the timeout.</summary>
