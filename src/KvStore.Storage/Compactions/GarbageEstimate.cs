@@ -24,21 +24,27 @@ internal static class GarbageEstimate
         long total = tables.Sum(table => table.FileSize), before = 0;
         int index = 0;
         double sum = 0;
+        // In a small store, many positions fall into the same block.
+        var shares = new Dictionary<(int Table, BlockLocation Block), double>();
         foreach (long position in Enumerable.Range(1, SampledBlocks).Select(i => (long)(i * GoldenRatio % 1 * total)).Order())
         {
             while (position >= before + tables[index].FileSize)
                 before += tables[index++].FileSize;
             using TableLease lease = cache.Acquire(tables[index]);
-            sum += ShareOfBlock(cache, view, horizon, lease.Reader, (double)(position - before) / tables[index].FileSize);
+            BlockLocation block = lease.Reader.SampleBlock((double)(position - before) / tables[index].FileSize);
+            if (!shares.ContainsKey((index, block)))
+                shares[(index, block)] = ShareOfBlock(cache, view, horizon, lease.Reader, block);
+            sum += shares[(index, block)];
         }
 
         return sum / SampledBlocks;
     }
 
-    private static double ShareOfBlock(TableCache cache, ReadView view, SequenceNumber horizon, TableReader table, double at)
+    private static double ShareOfBlock(
+        TableCache cache, ReadView view, SequenceNumber horizon, TableReader table, BlockLocation block)
     {
         long all = 0, garbage = 0;
-        table.VisitBlock(at, (key, valueLength) =>
+        table.VisitBlock(block, (key, valueLength) =>
         {
             all += key.Length + valueLength;
             if (PointReader.IsObsolete(cache, view, key, horizon))

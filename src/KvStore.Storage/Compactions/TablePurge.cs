@@ -29,7 +29,7 @@ internal sealed class TablePurge(TableCache cache, ReadView view, SequenceNumber
         using TableLease lease = cache.Acquire(table);
         for (int i = 0; i < SampledBlocks; i++)
         {
-            lease.Reader.VisitBlock((i + 0.5) / SampledBlocks, (key, valueLength) =>
+            lease.Reader.VisitBlock(lease.Reader.SampleBlock((i + 0.5) / SampledBlocks), (key, valueLength) =>
             {
                 all += key.Length + valueLength;
                 if (Drops(key))

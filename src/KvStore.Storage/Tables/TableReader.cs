@@ -178,12 +178,13 @@ public sealed unsafe class TableReader : IDisposable
 
     internal IndexCursor NewIndexCursor(bool fillCache) => new(_file, _index, _indexLevels, fillCache);
 
+    /// <summary>Returns a data block, or none if the table has only range tombstones.</summary>
+    /// <param name="at">The block's position in the table's data: at least 0, and less than 1.</param>
+    internal BlockLocation SampleBlock(double at) => BlockAt((long)(at * Properties.DataSize));
+
     /// <summary>Passes the internal key and the value length of each entry in one data block to a visitor.</summary>
-    /// <param name="at">Selects the block by its position in the table's data: at least 0, and less than 1.</param>
-    /// <param name="visit">Is never invoked for a table that has only range tombstones.</param>
-    internal void VisitBlock(double at, Action<ReadOnlySpan<byte>, int> visit)
+    internal void VisitBlock(BlockLocation location, Action<ReadOnlySpan<byte>, int> visit)
     {
-        BlockLocation location = BlockAt((long)(at * Properties.DataSize));
         if (location.IsNone)
             return;
         BlockPin pin = _file.Pin(location, fillCache: false);
