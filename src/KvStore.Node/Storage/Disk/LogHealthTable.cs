@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 
@@ -10,11 +11,15 @@ internal sealed class LogHealthTable
     private long _repairs;
 
     /// <summary>The logs that are not intact.</summary>
-    public IReadOnlyList<(PartitionId Partition, LogHealth Health)> Problems =>
-        [.. _logs.Index().Where(log => log.Item != LogHealth.Intact).Select(log => (new PartitionId(log.Index), log.Item))];
+    public IReadOnlyList<(PartitionId Partition, LogHealth Health)> Problems => AreAllIntact
+        ? []
+        : [.. _logs.Index().Where(log => log.Item != LogHealth.Intact).Select(log => (new PartitionId(log.Index), log.Item))];
 
     /// <summary>How often a log has become intact again after damage, a lost vote or a fork.</summary>
     public long Repairs => Interlocked.Read(ref _repairs);
+
+    /// <summary>Every heartbeat asks for the problems, so the usual case is a vectorized search.</summary>
+    private bool AreAllIntact => !MemoryMarshal.AsBytes(_logs.AsSpan()).ContainsAnyExcept((byte)LogHealth.Intact);
 
     public LogHealth this[PartitionId partition]
     {
