@@ -17,8 +17,8 @@ internal static class Program
 
     private const string Usage = """
         usage: kv sim [--seed S] [--count N] [--scenario NAME] [--trace]
-          --seed S         the first seed (default 1; 0x... for hexadecimal)
-          --count N        how many seeds (default 1)
+          --seed S         the first seed (default 1; 0x... for hexadecimal), or several, separated by commas
+          --count N        how many consecutive seeds to run from each (default 1)
           --scenario NAME  scenarios, separated by commas, or objects or redis for all that begin so
                            (default: all that are listed before objects)
           --trace          print every step
@@ -26,14 +26,14 @@ internal static class Program
 
     public static int Main(string[] args)
     {
-        ulong seed = 1;
+        ulong[] firstSeeds = [1];
         var (count, trace, scenarios) = (1, false, Scenario.All);
         for (var i = 0; i < args.Length; i++)
         {
             var value = i + 1 < args.Length ? args[i + 1] : "";
             switch (args[i])
             {
-                case "--seed" when TrySeed(value, out seed): i++; break;
+                case "--seed" when SeedsIn(value) is { } listed: firstSeeds = listed; i++; break;
                 case "--count" when int.TryParse(value, out count) && count > 0: i++; break;
                 case "--scenario" when ScenariosIn(value) is { } named: scenarios = named; i++; break;
                 case "--scenario" when value == ObjectScenarios.Name: scenarios = ObjectScenarios.All; i++; break;
@@ -43,11 +43,13 @@ internal static class Program
                 default: return WrongUsage(args[i], value);
             }
         }
-        return Run(seed, count, scenarios, trace);
+        ulong[] seeds = [.. firstSeeds.SelectMany(first => Enumerable.Range(0, count).Select(offset => first + (ulong)offset))];
+        return Run(seeds, scenarios, trace);
     }
 
-    private static int Run(ulong seed, int count, IReadOnlyList<Scenario> scenarios, bool trace)
+    private static int Run(ulong[] seeds, IReadOnlyList<Scenario> scenarios, bool trace)
     {
+        var count = seeds.Length;
         var (failures, operations, virtualTime, real) = (0, 0L, TimeSpan.Zero, Stopwatch.StartNew());
         var coverage = new Coverage();
         for (var i = 0; i < count; i++)
@@ -58,15 +60,15 @@ internal static class Program
             {
                 try
                 {
-                    var result = ClusterSimulation.Run(scenario, seed + (ulong)i, trace ? Console.Out : null);
+                    var result = ClusterSimulation.Run(scenario, seeds[i], trace ? Console.Out : null);
                     operations += result.Operations;
                     virtualTime += result.VirtualTime;
                     coverage.Add(result.Meetings);
                     if (count == 1) Console.WriteLine($"{scenario.Name}: {result.Steps} steps, trace {result.TraceHash:x16}");
-                    if (result.NeedsReplacement) Console.WriteLine($"seed {seed + (ulong)i}: a node asks to be replaced");
+                    if (result.NeedsReplacement) Console.WriteLine($"seed {seeds[i]}: a node asks to be replaced");
                     if (result.Violations.Count == 0) continue;
                     Console.WriteLine($"{string.Join('\n', result.Violations.Take(5))}\n  options: {result.Options}");
-                    Console.WriteLine($"  replay:  ./kv sim --seed 0x{seed + (ulong)i:x16} --scenario {scenario.Name}");
+                    Console.WriteLine($"  replay:  ./kv sim --seed 0x{seeds[i]:x16} --scenario {scenario.Name}");
                 }
                 catch (SimulationException problem)
                 {
@@ -89,6 +91,17 @@ internal static class Program
         var names = list.Split(',');
         Scenario[] named = [.. names.Select(Scenario.Named).OfType<Scenario>()];
         return named.Length == names.Length ? named : null;
+    }
+
+    private static ulong[]? SeedsIn(string list)
+    {
+        var seeds = new List<ulong>();
+        foreach (var text in list.Split(','))
+        {
+            if (!TrySeed(text, out var seed)) return null;
+            seeds.Add(seed);
+        }
+        return [.. seeds];
     }
 
     private static bool TrySeed(string text, out ulong seed) =>
