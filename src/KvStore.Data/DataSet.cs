@@ -24,8 +24,6 @@ public sealed class DataSet : IDisposable
     /// <summary>More starts than a node has had since a copy of its directory was made.</summary>
     private const uint StartsSinceCopy = 10_000;
 
-    private static readonly WriteOptions Synced = new() { Durability = Durability.Group };
-
     private readonly string _directory;
 
     private DataSet(string directory, LsmStore store, IdentityRecord identity, uint start, bool isUnbroken)
@@ -62,7 +60,8 @@ public sealed class DataSet : IDisposable
     /// <param name="mayBeEmpty">Whether an empty directory is allowed. Otherwise it is treated as lost data.</param>
     /// <exception cref="DataSetException">The data belongs to another node or program, is lost, or was rejected by another
     /// node.</exception>
-    /// <exception cref="StorageException">The engine failed to open: it is locked, damaged, or of a newer release.</exception>
+    /// <exception cref="StorageException">The engine failed to open: it is locked, damaged, or of a newer release, or the disk is
+    /// full and the reserve is not enough.</exception>
     public static DataSet Open(
         string directory, EngineOptions options, NodeId expected, NodeId fresh, ulong freshBits, bool mayBeEmpty = true)
     {
@@ -89,7 +88,7 @@ public sealed class DataSet : IDisposable
             if (known is null)
                 batch.Put(DataKeys.Identity, identity.ToBytes());
             batch.Put(DataKeys.StartNumber, Bytes(start)).Delete(DataKeys.CleanStop);
-            store.Write(batch, Synced).ThrowIfRefused();
+            store.WriteVital(batch).ThrowIfRefused();
             return new DataSet(directory, store, identity, start, isUnbroken) { History = history };
         }
         catch
@@ -121,7 +120,7 @@ public sealed class DataSet : IDisposable
             batch.Put(DataKeys.FirstRing, firstRing);
         foreach (var (partition, meta) in beginnings)
             batch.Put(DataKeys.Meta(partition), ReplicaMetaCodec.Write(meta));
-        Store.Write(batch, Synced).ThrowIfRefused();
+        Store.WriteVital(batch).ThrowIfRefused();
         Identity = joined;
     }
 
@@ -142,7 +141,7 @@ public sealed class DataSet : IDisposable
         var start = checked(StartNumber + StartsSinceCopy);
         var batch = new WriteBatch().Put(DataKeys.StartNumber, Bytes(start));
         StartHistory.Readmit(batch, start, requiredRewinds);
-        Store.Write(batch, Synced).ThrowIfRefused();
+        Store.WriteVital(batch).ThrowIfRefused();
     }
 
     /// <summary>The last start seen of each other node.</summary>
@@ -163,14 +162,16 @@ public sealed class DataSet : IDisposable
     /// <summary>
     /// Records that all writes are complete, so that the next start may resume from this state. Durable when it returns.
     /// </summary>
-    public void MarkCleanStop() => Store.Put(DataKeys.CleanStop, Bytes(StartNumber), Synced).ThrowIfRefused();
+    public void MarkCleanStop() =>
+        Store.WriteVital(new WriteBatch().Put(DataKeys.CleanStop, Bytes(StartNumber))).ThrowIfRefused();
 
     /// <summary>
     /// Records that another node has seen a later start of this node, or a different data set. This data must never represent the
     /// node again, however often it is started. Durable when it returns.
     /// </summary>
     /// <param name="why">The reason that later starts report, as a phrase without a final period.</param>
-    public void MarkTurnedAway(string why) => Store.Put(DataKeys.Rejected, Encoding.UTF8.GetBytes(why), Synced).ThrowIfRefused();
+    public void MarkTurnedAway(string why) =>
+        Store.WriteVital(new WriteBatch().Put(DataKeys.Rejected, Encoding.UTF8.GetBytes(why))).ThrowIfRefused();
 
     public void Dispose() => Store.Dispose();
 

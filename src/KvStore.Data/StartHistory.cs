@@ -58,10 +58,9 @@ internal sealed class StartHistory
     {
         if (_current is not null) return;
         var current = new RecordedStart(process, Recovered: null);
-        var options = new WriteOptions { Durability = Durability.Group, UsesReserve = true };
         try
         {
-            var result = _store.Put(DataKeys.Start(_start), Encode(current), options);
+            var result = _store.WriteVital(new WriteBatch().Put(DataKeys.Start(_start), Encode(current)));
             if (result.IsDone) _current = current;
         }
         catch (StorageException)

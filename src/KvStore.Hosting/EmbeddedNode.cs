@@ -28,7 +28,8 @@ namespace KvStore.Hosting;
 /// </summary>
 internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
 {
-    private const string Waiting = "The node is waiting to form or to join its cluster. The log has the details.";
+    private const string Waiting =
+        "The node is waiting to form or to join its cluster, or for disk space. The log has the details.";
 
     /// <summary>The time in which an empty node finds a cluster that is running.</summary>
     private static readonly TimeSpan SearchTime = TimeSpan.FromSeconds(10);

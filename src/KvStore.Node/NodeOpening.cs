@@ -22,7 +22,7 @@ namespace KvStore.Node;
 /// <summary>The part of a node's start that precedes its actors: it opens the data, and determines the node's cluster.</summary>
 internal static class NodeOpening
 {
-    /// <summary>Completes synchronously, unless the node has to wait for its <paramref name="discovery"/>.</summary>
+    /// <summary>Completes synchronously, unless the node waits for disk space or its <paramref name="discovery"/>.</summary>
     public static async Task<NodeContext> Open(
         ActorSystem system, NodeSettings settings, NodeStartup startup, Discovery? discovery)
     {
@@ -35,7 +35,10 @@ internal static class NodeOpening
                     + "Set it to the id that this node has in kv-store.cluster.members"]);
         // A founder's directory may be empty only when the cluster is new.
         var mayBeEmpty = startup.Init || settings.Cluster.Members.Count == 0;
-        var data = FormerData.Open(system, settings, startup, () => OpenData(disk, settings, startup, mayBeEmpty));
+        await new SpaceWait(system, settings.Storage.Directory).Retry(
+            "open its data",
+            () => FormerData.Open(system, settings, startup, () => OpenData(disk, settings, startup, mayBeEmpty)));
+        var data = disk.Data;
         settings = settings.Of(data.Identity.Node);
         var network = startup.Network?.Invoke(system) ?? new RemotingNetwork(system, settings.Links, settings.Shards);
         var own = network.Self;
@@ -50,9 +53,8 @@ internal static class NodeOpening
             if (!isListed) (first, startup) = (formed, startup with { Init = formed is not null });
         }
         if (first is not null)
-            data.Join(
-                first.Cluster, InitialMetaOf(settings, first, startup.Init),
-                isListed ? null : WireCodec.EncodeRing(first));
+            await disk.SpaceWait.Retry("record its cluster", () => data.Join(
+                first.Cluster, InitialMetaOf(settings, first, startup.Init), isListed ? null : WireCodec.EncodeRing(first)));
 
         network.Introduce(data.Identity.Cluster, settings.Id, startup.JoinsByItself);
         var self = first?.Member(settings.Id) ?? JoiningMember(own, settings);

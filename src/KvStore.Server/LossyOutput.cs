@@ -3,8 +3,8 @@ using System.Text;
 namespace KvStore.Server;
 
 /// <summary>
-/// Wraps the node's log, which is its standard output, and drops what cannot be written. The log often shares a disk with the
-/// data, and a node with a full disk must still start and accept deletes. Thread-safe.
+/// Wraps the node's log, its standard output and error, and drops what cannot be written. The log often shares a disk with
+/// the data, and a node with a full disk must still start and accept deletes. Thread-safe.
 /// </summary>
 internal sealed class LossyOutput(TextWriter output) : TextWriter
 {

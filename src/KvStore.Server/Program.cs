@@ -23,7 +23,11 @@ internal static class Program
             await Console.Error.WriteLineAsync(ServerArguments.Usage);
             return ExitCode.Usage;
         }
-        if (!arguments.Recover) Console.SetOut(new LossyOutput(Console.Out));
+        if (!arguments.Recover)
+        {
+            Console.SetOut(new LossyOutput(Console.Out));
+            Console.SetError(new LossyOutput(Console.Error));
+        }
         // Ring recovery is brief and not interactive, so it keeps the default signal handling.
         using var stop = arguments.Recover ? null : new StopRequest(hasTerminal: !arguments.IsDetached && Terminal.IsThere());
         using var detached = arguments.IsDetached ? DetachedNode.Begin(FolderOf(arguments.ConfigFile), stop!) : null;

@@ -158,6 +158,12 @@ public sealed record EngineOptions
     /// </summary>
     internal Action? OnDamage { get; init; }
 
+    /// <summary>
+    /// Called with the file and offset from which recovery discards the log as unfinished. An opening may fail after that, and
+    /// the next one then finds nothing to discard.
+    /// </summary>
+    internal Action<string>? OnDiscardedTail { get; init; }
+
     /// <summary>Flushes that are closer together than this form a <see cref="Compactions.WriteBurst"/>; 0 for never.</summary>
     internal TimeSpan BurstPause { get; init; }
 

@@ -44,7 +44,6 @@ public sealed class LsmStore : IDisposable
         _context = context;
         _lock = held;
         _catalog = recovery.Catalog;
-        DiscardedTail = recovery.DiscardedTail;
         _space = new DiskSpace(context);
         _log = new LogSegments(context, _catalog, _space, recovery.KeptLogs);
         (List<MemTable> full, MemTable active) = recovery.Divide(_log.Current.Number);
@@ -70,9 +69,6 @@ public sealed class LsmStore : IDisposable
     /// <summary>The number of the newest write that survives a power failure.</summary>
     internal SequenceNumber SyncedSequence => _commits.Synced;
 
-    /// <inheritdoc cref="Recovery.DiscardedTail"/>
-    internal string? DiscardedTail { get; }
-
     internal StoreRepair Repair { get; }
 
     internal LogFeed Feed { get; }
@@ -82,27 +78,21 @@ public sealed class LsmStore : IDisposable
     /// <exception cref="CorruptionException">A part of it is damaged. Nothing was changed.</exception>
     /// <exception cref="UnsupportedFormatException">A newer release wrote it, or it is not a store.</exception>
     /// <exception cref="StoreMissingException">The store does not exist, and the options do not allow creating it.</exception>
+    /// <exception cref="DiskFullException">The disk is full, and the reserve is not enough. No data is lost.</exception>
     public static LsmStore Open(string directory, EngineOptions? options = null)
     {
         options ??= new EngineOptions();
         options.Validate();
         directory = StoreDirectory.Prepare(directory, options);
         IDisposable held = options.FileSystem.Lock($"{directory}/{FileNames.Lock}");
-        StoreContext context = StoreContext.Create(directory, options);
         LsmStore store;
         bool tidy;
-        using var recovery = new Recovery(context);
         try
         {
-            DiskSpace.LetGoIfShort(context);
-            recovery.Run();
-            tidy = recovery.HasManySegments;
-            store = new LsmStore(context, held, recovery);
+            store = RecoverWithReserve(directory, options, held, out tidy);
         }
         catch
         {
-            recovery.Memtables.ForEach(memtable => memtable.Release());
-            context.Dispose();
             held.Dispose();
             throw;
         }
@@ -460,6 +450,43 @@ public sealed class LsmStore : IDisposable
     /// <summary>Begins a table for a key range in which the store has nothing. The caller must dispose the result.</summary>
     /// <param name="isSmall">Whether to compress it like a flush, because a compaction will merge it with others.</param>
     internal TableIngestion BeginIngestion(bool isSmall = false) => _installer.Begin(isSmall);
+
+    private static LsmStore RecoverWithReserve(string directory, EngineOptions options, IDisposable held, out bool tidy)
+    {
+        DiskSpace.LetGoIfShort(options.FileSystem, directory);
+        try
+        {
+            return Recover(directory, options, held, out tidy);
+        }
+        catch (DiskFullException)
+        {
+            // The free space does not show a quota, or what another program has taken since.
+            if (!DiskSpace.LetGo(options.FileSystem, directory))
+                throw;
+            return Recover(directory, options, held, out tidy);
+        }
+    }
+
+    private static LsmStore Recover(string directory, EngineOptions options, IDisposable held, out bool tidy)
+    {
+        StoreContext context = StoreContext.Create(directory, options);
+        using var recovery = new Recovery(context);
+        try
+        {
+            recovery.Run();
+            tidy = recovery.HasManySegments;
+            return new LsmStore(context, held, recovery);
+        }
+        catch (Exception e)
+        {
+            // Another attempt follows, whose sync would skip the pages that this one has failed to write.
+            if (e is DiskFullException { Operation: "fdatasync" })
+                context.NoteUnsynced();
+            recovery.Abandon();
+            context.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>Closes a store that failed to open, ignoring errors so that the original failure is reported.</summary>
     private void Abandon()

@@ -1,9 +1,11 @@
 using Akka.Actor;
+using Akka.Event;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
+using KvStore.Node.Settings;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
 
@@ -35,6 +37,43 @@ public sealed class FullDiskSpec()
         AssertDiskFull(await Run<ClientProtocol.BadRequest>(node, "INCR", "refused"));
         AssertDiskFull(await Put<ClientProtocol.BadRequest>(node, "refused", [1]));
     }
+
+    [Fact]
+    public async Task A_node_that_cannot_open_its_data_says_what_it_waits_for_and_starts_when_there_is_space()
+    {
+        var files = new MemoryFileSystem { CapacityBytes = 0 };
+        Sys.EventStream.Subscribe(TestActor, typeof(Warning));
+        var start = TestNodes.Start(Sys, init: true, files);
+        await Warned("This node waits for disk space to open its data. Free space on the disk of /data");
+        Assert.False(start.IsCompleted);
+
+        files.CapacityBytes = 256 << 20;
+        Assert.Equal(RequestResult.Done, (await Put(await start.WaitAsync(Timeout), "key", [1])).Result);
+    }
+
+    [Fact]
+    public async Task The_time_limit_of_a_start_does_not_run_while_the_disk_is_full()
+    {
+        // The reserve does not fit, and the log takes only the first two writes, which precede that of the ring.
+        var (syncs, hasSpace) = (0, new TaskCompletionSource());
+        var files = new FaultyFileSystem(new MemoryFileSystem { CapacityBytes = 8 << 20 });
+        files.Plan = call =>
+        {
+            if (!call.Path.EndsWith(".log", StringComparison.Ordinal) || hasSpace.Task.IsCompleted) return Fault.None;
+            if (call.Operation == FileOperation.Sync) Interlocked.Increment(ref syncs);
+            return call.Operation == FileOperation.Write && Volatile.Read(ref syncs) >= 2 ? Fault.NoSpace : Fault.None;
+        };
+        Sys.EventStream.Subscribe(TestActor, typeof(Warning));
+        var startup = new NodeStartup(NodeId.None) { Init = true, FileSystem = files, StartTimeout = TimeSpan.FromSeconds(0.1) };
+        var start = KvNode.Start(Sys, NodeSettings.Read(Sys.Settings.Config), startup);
+        await Warned("This node waits for disk space to store the ring");
+
+        hasSpace.SetResult();
+        Assert.Single((await start.WaitAsync(Timeout)).Ring.Members);
+    }
+
+    private async Task Warned(string text) =>
+        await FishForMessageAsync<Warning>(warning => $"{warning.Message}".StartsWith(text, StringComparison.Ordinal));
 
     private static void AssertDiskFull(ClientProtocol.BadRequest refusal)
     {

@@ -59,6 +59,9 @@ internal sealed class SimulatedCluster
     /// <summary>Called when a process has its actor system, before its node starts.</summary>
     public Action<SimulatedProcess>? OnProcessStarted { get; init; }
 
+    /// <summary>Returns the file system that the node with an index uses in place of its own.</summary>
+    public Func<int, IFileSystem, IFileSystem> WrapFiles { get; init; } = (_, files) => files;
+
     /// <summary>The node whose pages the scenario damages.</summary>
     public NodeId Damaged { get; set; }
 
@@ -332,7 +335,7 @@ internal sealed class SimulatedCluster
             Highest = node.Highest,
             ReplicaOptions = ReplicaOptions,
             LogOptions = LogOptions,
-            FileSystem = new TracedFileSystem(node.Files, _world, node.Machine.Index),
+            FileSystem = new TracedFileSystem(WrapFiles(index, node.Files), _world, node.Machine.Index),
             Scheduler = () => new SimulatedEngineScheduler(process),
             Network = _ => _world.Network.RouteOf(process, Port),
         };

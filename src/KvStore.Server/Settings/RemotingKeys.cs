@@ -19,9 +19,14 @@ namespace KvStore.Server.Settings;
 internal sealed class RemotingKeys(Config config, string folder) : IDisposable
 {
     private const string Tcp = "akka.remote.dot-netty.tcp", CertificatePath = $"{Tcp}.ssl.certificate.path";
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     private readonly SettingsReader _reader = new(config);
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kv-keys-");
+
+    /// <summary>Created only if the file is needed, so that a node starts on a full disk.</summary>
+    private readonly DirectoryInfo _folder =
+        new(Path.Combine(Path.GetTempPath(), $"kv-keys-{RandomNumberGenerator.GetHexString(32)}"));
+
     private readonly string _password = RandomNumberGenerator.GetHexString(32);
 
     /// <summary>Settings for the actor system, with lower priority than the operator's.</summary>
@@ -56,6 +61,8 @@ internal sealed class RemotingKeys(Config config, string folder) : IDisposable
         if (_reader.OfTheRuntime($"{Tcp}.transport-class")?.Contains(nameof(SocketTransport), StringComparison.Ordinal) == true)
             return;
         X509Certificate2Collection all = [tls.Certificate, .. tls.Chain, .. tls.Authorities];
+        if (OperatingSystem.IsWindows()) _folder.Create();
+        else Directory.CreateDirectory(_folder.FullName, OwnerOnly);
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         using var file = new FileStream(PathOfFile, options);

@@ -60,11 +60,20 @@ internal sealed class DiskSpace(StoreContext context)
     /// <summary>
     /// Deletes the reserve before a store is opened if other programs have filled the disk, because opening needs space.
     /// </summary>
-    internal static void LetGoIfShort(StoreContext context)
+    internal static void LetGoIfShort(IFileSystem files, string directory)
     {
-        string reserve = context.PathOf(FileNames.Reserve);
-        if (context.Files.Exists(reserve) && context.Files.FreeBytes(context.Directory) < NeededToOpen)
-            context.Files.Delete(reserve);
+        if (files.Exists($"{directory}/{FileNames.Reserve}") && files.FreeBytes(directory) < NeededToOpen)
+            LetGo(files, directory);
+    }
+
+    /// <summary>Deletes the reserve of a store that is not open, or is about to close. Returns false if it has none.</summary>
+    internal static bool LetGo(IFileSystem files, string directory)
+    {
+        string reserve = $"{directory}/{FileNames.Reserve}";
+        if (!files.Exists(reserve))
+            return false;
+        files.Delete(reserve);
+        return true;
     }
 
     /// <summary>Creates the reserve if it is missing. A disk without room for it counts as full from the start.</summary>

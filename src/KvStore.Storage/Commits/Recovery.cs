@@ -30,16 +30,10 @@ internal sealed class Recovery(StoreContext context) : IDisposable
     /// <summary>The recovered catalog, whose manifest is the current one.</summary>
     internal TableCatalog Catalog { get; private set; } = null!;
 
-    /// <summary>The memtables rebuilt from the log, oldest first.</summary>
-    internal List<MemTable> Memtables => _memtables;
-
-    /// <summary>Segments whose entries are in <see cref="Memtables"/> only.</summary>
+    /// <summary>Segments whose entries are in the rebuilt memtables only.</summary>
     internal List<FileNumber> KeptLogs => _keptLogs;
 
     internal SequenceNumber LastSequence { get; private set; }
-
-    /// <summary>The file and offset from which the log was discarded as unfinished; null if nothing was.</summary>
-    internal string? DiscardedTail { get; private set; }
 
     /// <summary>Whether many short runs of the store have left the log as many small segments.</summary>
     internal bool HasManySegments => _keptLogs.Count >= ManySegments;
@@ -69,7 +63,11 @@ internal sealed class Recovery(StoreContext context) : IDisposable
         if (state.IsTorn)
             CheckNoFlushIsLost(names, state, current!.Value);
         if (logs.Find(log => log.Dropped || log.Ending == SegmentEnd.Torn) is { } torn)
-            DiscardedTail = $"{context.PathOf(FileNames.CommitLog(torn.Number))} from offset {(torn.Dropped ? 0 : torn.End)}";
+        {
+            string path = context.PathOf(FileNames.CommitLog(torn.Number));
+            context.Options.OnDiscardedTail?.Invoke($"{path} from offset {(torn.Dropped ? 0 : torn.End)}");
+        }
+
         Catalog = new TableCatalog(context, state);
         SealLogs(logs, rewrite: names.Contains(FileNames.Unsynced));
         foreach (string name in names)
@@ -83,6 +81,13 @@ internal sealed class Recovery(StoreContext context) : IDisposable
         DeleteOrphans(names, state);
         if (names.Contains(FileNames.Unsynced))
             context.Files.Delete(context.PathOf(FileNames.Unsynced));
+    }
+
+    /// <summary>Releases what no store has taken over, because the opening has failed.</summary>
+    internal void Abandon()
+    {
+        _memtables.ForEach(memtable => memtable.Release());
+        Catalog?.Dispose();
     }
 
     public void Dispose() => _load.Dispose();

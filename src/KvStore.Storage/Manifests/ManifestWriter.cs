@@ -39,6 +39,7 @@ internal sealed class ManifestWriter : IDisposable
         {
             file.Dispose();
             Forget(files, path);
+            Forget(files, $"{directory}/{FileNames.Temporary(number)}");
             throw;
         }
 
@@ -97,7 +98,8 @@ internal sealed class ManifestWriter : IDisposable
     {
         try
         {
-            files.Delete(path);
+            if (files.Exists(path))
+                files.Delete(path);
         }
         catch (StorageIOException)
         {

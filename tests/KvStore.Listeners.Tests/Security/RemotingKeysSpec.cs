@@ -25,7 +25,8 @@ public sealed class RemotingKeysSpec : IDisposable
         var read = new KeyFiles(keys.Settings.GetConfig($"{Tcp}.ssl")).Read();
         Assert.Equal("CN=n1", read.Own!.Subject);
         Assert.Equal("CN=authority", Assert.Single(read.Authorities).Subject);
-        Assert.False(File.Exists(keys.Settings.GetString($"{Tcp}.ssl.certificate.path")));
+        // Even an empty directory would keep the node from starting on a full disk.
+        Assert.False(Directory.Exists(Path.GetDirectoryName(keys.Settings.GetString($"{Tcp}.ssl.certificate.path"))));
     }
 
     [Fact]

@@ -13,6 +13,7 @@ public sealed class LastRecordSpec : IDisposable
     private readonly MemoryFileSystem _files = new();
     private readonly ManualScheduler _scheduler = new();
     private readonly LsmStore _store;
+    private string? _discardedTail;
 
     public LastRecordSpec()
     {
@@ -25,7 +26,7 @@ public sealed class LastRecordSpec : IDisposable
     {
         using LsmStore reopened = Open(Damaged());
         Assert.Null(reopened.Get("key"u8));
-        Assert.EndsWith(".log from offset 32", reopened.DiscardedTail, StringComparison.Ordinal);
+        Assert.EndsWith(".log from offset 32", _discardedTail, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -38,7 +39,7 @@ public sealed class LastRecordSpec : IDisposable
         _store.Put("later"u8, "value"u8);
         using LsmStore reopened = Open(_files.Clone());
         Assert.NotNull(reopened.Get("later"u8));
-        Assert.Null(reopened.DiscardedTail);
+        Assert.Null(_discardedTail);
     }
 
     public void Dispose()
@@ -47,11 +48,12 @@ public sealed class LastRecordSpec : IDisposable
         _scheduler.Dispose();
     }
 
-    private static LsmStore Open(MemoryFileSystem files, ManualScheduler? scheduler = null) => LsmStore.Open(
+    private LsmStore Open(MemoryFileSystem files, ManualScheduler? scheduler = null) => LsmStore.Open(
         Home,
         new EngineOptions
         {
             FileSystem = files, Scheduler = () => scheduler ?? new ManualScheduler(), MemtableBytes = 1 << 20, ReserveBytes = 0,
+            OnDiscardedTail = place => _discardedTail = place,
         });
 
     private MemoryFileSystem Damaged()

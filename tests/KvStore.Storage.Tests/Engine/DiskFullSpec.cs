@@ -69,6 +69,38 @@ public class DiskFullSpec
     }
 
     [Fact]
+    public void A_store_opens_in_its_reserve_under_a_quota_that_the_free_space_does_not_show()
+    {
+        var files = new FaultyFileSystem(new MemoryFileSystem());
+        using (LsmStore store = Open(files, new ManualScheduler(), reserve: 2 << 20))
+            store.Put("a"u8, "1"u8).ThrowIfRefused();
+        files.Plan = call => call.Operation == FileOperation.Allocate
+            || (call.Operation == FileOperation.Write && files.Exists($"{Home}/RESERVE")) ? Fault.NoSpace : Fault.None;
+        using LsmStore again = Open(files, new ManualScheduler(), reserve: 2 << 20);
+        Assert.Equal("1"u8.ToArray(), again.Get("a"u8));
+        Assert.True(again.Delete("a"u8).IsDone);
+    }
+
+    [Fact]
+    public void Attempts_to_open_without_space_leave_no_files_behind()
+    {
+        var files = new FaultyFileSystem(new MemoryFileSystem { HasWindowsRules = true });
+        using (LsmStore store = Open(files, new ManualScheduler(), reserve: 0))
+            store.Put("a"u8, "1"u8).ThrowIfRefused();
+        foreach (string suffix in (string[])[".tmp", ".log"])
+        {
+            files.Plan = call => call.Operation == FileOperation.Write && call.Path.EndsWith(suffix, StringComparison.Ordinal)
+                ? Fault.NoSpace
+                : Fault.None;
+            Assert.Throws<DiskFullException>(() => Open(files, new ManualScheduler(), reserve: 0));
+            int count = files.List(Home).Count;
+            Assert.Throws<DiskFullException>(() => Open(files, new ManualScheduler(), reserve: 0));
+            // Under these rules, a deleted file is listed until it is closed.
+            Assert.Equal(count, files.List(Home).Count);
+        }
+    }
+
+    [Fact]
     public void A_compaction_that_finds_no_space_is_tried_again_after_a_pause_and_not_at_once()
     {
         var memory = new MemoryFileSystem();

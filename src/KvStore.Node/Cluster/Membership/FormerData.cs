@@ -6,6 +6,7 @@ using KvStore.Data;
 using KvStore.Node.Disk;
 using KvStore.Node.Settings;
 using KvStore.Storage;
+using KvStore.Storage.Commits;
 using KvStore.Storage.Format;
 using KvStore.Storage.Vfs;
 
@@ -14,7 +15,7 @@ namespace KvStore.Node.Membership;
 /// <summary>
 /// Sets aside the data of a node that was removed, rejected or damaged, so that it starts empty and gets a new id. The engine's
 /// files move to <c>former/N</c>, because the data directory itself may be a mount point. Blocks on the disk.
-/// <para>Invariants: (1) nothing is deleted or merged; (2) the marker moves last, so a start after a crash completes the move
+/// <para>Invariants: (1) no data is deleted or merged; (2) the marker moves last, so a start after a crash completes the move
 /// before it opens anything.</para>
 /// </summary>
 internal static class FormerData
@@ -32,6 +33,7 @@ internal static class FormerData
     public static void Mark(NodeSettings settings, IFileSystem files, DateTimeOffset from)
     {
         if (files.Exists(PathOf(settings, Marker))) return;
+        DiskSpace.LetGoIfShort(files, DirectoryOf(settings));
         using var marker = files.Create(PathOf(settings, Marker));
         marker.Append(Encoding.ASCII.GetBytes(from.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture)));
         marker.Sync();
@@ -85,6 +87,7 @@ internal static class FormerData
             ?? throw new DataSetException(
                 $"This node needs a new id, but {folder} has the data of {Most} earlier ones. Nothing was changed. "
                 + "Delete some of them, and check the disk and the network.");
+        DiskSpace.LetGoIfShort(files, directory);
         files.CreateDirectory(target);
         files.SyncDirectory(folder);
         files.SyncDirectory(directory);

@@ -30,7 +30,7 @@ internal sealed class EngineJournal : AsyncWriteJournal
     public EngineJournal()
     {
         _store = NodeDisk.Get(_system).Store;
-        _writes = new EngineWrites(_store, _system.Scheduler, Self);
+        _writes = new EngineWrites(NodeDisk.Get(_system), Self, "store the ring");
     }
 
     public override Task<long> ReadHighestSequenceNrAsync(

@@ -24,7 +24,7 @@ internal sealed class EngineSnapshotStore : SnapshotStore
     public EngineSnapshotStore()
     {
         _store = NodeDisk.Get(_system).Store;
-        _writes = new EngineWrites(_store, _system.Scheduler, Self);
+        _writes = new EngineWrites(NodeDisk.Get(_system), Self, "store the ring");
     }
 
     protected override Task<SelectedSnapshot> LoadAsync(

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Node.Disk;
 using KvStore.Storage;
 using KvStore.Wire;
 
@@ -8,7 +9,10 @@ namespace KvStore.Node.Persistence;
 /// Submits an actor's synced writes to the engine without blocking. Writes that the engine cannot accept yet are queued in order
 /// and retried. Owned by one actor, which must handle <see cref="Retry"/>. The returned tasks may complete on an engine thread.
 /// </summary>
-internal sealed class EngineWrites(LsmStore store, IScheduler scheduler, IActorRef owner)
+/// <param name="disk">The node's data.</param>
+/// <param name="owner">The actor.</param>
+/// <param name="purpose">See <see cref="SpaceWait.Warn"/>.</param>
+internal sealed class EngineWrites(NodeDisk disk, IActorRef owner, string purpose)
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan DiskFullPause = TimeSpan.FromSeconds(1);
@@ -35,7 +39,7 @@ internal sealed class EngineWrites(LsmStore store, IScheduler scheduler, IActorR
             WriteResult result;
             try
             {
-                result = store.Submit(batch, completion => End(done, completion), Synced);
+                result = disk.Store.Submit(batch, completion => End(done, completion), Synced);
             }
             catch (StorageException e)
             {
@@ -46,9 +50,10 @@ internal sealed class EngineWrites(LsmStore store, IScheduler scheduler, IActorR
 
             if (!result.IsDone)
             {
+                if (result.Status == WriteStatus.DiskFull) disk.SpaceWait.Warn(purpose);
                 var pause = result.Status == WriteStatus.DiskFull ? DiskFullPause
                     : result.RetryAfter > ShortestPause ? result.RetryAfter : ShortestPause;
-                scheduler.ScheduleTellOnce(pause, owner, Retry.Instance, owner);
+                disk.ActorSystem.Scheduler.ScheduleTellOnce(pause, owner, Retry.Instance, owner);
                 return;
             }
             _waiting.Dequeue();

@@ -43,7 +43,7 @@ internal sealed class FillActor : ReceiveActor, IWithTimers
     public FillActor(HandoffContext context, ReplicaProtocol.FillReplica fill, ulong random)
     {
         (_context, _fill, _random) = (context, fill, random);
-        _writes = new EngineWrites(context.Disk.Store, Context.System.Scheduler, Self);
+        _writes = new EngineWrites(context.Disk, Self, "receive a partition");
         _sources = new Queue<NodeId>(fill.Sources);
         Receive<ReplicaProtocol.FillReplica>(_ => OnAsked());
         Receive<NodeProtocol.HandoffEnvelope>(envelope => Do(receiver => receiver.OnMessage(envelope.Message, _effects)),

@@ -88,7 +88,7 @@ public sealed class NodeDisk : IExtension
         internal set => _isFull = value;
     }
 
-    /// <summary>Whether a failure has occurred that a clean-stop marker would hide.</summary>
+    /// <summary>Whether the stop cannot be clean: a marker would hide a failure, or has found no space.</summary>
     public bool IsBroken
     {
         get => _isBroken;
@@ -116,8 +116,8 @@ public sealed class NodeDisk : IExtension
     /// <summary>Whether each replica last reported that it may lack keys, indexed by partition.</summary>
     internal bool[] Incomplete { get; } = new bool[PartitionId.MaxCount];
 
-    /// <summary>Whether this start has discarded the end of the commit log.</summary>
-    internal bool HasDiscardedTail => _data?.Store.DiscardedTail is not null;
+    /// <summary>Whether this start has discarded the end of the commit log, in any attempt to open it.</summary>
+    internal bool HasDiscardedTail { get; private set; }
 
     /// <inheritdoc cref="StartHistory.IsReadmitted"/>
     internal bool IsReadmitted => _data?.History.IsReadmitted == true;
@@ -131,6 +131,8 @@ public sealed class NodeDisk : IExtension
     internal LogHealthTable LogHealth { get; } = new();
 
     internal ForkCheckpoints Forks { get; private set; } = null!;
+
+    internal SpaceWait SpaceWait { get; private set; } = null!;
 
     /// <summary>The current delays of writes and reads. Reading it never waits for the disk.</summary>
     internal StorageHealth Health
@@ -150,7 +152,7 @@ public sealed class NodeDisk : IExtension
 
     public static NodeDisk Get(ActorSystem system) => system.WithExtension<NodeDisk, NodeDiskProvider>();
 
-    /// <summary>Opens the data set. May be called once for each actor system.</summary>
+    /// <summary>Opens the data set. May succeed once for each actor system.</summary>
     /// <param name="settings">The node's settings.</param>
     /// <param name="startup">The inputs that the node's process supplies.</param>
     /// <param name="mayBeEmpty">Whether an empty directory is treated as new, rather than as lost data.</param>
@@ -164,16 +166,14 @@ public sealed class NodeDisk : IExtension
         {
             CompactionDelay = bytes => Pace.Take(BackgroundWork.Compaction, bytes),
             OnDamage = Damage.WakeHealer,
+            OnDiscardedTail = OnDiscardedTail,
         };
         _data = DataSet.Open(settings.Storage.Directory, options, settings.Id, startup.FreshId, FreshBits(startup), mayBeEmpty);
         _data.Marks.UseClock(() => _system.Scheduler.Now);
-        if (HasDiscardedTail)
-            _system.Log.Warning(
-                "The end of the commit log is unreadable, and was discarded: {Place}. After a power failure this is normal. "
-                + "Otherwise check the disk. This node compares its data with the other copies", Store.DiscardedTail);
         Forks = new ForkCheckpoints(startup.FileSystem, settings.Storage.Directory);
+        SpaceWait = new SpaceWait(_system, settings.Storage.Directory);
         _gauges = StorageMetrics.Observe(this);
-        _system.RegisterOnTermination(Close);
+        CloseOnTermination();
         return _data;
     }
 
@@ -286,6 +286,7 @@ public sealed class NodeDisk : IExtension
     {
         Close();
         (_data, _gauges) = (null, null);
+        HasDiscardedTail = false;
     }
 
     /// <summary>Closes the data set. Idempotent.</summary>
@@ -294,6 +295,29 @@ public sealed class NodeDisk : IExtension
         _gauges?.Dispose();
         Interlocked.Exchange(ref _checkpoints, null)?.Dispose();
         _data?.Dispose();
+    }
+
+    private void OnDiscardedTail(string place)
+    {
+        if (HasDiscardedTail) return;
+        HasDiscardedTail = true;
+        _system.Log.Warning(
+            "The end of the commit log is unreadable, and was discarded: {Place}. After a power failure this is normal. "
+            + "Otherwise check the disk. This node compares its data with the other copies", place);
+    }
+
+    private void CloseOnTermination()
+    {
+        try
+        {
+            _system.RegisterOnTermination(Close);
+        }
+        catch (InvalidOperationException)
+        {
+            // The system has terminated during the opening. The directory must not stay locked.
+            Close();
+            throw;
+        }
     }
 
     /// <summary>

@@ -284,6 +284,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     {
         var becameFull = result.Status == WriteStatus.DiskFull && !_disk.IsFull;
         if (becameFull) _log.Warning("The disk is full. Writes are refused until there is space. Reads and deletes continue");
+        else if (result.Status == WriteStatus.DiskFull) _disk.SpaceWait.Warn("store deletes and its own records");
         _disk.IsBehind = true;
         _disk.IsFull |= becameFull;
         Timers.StartSingleTimer(
@@ -350,7 +351,15 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private void OnClose(IActorRef sender) => WhenSettled(_self, () =>
     {
         _isClosed = true;
-        _disk.Data.MarkCleanStop();
+        try
+        {
+            _disk.Data.MarkCleanStop();
+        }
+        catch (WriteRefusedException)
+        {
+            // The stop must not wait for space. Without the marker, the next start scans the data.
+            _disk.IsBroken = true;
+        }
         sender.Tell(StorageProtocol.DiskClosed.Instance);
     });
 

@@ -4,7 +4,6 @@ using KvStore.Core.Placement;
 using KvStore.Simulator.Combined.Audits;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Scenarios;
-using KvStore.Storage;
 
 namespace KvStore.Simulator.Combined.Faults;
 
@@ -148,11 +147,6 @@ internal sealed class Supervisor(Testbed testbed)
         try
         {
             await Nodes.Start(node);
-        }
-        catch (DiskFullException)
-        {
-            // Opening the data needs space.
-            if (Nodes.Files(node) == files) Nodes.Crash(node, CrashKind.Reset);
         }
         catch (Exception refusal)
         {
