@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
 using KvStore.Listeners.Requests;
+using KvStore.Listeners.Runtime;
 
 namespace KvStore.Listeners.Keys;
 
@@ -24,10 +25,11 @@ internal sealed class MoveLanes(KeyValueGateway gateway)
     private static readonly Problem TooLate = new(
         "TRYAGAIN", "the command timed out behind earlier commands; nothing was changed, try again");
 
-    private readonly Lock _lock = new();
+    /// <summary>How long a lane waits for the next moves of the clients that it has just answered.</summary>
+    private static readonly TimeSpan MaxLinger = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>The waiting moves of each source that has a transaction in flight.</summary>
-    private readonly Dictionary<BucketKey, Queue<Call>> _lanes = [];
+    private readonly Lock _lock = new();
+    private readonly Dictionary<BucketKey, Lane> _lanes = [];
 
     /// <summary>Whether a command takes something from its first key and puts it into its second.</summary>
     public static bool IsMove(Invocation command) =>
@@ -44,13 +46,17 @@ internal sealed class MoveLanes(KeyValueGateway gateway)
     {
         var call = new Call(ListMove.Of(move)?.Whole ?? move, gateway.Time.GetTimestamp());
         bool isIdle;
+        TaskCompletionSource? gathered;
         lock (_lock)
         {
             isIdle = !_lanes.ContainsKey(source);
-            if (isIdle) _lanes[source] = new Queue<Call>();
-            _lanes[source].Enqueue(call);
+            if (isIdle) _lanes[source] = new Lane();
+            var lane = _lanes[source];
+            lane.Calls.Enqueue(call);
+            gathered = lane.Calls.Count >= lane.Expected ? lane.Gathered : null;
         }
         if (isIdle) _ = Drain(source);
+        gathered?.TrySetResult();
         return call.Task;
     }
 
@@ -67,12 +73,39 @@ internal sealed class MoveLanes(KeyValueGateway gateway)
             try
             {
                 mayBeEmpty = await RunGroup(source, group, mayBeEmpty);
+                if (!mayBeEmpty) await Linger(source);
             }
             catch (Exception failure)
             {
                 foreach (var call in group) call.TrySetException(failure);
             }
         }
+    }
+
+    /// <summary>
+    /// Call it before a group is answered. Its clients would just miss the next transaction, so the lane waits for them, unless
+    /// that would delay more clients than it helps.
+    /// </summary>
+    private void ExpectReturnOf(BucketKey source, int clients)
+    {
+        lock (_lock)
+        {
+            var lane = _lanes[source];
+            var waiting = lane.Calls.Count;
+            lane.Expected = clients < waiting ? 0 : Math.Min(MaxGroup, waiting + clients);
+        }
+    }
+
+    private async Task Linger(BucketKey source)
+    {
+        var gathered = new TaskCompletionSource();
+        lock (_lock)
+        {
+            var lane = _lanes[source];
+            if (lane.Calls.Count >= lane.Expected) return;
+            lane.Gathered = gathered;
+        }
+        await gathered.Task.WaitAsync(MaxLinger, gateway.Time).IgnoringFailure();
     }
 
     /// <summary>Removes the next group from a lane. If there is none, it removes the lane.</summary>
@@ -82,7 +115,7 @@ internal sealed class MoveLanes(KeyValueGateway gateway)
         {
             var lane = _lanes[source];
             var group = new List<Call>();
-            while (group.Count < MaxGroup && lane.Count > 0) group.Add(lane.Dequeue());
+            while (group.Count < MaxGroup && lane.Calls.Count > 0) group.Add(lane.Calls.Dequeue());
             if (group.Count == 0) _lanes.Remove(source);
             return group;
         }
@@ -110,6 +143,7 @@ internal sealed class MoveLanes(KeyValueGateway gateway)
         var result = await new OpenTransaction(gateway).Run([new TransactionPart(source, commands)], CancellationToken.None);
         if (result.Replies is [var replies])
         {
+            ExpectReturnOf(source, group.Count);
             foreach (var (call, reply) in group.Zip(replies.Items)) call.SetResult(reply);
             return replies.Items[^1] is not Reply.Bytes;
         }
@@ -125,6 +159,18 @@ internal sealed class MoveLanes(KeyValueGateway gateway)
     {
         var answer = await gateway.Run(list, new Invocation("LLEN", [list.Key.Memory]), CancellationToken.None);
         return Problems.OfCommand(answer, onlyReads: true).TryGet(out var length, out _) && length is Reply.Integer { Value: 0 };
+    }
+
+    /// <summary>The moves of a source that wait for its next transaction.</summary>
+    private sealed class Lane
+    {
+        public Queue<Call> Calls { get; } = new();
+
+        /// <summary>The number of waiting moves that completes <see cref="Gathered"/>.</summary>
+        public int Expected { get; set; }
+
+        /// <summary>Ends the lane's latest linger.</summary>
+        public TaskCompletionSource? Gathered { get; set; }
     }
 
     private sealed class Call(Invocation move, long arrivedAt) : TaskCompletionSource<Outcome<Reply>>

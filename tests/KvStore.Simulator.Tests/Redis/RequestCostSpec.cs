@@ -72,9 +72,9 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
     });
 
     [Theory]
-    [InlineData(1, 16)]
-    [InlineData(48, 3)]
-    public void Concurrent_colocated_moves_share_their_messages(int workers, int remote) =>
+    [InlineData(1, 16, 80)]
+    [InlineData(48, 3, 1_200)]
+    public void Concurrent_colocated_moves_share_their_messages(int workers, int remote, int perSecond) =>
         RunWithDefaultMemory(async (world, cluster) =>
         {
             const int Rounds = 10;
@@ -92,6 +92,7 @@ public sealed class RequestCostSpec(ITestOutputHelper output)
             var cost = TotalsOf(cluster).ToDictionary(total => total.Key, total => (total.Value - before[total.Key]) / moves);
             output.WriteLine($"{string.Join(' ', cost)} {moves / took.TotalSeconds:0} moves a second");
             Assert.InRange(cost["remote items"], 0, remote);
+            Assert.InRange(moves / took.TotalSeconds, perSecond, double.MaxValue);
 
             Task Move(int rounds) => Task.WhenAll(connections.Select(async connection =>
             {
