@@ -63,6 +63,7 @@ internal static class RuleCheck
         "KV.HNEXTTTL" => ["HPTTL"],
         StreamRead.LastIdCommand => ["XREAD"],
         ListMove.Condition => ["LINDEX"],
+        ReadMark.Name => ["EXISTS"],
         // In this form, the caller supplies the function's source.
         "FCALL" => [name, "EVAL"],
         "FCALL_RO" => [name, "EVAL_RO"],

@@ -31,6 +31,8 @@ internal sealed class SplitTransaction
         }
     }
 
+    public int PartCount => _parts.Count;
+
     /// <summary>The partitions' transactions in partition order, each with a key by which it is routed.</summary>
     public IEnumerable<(ReadOnlyMemory<byte> Key, Invocation Transaction)> Parts =>
         _parts.Values.Select(part => (part.Key, Transaction.Of(part.Watched, part.Commands)));

@@ -9,7 +9,7 @@ internal sealed class CommandOrigin
     /// <summary>Set on the cluster port, where a command must not combine keys of different slots.</summary>
     public bool KeepsSlots { get; init; }
 
-    /// <summary>Shared by consecutive scripts of a connection, which <see cref="CopyLanes"/> keeps in order; or null.</summary>
+    /// <summary>Shared by consecutive scripts of a connection, which their lane keeps in order; or null.</summary>
     public ScriptSequence? Sequence { get; set; }
 
     /// <summary>The end of the previous script of the sequence. Outside its lane, the command must wait for it.</summary>

@@ -16,9 +16,12 @@ namespace KvStore.Listeners.Keys;
 /// Executes the steps of one <see cref="CopyEvaluation"/> in one transaction. Disposing of it releases its keys and its memory.
 /// One owner; not thread-safe.
 /// </summary>
-internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations local, List<CopyCall> calls, KeyCopies copies)
+internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations local, List<LaneCall> calls, KeyCopies copies)
     : IDisposable
 {
+    /// <summary>The total size of the large replies that MGETs may take from one attempt.</summary>
+    private const int MaxSharedReplyBytes = 4 * 1024 * 1024;
+
     private readonly OpenTransaction _transaction = new(gateway);
     private readonly CopyMemory _memory = new(gateway);
 
@@ -102,17 +105,23 @@ internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations loca
 
     private async Task<bool> Commit(CopyStep.Commit commit, List<CopyResult> results)
     {
-        Problem = _memory.Hold(RequestMemory.CopiesOfWrite * commit.Bytes) ?? await ReserveFor(calls[0], results[0].Reply);
+        Problem = _memory.Hold(RequestMemory.CopiesOfWrite * commit.Bytes);
+        for (var i = 0; i < results.Count && Problem is null; i++) Problem = await ReserveFor(calls[i], results[i].Reply);
         if (Problem is not null) return false;
         Proposed = results.Count;
         return commit is { Writes: [], Checks: [] }
             || RepliesOf(await _transaction.Commit(Encode(commit.Writes), Encode(commit.Checks))) is not null;
     }
 
-    private bool IsLarge(Reply reply) => CommandMemory.SizeOf(reply) > gateway.Memory.SmallReplyBytes;
+    /// <summary>MGETs share larger replies, or each would wait for busy keys in a transaction of its own.</summary>
+    private bool IsLarge(Reply reply)
+    {
+        var share = calls.TrueForAll(static call => call.Command is ScatterCommand) ? MaxSharedReplyBytes / calls.Count : 0;
+        return CommandMemory.SizeOf(reply) > Math.Max(share, gateway.Memory.SmallReplyBytes);
+    }
 
     /// <summary>Charges a large reply to its connection. A client that does not read delays its lane only briefly.</summary>
-    private async ValueTask<Problem?> ReserveFor(CopyCall call, Reply reply)
+    private async ValueTask<Problem?> ReserveFor(LaneCall call, Reply reply)
     {
         var missing = CommandMemory.SizeOf(reply) - call.ReservedBytes;
         if (call.Memory is not { } memory || missing <= gateway.Memory.SmallReplyBytes) return null;

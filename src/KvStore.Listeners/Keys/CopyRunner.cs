@@ -15,7 +15,7 @@ namespace KvStore.Listeners.Keys;
 /// After conflicts, each attempt first reserves all keys found so far, so busy keys cannot starve it. Thread-safe.
 /// <para>Invariant: only an attempt that has certainly changed nothing is repeated.</para>
 /// </summary>
-internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, LocalEvaluations local)
+internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, LocalEvaluations local) : ILaneRunner
 {
     /// <summary>How often a group queues for memory, each time with a new timeout.</summary>
     private const int MaxWaits = 32;
@@ -27,16 +27,15 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
     private readonly MemberCursors _cursors = new();
     private readonly ScriptPublisher _publisher = new(gateway.PubSub);
 
-    /// <summary>Returns the outcomes of the first calls. The others have not run.</summary>
-    /// <param name="calls">The group.</param>
-    /// <param name="extend">Adds the calls that have arrived meanwhile to the group.</param>
-    public async Task<List<Outcome<Reply>>> Run(List<CopyCall> calls, Action extend)
+    public async Task<List<Outcome<Reply>>> Run(List<LaneCall> calls, Action extend)
     {
         var (name, began) = (calls[0].Bucket.Name, gateway.Time.GetTimestamp());
         var declared = calls.SelectMany(call => call.LikelyKeys);
         IEnumerable<ReadOnlyMemory<byte>> found = [];
         var (needs, waits, isWaiting) = (0L, 0, false);
-        var (gate, holds) = (calls[0].Command is Transaction ? null : CopyGates.Of(name, calls[0].LikelyKeys), false);
+        // The writers that an MGET meets pass no gate.
+        var gate = calls[0].Command is Transaction or ScatterCommand ? null : CopyGates.Of(name, calls[0].LikelyKeys);
+        var holds = false;
         while (isWaiting || gateway.Time.GetElapsedTime(began) < gateway.MaxBudget)
         {
             var current = ring();
@@ -71,7 +70,7 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
         ReceiversOf = gateway.PubSub.ReceiversOf, RecordsChanges = gateway.Announcements.Events.WantsChanges(bucket.Name),
     };
 
-    private List<Outcome<Reply>> Finish(List<CopyCall> calls, List<CopyResult> results)
+    private List<Outcome<Reply>> Finish(List<LaneCall> calls, List<CopyResult> results)
     {
         foreach (var (call, result) in calls.Zip(results))
         {
@@ -84,7 +83,7 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
     }
 
     /// <summary>A limit or an unavailable partition may concern only one call, so each then gets its own transaction.</summary>
-    private static List<Outcome<Reply>> Fail(List<CopyCall> calls, Problem problem, int proposed)
+    private static List<Outcome<Reply>> Fail(List<LaneCall> calls, Problem problem, int proposed)
     {
         if (calls.Count == 1) return [problem];
         if (problem.Code == "UNKNOWN") return [.. Enumerable.Repeat<Outcome<Reply>>(problem, Math.Max(1, proposed))];

@@ -1,6 +1,8 @@
 using KvStore.Commands;
+using KvStore.Commands.Codecs;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
 
 namespace KvStore.Listeners.Keys;
@@ -14,10 +16,23 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
     /// </summary>
     public static bool RunsOnePartAsCommand(BucketDefinition bucket) => bucket.IsStrong;
 
-    public async Task<Outcome<Reply>> Run(
-        SplitTransaction transaction, IEnumerable<TransactionPart> parts, CancellationToken cancelled)
+    public static List<TransactionPart> PartsOf(BucketDefinition bucket, SplitTransaction transaction) =>
+    [
+        .. transaction.Parts.Select(part =>
+            new TransactionPart(new BucketKey(bucket.Name, Key.Create(part.Key)), InvocationCodec.Encode(part.Transaction))),
+    ];
+
+    public async Task<Outcome<Reply>> Run(BucketDefinition bucket, SplitTransaction transaction, CancellationToken cancelled)
     {
-        var result = await new OpenTransaction(gateway).Run(parts, cancelled);
+        if (transaction.PartCount == 1 && RunsOnePartAsCommand(bucket))
+        {
+            var (key, commands) = transaction.Parts.Single();
+            var answer = await gateway.Run(new BucketKey(bucket.Name, Key.Create(key)), commands, cancelled);
+            var outcome = Problems.OfCommand(answer, onlyReads: false);
+            return outcome.TryGet(out var reply, out _) && reply is Reply.List only ? transaction.Gather([only]) : outcome;
+        }
+
+        var result = await new OpenTransaction(gateway).Run(PartsOf(bucket, transaction), cancelled);
         return result.Replies is { } replies ? transaction.Gather(replies) : result.ToFailure();
     }
 }

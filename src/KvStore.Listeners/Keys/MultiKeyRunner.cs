@@ -5,7 +5,6 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Transactions;
 using KvStore.Listeners.Requests;
 using KvStore.Node.Calls;
 using KvStore.Node.Overload;
@@ -39,10 +38,11 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     private readonly CrossPartitionRunner _acrossPartitions = new(gateway);
     private readonly ScriptPublisher _publisher = new(gateway.PubSub);
     private readonly MoveLanes _moves = new(gateway);
-    private CopyLanes? _lanes;
+    private readonly CommandLanes _scatterLanes = new(gateway, new ScatterRunner(gateway, ring));
+    private CommandLanes? _copyLanes;
 
-    private CopyLanes Lanes =>
-        LazyInitializer.EnsureInitialized(ref _lanes, () => new CopyLanes(gateway, new CopyRunner(gateway, ring, _local)));
+    private CommandLanes CopyLanes =>
+        LazyInitializer.EnsureInitialized(ref _copyLanes, () => new CommandLanes(gateway, new CopyRunner(gateway, ring, _local)));
 
     public Task<Outcome<Reply>> Run(
         BucketDefinition bucket, Command command, Invocation invocation, CancellationToken cancelled) =>
@@ -115,33 +115,29 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     }
 
     /// <summary>
-    /// Runs a command such as MSET or MGET across partitions. A write needs no copy of its keys. A read runs on copies, which
-    /// reserves and stores nothing unless it meets a writer.
+    /// Runs a command such as MSET or MGET across partitions. Only MGET needs copies of its keys. A read reserves and stores
+    /// nothing unless it meets a writer.
     /// </summary>
     private async Task<Outcome<Reply>> RunScattered(
         BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
         if (command.KeysIn(invocation).Distinct(BytesComparer.Instance).Skip(BatchLimits.MaxKeys).Any()) return TooMany;
-        if (CommandTable.Find(invocation.Name)!.IsWrite)
-        {
-            var transaction = Transaction.Parse(new Arguments(Transaction.Of([], [invocation])));
-            var written = await RunSplit(bucket, transaction, origin, cancelled);
-            return written.TryGet(out var reply, out _) && reply is Reply.List { Items: [var only] } ? only : written;
-        }
-
-        // The cluster port's rule on slots would refuse a read that works key by key.
-        var read = await RunOnCopies(bucket, command, invocation, origin is { KeepsSlots: true } ? null : origin, cancelled);
-        return read.Problem is { Code: "UNKNOWN" } lost
+        // The cluster port's rule on slots would refuse an MGET that works key by key.
+        var outcome = await (invocation.Name == "MGET"
+            ? RunOnCopies(bucket, command, invocation, origin is { KeepsSlots: true } ? null : origin, cancelled)
+            : _scatterLanes.Run(
+                new LaneCall(bucket, command, invocation, origin, cancelled) { ArrivedAt = gateway.Time.GetTimestamp() }));
+        return outcome.Problem is { Code: "UNKNOWN" } lost && !CommandTable.Find(invocation.Name)!.IsWrite
             ? new Problem("TRYAGAIN", $"{lost.Cause}; nothing was changed, try again")
-            : read;
+            : outcome;
     }
 
     private Task<Outcome<Reply>> RunOnCopies(
         BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
         origin?.UsesCopies = true;
-        return Lanes.Run(
-            new CopyCall(bucket, command, invocation, origin, cancelled) { ArrivedAt = gateway.Time.GetTimestamp() });
+        return CopyLanes.Run(
+            new LaneCall(bucket, command, invocation, origin, cancelled) { ArrivedAt = gateway.Time.GetTimestamp() });
     }
 
     /// <summary>A command that uses no key has no leader, and runs on this node.</summary>
@@ -216,15 +212,8 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
                 .Any(keys => keys.Value > BatchLimits.MaxKeys))
             return TooMany;
         var split = transaction.Split(PartitionOf);
-        var parts = split.Parts.Select(part => (Key: new BucketKey(bucket.Name, Key.Create(part.Key)), part.Transaction))
-            .ToList();
-        origin?.Partitions = parts.Count;
-        if (parts is not [var only] || !CrossPartitionRunner.RunsOnePartAsCommand(bucket))
-            return await _acrossPartitions.Run(
-                split, parts.Select(part => new TransactionPart(part.Key, InvocationCodec.Encode(part.Transaction))),
-                cancelled);
-        var outcome = await RunAt(only.Key, only.Transaction, isRead: false, cancelled);
-        return outcome.TryGet(out var reply, out _) && reply is Reply.List replies ? split.Gather([replies]) : outcome;
+        origin?.Partitions = split.PartCount;
+        return await _acrossPartitions.Run(bucket, split, cancelled);
     }
 
     private static Problem? InvalidKey(ReadOnlyMemory<byte> name) =>

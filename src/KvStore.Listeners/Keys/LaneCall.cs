@@ -5,8 +5,8 @@ using KvStore.Listeners.Requests;
 
 namespace KvStore.Listeners.Keys;
 
-/// <summary>A command that combines keys of several partitions, from its arrival until its reply. Owned by its lane.</summary>
-internal sealed class CopyCall(
+/// <summary>A command on keys of several partitions, from its arrival until its reply. Owned by its lane.</summary>
+internal sealed class LaneCall(
     BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     : TaskCompletionSource<Outcome<Reply>>
 {
@@ -18,9 +18,13 @@ internal sealed class CopyCall(
 
     public CommandOrigin? Origin => origin;
 
-    /// <summary>The declared keys, except for numbers, which some programs pass in KEYS. Others are fetched on use.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>> LikelyKeys =>
-        command.KeysIn(invocation).Where(static key => key.Span.IndexOfAnyExceptInRange((byte)'-', (byte)'9') >= 0);
+    /// <summary>
+    /// All keys of a <see cref="ScatterCommand"/>. Otherwise the declared keys, except for numbers, which some programs pass in
+    /// KEYS. Others are fetched on use.
+    /// </summary>
+    public IEnumerable<ReadOnlyMemory<byte>> LikelyKeys => command is ScatterCommand
+        ? command.KeysIn(invocation)
+        : command.KeysIn(invocation).Where(static key => key.Span.IndexOfAnyExceptInRange((byte)'-', (byte)'9') >= 0);
 
     public bool IsCancelled => cancelled.IsCancellationRequested;
 
@@ -36,8 +40,8 @@ internal sealed class CopyCall(
 
     /// <summary>
     /// Only a leader advances the marks that WATCH compares, and applies a default TTL, after each command. The cluster port's
-    /// rule on slots applies to a whole evaluation.
+    /// rule on slots applies to a whole evaluation. A <see cref="ScatterCommand"/> depends on none of these.
     /// </summary>
     public bool RunsAlone { get; set; } =
-        command is Transaction || bucket.DefaultTtl is not null || origin is { KeepsSlots: true };
+        command is not ScatterCommand && (command is Transaction || bucket.DefaultTtl is not null || origin?.KeepsSlots == true);
 }

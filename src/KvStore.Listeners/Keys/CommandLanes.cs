@@ -8,7 +8,7 @@ namespace KvStore.Listeners.Keys;
 /// waiting as one transaction, instead of letting them conflict. Isolation does not depend on lanes. Thread-safe.
 /// <para>Invariant: the commands of one <see cref="CommandOrigin.Sequence"/> take effect in their order of arrival.</para>
 /// </summary>
-internal sealed class CopyLanes(KeyValueGateway gateway, CopyRunner runner)
+internal sealed class CommandLanes(KeyValueGateway gateway, ILaneRunner runner)
 {
     /// <summary>The maximum number of commands in one transaction.</summary>
     private const int MaxGroup = 64;
@@ -22,7 +22,7 @@ internal sealed class CopyLanes(KeyValueGateway gateway, CopyRunner runner)
     private readonly Lock _lock = new();
     private readonly Dictionary<object, (Lane Lane, int Calls)> _claims = [];
 
-    public Task<Outcome<Reply>> Run(CopyCall call)
+    public Task<Outcome<Reply>> Run(LaneCall call)
     {
         var names = call.LikelyKeys.Take(MaxClaims)
             .Select(key => (object)new BucketKey(call.Bucket.Name, Key.Create(key))).ToList();
@@ -49,7 +49,7 @@ internal sealed class CopyLanes(KeyValueGateway gateway, CopyRunner runner)
     {
         for (var hasMore = true; hasMore;)
         {
-            List<CopyCall> group = [];
+            List<LaneCall> group = [];
             Extend(group, lane);
             List<Outcome<Reply>> outcomes;
             try
@@ -71,10 +71,10 @@ internal sealed class CopyLanes(KeyValueGateway gateway, CopyRunner runner)
         }
     }
 
-    private bool IsAbandoned(CopyCall call) => call.IsCancelled
+    private bool IsAbandoned(LaneCall call) => call.IsCancelled
         || gateway.Time.GetElapsedTime(Math.Max(call.ArrivedAt, call.Origin?.Sequence?.AdvancedAt ?? 0)) >= gateway.MaxBudget;
 
-    private void Extend(List<CopyCall> group, Lane lane)
+    private void Extend(List<LaneCall> group, Lane lane)
     {
         lock (_lock)
         {
@@ -101,10 +101,10 @@ internal sealed class CopyLanes(KeyValueGateway gateway, CopyRunner runner)
         }
     }
 
-    private sealed class Lane(CopyLanes lanes) : IThreadPoolWorkItem
+    private sealed class Lane(CommandLanes lanes) : IThreadPoolWorkItem
     {
         /// <summary>The running calls, followed by the waiting ones.</summary>
-        public Queue<CopyCall> Calls { get; } = new();
+        public Queue<LaneCall> Calls { get; } = new();
 
         public void Execute() => _ = lanes.Drain(this);
     }

@@ -1,0 +1,91 @@
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
+using KvStore.Commands.Transactions;
+using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Listeners.Requests;
+
+namespace KvStore.Listeners.Keys;
+
+/// <summary>
+/// Runs a group of commands such as MSET, DEL and EXISTS as one transaction at the leaders of their keys, which are in a strong
+/// bucket. No stored value is copied to this node. Thread-safe.
+/// <para>Invariant: only a transaction that has certainly changed nothing is repeated.</para>
+/// </summary>
+internal sealed class ScatterRunner(KeyValueGateway gateway, Func<Ring> ring) : ILaneRunner
+{
+    /// <summary>Larger commands gain little from sharing a transaction, and could exceed its limits together.</summary>
+    private const int MaxSharedBytes = 1024 * 1024;
+
+    private readonly CrossPartitionRunner _acrossPartitions = new(gateway);
+
+    public async Task<List<Outcome<Reply>>> Run(List<LaneCall> calls, Action extend)
+    {
+        var group = calls.GetRange(0, CountThatFit(calls));
+        var current = ring();
+        var bucket = current.Buckets.Find(group[0].Bucket.Name) ?? group[0].Bucket;
+        PartitionId PartitionOf(ReadOnlyMemory<byte> key) => current.PartitionOf(bucket.TokenOf(Key.Create(key)));
+        foreach (var call in group) call.Origin?.Partitions = call.LikelyKeys.Select(PartitionOf).Distinct().Count();
+
+        // A client that does not read its replies gets no memory, and would hold up the lane.
+        ReplyMemory.Current = group[0].Memory?.WaitingAtMost(gateway.Memory.MaxWait, gateway.Time);
+        var onlyReads = group.TrueForAll(static call => !CommandTable.Find(call.Invocation.Name)!.IsWrite);
+        if (onlyReads && current.Level >= ClusterVersion.V6 && await TryRead(bucket, group, PartitionOf) is { } read)
+            return OutcomesOf(group, read);
+        var commands = Split([], group.Select(static call => call.Invocation), PartitionOf);
+        return OutcomesOf(group, await _acrossPartitions.Run(bucket, commands, CancellationToken.None));
+    }
+
+    private static int CountThatFit(List<LaneCall> calls)
+    {
+        var arguments = 0L;
+        var bytes = 0L;
+        for (var i = 0; i < calls.Count; i++)
+        {
+            arguments += calls[i].Invocation.Arguments.Count;
+            bytes += InvocationCodec.MaxSize(calls[i].Invocation);
+            if (arguments > BatchLimits.MaxKeys || bytes > MaxSharedBytes) return Math.Max(1, i);
+        }
+        return calls.Count;
+    }
+
+    private static SplitTransaction Split(
+        List<WatchedKey> watched, IEnumerable<Invocation> commands, Func<ReadOnlyMemory<byte>, PartitionId> partitionOf) =>
+        Transaction.Parse(new Arguments(Transaction.Of(watched, commands))).Split(partitionOf);
+
+    private static List<Outcome<Reply>> OutcomesOf(List<LaneCall> group, Outcome<Reply> outcome)
+    {
+        if (outcome.TryGet(out var reply, out _) && reply is Reply.List replies)
+            return [.. replies.Items.Select(static own => new Outcome<Reply>(own))];
+        if (group.Count == 1 || outcome.Problem is { Code: "UNKNOWN" }) return [.. Enumerable.Repeat(outcome, group.Count)];
+
+        // A limit or an unavailable partition may concern only one call, so each then gets its own transaction.
+        foreach (var call in group) call.RunsAlone = true;
+        return [];
+    }
+
+    /// <summary>
+    /// Reads the keys' marks, and then runs the commands on condition that no mark has changed. All replies thus hold at the
+    /// moment between the two rounds, and nothing is stored. Returns null if a writer has interfered.
+    /// </summary>
+    private async Task<Outcome<Reply>?> TryRead(
+        BucketDefinition bucket, List<LaneCall> group, Func<ReadOnlyMemory<byte>, PartitionId> partitionOf)
+    {
+        var keys = group.SelectMany(static call => call.LikelyKeys).Distinct(BytesComparer.Instance).ToList();
+        var transaction = new OpenTransaction(gateway);
+        var marks = Split([], keys.Select(ReadMark.Of), partitionOf);
+        var result = await transaction.Read(CrossPartitionRunner.PartsOf(bucket, marks));
+        if (result.Replies is { } marked)
+        {
+            List<WatchedKey> watched = [.. keys.Zip(marks.Gather(marked).Items, ReadMark.Watch)];
+            var commands = Split(watched, group.Select(static call => call.Invocation), partitionOf);
+            result = await transaction.Commit([], CrossPartitionRunner.PartsOf(bucket, commands));
+            if (result.Replies is { } replies) return new Outcome<Reply>(commands.Gather(replies));
+        }
+
+        if (result.Problem is null) return null;
+        return result.ToFailure();
+    }
+}
