@@ -26,7 +26,7 @@ internal static class ContinuousBackup
         try
         {
             var backup = options.Backup with { Reader = source.Holder, Remark = Log };
-            await new LogFollower(source, writer, options with { Backup = backup, EventsIn = LogEvents.In })
+            await new LogFollower(source, writer, options with { Backup = backup, EventsIn = LogEvents.In }, LogEvents.RingIn)
                 .Run(context.Cancelled);
         }
         catch (OperationCanceledException) when (context.Cancelled.IsCancellationRequested)

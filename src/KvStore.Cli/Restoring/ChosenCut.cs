@@ -29,15 +29,19 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
     {
         var listed = ListedStamp(catalog, time);
         var plan = listed is { } stamp ? CutPlan.AtStamp(folder, catalog, stamp) : CutPlan.At(folder, catalog, time);
-        var isCovered = catalog.Intervals.Any(interval => listed is null
+        var covering = catalog.Intervals.FirstOrDefault(interval => listed is null
             ? interval.From.Time <= time && time <= interval.To.Time
             : interval.From.Stamp <= listed && listed <= interval.To.Stamp);
-        if (plan is null || !(isCovered || acceptsRisk))
-            throw isCovered
-                ? new BackupException($"The base for that time is damaged. Nothing was changed. Run kv verify {folder.Path}")
-                : NotRestorable(folder, catalog, time, hasSomeLogs: plan is not null);
+        if (covering is null && (plan is null || !acceptsRisk))
+            throw NotRestorable(folder, catalog, time, hasSomeLogs: plan is not null);
+        if (plan is null) throw DamagedBase(folder);
+        if (listed is not null) return new ChosenCut(plan, listed.Value, time);
         var logs = plan.Nodes.Select(node => MarksOf(folder, node, plan.Earliest));
-        return new ChosenCut(plan, listed ?? StampAt(time, plan.Earliest, plan.Latest, logs), time);
+        if (covering is null) return new ChosenCut(plan, StampAt(time, plan.Earliest, plan.Latest, logs), time);
+
+        // The catalog has judged stamps, so the clocks must choose neither a stamp outside the interval nor the nodes.
+        var chosen = Math.Clamp(StampAt(time, plan.Earliest, plan.LatestOfMost, logs), covering.From.Stamp, covering.To.Stamp);
+        return new ChosenCut(CutPlan.AtStamp(folder, catalog, chosen) ?? throw DamagedBase(folder), chosen, time);
     }
 
     /// <summary>
@@ -92,6 +96,9 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
             .Concat(catalog.Intervals.SelectMany(interval => (Moment[])[interval.From, interval.To]))
             .Where(moment => moment.Time.ToUnixTimeMilliseconds() == time.ToUnixTimeMilliseconds())
             .Select(moment => (long?)moment.Stamp).FirstOrDefault();
+
+    private static BackupException DamagedBase(BackupFolder folder) =>
+        new($"The base for that time is damaged. Nothing was changed. Run kv verify {folder.Path}");
 
     private static BackupException NotRestorable(BackupFolder folder, Catalog catalog, DateTimeOffset time, bool hasSomeLogs)
     {

@@ -4,6 +4,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.Rows;
 using KvStore.Data;
+using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Wire;
@@ -72,7 +73,7 @@ internal static class CutReplay
         var disks = nodes.Select(node => Inspect(node, backup.Ring.Partitions)).ToList();
         var ring = disks.Select(disk => disk.Ring).OfType<Ring>().MaxBy(one => one.Epoch) ?? backup.Ring;
         disks.RemoveAll(disk => !ring.Contains(disk.Copy.Node));
-        var coverage = BackupCoverage.Of(ring, disks.Select(disk => (disk.Copy.Node, Covered(disk))));
+        var coverage = CutCoverage.Of(ring, disks.ToDictionary(disk => disk.Copy.Node, StateOf));
         return backup with
         {
             Name = cut.At is { } time ? TimeText.Exact(time) : backup.Name,
@@ -82,14 +83,13 @@ internal static class CutReplay
             Doubts = [.. coverage.Gaps, .. coverage.Doubts],
         };
 
-        // A log that was still copying its rows may have acknowledged batches that no complete copy here has.
-        IReadOnlyList<int> Covered(Disk disk) =>
-        [
-            .. from whole in disk.Whole
-               where whole.Value is not { IsComplete: false } log || disks.Exists(other =>
-                   other.Whole.GetValueOrDefault(whole.Key) is { IsComplete: true } best && best.Applied.Slot >= log.Applied.Slot)
-               select whole.Key,
-        ];
+        DiskState StateOf(Disk disk) => new(
+            cut.Stamp, disk.Ring?.Epoch ?? RingEpoch.None, PartitionSet.Of(disk.Whole.Keys),
+            PartitionSet.Of(disk.Whole.Keys.Where(partition => IsCopyingAhead(partition, disk.Whole[partition]))));
+
+        // Unlike the catalog, the disks have the logs' positions. These can only make more logs count.
+        bool IsCopyingAhead(int partition, LogState? log) => log is { IsComplete: false } && !disks.Exists(other =>
+            other.Whole.GetValueOrDefault(partition) is { IsComplete: true } best && best.Applied.Slot >= log.Applied.Slot);
     }
 
     private static Disk Inspect(NodeReplay node, IEnumerable<PartitionId> partitions)

@@ -42,6 +42,19 @@ internal static class LogEvents
         return found;
     }
 
+    /// <summary>A <see cref="RingReader"/> that skips a ring of a newer release, which must not stop the backup.</summary>
+    public static Ring? RingIn(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        try
+        {
+            return StoredRings.In(key, value);
+        }
+        catch (WireFormatException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>An accepted batch counts, because a restore applies a log's open slot.</summary>
     private static IEnumerable<ArchiveEvent> Deletions(byte[] batch, CutMark mark) =>
         from table in (LogBatch.Decode(batch)?.Writes ?? []).Select(SavedRows.DeletedBy).OfType<TableDefinition>()

@@ -19,6 +19,7 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
     private bool _isPruned;
     private Moment? _horizon;
     private HashSet<string> _unreadable = [];
+    private IReadOnlyList<NodeId> _tried = [];
 
     public Task Job { get; private set; } = Task.CompletedTask;
 
@@ -27,17 +28,19 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
 
     /// <summary>Starts the job that is due, if none is running. Throws what has ended the last one unexpectedly.</summary>
     /// <param name="answering">The nodes that have replied in this round.</param>
-    /// <param name="now">The time of the round's cut.</param>
-    /// <param name="gapEnd">A stamp that no log can bridge, so that only a later base makes times restorable again; or 0.</param>
+    /// <param name="cut">The round's cut.</param>
+    /// <param name="clockOffset">How far the cluster's time is ahead of the follower's.</param>
     /// <param name="cancelled">Ends the job.</param>
-    public async Task Tend(IReadOnlyList<NodeId> answering, DateTimeOffset now, long gapEnd, CancellationToken cancelled)
+    public async Task Tend(IReadOnlyList<NodeId> answering, Moment cut, TimeSpan clockOffset, CancellationToken cancelled)
     {
         if (!Job.IsCompleted) return;
         await Job;
-        var isDue = answering.Any(node => NeedsBase(writer.Catalog.OpenRunOf(node), now, gapEnd));
-        if (!isDue) _pause = TimeSpan.Zero;
+        var due = answering.Where(node => NeedsBase(writer.Catalog.OpenRunOf(node), cut.Time)).ToList();
+        var isDue = due.Count > 0;
+        // A node that has not been tried must not wait for the failures of another, because the times may be a gap meanwhile.
+        if (!isDue || due.Except(_tried).Any()) _pause = TimeSpan.Zero;
         if (isDue && (_pause == TimeSpan.Zero || _time.GetElapsedTime(_endedAt) >= _pause))
-            Job = Guarded(() => TakeBase(answering, cancelled));
+            Job = Guarded(() => TakeBase(answering, new FollowedTime(cut.Stamp, clockOffset), cancelled));
         else if (writer.Catalog.LastRestorable is { } last)
         {
             // The earlier of two clocks, so that one that jumps ahead prunes nothing.
@@ -46,19 +49,21 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
         }
     }
 
-    private bool NeedsBase(LogRun? run, DateTimeOffset now, long gapEnd) =>
-        run is not { Bases: [.., var newest] } || now - newest.Cut.Time >= options.BaseEvery || newest.Cut.Stamp < gapEnd
+    private bool NeedsBase(LogRun? run, DateTimeOffset now) =>
+        run is not { Bases: [.., var newest] } || now - newest.Cut.Time >= options.BaseEvery
         || run.BytesSinceBase > Math.Max(newest.Bytes, options.MinLogBytes) || _unreadable.Contains(newest.Backup);
 
-    private async Task TakeBase(IReadOnlyList<NodeId> nodes, CancellationToken cancelled)
+    private async Task TakeBase(IReadOnlyList<NodeId> nodes, FollowedTime followed, CancellationToken cancelled)
     {
         _needsLogs = true;
+        _tried = nodes;
         try
         {
             var page = writer.Commit(catalog => LogIndex.ClosePage(writer.Folder.Objects, catalog)).OpenPage;
             var backup = options.Backup with
             {
                 Nodes = nodes,
+                Followed = followed,
                 Reader = writer.Catalog.Reader!,
                 LogUse = LogUse.Follow,
                 IsQuick = options.Backup.IsQuick || !writer.Folder.IsLocal,

@@ -8,7 +8,7 @@ namespace KvStore.Data.Archives;
 /// <summary>
 /// The one object of an archive that is replaced (docs/internals/formats/backup.md). Immutable; its methods are pure.
 /// <para>Invariants: (1) it refers only to durable objects; (2) a node has at most one open run; (3) every time in an interval
-/// has the bases and chunks that it needs.</para>
+/// has the bases and chunks that it needs, and they cover it: see <see cref="RestorableTimes"/>.</para>
 /// </summary>
 internal sealed record Catalog
 {
@@ -52,6 +52,9 @@ internal sealed record Catalog
 
     public IReadOnlyList<RestorableInterval> Intervals { get; init; } = [];
 
+    /// <summary>Null before the first run, and if release 0.4.0 wrote the catalog.</summary>
+    public CutHistory? History { get; init; }
+
     public IReadOnlyList<ArchiveEvent> Events { get; init; } = [];
 
     [JsonIgnore]
@@ -63,6 +66,9 @@ internal sealed record Catalog
     [JsonIgnore]
     public IEnumerable<LogBase> Bases => Runs.SelectMany(run => run.Bases);
 
+    /// <summary>Release 0.4.0 recorded no states, so the times that it has listed cannot be judged again.</summary>
+    private CutHistory HistoryOrFirst => History ?? new CutHistory(LastRestorable?.Stamp ?? 0);
+
     public LogRun? OpenRunOf(NodeId node) => Runs.FirstOrDefault(run => run.Node == node && !run.IsClosed);
 
     /// <summary>Starts a run at a checkpoint, unless the node's open run leads through it.</summary>
@@ -70,8 +76,12 @@ internal sealed record Catalog
     {
         if (OpenRunOf(checkpoint.Node)?.DataSet == checkpoint.DataSet) return this;
         var head = new LogHead(checkpoint.Sequence, "", new CutMark(checkpoint.Stamp, cut.Time));
+        var state = new DiskState(
+            checkpoint.Stamp, checkpoint.Ring.Epoch, PartitionSet.Of(checkpoint.WholePartitions),
+            PartitionSet.Of(checkpoint.CopyingPartitions));
+        var begun = new LogRun(NextRun, checkpoint.Node, checkpoint.DataSet, head) { States = [state] };
         var earlier = Close(run => run.Node == checkpoint.Node).Runs;
-        return this with { NextRun = NextRun + 1, Runs = [.. earlier, new(NextRun, checkpoint.Node, checkpoint.DataSet, head)] };
+        return this with { NextRun = NextRun + 1, Runs = [.. earlier, begun], History = HistoryOrFirst.With([checkpoint.Ring]) };
     }
 
     /// <summary>Makes the copies of a backup the bases of the runs that <see cref="Begin"/> has prepared.</summary>
@@ -82,7 +92,7 @@ internal sealed record Catalog
                 Bases = [.. run.Bases, new LogBase(backup.Name, backup.Cut!.Value, page, copy.Files.Sum(file => file.Bytes))],
                 BytesSinceBase = 0,
             }
-            : run);
+            : run).JudgedSince(this);
 
     /// <summary>Closes runs. One without a base can restore nothing, and is forgotten.</summary>
     public Catalog Close(Func<LogRun, bool> which) => this with
@@ -104,31 +114,19 @@ internal sealed record Catalog
         Events = [.. Events.Concat(found).OrderBy(one => one.Stamp).DistinctBy(one => one.Id).TakeLast(MaxEvents)],
     };
 
-    /// <summary>Extends the intervals to the newest cut whose runs overlap every write quorum.</summary>
-    /// <param name="ring">The newest ring.</param>
-    /// <param name="whole">By run, the partitions that were complete at its last seal.</param>
-    /// <param name="formerRings">The rings with members that are gone.</param>
-    public Catalog Advance(Ring ring, IReadOnlyDictionary<long, IReadOnlyList<int>> whole, IReadOnlyList<FormerRing> formerRings)
+    /// <summary>Records the states and rings that a run's new chunks have.</summary>
+    public Catalog WithStates(long id, IReadOnlyList<DiskState> states, IEnumerable<Ring> rings) =>
+        (this with { History = HistoryOrFirst.With(rings) }).Change(run => run.Id == id ? run.With(states) : run);
+
+    /// <summary>Brings the intervals up to date with what the runs have gained since an earlier catalog.</summary>
+    public Catalog JudgedSince(Catalog before)
     {
-        List<RestorableInterval> intervals = [.. Intervals, .. Candidates().Where(one => Covers(one.From, one.To)).Take(1)];
-        // A node that returns with its log can also close the last gap.
-        while (intervals is [.., var before, var after] && (before.To == after.From || Covers(before.To, after.From)))
-        {
-            intervals.RemoveAt(intervals.Count - 1);
-            intervals[^1] = before with { To = after.To };
-        }
-        return this with { Intervals = intervals };
-
-        // A member that is gone may have acknowledged writes that no run has. Its removal must not close the gap that it left.
-        bool Covers(Moment start, Moment end) => formerRings
-            .Where(former => start.Stamp < former.Until).Select(former => former.Ring).Prepend(ring)
-            .All(one => CoverageOf(start, end, one, whole) is { Gaps: [], Doubts: [] });
+        var history = Runs.Select(run => run.Sealed).OfType<Moment>().Aggregate(HistoryOrFirst, (sum, cut) => sum.With(cut));
+        var intervals = RestorableTimes.After(before, this with { History = history });
+        var settled = history.Settle(Runs);
+        List<LogRun> runs = [.. Runs.Select(run => run.WithStatesFrom(settled.Settled))];
+        return this with { Intervals = intervals, Runs = runs, History = settled.Trim([.. runs.SelectMany(run => run.States)]) };
     }
-
-    public BackupCoverage CoverageOf(Moment start, Moment end, Ring ring, IReadOnlyDictionary<long, IReadOnlyList<int>> whole) =>
-        BackupCoverage.Of(
-            ring,
-            Runs.Where(run => run.Serves(start, end) && whole.ContainsKey(run.Id)).Select(run => (run.Node, whole[run.Id])));
 
     /// <summary>Returns the cut of the newest base that is not after a time, nor after the last restorable one.</summary>
     public Moment? HorizonAt(DateTimeOffset time) => Bases
@@ -147,6 +145,7 @@ internal sealed record Catalog
         return this with
         {
             Runs = runs,
+            History = HistoryOrFirst with { Settled = Math.Max(HistoryOrFirst.Settled, horizon.Stamp) },
             FirstPage = first,
             Pages = [.. Pages.Skip((int)(first - FirstPage))],
             Intervals =
@@ -156,19 +155,6 @@ internal sealed record Catalog
             ],
             Events = [.. Events.Where(one => one.Stamp > horizon.Stamp)],
         };
-    }
-
-    /// <summary>The periods that may follow the last restorable time: the latest end first, then the earliest start.</summary>
-    private IEnumerable<RestorableInterval> Candidates()
-    {
-        var known = LastRestorable?.Stamp ?? 0;
-        var starts = Bases.Select(one => (Moment?)one.Cut).Append(LastRestorable).OfType<Moment>().Distinct().ToList();
-        return
-            from end in Runs.Select(run => run.Sealed).OfType<Moment>().Distinct()
-            from start in starts
-            where end.Stamp > known && start.Stamp >= known && start.Stamp <= end.Stamp
-            orderby end.Stamp descending, start.Stamp
-            select new RestorableInterval(start, end);
     }
 
     private Catalog Change(Func<LogRun, LogRun> change) => this with { Runs = [.. Runs.Select(change)] };

@@ -33,9 +33,7 @@ internal sealed class ClusterCut(
             if (IsUnsupported && options.LogUse == LogUse.Once) return null;
             var positions = (await OnEach(taken.Keys, node => source.Position(node, cancelled))).Values;
             if (positions.Count == 0) return null;
-            var cut = new Moment(
-                Math.Max(positions.Max(one => one.Stamp), taken.Values.Max(one => one.Stamp)),
-                Moment.Median(positions.Select(one => one.Time), options.Time.GetUtcNow()));
+            var cut = CutOf([.. positions], [.. taken.Values]);
             var copied = (await OnEach(taken.Keys, node => Copy(taken[node], cut, cancelled))).Values;
             if (copied.Select(one => one.Seal.Ring).MaxBy(one => one.Epoch) is not { } ring) return null;
             return new(ring, [.. copied.Select(one => one.Part).Where(part => ring.Contains(part.Node))]) { Cut = cut };
@@ -44,6 +42,18 @@ internal sealed class ClusterCut(
         {
             if (options.LogUse == LogUse.Once) await Task.WhenAll(taken.Keys.Except(away.Keys).Select(DropReader));
         }
+    }
+
+    private Moment CutOf(CutMark[] positions, Checkpoint[] checkpoints)
+    {
+        var stamp = Math.Max(positions.Max(one => one.Stamp), checkpoints.Max(one => one.Stamp));
+        var own = options.Time.GetUtcNow() + (options.Followed?.ClockOffset ?? TimeSpan.Zero);
+        var median = Moment.Median(positions.Select(one => one.Time), own);
+        if (options.Followed is not { } followed) return new Moment(stamp, median);
+
+        // The stamps and clocks of a minority may all be wrong. A base that is out of order would be restored for other times.
+        var isMajority = 2 * positions.Length > checkpoints.Max(one => one.Ring.Members.Length);
+        return new Moment(Math.Max(stamp, followed.Stamp), isMajority ? median : own);
     }
 
     private async Task<(LogSeal Seal, ClusterCheckpoints.Part Part)> Copy(
@@ -61,8 +71,9 @@ internal sealed class ClusterCut(
             Interlocked.Add(ref _copied, file.Bytes);
             chunks.Add(file);
         }
-        return (seal, new ClusterCheckpoints.Part(start with { WholePartitions = seal.WholePartitions }, IsForHints: false)
+        return (seal, new ClusterCheckpoints.Part(start, IsForHints: false)
         {
+            WholePartitions = seal.WholePartitions,
             Log = new CopyLog(start.DataSet, start.Sequence, start.Stamp, chunks),
         });
 

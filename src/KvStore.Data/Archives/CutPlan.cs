@@ -9,6 +9,12 @@ namespace KvStore.Data.Archives;
 /// <param name="Nodes">The nodes whose logs reach the time. They need not cover the data.</param>
 internal sealed record CutPlan(BackupManifest Manifest, Moment Earliest, Moment Latest, IReadOnlyList<NodeHistory> Nodes)
 {
+    /// <summary>
+    /// The first seal not before the time that most of the nodes have reached. A seal of a few nodes can be below the stamps that
+    /// the others had before it.
+    /// </summary>
+    public Moment LatestOfMost { get; init; } = Latest;
+
     /// <summary>Returns the plan for a backup's own cut.</summary>
     public static CutPlan Of(BackupManifest manifest) => new(manifest, manifest.Cut!.Value, manifest.Cut.Value,
     [
@@ -54,10 +60,14 @@ internal sealed record CutPlan(BackupManifest Manifest, Moment Earliest, Moment 
             }
         }
         if (done.Count == 0) return null;
-        var latest = done.MinBy(node => node.End.Stamp).End;
+        var ends = done.Select(node => node.End).OrderBy(end => end.Stamp).ToList();
+        var latest = ends[0];
         return new CutPlan(
             newest.Manifest, before.Where(one => one.Stamp <= latest.Stamp).MaxBy(one => one.Stamp), latest,
-            [.. done.Select(node => node.History).DistinctBy(node => node.Base.Node).OrderBy(node => node.Base.Node)]);
+            [.. done.Select(node => node.History).DistinctBy(node => node.Base.Node).OrderBy(node => node.Base.Node)])
+        {
+            LatestOfMost = ends[ends.Count / 2],
+        };
     }
 
     /// <summary>Finds each run's newest base before the time. An older one stands in if its manifest is damaged.</summary>

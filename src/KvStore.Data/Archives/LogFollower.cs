@@ -11,7 +11,7 @@ namespace KvStore.Data.Archives;
 /// <para>Invariants: (1) a node is told to release only what the committed catalog has, so a successor can always continue;
 /// (2) a node has at most one uncommitted pull; (3) no node delays a round by more than the waits below.</para>
 /// </summary>
-internal sealed class LogFollower(ILogSource source, BackupWriter writer, FollowOptions options)
+internal sealed class LogFollower(ILogSource source, BackupWriter writer, FollowOptions options, RingReader ringIn)
 {
     private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan PullWait = TimeSpan.FromSeconds(2);
@@ -20,12 +20,13 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
     private readonly BaseKeeper _bases = new(source, writer, options);
     private readonly SortedDictionary<NodeId, Task<LogPull>> _pulls = [];
     private readonly Dictionary<NodeId, Task> _releases = [];
-    private readonly Dictionary<long, IReadOnlyList<int>> _whole = [];
+    private readonly HashSet<long> _sealedRuns = [];
     private readonly HashSet<string> _failing = [];
-    private readonly List<FormerRing> _formerRings = [];
     private Task<IReadOnlyList<NodeId>>? _finding;
     private IReadOnlyList<NodeId>? _members;
     private Ring? _ring;
+    private Moment? _lastCut;
+    private Moment? _announced = writer.Catalog.LastRestorable;
     private TimeSpan _clockOffset;
     private bool _isBehind;
 
@@ -75,18 +76,19 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         var positions = await Positions(members, cancelled);
         if (positions.Count == 0) return;
         var cut = CutOf([.. positions.Values], members.Count, askedAt);
+        _lastCut = cut;
         List<Task> started = [];
         foreach (var node in positions.Keys)
         {
             if (_pulls.ContainsKey(node) || writer.Catalog.OpenRunOf(node) is not { } run) continue;
-            var isSteady = _whole.ContainsKey(run.Id) && cut.Time - run.Sealed?.Time < 2 * options.RoundEvery;
-            started.Add(_pulls[node] = new LogPull(run, cut, !isSteady).Copy(source, writer, options, cancelled));
+            var isSteady = _sealedRuns.Contains(run.Id) && cut.Time - run.Sealed?.Time < 2 * options.RoundEvery;
+            started.Add(_pulls[node] = new LogPull(run, cut, !isSteady, ringIn).Copy(source, writer, options, cancelled));
         }
         await Within(Task.WhenAll(started), PullWait, cancelled);
         await CommitPulls();
         foreach (var node in positions.Keys.Where(one => _releases.GetValueOrDefault(one) is not { IsCompleted: false }))
             _releases[node] = Release(node, cancelled);
-        await _bases.Tend([.. positions.Keys], cut.Time, EndOfPermanentGap(), cancelled);
+        await _bases.Tend([.. positions.Keys], cut, _clockOffset, cancelled);
     }
 
     /// <summary>Returns the members that were last found, because a frozen node delays the search.</summary>
@@ -136,7 +138,7 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         // The clocks of a minority may all be wrong, so the last known difference from our own stands in for them.
         if (2 * positions.Length > members)
             _clockOffset = Moment.Median(positions.Select(position => position.Time), askedAt + _clockOffset) - askedAt;
-        var earlier = writer.Catalog.Runs.Select(run => run.Sealed).OfType<Moment>().ToList();
+        var earlier = writer.Catalog.Runs.Select(run => run.Sealed).Append(_lastCut).OfType<Moment>().ToList();
         var time = earlier.Select(one => one.Time.ToUnixTimeMilliseconds() + 1)
             .Append((askedAt + _clockOffset).ToUnixTimeMilliseconds()).Max();
         var isAhead = DateTimeOffset.FromUnixTimeMilliseconds(time) > askedAt + _clockOffset + options.RoundEvery;
@@ -154,14 +156,13 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         foreach (var pull in ended)
         {
             if (pull.Seal is not { } seal) continue;
-            if (_ring is null || seal.Ring.Epoch > _ring.Epoch) Adopt(seal.Ring);
-            if (pull.IsSealed) _whole[pull.Run.Id] = seal.WholePartitions;
+            if (_ring is null || seal.Ring.Epoch > _ring.Epoch) _ring = seal.Ring;
+            if (pull.IsSealed) _sealedRuns.Add(pull.Run.Id);
         }
-        var before = writer.Catalog.LastRestorable;
         var committed = writer.Commit(catalog =>
         {
             var next = ended.Aggregate(catalog, (sum, pull) => pull.AddTo(sum)) with { FollowedAt = _time.GetUtcNow() };
-            if (_ring is { } ring) next = next.Advance(ring, _whole, _formerRings).Close(run => ring.Removed.Contains(run.Node));
+            next = next.JudgedSince(catalog).Close(run => _ring?.Removed.Contains(run.Node) == true);
             return next.Chunks.Count < LogIndex.ChunksPerPage ? next : LogIndex.ClosePage(writer.Folder.Objects, next);
         });
         foreach (var pull in ended)
@@ -170,29 +171,23 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
             _isBehind |= pull.IsBehind;
             Report($"node {pull.Run.Node.Short()}", pull.Problem);
         }
-        if (committed.LastRestorable != before) Report("a quorum", null);
-        else if (before is { } stalled && _ring is not null)
-        {
-            var next = stalled with { Stamp = stalled.Stamp + 1 };
-            var (gaps, doubts) = committed.CoverageOf(stalled, next, _ring, _whole);
-            if (gaps.Count + doubts.Count > 0) Report("a quorum", string.Join(' ', gaps.Concat(doubts)));
-        }
-        if (committed.Intervals is not [.., var last] || last.From.Stamp <= before?.Stamp) return;
-        if (before is { } end) options.Warn($"the times from {end.Time:u} to {last.From.Time:u} cannot be restored");
+        Announce(committed);
+    }
+
+    /// <summary>Reports that the restorable times have stalled, or have begun again.</summary>
+    private void Announce(Catalog catalog)
+    {
+        var before = _announced;
+        _announced = catalog.LastRestorable;
+        if (catalog.LastRestorable != before) Report("a quorum", null);
+        else if (before is not null && catalog.Runs.Max(run => run.Sealed?.Stamp) is { } newest
+            && RestorableTimes.CoverageAt(catalog, newest) is var (gaps, doubts) && gaps.Count + doubts.Count > 0)
+            Report("a quorum", string.Join(' ', gaps.Concat(doubts)));
+        if (catalog.Intervals is not [.., var last] || last.From.Stamp <= before?.Stamp) return;
+        if (catalog.Intervals is [.., var earlier, _])
+            options.Warn($"the times from {earlier.To.Time:u} to {last.From.Time:u} cannot be restored");
         options.Backup.Remark?.Invoke($"every time from {last.From.Time.AddMilliseconds(999):u} on can be restored");
     }
-
-    private void Adopt(Ring newer)
-    {
-        var hasLostMember = _ring is not null && _ring.Members.Any(member => !newer.Contains(member.Id));
-        if (hasLostMember && writer.Catalog.Runs.Max(run => run.Sealed?.Stamp) is { } until)
-            _formerRings.Add(new FormerRing(_ring!, until));
-        _ring = newer;
-    }
-
-    /// <summary>Returns the stamp up to which a removed member keeps the restorable times from advancing, or 0.</summary>
-    private long EndOfPermanentGap() =>
-        _formerRings is [.., var last] && writer.Catalog.LastRestorable?.Stamp < last.Until ? last.Until : 0;
 
     private async Task Release(NodeId node, CancellationToken cancelled)
     {

@@ -1,3 +1,4 @@
+using KvStore.Core.Identity;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 
@@ -7,13 +8,14 @@ namespace KvStore.Data.Archives;
 /// One node's part of a round: seals the cut, and stores the log up to it. Nothing counts until the follower commits it, which
 /// it does only after <see cref="Copy"/> has ended.
 /// </summary>
-internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted)
+internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted, RingReader ringIn)
 {
     /// <summary>Bounds the work that is repeated if the follower stops while it catches up.</summary>
     private const int MaxChunks = 16;
 
     private readonly List<(LogChunk Chunk, LogHead Head)> _stored = [];
     private readonly List<ArchiveEvent> _events = [];
+    private DiskScan? _scan;
 
     public LogRun Run => run;
 
@@ -44,6 +46,8 @@ internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted)
                 var name = LogIndex.ChunkName(writer.Catalog.OpenPage, run.Node, next.Head.Sha256);
                 writer.Folder.Objects.Put(name, next.Chunk);
                 _events.AddRange(options.EventsIn?.Invoke(next.Entries.ToArray(), head.Mark) ?? []);
+                _scan ??= new DiskScan(run.States is [.., var last] ? last : AssumedState(seal, next.Entries), ringIn);
+                _scan.Read(next.Entries, head.Mark);
                 head = next.Head;
                 var chunk = new LogChunk(name, next.Chunk.Length, head.Sha256) { Run = run.Id, Through = head.Sequence };
                 _stored.Add((head.Sequence >= seal.Sequence ? chunk with { Sealed = cut } : chunk, head));
@@ -57,7 +61,19 @@ internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted)
         return this;
     }
 
-    public Catalog AddTo(Catalog catalog) => _stored
-        .Aggregate(catalog, (sum, stored) => sum.Append(stored.Chunk, stored.Head))
-        .WithEvents(_events).Close(one => IsLost && one.Id == run.Id);
+    public Catalog AddTo(Catalog catalog)
+    {
+        var next = _stored.Aggregate(catalog, (sum, stored) => sum.Append(stored.Chunk, stored.Head));
+        if (_scan is { } scan) next = next.WithStates(run.Id, scan.States, scan.Rings.Append(Seal!.Ring));
+        return next.WithEvents(_events).Close(one => IsLost && one.Id == run.Id);
+    }
+
+    /// <summary>A run of release 0.4.0 has no states. Its seal stands in for what the log does not change.</summary>
+    private DiskState AssumedState(LogSeal seal, ReadOnlyMemory<byte> entries)
+    {
+        var assumed = new DiskState(run.Sealed?.Stamp ?? 0, seal.Ring.Epoch, PartitionSet.Of(seal.WholePartitions), default);
+        var trial = new DiskScan(assumed, ringIn);
+        trial.Read(entries, run.Head.Mark);
+        return trial.Rings.Count == 0 ? assumed : assumed with { Epoch = RingEpoch.None };
+    }
 }

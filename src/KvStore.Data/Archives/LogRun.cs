@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using KvStore.Core.Identity;
 using KvStore.Data.Backups;
 
@@ -21,8 +22,26 @@ internal sealed record LogRun(long Id, NodeId Node, ulong DataSet, LogHead Head)
 
     public long BytesSinceBase { get; init; }
 
-    public bool Serves(Moment from, Moment to) =>
-        Bases.Count > 0 && Bases[0].Cut.Stamp <= from.Stamp && Sealed?.Stamp >= to.Stamp;
+    /// <summary>The node's states up to the head, oldest first. Empty if release 0.4.0 wrote the catalog.</summary>
+    public IReadOnlyList<DiskState> States { get; init; } = [];
+
+    /// <summary>The lowest stamp from which more chunks, or a first base, can extend what the run serves.</summary>
+    [JsonIgnore]
+    public long IncompleteFrom => Bases is [var oldest, ..]
+        ? Math.Max(oldest.Cut.Stamp, Sealed?.Stamp ?? 0)
+        : States.Select(state => state.Stamp).FirstOrDefault();
+
+    public bool Serves(long stamp) => Bases.Count > 0 && Bases[0].Cut.Stamp <= stamp && Sealed?.Stamp >= stamp;
+
+    /// <summary>Appends states. They replace those from their first stamp on.</summary>
+    public LogRun With(IReadOnlyList<DiskState> states) =>
+        this with { States = [.. States.Where(state => state.Stamp < states[0].Stamp), .. states] };
+
+    /// <summary>Forgets the states that no stamp from a given one on needs. An open run always keeps its last.</summary>
+    public LogRun WithStatesFrom(long stamp) => this with
+    {
+        States = IsClosed && Sealed?.Stamp < stamp ? [] : [.. States.Skip(States.Count(state => state.Stamp <= stamp) - 1)],
+    };
 }
 
 /// <summary>The last sequence number of a run, its last chunk's checksum (empty at first), and its last mark.</summary>

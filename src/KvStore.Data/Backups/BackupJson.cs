@@ -1,8 +1,10 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Data.Archives;
 
 namespace KvStore.Data.Backups;
 
@@ -24,6 +26,8 @@ internal static class BackupJson
             new WrittenAs<BucketName, string>(name => name.Value, BucketName.Create),
             new WrittenAs<RingEpoch, string>(epoch => epoch.ToString(), EpochOf),
             new WrittenAs<Ring, RingDocument>(RingDocument.Of, document => document.ToRing()),
+            new WrittenAs<ImmutableArray<Ring>, RingStep[]>(RingStep.Pack, RingStep.Unpack),
+            new WrittenAs<PartitionSet, byte[]>(set => set.ToBytes(), PartitionSet.FromBytes),
         },
     });
 

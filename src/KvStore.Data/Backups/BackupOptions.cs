@@ -26,6 +26,9 @@ internal sealed record BackupOptions(TimeProvider Time)
     /// <summary>The nodes that take part in a cut, or null for all members.</summary>
     public IReadOnlyList<NodeId>? Nodes { get; init; }
 
+    /// <summary>Null unless the backup is a follower's base.</summary>
+    public FollowedTime? Followed { get; init; }
+
     /// <summary>Called when the logs up to the cut are stored, before the checkpoints are copied.</summary>
     public Action<ClusterCheckpoints>? OnCut { get; init; }
 

@@ -23,6 +23,9 @@ internal sealed record Checkpoint(
     /// <summary>The lowest cut that it can serve; 0 if the node does not keep its commit log for the holder.</summary>
     public long Stamp { get; init; }
 
+    /// <summary>The partitions whose logs are still copying their rows. Release 0.4.0 does not report them.</summary>
+    public IReadOnlyList<int> CopyingPartitions { get; init; } = [];
+
     public bool WasTakenAt(RingEpoch epoch) => EpochBefore == epoch && Ring.Epoch == epoch;
 }
 

@@ -78,6 +78,7 @@ internal sealed record ClusterCheckpoints(Ring Ring, IReadOnlyList<ClusterCheckp
 
         public NodeId Node => Checkpoint.Node;
 
-        public IReadOnlyList<int> WholePartitions => IsForHints ? [] : Checkpoint.WholePartitions;
+        /// <summary>As of the end of the <see cref="Log"/>, if there is one.</summary>
+        public IReadOnlyList<int> WholePartitions { get; init; } = IsForHints ? [] : Checkpoint.WholePartitions;
     }
 }

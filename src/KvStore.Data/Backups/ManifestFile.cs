@@ -31,10 +31,13 @@ internal static class ManifestFile
 
     /// <exception cref="BackupException">The file is damaged, or a newer release wrote it.</exception>
     public static Catalog ReadCatalog(string path, byte[] bytes) => Unwrap(OfCatalog, path, bytes, body =>
-        body.Deserialize<Catalog>(BackupJson.Options) is { } catalog && catalog.Pages.All(Checksum.IsValid)
-        && catalog.Bases.Select(one => one.Backup).Concat(catalog.Backups ?? []).All(BackupName.IsValid)
-            ? catalog
-            : throw new JsonException());
+    {
+        var catalog = body.Deserialize<Catalog>(BackupJson.Options) ?? throw new JsonException();
+        if (catalog.History?.Rings.FirstOrDefault(ring => ring.Level > ClusterVersion.Highest) is { } newer)
+            throw TooNew(path, $"data of cluster version {newer.Level}");
+        var names = catalog.Bases.Select(one => one.Backup).Concat(catalog.Backups ?? []);
+        return catalog.Pages.All(Checksum.IsValid) && names.All(BackupName.IsValid) ? catalog : throw new JsonException();
+    });
 
     private static byte[] Wrap<T>(Kind kind, T value)
     {

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
@@ -141,8 +143,12 @@ internal sealed class NodeCheckpoints : IDisposable
             DataSet = _data.Identity.DataSet,
             Sequence = sequence.Value,
             Stamp = stamp,
+            CopyingPartitions = [.. ring.Partitions.Where(one => keepsLog && IsCopying(store, one)).Select(one => one.Value)],
         };
     }
+
+    private static bool IsCopying(LsmStore store, PartitionId partition) =>
+        store.Get(new LogKeys(partition).State) is { } bytes && LogState.Decode(bytes) is not { IsComplete: true };
 
     private bool KeepsCountedHints()
     {

@@ -112,7 +112,7 @@ internal sealed class EmbeddedBackup
                 EventsIn = LogEvents.In,
                 Warning = message => _log.Warning("Backup: {0}", message),
             };
-            await new LogFollower(new RemotingBackupSource(_system, node), writer, options).Run(cancelled);
+            await new LogFollower(new RemotingBackupSource(_system, node), writer, options, LogEvents.RingIn).Run(cancelled);
         }
         catch (Exception problem)
         {

@@ -37,7 +37,7 @@ public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
             id => Task.FromResult(_cluster.Nodes.First(node => node.Id == id).Checkpoints), _ => RealFileSystem.Instance);
         _writer = BackupWriter.Open(DiskCluster.FolderPath, _cluster.Ring.Cluster, _cluster.Disk);
         _follower = new LogFollower(
-            source, _writer, new FollowOptions(new BackupOptions(_cluster.Time)) { EventsIn = LogEvents.In });
+            source, _writer, new FollowOptions(new BackupOptions(_cluster.Time)) { EventsIn = LogEvents.In }, LogEvents.RingIn);
     }
 
     public async Task InitializeAsync()

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using KvStore.Cli.Restoring;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
@@ -8,6 +9,7 @@ using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
+using KvStore.Wire;
 using Microsoft.Extensions.Time.Testing;
 
 namespace KvStore.Cli.Backups;
@@ -30,6 +32,7 @@ internal sealed class FollowedCluster : IDisposable
         Source = new LocalSource(
             () => [.. Ring.Members.Select(member => member.Id)], node => NodeOf(node).Reach(), node => NodeOf(node).Files);
         Options = new FollowOptions(new BackupOptions(Time) { Remark = Messages.Enqueue });
+        Decide(Ring, Nodes);
         Disk.CreateDirectory("/archive");
         Disk.Put("/archive/.DS_Store", []);
         Restart();
@@ -63,7 +66,7 @@ internal sealed class FollowedCluster : IDisposable
         Writer = _objects is null
             ? BackupWriter.Open("/archive", Ring.Cluster, disk ?? Disk)
             : BackupWriter.Open(_objects, Ring.Cluster, $"writer-{_starts}");
-        Follower = new LogFollower(Source, Writer, Options);
+        Follower = new LogFollower(Source, Writer, Options, LogEvents.RingIn);
     }
 
     /// <summary>Writes the value, and runs rounds with their background jobs. Returns the time of the last.</summary>
@@ -100,8 +103,27 @@ internal sealed class FollowedCluster : IDisposable
         }).ToRing();
         old.IsAway = true;
         Nodes.Add(new Machine(this, member.Id));
+        Decide(Ring, Nodes.Where(node => !node.IsAway));
 
         NodeId Successor(NodeId id) => id == old.Id ? member.Id : id;
+    }
+
+    /// <summary>Adds a member that owns nothing yet, and that the follower cannot reach. Only some nodes learn of it.</summary>
+    public void Admit(params IEnumerable<Machine> informed)
+    {
+        var (member, ring) = (MemberOf(Nodes.Count), RingDocument.Of(Ring));
+        var joining = new RingDocument.Member(member.Id, member.Address, member.Rack, member.Weight, member.Status);
+        Nodes.Add(new Machine(this, member.Id) { IsAway = true });
+        Decide((ring with { Epoch = Ring.Epoch.Next(), Members = [.. ring.Members, joining] }).ToRing(), informed);
+    }
+
+    /// <summary>Stores a ring as the nodes' journals do.</summary>
+    public void Decide(Ring ring, IEnumerable<Machine> informed)
+    {
+        Ring = ring;
+        byte[] key = [.. DataKeys.Journal(), 1, 0, 4, .. "ring"u8, .. new byte[7], (byte)ring.Epoch.Number];
+        byte[] record = [1, .. new byte[14], 4, .. "ring"u8, .. WireCodec.EncodeRing(ring)];
+        foreach (var node in informed) node.Data.Store.Put(key, record);
     }
 
     /// <summary>Returns each node's value at a time, or null if the catalog does not offer that time.</summary>

@@ -50,4 +50,37 @@ public sealed class BackupGapSpec
         Assert.DoesNotContain(backup.Folder.ReadCatalog().Intervals, one => one.From.Time <= inGap && inGap <= one.To.Time);
         Assert.Empty(CutReader.Read(backup.Folder, afterwards, PostingPlaces.Default).Fields);
     }
+
+    /// <summary>The follower never sees the ring that has both the lost node and its replacement.</summary>
+    [Fact]
+    [Trait("Run", "Release")]
+    public void A_replacement_between_two_rounds_leaves_a_gap()
+    {
+        using var world = new World(new SimulationOptions());
+        var cluster = new SimulatedCluster(world, nodes: 3);
+        var backup = new SimulatedBackup(world, cluster) { BaseEvery = TimeSpan.FromDays(1) };
+        DateTimeOffset inGap = default;
+        world.Run(() => ClusterSimulation.Bounded(world, cluster, TimeSpan.FromMinutes(5), isSound: true, async () =>
+        {
+            await cluster.StartAll();
+            await cluster.Connected();
+            backup.Start();
+            await backup.Reach(World.Epoch + world.Now + Second);
+            var follower = world.Machines[^1];
+            follower.Pause();
+            cluster.Crash(2, CrashKind.Reset);
+            var added = cluster.Add();
+            await world.Delay(3 * Second);
+            var replacement = new RingCommands.StageReplace(cluster.Id(2), cluster.Id(added));
+            await cluster.Node(0)!.RingOwner.Ask(replacement, Timeout.InfiniteTimeSpan);
+            await cluster.CommitStaged(0, ring => ring.Contains(cluster.Id(added)));
+            inGap = World.Epoch + world.Now;
+            await cluster.Settled();
+            follower.Resume();
+            await world.Delay(10 * Second);
+            await backup.Reach(World.Epoch + world.Now);
+        }));
+
+        Assert.DoesNotContain(backup.Folder.ReadCatalog().Intervals, one => one.From.Time <= inGap && inGap <= one.To.Time);
+    }
 }

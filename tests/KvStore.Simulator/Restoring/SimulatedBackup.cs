@@ -1,3 +1,4 @@
+using KvStore.Cli.Restoring;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data.Archives;
@@ -37,7 +38,7 @@ internal sealed class SimulatedBackup(World world, SimulatedCluster cluster)
         {
             Remark = remark => _remarks.Add($"    {world.Now.TotalSeconds,8:0.000} {remark}"),
         };
-        _following = new LogFollower(source, _writer, new FollowOptions(options) { BaseEvery = BaseEvery })
+        _following = new LogFollower(source, _writer, new FollowOptions(options) { BaseEvery = BaseEvery }, LogEvents.RingIn)
             .Run(CancellationToken.None);
     }
 

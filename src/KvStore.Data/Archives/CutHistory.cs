@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+using KvStore.Core.Placement;
+
+namespace KvStore.Data.Archives;
+
+/// <summary>
+/// What the catalog needs, beside the states of its runs, to judge the times whose logs may still arrive. Immutable.
+/// </summary>
+/// <param name="Settled">The stamp below which the intervals are final.</param>
+internal sealed record CutHistory(long Settled)
+{
+    /// <summary>The number of newest cuts that are never settled, because a base is recorded some time after its cut.</summary>
+    private const int RecentCuts = 24;
+
+    /// <summary>The cuts at which an interval may begin or end, oldest first.</summary>
+    public IReadOnlyList<Moment> Cuts { get; init; } = [];
+
+    /// <summary>The rings that the states refer to, oldest first.</summary>
+    public ImmutableArray<Ring> Rings { get; init; } = [];
+
+    public CutHistory With(Moment cut) =>
+        this with { Cuts = [.. Cuts.Append(cut).DistinctBy(one => one.Stamp).OrderBy(one => one.Stamp)] };
+
+    public CutHistory With(IEnumerable<Ring> rings) =>
+        this with { Rings = [.. Rings.Concat(rings).DistinctBy(ring => ring.Epoch).OrderBy(ring => ring.Epoch)] };
+
+    /// <summary>Settles the times that no open run can add to.</summary>
+    public CutHistory Settle(IEnumerable<LogRun> runs)
+    {
+        if (Cuts.Count < RecentCuts) return this;
+        var unchanging = runs.Where(run => !run.IsClosed).Select(run => run.IncompleteFrom).Append(Cuts[^RecentCuts].Stamp).Min();
+        return this with { Settled = Math.Max(Settled, unchanging) };
+    }
+
+    /// <summary>Forgets what the states do not need. Of the older cuts, only those around a change can bound a gap.</summary>
+    public CutHistory Trim(IReadOnlyList<DiskState> states)
+    {
+        var epochs = states.Select(state => state.Epoch).ToHashSet();
+        var cuts = Cuts.Where(cut => cut.Stamp >= Settled).ToList();
+        return this with
+        {
+            Cuts = [.. cuts.Where((_, i) => i == 0 || i >= cuts.Count - RecentCuts || HasChange(cuts[i - 1], cuts[i + 1]))],
+            Rings = [.. Rings.Where(ring => epochs.Contains(ring.Epoch))],
+        };
+
+        bool HasChange(Moment after, Moment through) => states.Any(one => after.Stamp < one.Stamp && one.Stamp <= through.Stamp);
+    }
+}
