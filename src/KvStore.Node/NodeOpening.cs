@@ -22,6 +22,9 @@ namespace KvStore.Node;
 /// <summary>The part of a node's start that precedes its actors: it opens the data, and determines the node's cluster.</summary>
 internal static class NodeOpening
 {
+    /// <summary>An attempt to open the data replays the commit log, so it is not repeated every second for long.</summary>
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(4);
+
     /// <summary>Completes synchronously, unless the node waits for disk space or its <paramref name="discovery"/>.</summary>
     public static async Task<NodeContext> Open(
         ActorSystem system, NodeSettings settings, NodeStartup startup, Discovery? discovery)
@@ -35,8 +38,8 @@ internal static class NodeOpening
                     + "Set it to the id that this node has in kv-store.cluster.members"]);
         // A founder's directory may be empty only when the cluster is new.
         var mayBeEmpty = startup.Init || settings.Cluster.Members.Count == 0;
-        await new SpaceWait(system, settings.Storage.Directory).Retry(
-            "open its data",
+        await RetryUntilSpace(
+            system, new SpaceWait(system, settings.Storage.Directory), "open its data",
             () => FormerData.Open(system, settings, startup, () => OpenData(disk, settings, startup, mayBeEmpty)));
         var data = disk.Data;
         settings = settings.Of(data.Identity.Node);
@@ -53,7 +56,7 @@ internal static class NodeOpening
             if (!isListed) (first, startup) = (formed, startup with { Init = formed is not null });
         }
         if (first is not null)
-            await disk.SpaceWait.Retry("record its cluster", () => data.Join(
+            await RetryUntilSpace(system, disk.SpaceWait, "record its cluster", () => data.Join(
                 first.Cluster, InitialMetaOf(settings, first, startup.Init), isListed ? null : WireCodec.EncodeRing(first)));
 
         network.Introduce(data.Identity.Cluster, settings.Id, startup.JoinsByItself);
@@ -84,6 +87,23 @@ internal static class NodeOpening
         if (SocketTransport.Of(system)?.Tls is { } tls)
             context.Accounts.Changed += () => _ = tls.Trusted.OnRevocations(context.Accounts.IsRevoked);
         return context;
+    }
+
+    /// <summary>Repeats a step until it has found space. Completes synchronously if the first attempt does.</summary>
+    /// <exception cref="NodeStoppedException">The actor system has terminated.</exception>
+    private static async Task RetryUntilSpace(ActorSystem system, SpaceWait wait, string purpose, Action step)
+    {
+        var pause = SpaceWait.ShortestPause;
+        while (!wait.Try(purpose, step))
+        {
+            var elapsed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            system.Scheduler.Advanced.ScheduleOnce(pause, elapsed.SetResult);
+            await Task.WhenAny(elapsed.Task, system.WhenTerminated);
+            if (system.WhenTerminated.IsCompleted)
+                throw new NodeStoppedException(
+                    "The actor system terminated while this node waited for disk space. Its data was not harmed.");
+            if (pause < LongestPause) pause *= 2;
+        }
     }
 
     private static DataSet OpenData(NodeDisk disk, NodeSettings settings, NodeStartup startup, bool mayBeEmpty)
