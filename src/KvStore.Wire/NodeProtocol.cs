@@ -95,7 +95,11 @@ internal static class NodeProtocol
     /// <summary>
     /// Stages a ring change. A joining node includes the cluster that it belonged to. The reply is <see cref="ChangeAnswered"/>.
     /// </summary>
-    public sealed record StageChange(ClusterId JoiningNodeCluster, RingChange Change) : IWireMessage;
+    public sealed record StageChange(ClusterId JoiningNodeCluster, RingChange Change) : IWireMessage
+    {
+        /// <summary>The joining node's disk; null if it has not been measured.</summary>
+        public DiskUse? Disk { get; init; }
+    }
 
     /// <summary>Asks a cluster with automatic membership to admit a node, which repeats it. There is no reply.</summary>
     /// <param name="Cluster">The cluster.</param>

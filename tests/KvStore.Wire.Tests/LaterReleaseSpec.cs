@@ -31,7 +31,7 @@ public sealed class LaterReleaseSpec
             ClientProtocol.RunCommand or ClientProtocol.StrongKeyRequest or ReplicaProtocol.ReplicaRefused => 1,
             LeaderProtocol.TermPromised => 1,
             LogProtocol.FindOldestReservation { Absent.IsEmpty: true } or LogProtocol.OldestReservation { Silence.Ticks: 0 } => 1,
-            NodeProtocol.Hello or NodeProtocol.Welcome or NodeProtocol.Apply => 1,
+            NodeProtocol.Hello or NodeProtocol.Welcome or NodeProtocol.Apply or NodeProtocol.StageChange => 1,
             NodeProtocol.HelloRejected => 2,
             ClientProtocol.Get get => get.KnowsStreams ? 1 : 2,
             BatchProtocol.ReadKeys reads => reads.Count,

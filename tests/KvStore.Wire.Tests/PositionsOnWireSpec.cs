@@ -45,6 +45,8 @@ public sealed class PositionsOnWireSpec
         var application = new NodeProtocol.Apply(Cluster, join, "", IsRelayed: false) { Disk = new DiskUse(1, 2) };
 
         Assert.Equal(application.Disk, ((NodeProtocol.Apply)RoundTrip(application)).Disk);
+        var request = new NodeProtocol.StageChange(Cluster, join) { Disk = application.Disk };
+        Assert.Equal(request.Disk, ((NodeProtocol.StageChange)RoundTrip(request)).Disk);
     }
 
     private static void AssertRoundTrip(IWireMessage message) => Assert.Equal(message, RoundTrip(message));

@@ -101,8 +101,9 @@ internal static class NodeFormats
             {
                 writer.Cluster(message.JoiningNodeCluster);
                 writer.Change(message.Change);
+                if (message.Disk is not null) writer.DiskUse(message.Disk);
             },
-            static (ref WireReader reader) => new(reader.Cluster(), reader.Change())),
+            static (ref WireReader reader) => new(reader.Cluster(), reader.Change()) { Disk = reader.DiskUse() }),
         new MessageFormat<NodeProtocol.ChangeAnswered>(
             65,
             static (writer, message) =>

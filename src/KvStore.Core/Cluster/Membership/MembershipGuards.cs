@@ -5,7 +5,7 @@ using KvStore.Core.Placement;
 namespace KvStore.Core.Membership;
 
 /// <summary>
-/// The conditions for a ring change that no operator reviews. Each method returns its objection and the remedy, or null. Pure.
+/// The conditions for a ring change that no operator reviews. Each guard returns its objection and the remedy, or null. Pure.
 /// </summary>
 internal static class MembershipGuards
 {
@@ -95,29 +95,39 @@ internal static class MembershipGuards
         return null;
     }
 
-    /// <summary>Estimates a partition at the average size on its fullest source.</summary>
     public static string? FillsDisk(MembershipFacts facts, RingPlan plan)
     {
-        var ring = facts.Ring;
-        var partitionBytes = ring.Members.ToDictionary(member => member.Id, member => PartitionBytes(facts, member.Id));
-        var gains =
-            from move in plan.Moves
-            from receiver in move.New.Except(move.Old)
-            where !plan.Next.IsLost(receiver)
-            group move.Old.Max(source => partitionBytes[source]) by receiver;
-        foreach (var gain in gains)
+        foreach (var (node, bytes) in Gains(facts, plan))
         {
-            if (DiskOf(gain.Key) is not { } disk) return $"node {gain.Key.Short()} has not reported its free space.";
-            if (100 * (disk.DataBytes + gain.Sum()) > MaxDiskPercent * ((double)disk.DataBytes + disk.FreeBytes))
-                return $"the disk of node {gain.Key.Short()} would be more than {MaxDiskPercent}% full. Start a new node.";
+            if (facts.DescriptionOf(node)?.Disk is not { } disk) return $"node {node.Short()} has not reported its free space.";
+            if (Overfills(disk, bytes))
+                return $"the disk of node {node.Short()} would be more than {MaxDiskPercent}% full. Start a new node.";
         }
         return null;
+    }
 
-        DiskUse? DiskOf(NodeId node) => facts.DescriptionOf(node)?.Disk;
+    /// <summary>Applies the limits on disk space to an operator's plan. A disk that has not been reported is left out.</summary>
+    /// <param name="facts">Has the members' disks.</param>
+    /// <param name="plan">The plan.</param>
+    /// <param name="joiners">The disks of the nodes that are not members yet.</param>
+    public static IEnumerable<string> SpaceWarnings(
+        MembershipFacts facts, RingPlan plan, IReadOnlyDictionary<NodeId, DiskUse> joiners)
+    {
+        foreach (var (node, bytes) in Gains(facts, plan))
+        {
+            var isMember = facts.Ring.Contains(node);
+            if ((isMember ? facts.DescriptionOf(node)?.Disk : joiners.GetValueOrDefault(node)) is not { } disk) continue;
+            var isTooSmall = isMember ? Overfills(disk, bytes) : NeededOnNewDisk(bytes) > disk.FreeBytes;
+            if (!isTooSmall) continue;
+            yield return $"Node {node.Short()} would receive about {Math.Ceiling(bytes / Mebibyte):0} MiB, and has "
+                + $"{Math.Floor(disk.FreeBytes / Mebibyte):0} MiB free, so its disk would be more than "
+                + $"{(isMember ? MaxDiskPercent : MaxNewDiskPercent)}% full. A full disk refuses writes and stalls the change. "
+                + "Free space there, or add more nodes.";
+        }
     }
 
     /// <summary>A refill that fills the disk never ends, and blocks all other changes.</summary>
-    /// <param name="facts">The members' disks are known only while membership is automatic.</param>
+    /// <param name="facts">The check applies only while membership is automatic.</param>
     /// <param name="applicant">An empty node. The data of its former id may still take up its disk.</param>
     /// <param name="partitions">The number of partitions that it would receive.</param>
     public static string? LacksSpace(MembershipFacts facts, Applicant applicant, int partitions)
@@ -127,7 +137,7 @@ internal static class MembershipGuards
             return applicant.Join.Level >= ClusterVersion.V6 ? "it has not reported its free space." : null;
         var sources = facts.Ring.Members.Where(member => member.Status == RingMemberStatus.Valid);
         var bytes = partitions * sources.Select(member => PartitionBytes(facts, member.Id)).DefaultIfEmpty().Max();
-        var needed = bytes * 100 / MaxNewDiskPercent;
+        var needed = NeededOnNewDisk(bytes);
         if (needed <= disk.FreeBytes) return null;
         return $"its partitions need about {RoundedUp(needed / Mebibyte)} MiB, and its disk has less. Free space there. "
             + "Unless the data is at risk, you can delete the folders in its subfolder former.";
@@ -137,6 +147,23 @@ internal static class MembershipGuards
 
         static double StepOf(double value) => Math.Pow(10, Math.Max(0, Math.Floor(Math.Log10(value)) - 1));
     }
+
+    /// <summary>The bytes that each node receives. Estimates a partition at the average size on its fullest source.</summary>
+    private static IEnumerable<(NodeId Node, double Bytes)> Gains(MembershipFacts facts, RingPlan plan)
+    {
+        var partitionBytes = facts.Ring.Members.ToDictionary(member => member.Id, member => PartitionBytes(facts, member.Id));
+        return
+            from move in plan.Moves
+            from receiver in move.New.Except(move.Old)
+            where !plan.Next.IsLost(receiver)
+            group move.Old.Max(source => partitionBytes[source]) by receiver into gain
+            select (gain.Key, gain.Sum());
+    }
+
+    private static bool Overfills(DiskUse disk, double gain) =>
+        100 * (disk.DataBytes + gain) > MaxDiskPercent * ((double)disk.DataBytes + disk.FreeBytes);
+
+    private static double NeededOnNewDisk(double bytes) => bytes * 100 / MaxNewDiskPercent;
 
     private static double PartitionBytes(MembershipFacts facts, NodeId node) =>
         (double)(facts.DescriptionOf(node)?.Disk?.DataBytes ?? 0)

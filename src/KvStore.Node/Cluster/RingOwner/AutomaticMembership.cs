@@ -55,8 +55,7 @@ internal sealed class AutomaticMembership(
         }
         var coordinator = members.MoveCoordinatorOf(ring);
         _absences.OnTick(context.Reachability.Absent, coordinator, clock.MonotonicClock);
-        if (_ticks % TicksBetweenMeasurements == 0 && (ring.IsAutomatic || ring.Buckets.Limited.Any(bucket => bucket.Evicts)))
-            context.MeasureDisk(self);
+        if (_ticks % TicksBetweenMeasurements == 0 && ring.Level >= ClusterVersion.V5) context.MeasureDisk(self);
         if (ring is { Membership: MembershipMode.Unset, Level: >= ClusterVersion.V5 } && context.WantsAutomaticMembership
             && coordinator == members.Self && !rings.IsProposing)
             proposals.ProposeAutomatic(ring.Next(membership: MembershipMode.Automatic));

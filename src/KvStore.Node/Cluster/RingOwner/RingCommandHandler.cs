@@ -1,10 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Buckets;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
+using KvStore.Wire;
 
 namespace KvStore.Node.RingOwner;
 
@@ -26,11 +28,18 @@ internal sealed class RingCommandHandler(
 {
     private readonly StagedChanges _staged = new(members.IsReachable);
 
+    /// <summary>The disks of the nodes whose join is staged. Each of their repeated requests renews it.</summary>
+    private readonly Dictionary<NodeId, DiskUse> _joinerDisks = [];
+
     public StagedChanges Staged => _staged;
 
     private RingEpoch Epoch => rings.Current?.Epoch ?? RingEpoch.None;
 
-    public void OnRing(Ring ring) => _staged.OnRing(ring);
+    public void OnRing(Ring ring)
+    {
+        _staged.OnRing(ring);
+        _joinerDisks.Clear();
+    }
 
     public RingCommands.RingStatus Status()
     {
@@ -45,8 +54,16 @@ internal sealed class RingCommandHandler(
 
     public RingCommands.Answered Stage(RingChange change) => ReplyOf(Stage(change, ClusterId.None));
 
+    /// <summary>Stages the request of a joining node. Returns null on success, or the reason for a refusal.</summary>
+    public RingRefusal? Stage(NodeProtocol.StageChange request)
+    {
+        var refusal = Stage(request.Change, request.JoiningNodeCluster);
+        if (refusal is null && request.Disk is { } disk) _joinerDisks[request.Change.Node] = disk;
+        return refusal;
+    }
+
     /// <summary>Stages a change. Returns null on success, or the reason for a refusal.</summary>
-    public RingRefusal? Stage(RingChange change, ClusterId joiningNodeCluster)
+    private RingRefusal? Stage(RingChange change, ClusterId joiningNodeCluster)
     {
         if (rings.Current is not { } ring) return RingRefusal.NotMember;
         if (_staged.Contains(change)) return null; // a joining node repeats its request
@@ -67,6 +84,7 @@ internal sealed class RingCommandHandler(
     public RingCommands.Answered Clear()
     {
         _staged.Clear();
+        _joinerDisks.Clear();
         return ReplyOf(null);
     }
 
@@ -74,6 +92,11 @@ internal sealed class RingCommandHandler(
     {
         if (rings.Current is not { } ring) return new RingCommands.Planned(null, RingRefusalMessages.Of(RingRefusal.NotMember));
         var refusal = _staged.Plan(ring, partitionBytes: null, out var plan);
+        if (plan is not null)
+        {
+            var shortages = MembershipGuards.SpaceWarnings(FactsOf(ring), plan, _joinerDisks);
+            plan = plan with { Warnings = [.. plan.Warnings, .. shortages] };
+        }
         return new RingCommands.Planned(plan, refusal is { } why ? RingRefusalMessages.Of(why, ring) : "");
     }
 
@@ -151,10 +174,11 @@ internal sealed class RingCommandHandler(
         else Propose(command, requester, plan!.Next);
     }
 
-    /// <summary>Nodes report their disks only while membership is automatic.</summary>
-    private string? FillsDisk(RingPlan plan) => plan.Base.IsAutomatic
-        ? MembershipGuards.FillsDisk(new MembershipFacts(plan.Base, members.DescriptionOf, _ => null, [], TimeSpan.Zero), plan)
-        : null;
+    /// <summary>With manual membership, a lack of space never refuses a change.</summary>
+    private string? FillsDisk(RingPlan plan) =>
+        plan.Base.IsAutomatic ? MembershipGuards.FillsDisk(FactsOf(plan.Base), plan) : null;
+
+    private MembershipFacts FactsOf(Ring ring) => new(ring, members.DescriptionOf, _ => null, [], TimeSpan.Zero);
 
     private void Propose(object command, IActorRef requester, Ring next)
     {

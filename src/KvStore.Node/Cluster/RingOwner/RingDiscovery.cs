@@ -29,9 +29,6 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
     private bool _hasReply;
     private (IActorRef Member, ClusterId Cluster)? _automatic;
 
-    /// <summary>Whether this node asks a cluster with automatic membership to admit it.</summary>
-    public bool IsApplying => _automatic is not null && rings.Current is null;
-
     /// <summary>Asks a seed to stage this node's join and to send its current ring.</summary>
     public void ContactSeed()
     {
@@ -40,7 +37,7 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
         var seed = context.Routes.RingAt(seeds[(int)(nextRandom() % (ulong)seeds.Count)]);
         var joining = context.Self with { Status = RingMemberStatus.Joining };
         var join = new RingChange.Join(joining) { Level = context.Highest };
-        seed.Tell(new NodeProtocol.StageChange(context.Cluster, join));
+        seed.Tell(new NodeProtocol.StageChange(context.Cluster, join) { Disk = context.Descriptions.OwnDisk });
         // An application expires, so it goes to the seed that answered last rather than to one that may be down.
         if (_automatic is var (member, cluster))
             member.Tell(new NodeProtocol.Apply(cluster, join, context.Replaces, IsRelayed: false)

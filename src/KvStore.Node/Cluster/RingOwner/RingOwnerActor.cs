@@ -107,8 +107,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
 
     private void ReceiveChanges()
     {
-        Command<NodeProtocol.StageChange>(stage =>
-            Sender.Tell(new NodeProtocol.ChangeAnswered(Me, _commands.Stage(stage.Change, stage.JoiningNodeCluster))));
+        Command<NodeProtocol.StageChange>(stage => Sender.Tell(new NodeProtocol.ChangeAnswered(Me, _commands.Stage(stage))));
         Command<NodeProtocol.ChangeAnswered>(_discovery.OnSeedReply);
         Command<RingCommands.GetStatus>(_ => Sender.Tell(_commands.Status()));
         Command<RingCommands.Stage>(stage => Sender.Tell(_commands.Stage(stage.Change)));
@@ -201,7 +200,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         {
             _sender.OnReceived(envelope.From, envelope.Stamp, Sender);
             _discovery.OnReceived(envelope, Sender);
-            if (_discovery.IsApplying) _context.MeasureDisk(Self);
+            if (_rings.Current is null) _context.MeasureDisk(Self);
         }
         if (_abstains && envelope.Message is (RingLogMessage.Prepare or RingLogMessage.Accept)) return;
         Run(effects => _rings.OnMessage(envelope.From, envelope.Message, NextRandom(), effects));
