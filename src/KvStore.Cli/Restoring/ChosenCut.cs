@@ -57,8 +57,10 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
             .DefaultIfEmpty(found.Count == 0 ? expected : earliest.Stamp).Order().ToList();
         var (low, high) = (stamps[(stamps.Count - 1) / 2], stamps[stamps.Count / 2]);
         var median = expected - low <= high - expected ? low : high;
-        return Math.Clamp(
-            found.Where(one => one.WasStopped).Select(one => one.Stamp).Append(median).Max(), earliest.Stamp, latest.Stamp);
+        // A slow clock that is corrected looks like a stop, and its bound is too late. Running nodes know the stamps of the rest.
+        var stopped = found.Where(one => one.WasStopped).Select(one => one.Stamp).ToList();
+        var wereMostRunning = 2 * stopped.Count < found.Count;
+        return Math.Clamp(wereMostRunning ? median : stopped.Append(median).Max(), earliest.Stamp, latest.Stamp);
     }
 
     /// <summary>Returns null if the node's clock did not pass the time between the seals, or its log is damaged.</summary>

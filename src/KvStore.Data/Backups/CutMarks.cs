@@ -27,10 +27,10 @@ internal sealed class CutMarks(LsmStore store) : ILogMarker
     /// <summary>Whether the node stamps its messages and writes, which it does from cluster version 5.</summary>
     public bool HasBegun => _hasBegun;
 
-    /// <summary>Gives marks their time instead of the wall clock, in milliseconds since 1970. Stamps do not use it.</summary>
+    /// <summary>Gives marks their time instead of the stamps' clock, in milliseconds since 1970.</summary>
     public Func<long>? CorrectedTime { get; set; }
 
-    /// <summary>Sets the wall clock, and continues above the last mark. Call it once, before the data set is shared.</summary>
+    /// <summary>Sets the stamps' clock, and continues above the last mark. Call it once, before the data set is shared.</summary>
     public void UseClock(Func<DateTimeOffset> now)
     {
         _now = now;

@@ -28,6 +28,10 @@ public sealed class ChosenCutSpec
         AssertIsAtTheTime(Marks(every: 100, time => time < 2000 ? 2 * Hour : 0));
 
     [Fact]
+    public void A_slow_clock_that_is_corrected_after_the_time_does_not_move_the_cut() => AssertIsAtTheTime(
+        Marks(every: 100, time => time < 4500 ? -5000 : 0), Marks(every: 100, _ => 0), Marks(every: 100, _ => 0));
+
+    [Fact]
     public void A_time_at_which_all_nodes_were_down_has_their_last_writes_and_none_after_the_restart()
     {
         var logs = Enumerable.Range(1, 3).Select(node =>

@@ -51,6 +51,27 @@ public sealed class BackupGapSpec
         Assert.Empty(CutReader.Read(backup.Folder, afterwards, PostingPlaces.Default).Fields);
     }
 
+    /// <summary>Both sides acknowledge writes, and one stamp must separate the earlier ones of both from the later.</summary>
+    [Fact]
+    [Trait("Run", "Release")]
+    public void A_clock_that_steps_during_a_network_partition_does_not_separate_the_stamps_of_the_sides()
+    {
+        using var world = new World(new SimulationOptions());
+        var cluster = new SimulatedCluster(world, nodes: 4);
+        List<long> stamps = [];
+        world.Run(() => ClusterSimulation.Bounded(world, cluster, TimeSpan.FromMinutes(5), isSound: true, async () =>
+        {
+            await cluster.StartAll();
+            await cluster.Connected();
+            cluster.Split([0, 1]);
+            cluster.Machine(0).ClockOffset += TimeSpan.FromHours(1);
+            await world.Delay(2 * Second);
+            stamps.AddRange(Enumerable.Range(0, 4).Select(node => cluster.Node(node)!.Disk.Data.Marks.Stamp()));
+        }));
+
+        Assert.InRange(TimeSpan.FromMicroseconds(stamps.Max() - stamps.Min()), TimeSpan.Zero, RestoreChecker.Tolerance);
+    }
+
     /// <summary>The follower never sees the ring that has both the lost node and its replacement.</summary>
     [Fact]
     [Trait("Run", "Release")]

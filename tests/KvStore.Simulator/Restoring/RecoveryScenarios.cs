@@ -24,7 +24,13 @@ internal static class RecoveryScenarios
     private static async Task Jumps(World world, SimulatedCluster cluster)
     {
         await world.Delay(Second);
-        foreach (var node in (int[])[1, 2]) cluster.Machine(node).ClockOffset += TimeSpan.FromHours(1);
+        foreach (var node in (int[])[1, 2])
+        {
+            cluster.Machine(node).ClockOffset += TimeSpan.FromHours(1);
+            // The stamps jump too, as they do at the node's next start.
+            var marks = cluster.Node(node)!.Disk.Data.Marks;
+            marks.Adopt(marks.Stamp() + (long)TimeSpan.FromHours(1).TotalMicroseconds);
+        }
         await world.Delay(4 * Second);
     }
 

@@ -4,7 +4,7 @@ namespace KvStore.Core.Clocks;
 /// The clock whose stamps order the writes of all nodes for backups (docs/internals/cuts.md). Stamps and times are microseconds
 /// since 1970. Not thread-safe.
 /// <para>Invariants: (1) a stamp is at least every stamp that was read or adopted before; (2) stamps advance at the rate of the
-/// wall clock, also after it has stepped back or a stamp from the future was adopted.</para>
+/// given clock, also after it has stepped back or a stamp from the future was adopted.</para>
 /// </summary>
 internal sealed class StampClock
 {

@@ -169,7 +169,11 @@ public sealed class NodeDisk : IExtension
             OnDiscardedTail = OnDiscardedTail,
         };
         _data = DataSet.Open(settings.Storage.Directory, options, settings.Id, startup.FreshId, FreshBits(startup), mayBeEmpty);
-        _data.Marks.UseClock(() => _system.Scheduler.Now);
+        // If stamps followed a step of the wall clock, the sides of a network partition would have no stamp for the same time.
+        var scheduler = _system.Scheduler;
+        var startedAt = scheduler.Now;
+        var started = scheduler.HighResMonotonicClock;
+        _data.Marks.UseClock(() => startedAt + (scheduler.HighResMonotonicClock - started));
         Forks = new ForkCheckpoints(startup.FileSystem, settings.Storage.Directory);
         SpaceWait = new SpaceWait(_system, settings.Storage.Directory);
         _gauges = StorageMetrics.Observe(this);
