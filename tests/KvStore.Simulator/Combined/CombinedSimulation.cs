@@ -65,7 +65,7 @@ internal sealed class CombinedSimulation
             {
                 await ClusterSimulation.Bounded(_world, _testbed.Nodes, MaxRun, isSound, RunFeatures);
                 if (_violations.Count > 0) return;
-                await ClusterSimulation.Bounded(_world, _testbed.Nodes, 3 * Audit.MaxWait, isSound, RunAudit);
+                await ClusterSimulation.Bounded(_world, _testbed.Nodes, 4 * Audit.MaxWait, isSound, RunAudit);
             });
             foreach (var (name, workload) in _features) Report(name, workload.CheckAfterRun());
         }

@@ -40,9 +40,11 @@ internal sealed class Audit(Testbed testbed)
         var deadline = testbed.World.Now + MaxWait + testbed.ClockLead;
         await Idle(MinWait);
         while (Findings(expiredBy).Any() && testbed.World.Now < deadline) await Idle(LookEvery);
+        string[] findings = [.. Summary(Findings(expiredBy))];
+        if (findings.Length > 0) findings[0] += $"; {await Outlook(expiredBy)}";
         return
         [
-            .. Summary(Findings(expiredBy)),
+            .. findings,
             .. new LiveKeys(Nodes).ChangesSince(before, testbed.Now.ToUnixTimeMilliseconds()),
             .. await LogCheck.Check(testbed.World, Nodes),
             .. NameIndexCheck.Check(Nodes),
@@ -52,6 +54,17 @@ internal sealed class Audit(Testbed testbed)
     /// <summary>Returns the first finding of each kind. Its kind is the text before the first colon.</summary>
     private static IEnumerable<string> Summary(IEnumerable<string> findings) =>
         findings.GroupBy(finding => finding.Split(':')[0]).Select(kind => $"{kind.First()} ({kind.Count()} such)");
+
+    /// <summary>The audit has already failed. This tells a cleanup that is too slow from one that is stuck.</summary>
+    private async Task<string> Outlook(long expiredBy)
+    {
+        for (var late = LookEvery; late <= MaxWait; late += LookEvery)
+        {
+            await Idle(LookEvery);
+            if (!Findings(expiredBy).Any()) return $"clean {late.TotalMinutes} minutes later";
+        }
+        return "not clean an hour later either";
+    }
 
     private IEnumerable<string> Findings(long expiredBy)
     {
