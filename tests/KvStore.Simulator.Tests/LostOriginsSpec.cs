@@ -36,6 +36,17 @@ public sealed class LostOriginsSpec : IDisposable
         await UntilStored(0);
     });
 
+    /// <summary>One pass finds the keys and the next reaps them. A pass is due after at most 12.5 minutes.</summary>
+    [Fact]
+    [Trait("Run", "Release")]
+    public void With_default_settings_the_second_pass_after_a_replacement_reaps_the_keys() => Run(3, async () =>
+    {
+        await WriteExpiring();
+        await Replace(2);
+        await _world.Delay(TimeSpan.FromMinutes(26));
+        Assert.Equal(0, Stored());
+    }, reapInterval: "10m");
+
     [Fact]
     [Trait("Run", "Release")]
     public void The_expired_keys_of_a_removed_node_are_reaped() => Run(5, async () =>
@@ -113,9 +124,10 @@ public sealed class LostOriginsSpec : IDisposable
 
     private static BucketKey KeyOf(string name) => new(BucketName.Default, Key.Of(name));
 
-    private void Run(int nodes, Func<Task> test, int highest = ClusterVersion.Highest)
+    private void Run(int nodes, Func<Task> test, int highest = ClusterVersion.Highest, string reapInterval = "5s")
     {
-        _cluster = new SimulatedCluster(_world, nodes, "kv-store.anti-entropy { interval = 10m, reap-interval = 5s }");
+        var settings = $"kv-store.anti-entropy {{ interval = 10m, reap-interval = {reapInterval} }}";
+        _cluster = new SimulatedCluster(_world, nodes, settings);
         for (var node = 0; node < nodes; node++) _cluster.Install(node, highest);
         _world.Run(async () =>
         {

@@ -8,7 +8,7 @@ namespace KvStore.Core.Deletes;
 /// <summary>
 /// Closes the ended incarnations whose dots keep a primary from reaping: it proves that the primary has seen each of their writes
 /// that still exists, and then lets its watermarks cover all their dots (docs/internals/deletes.md). The reason why no replica
-/// vouches for those dots does not matter. Each reap pass repeats the current step. Owned by one replica; not thread-safe.
+/// vouches for those dots does not matter. Its owner repeats the current step. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) an incarnation is closed only if it can mint no further dot; (2) and only if each of its writes that
 /// can still reach a replica is stored or superseded on this one. A replica would otherwise drop that write as reaped, together
 /// with the versions that it supersedes.</para>
@@ -61,7 +61,10 @@ internal sealed class IncarnationClosing(NodeId self, PartitionId partition, Tim
     /// <summary>Changes with each step. A reply or an exchange counts only in the turn in which it was begun.</summary>
     public int Turn { get; private set; }
 
-    /// <summary>Begins or continues a round after a reap pass.</summary>
+    /// <summary>Whether a round has begun, and needs further calls of <see cref="OnPass"/>.</summary>
+    public bool IsInProgress => _step != Step.Idle;
+
+    /// <summary>Begins or continues a round after a reap pass. It may be called again with the result of the same pass.</summary>
     /// <param name="ring">The current ring.</param>
     /// <param name="uncovered">The incarnations that have dots beyond the watermarks in the clocks of the due keys.</param>
     /// <param name="now">The monotonic clock.</param>

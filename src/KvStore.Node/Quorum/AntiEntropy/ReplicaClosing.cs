@@ -26,7 +26,7 @@ internal sealed class ReplicaClosing(IReplicaHost host, AntiEntropySettings sett
     public void OnPass(ReapPass pass)
     {
         if (pass.Uncovered.Count > 0) _closing ??= new IncarnationClosing(host.Self, host.Partition, LongestRead);
-        Run(effects => _closing?.OnPass(ring.Value!, pass.Uncovered, host.Now.Now, effects));
+        if (_closing is { } closing) Continue(closing, pass.Uncovered);
     }
 
     /// <summary>Called when this replica begins an exchange. Returns the action to run if that exchange completes.</summary>
@@ -38,6 +38,17 @@ internal sealed class ReplicaClosing(IReplicaHost host, AntiEntropySettings sett
 
     public void OnAsked(ReplicaProtocol.AskClose ask, IActorRef requester) =>
         Answer(new CloseQuestion(ask.Epoch, ask.Incarnations), reply => requester.Tell(reply));
+
+    /// <summary>A round has several steps that wait. If only reap passes continued it, it could take over an hour.</summary>
+    private void Continue(IncarnationClosing closing, IReadOnlySet<Incarnation> uncovered)
+    {
+        Run(effects => closing.OnPass(ring.Value!, uncovered, host.Now.Now, effects));
+        if (!closing.IsInProgress) return;
+        host.StartTimer(this, LongestRead, () =>
+        {
+            if (closing.IsInProgress) Continue(closing, uncovered);
+        });
+    }
 
     private void Answer(CloseQuestion question, Action<IWireMessage> reply)
     {
@@ -79,7 +90,7 @@ internal sealed class ReplicaClosing(IReplicaHost host, AntiEntropySettings sett
                 host.Ask(ask.Node, message, reply => OnReply(ask, reply));
                 break;
             case CloseEffect.Ask:
-                break; // the next pass asks again
+                break; // the step is repeated
             case CloseEffect.EndEpoch end:
                 host.Publish(new EpochMustEnd(end.Epoch));
                 break;
@@ -100,6 +111,6 @@ internal sealed class ReplicaClosing(IReplicaHost host, AntiEntropySettings sett
             Run(effects => _closing!.OnConfirmed(ask.Turn, confirmed.Node, confirmed.Current, host.Now.Now, effects));
     }
 
-    /// <summary>Published on the event stream at each reap pass of a replica that waits for a later epoch than this.</summary>
+    /// <summary>Published repeatedly on the event stream by a replica that waits for a later epoch than this.</summary>
     public sealed record EpochMustEnd(RingEpoch Epoch) : ILocalMessage;
 }
