@@ -1,4 +1,3 @@
-using KvStore.Core.Identity;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 
@@ -68,12 +67,12 @@ internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted, RingR
         return next.WithEvents(_events).Close(one => IsLost && one.Id == run.Id);
     }
 
-    /// <summary>A run of release 0.4.0 has no states. Its seal stands in for what the log does not change.</summary>
+    /// <summary>A run of release 0.4.0 has no states. The seal and the next ring in the log stand in for the first.</summary>
     private DiskState AssumedState(LogSeal seal, ReadOnlyMemory<byte> entries)
     {
         var assumed = new DiskState(run.Sealed?.Stamp ?? 0, seal.Ring.Epoch, PartitionSet.Of(seal.WholePartitions), default);
         var trial = new DiskScan(assumed, ringIn);
         trial.Read(entries, run.Head.Mark);
-        return trial.Rings.Count == 0 ? assumed : assumed with { Epoch = RingEpoch.None };
+        return trial.Rings is [var nearest, ..] ? assumed with { Epoch = nearest.Epoch } : assumed;
     }
 }

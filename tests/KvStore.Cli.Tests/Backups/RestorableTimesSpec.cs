@@ -175,6 +175,8 @@ public sealed class RestorableTimesSpec : IDisposable
         foreach (var run in stored["runs"]!.AsArray()) run!.AsObject().Remove("states");
         _cluster.Writer.Commit(_ => stored.Deserialize<Catalog>(BackupJson.Options)!);
         _cluster.Restart();
+        Tick();
+        Decide(RingDocument.Of(_cluster.Ring));
         await _cluster.Round("c");
         Nodes[0].IsAway = false;
         var last = await _cluster.Round("d");
