@@ -107,6 +107,12 @@ internal static class ClientProtocol
         public bool ReplacesObjects { get; init; }
 
         /// <summary>
+        /// If an earlier attempt may have been applied, the time from the first one to this one's deadline for starting;
+        /// otherwise zero. Releases before 0.5.0 ignore it.
+        /// </summary>
+        public TimeSpan SinceFirstAttempt { get; init; }
+
+        /// <summary>
         /// The ring epoch under which another coordinator forwarded the request; none if it came from a client.
         /// </summary>
         public RingEpoch ForwardedAtEpoch { get; init; }

@@ -159,6 +159,33 @@ public sealed class FailoverSpec : IDisposable
         Assert.Equal(["2"], (await _client.Get(next, key)).Done());
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_repeated_write_is_not_applied_if_the_primaries_have_forgotten_their_requests(bool byFlush) => Run(async () =>
+    {
+        var (key, budget) = (KeyOfA(), TimeSpan.FromSeconds(5));
+        var put = new ClientProtocol.Put(new RequestId(99, 1), key, "1"u8.ToArray(), budget);
+        var sentAt = _world.Now;
+        await _cluster.Coordinator(A)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan);
+        Assert.Equal(["1"], (await _client.Run(B, key, "DEL")).Done());
+        if (byFlush) await _cluster.Flush(A, BucketName.Default);
+        for (var node = A; node <= C && !byFlush; node++)
+        {
+            await _cluster.Stop(node);
+            await _cluster.Start(node);
+        }
+        await _cluster.Connected();
+        await Wait(1);
+        (await _client.Run(A, key, "STRLEN")).Done();
+
+        var term = await PromisedBy(A, key);
+        var repeat = new LeaderProtocol.RoutedRequest(term, [term.Leader], _world.Now - sentAt + budget, budget, put);
+        var second = await _cluster.Coordinator(A)!.Ask<ClientProtocol.PutDone>(repeat, Timeout.InfiniteTimeSpan);
+        Assert.Empty((await _client.Get(A, key)).Done());
+        Assert.Equal(RequestResult.NotDone, second.Result);
+    });
+
     [Fact]
     public void A_bucket_that_needs_no_majority_is_writable_on_a_single_node() => Run(
         async () =>

@@ -29,7 +29,7 @@ public sealed class LaterReleaseSpec
             ReplicaProtocol.StoreReplica store => (store.Term.IsNone ? 1 + NodeId.Size : 0) + 1,
             ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 3,
             ClientProtocol.RunCommand or ClientProtocol.StrongKeyRequest or ReplicaProtocol.ReplicaRefused => 1,
-            LeaderProtocol.TermPromised => 1,
+            LeaderProtocol.TermPromised or ClientProtocol.Put => 1,
             LogProtocol.FindOldestReservation { Absent.IsEmpty: true } or LogProtocol.OldestReservation { Silence.Ticks: 0 } => 1,
             NodeProtocol.Hello or NodeProtocol.Welcome or NodeProtocol.Apply or NodeProtocol.StageChange => 1,
             NodeProtocol.HelloRejected => 2,
@@ -51,6 +51,7 @@ public sealed class LaterReleaseSpec
         var message = sample.Message switch
         {
             ClientProtocol.Get get => get with { KnowsArrays = true },
+            ClientProtocol.Put put => put with { SinceFirstAttempt = TimeSpan.FromSeconds(3) },
             ClientProtocol.RunCommand command => command with { ReplyLimit = 300 },
             ClientProtocol.StrongKeyRequest strong => strong with { ReplyLimit = 300 },
             ReplicaProtocol.ReadReplica read => read with { MaxBytes = 300 },

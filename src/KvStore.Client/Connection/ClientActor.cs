@@ -298,6 +298,10 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             while (!_calls.ContainsKey(new RequestId(_commandSession, _settled + 1))) _settled++;
             request = command with { Settled = _settled };
         }
+        else if (request is ClientProtocol.Put put && pending.Run.MayBeApplied)
+        {
+            request = put with { SinceFirstAttempt = send.StartBy - pending.Run.FirstSentAt };
+        }
         var revocable = new RevocableRequest(request, _routes!.HasDeadlines ? send.StartBy : null);
         if (_routes.HasDeadlines || request is ClientProtocol.RunCommand) pending.Run.SetWithdraw(revocable.TryWithdraw);
         _routes.Coordinator(send.Node)?.Tell(revocable);

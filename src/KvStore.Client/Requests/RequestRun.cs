@@ -47,6 +47,9 @@ internal sealed class RequestRun(
     /// <summary>Whether an attempt may have applied the write without confirming it.</summary>
     public bool MayBeApplied { get; private set; }
 
+    /// <summary>The start of the earliest attempt that may have applied the write.</summary>
+    public TimeSpan FirstSentAt { get; private set; }
+
     public bool IsFinished { get; private set; }
 
     /// <summary>The next time at which <see cref="OnDue"/> must be called.</summary>
@@ -173,7 +176,11 @@ internal sealed class RequestRun(
     {
         _nextAt = null;
         var node = NextNode();
-        if (!MayBeApplied) _firstTarget = node;
+        if (!MayBeApplied)
+        {
+            _firstTarget = node;
+            FirstSentAt = now;
+        }
         Attempts++;
         // No attempt waits for the last one, so it may start until the deadline.
         var until = IsExclusive && Attempts == limits.MaxAttempts

@@ -33,6 +33,10 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
     private ByteWindow.Entry? _large;
     private RequestAttempts _attempts;
     private TimeSpan _budget;
+
+    /// <summary>The start of the earliest attempt that may have taken effect.</summary>
+    private TimeSpan _firstSentAt;
+
     private Exception? _failure;
     private bool _isAwaiting, _hasBegun;
 
@@ -175,6 +179,8 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         }
         if (_attempts.Begin(now) is not { } budget) return null;
         if (command is not null) _request = command = _attempts.CommandFor(command, budget);
+        if (!_attempts.MayHaveRun) _firstSentAt = now;
+        else if (_request is ClientProtocol.Put put) _request = put with { SinceFirstAttempt = now + put.Budget - _firstSentAt };
         Deadline = now + _request.Budget + _sender.Grace;
         Volatile.Write(ref _isAwaiting, true);
         return command is not null && _sender.IsInternal ? new InternalCommand(command) : (object)_request;

@@ -47,6 +47,7 @@ internal static class ClientFormats
                 writer.Flag(message.WantsContext);
                 writer.Epoch(message.ForwardedAtEpoch);
                 writer.Flag(message.ReplacesObjects);
+                if (message.SinceFirstAttempt > TimeSpan.Zero) writer.Duration(message.SinceFirstAttempt);
             },
             static (ref WireReader reader) => new(reader.Request(), reader.Key(), reader.Data(), reader.Budget())
             {
@@ -57,6 +58,7 @@ internal static class ClientFormats
                 WantsContext = reader.Flag(),
                 ForwardedAtEpoch = reader.Epoch(),
                 ReplacesObjects = reader.HasMore && reader.Flag(),
+                SinceFirstAttempt = reader.HasMore ? reader.Duration() : TimeSpan.Zero,
             }),
         new MessageFormat<ClientProtocol.GetDone>(
             8,

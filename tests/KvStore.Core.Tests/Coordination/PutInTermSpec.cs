@@ -18,6 +18,7 @@ public sealed class PutInTermSpec
     private readonly HashSet<NodeId> _unreachable = [];
     private readonly HashSet<NodeId> _slow = [];
     private readonly HashSet<NodeId> _overdue = [];
+    private bool _mayBeResent;
 
     [Fact]
     public void The_first_acknowledgment_accepts_the_proposal_and_the_local_one_completes_the_quorum()
@@ -197,6 +198,17 @@ public sealed class PutInTermSpec
     }
 
     [Fact]
+    public void A_write_that_its_client_may_have_resent_is_not_stored_with_fallbacks_alone()
+    {
+        var put = Proposed();
+        _mayBeResent = true;
+        _unreachable.UnionWith([B, C]);
+        put.OnHedge(_effects);
+        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
+        Assert.Equal([B, C], Recipients());
+    }
+
+    [Fact]
     public void A_batch_is_never_stored_with_fallbacks_alone()
     {
         var put = Proposed(primariesFirst: true);
@@ -268,6 +280,7 @@ public sealed class PutInTermSpec
         {
             HasTerm = true,
             Origin = A,
+            MayBeResent = () => _mayBeResent,
             IsSlow = _slow.Contains,
             IsOverdue = _overdue.Contains,
             PrimariesFirst = primariesFirst,

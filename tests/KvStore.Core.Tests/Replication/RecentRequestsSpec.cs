@@ -50,6 +50,16 @@ public sealed class RecentRequestsSpec
     }
 
     [Fact]
+    public void The_memory_is_intact_since_the_last_request_that_was_evicted_or_forgotten()
+    {
+        var recent = new RecentRequests(new RequestTable(2 * RequestTable.EntryBytes));
+        for (var second = 1; second <= 4; second++) recent.Remember(SetOf(second), TimeSpan.FromSeconds(second));
+        Assert.Equal(TimeSpan.FromSeconds(8), recent.IntactFor(TimeSpan.FromSeconds(10)));
+        recent.Forget(TimeSpan.FromSeconds(7));
+        Assert.Equal(TimeSpan.FromSeconds(3), recent.IntactFor(TimeSpan.FromSeconds(10)));
+    }
+
+    [Fact]
     public void The_table_behaves_like_a_bounded_list() => Seeds.Run(0, 30, 3000, seed =>
     {
         var (random, capacity) = (new Random(seed), 1 + seed % 30);

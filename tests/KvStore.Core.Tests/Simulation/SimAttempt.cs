@@ -34,9 +34,9 @@ internal sealed class SimAttempt(SimNode node, SimCall call, Mandate mandate, Ac
             Write(earlierDot: null);
             return;
         }
-        _search = new EarlierWriteSearch(call.Write.Request, earlier, View, TimeSpan.FromSeconds(1));
+        _search = new EarlierWriteSearch(call.Write.Request, earlier, View, call.Quorum);
         foreach (var primary in _search.Targets)
-            node.AskOnce<(ReplicaEffect, Dot?)>(primary, Read, answer => OnRead(primary, answer), (SimNode.Lost, null));
+            node.AskOnce(primary, Read, answer => OnRead(primary, answer), ifLost: new Answer(SimNode.Lost));
         Repeat(TimeSpan.FromMilliseconds(50), ReviewSearch);
     }
 
@@ -67,20 +67,28 @@ internal sealed class SimAttempt(SimNode node, SimCall call, Mandate mandate, Ac
         }
     }
 
-    private void Read(SimNode at, Action<(ReplicaEffect, Dot?)> answer) => at.Promise(mandate.Term, promised =>
+    private void Read(SimNode at, Action<Answer> answer) => at.Promise(mandate.Term, promised =>
     {
         if (promised > mandate.Term)
-            answer((SimNode.Lost with { Refusal = Refusal.StaleTerm }, null));
+            answer(new Answer(SimNode.Lost with { Refusal = Refusal.StaleTerm }));
         else
-            at.Read(PreferenceList.Epoch, call.Key, effect => answer(
-                (effect, effect is ReplicaEffect.Answered read ? at.Replica!.DotOf(call.Write.Request, read.Answer.Set) : null)));
+            at.Read(PreferenceList.Epoch, call.Key, effect => answer(AnswerOf(at.Replica!, effect)));
     });
 
-    private void OnRead(NodeId from, (ReplicaEffect Effect, Dot? Dot) answer)
+    private Answer AnswerOf(Replica replica, ReplicaEffect effect)
+    {
+        if (effect is not ReplicaEffect.Answered { Answer.Set: var held })
+            return new Answer(effect);
+        if (replica.IsInDoubt(call.Write.Request, held))
+            return new Answer(SimNode.Lost with { Refusal = Refusal.NotReady });
+        return new Answer(effect, replica.DotOf(call.Write.Request, held), replica.RequestsIntactFor(node.World.Now));
+    }
+
+    private void OnRead(NodeId from, Answer answer)
     {
         if (answer.Effect is ReplicaEffect.Answered read)
         {
-            _search?.OnAnswer(from, read.Answer.Set, answer.Dot);
+            _search?.OnAnswer(new Witness(from, answer.IntactFor), read.Answer.Set, answer.Dot, node.World.Now);
         }
         else if (answer.Effect is ReplicaEffect.Refused refused)
         {
@@ -120,4 +128,6 @@ internal sealed class SimAttempt(SimNode node, SimCall call, Mandate mandate, Ac
         if (!isDone() && node.World.Now < call.Deadline)
             node.Later(interval, () => Repeat(interval, isDone));
     }
+
+    private sealed record Answer(ReplicaEffect Effect, Dot? Dot = null, TimeSpan IntactFor = default);
 }

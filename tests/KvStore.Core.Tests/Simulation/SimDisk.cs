@@ -23,9 +23,6 @@ internal sealed class SimDisk
     /// <summary>The keys whose stored bytes are corrupt.</summary>
     public HashSet<BucketKey> Damaged { get; } = [];
 
-    /// <summary>The number of times that a key was corrupted or all keys were deleted.</summary>
-    public int Losses { get; set; }
-
     public bool IsSynced => _unsynced.Count == 0;
 
     public ReplicaMeta? Meta => _logged.Meta;
@@ -101,7 +98,6 @@ internal sealed class SimDisk
     /// </summary>
     public void Wipe(ReplicaMeta meta)
     {
-        Losses++;
         Damaged.Clear();
         _durable = new Image { Meta = meta, Starts = _durable.Starts, Register = _durable.Register };
         _logged = _durable.Copy();

@@ -95,8 +95,8 @@ internal static class SimFaults
     {
         var victim = PickPrimary(world);
         var key = world.Keys.ElementAt(world.Random.Next(world.Options.Keys));
-        if (MayLose(world, victim, [key]) && !victim.Disk.Durable(key).IsEmpty && victim.Disk.Damaged.Add(key))
-            victim.Disk.Losses++;
+        if (MayLose(world, victim, [key]) && !victim.Disk.Durable(key).IsEmpty)
+            victim.Disk.Damaged.Add(key);
     }
 
     private static void Wipe(SimWorld world)

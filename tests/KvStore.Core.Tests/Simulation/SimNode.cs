@@ -61,9 +61,6 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     /// <summary>The time for which the disk still hangs.</summary>
     public TimeSpan Stall => StalledUntil > World.Now ? StalledUntil - World.Now : TimeSpan.Zero;
 
-    /// <summary>Rises whenever the node loses its memory or stored data.</summary>
-    public int Losses => Life + Disk.Losses;
-
     public bool IsUp { get; private set; }
 
     /// <summary>Identifies the current process by counting starts and stops.</summary>
@@ -99,6 +96,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
         Retirement = new SimRetirement(this);
         if (!isNew && !_stoppedClean && meta.Tenure is { } earlier && Disk.HighestOf(earlier) is > 0 and var counter)
             Replica.OnRecovered(earlier, counter, _effects);
+        Replica.CachedReplies.OnOpened(meta.IsUnused, World.Now);
         Replica.Start(_effects);
         Perform();
         LearnRing();
@@ -128,8 +126,11 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     {
         if (!IsUp)
             return;
+        var before = List;
         if (World.Ring.Current.Epoch > Ring.Epoch)
             Ring = World.Ring.Current;
+        if (!List.HasSamePrimaries(before))
+            Replica!.CachedReplies.MarkIncomplete(World.Now);
         Registers.OnFence(List.Epoch);
         var (epoch, role) = (List.Epoch, List.IsPrimary(Id) ? ReplicaRole.Primary : ReplicaRole.Fallback);
         Replica!.OnFence(Call(_ => _handoff.OnFenced(epoch)), epoch, role, _effects);

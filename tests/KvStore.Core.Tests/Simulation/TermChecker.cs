@@ -7,8 +7,7 @@ namespace KvStore.Core.Tests.Simulation;
 /// Checks the guarantees of docs/internals/leaders.md: T1 a term is won at most once, T2 a replica acknowledges no write below
 /// its promise, T3 a request is not applied twice by the attempts of its origin, T4 in a strict quorum a leader stores a write
 /// only after another primary has.
-/// <para>T3 has the documented exception: each other primary that accepted the first attempt was, at the repetition, unhealthy
-/// as the new leader saw it, or was no longer a primary, or had lost its record of the attempt.</para>
+/// <para>T3 has the documented exception: the first attempt was stored with fallbacks, and no other primary accepted it.</para>
 /// </summary>
 internal sealed class TermChecker(SimWorld world)
 {
@@ -16,12 +15,12 @@ internal sealed class TermChecker(SimWorld world)
     private readonly Dictionary<NodeId, Term> _promised = [];
     private readonly Dictionary<Dot, SimAttempt?> _mintedBy = [];
     private readonly HashSet<Dot> _stored = [];
-    private readonly List<(NodeId Node, int Losses, Term Term, SiblingSet Set)> _acknowledged = [];
-    private readonly Dictionary<SimAttempt, (NodeId Node, int Losses, SiblingSet Held)[]> _healthyAtRepeat = [];
+    private readonly List<(Term Term, SiblingSet Set)> _acknowledged = [];
+    private readonly HashSet<SimAttempt> _repeats = [];
 
     public int Elections => _won.Count;
 
-    public int Repeats => _healthyAtRepeat.Count;
+    public int Repeats => _repeats.Count;
 
     public void OnWon(Term term)
     {
@@ -33,7 +32,7 @@ internal sealed class TermChecker(SimWorld world)
 
     public void OnAcknowledged(SimNode node, Term term, SiblingSet set)
     {
-        _acknowledged.Add((node.Id, node.Losses, term, set));
+        _acknowledged.Add((term, set));
         if (term < _promised.GetValueOrDefault(node.Id))
             world.History.Violations.Add($"T2: {node.Id} acknowledged a write of term {term} after a higher promise");
     }
@@ -53,12 +52,8 @@ internal sealed class TermChecker(SimWorld world)
             _stored.Add(sibling.Dot);
     }
 
-    /// <summary>Records the healthy primaries when a leader decides on a repeated request.</summary>
-    public void OnRepeat(SimAttempt attempt) => _healthyAtRepeat[attempt] =
-    [
-        .. attempt.PreferenceList.AllPrimaries.Where(attempt.View.IsHealthy).Select(world.Node).Select(node =>
-            (node.Id, node.Losses, node.Disk.Losses == 0 ? node.Disk.Durable(attempt.Call.Key) : SiblingSet.Empty)),
-    ];
+    /// <summary>Records that a leader has searched for the earlier attempts of a request.</summary>
+    public void OnRepeat(SimAttempt attempt) => _repeats.Add(attempt);
 
     public IEnumerable<string> FindAppliedTwice() =>
         from mint in _mintedBy
@@ -71,7 +66,6 @@ internal sealed class TermChecker(SimWorld world)
         select $"T3: {SimText.Of(versions.Key.Write.Request)} has the dots {SimText.Of(first.Dot)} and {SimText.Of(second.Dot)}";
 
     private bool CouldHaveFound(SimAttempt attempt, Dot dot, Term term) =>
-        !_healthyAtRepeat.TryGetValue(attempt, out var healthy) || attempt.Mandate.Term == term
-        || _acknowledged.Exists(ack => ack.Term == term && ack.Set.Contains(dot)
-            && healthy.Any(then => then.Node == ack.Node && (then.Losses <= ack.Losses || then.Held.Contains(dot))));
+        !_repeats.Contains(attempt) || attempt.Mandate.Term == term
+        || _acknowledged.Exists(ack => ack.Term == term && ack.Set.Contains(dot));
 }

@@ -27,16 +27,11 @@ public sealed class TermSimulationSpec(ITestOutputHelper output)
     [InlineData("UnansweredCountsAsRejected", "T3")]
     [InlineData("SupersededAttemptMissed", "T3")]
     [InlineData("RepeatAfterFailedRead", "T3")]
+    [InlineData("RepeatWithoutProof", "T3")]
     [InlineData("RetryMintsAgain", "T3")]
     [InlineData("RepeatInSameTerm", "Invariant broken: an attempt with an unknown outcome")]
     public void A_planted_bug_of_terms_is_caught(string bug, string violation, int firstSeed = 1) =>
         SimRuns.Catch(bug, Failing, output, firstSeed, violation);
-
-    [Theory]
-    [Trait("Run", "Planted")]
-    [InlineData("RepeatSkipsMovingPrimaries", 1206)]
-    public void A_planted_bug_of_terms_during_a_move_is_caught(string bug, int firstSeed = 1) =>
-        SimRuns.Catch(bug, seed => Failing(seed) with { Nodes = 5, Moves = true, Loss = 0.25 }, output, firstSeed, "T3");
 
     private static SimOptions Failing(int seed) => SimOptions.Draw(seed) with
     {

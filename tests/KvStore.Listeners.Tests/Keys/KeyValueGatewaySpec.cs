@@ -44,6 +44,21 @@ public sealed class KeyValueGatewaySpec : ActorSpec
     }
 
     [Fact]
+    public async Task A_write_is_marked_as_resent_once_it_may_have_been_applied()
+    {
+        var gateway = Gateway();
+        var put = gateway.Put(Fruit, new byte[] { 1 });
+        var asked = gateway.Ask(put, default);
+
+        var first = Respond(put, RequestResult.NotDone, PutReason.Refused, Refusal.Unreachable);
+        var second = Respond(put, RequestResult.Unknown, PutReason.Refused, Refusal.Unreachable);
+        var third = Respond(put, RequestResult.Done, PutReason.None, Refusal.None);
+        await asked;
+        Assert.Equal((TimeSpan.Zero, TimeSpan.Zero), (first.SinceFirstAttempt, second.SinceFirstAttempt));
+        Assert.True(third.SinceFirstAttempt >= put.Budget);
+    }
+
+    [Fact]
     public async Task A_write_is_sent_at_most_three_times()
     {
         var gateway = Gateway();
@@ -78,10 +93,12 @@ public sealed class KeyValueGatewaySpec : ActorSpec
         Assert.IsType<Reply.Error>(new KeyValues().Run(command, script, gateway.CurrentContext() with { ProcessorTime = null }));
     }
 
-    private void Respond(ClientProtocol.Put put, RequestResult result, PutReason reason, Refusal refusal)
+    private ClientProtocol.Put Respond(ClientProtocol.Put put, RequestResult result, PutReason reason, Refusal refusal)
     {
-        Assert.Equal(put.Request, ExpectMsg<ClientProtocol.Put>(Patience).Request);
+        var attempt = ExpectMsg<ClientProtocol.Put>(Patience);
+        Assert.Equal(put.Request, attempt.Request);
         LastSender.Tell(new ClientProtocol.PutDone(put.Request, result, reason, refusal, default, Dot: null));
+        return attempt;
     }
 
     private KeyValueGateway Gateway(ListenerRuntime? runtime = null)

@@ -88,6 +88,9 @@ internal sealed class PutOperation
     /// <summary>The node that received the write from its client. It may retry at a new leader if it loses this one.</summary>
     public NodeId Origin { get; init; }
 
+    /// <summary>Whether the client's deadline for this attempt has passed, after which it may send the write again.</summary>
+    public Func<bool> MayBeResent { get; init; } = static () => false;
+
     /// <summary>
     /// Whether a majority must confirm the term before the minted write is sent. With three primaries, the leader and the first
     /// one to store the write are a majority. With more, a deposed leader could have its write stored by a primary that has not
@@ -403,11 +406,11 @@ internal sealed class PutOperation
     /// <summary>
     /// Whether a proposed plain write may be stored although no other primary has it. This keeps a sloppy quorum writable on the
     /// minority side of a network partition. The origin must be healthy as seen from this node; otherwise it may already have
-    /// retried the write at a new leader.
+    /// retried the write at a new leader. So may the client, after its deadline.
     /// </summary>
     private bool MayStoreWithFallbacks(ProposalRound proposal) =>
         _quorum.Sloppy && !PrimariesFirst && proposal is { IsOutdated: false, IsWithdrawn: false }
-        && (Origin == _self || (_isReachable(Origin) && !IsSlow(Origin)))
+        && (Origin == _self || (_isReachable(Origin) && !IsSlow(Origin))) && !MayBeResent()
         && !ReachesRequiredPrimaries
         && _preferenceList.Fallbacks.Any(node => _isReachable(node) && !IsSlow(node))
         && _preferenceList.HasSitesFor(

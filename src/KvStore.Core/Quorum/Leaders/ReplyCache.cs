@@ -123,6 +123,9 @@ internal sealed class ReplyCache(ReplyBudget budget)
         lock (budget.Gate) _lostUpTo = now;
     }
 
+    /// <summary>Records that the replica has been opened, and has lost its earlier replies unless it is unused.</summary>
+    public void OnOpened(bool isUnused, TimeSpan now) => MarkIncomplete(isUnused ? now - KeepFor : now);
+
     /// <summary>Returns the time for which no unsettled reply has been lost.</summary>
     public TimeSpan IntactFor(TimeSpan now)
     {

@@ -35,6 +35,12 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     /// <summary>Clears the remembered requests, because their writes may not have been stored.</summary>
     public void ClearRecentRequests() => _recent.Clear();
 
+    /// <inheritdoc cref="RecentRequests.Forget"/>
+    public void ForgetRecentRequests(TimeSpan now) => _recent.Forget(now);
+
+    /// <inheritdoc cref="RecentRequests.IntactFor"/>
+    public TimeSpan RequestsIntactFor(TimeSpan now) => _recent.IntactFor(now);
+
     /// <summary>Forgets the requests that a discarded proposal had applied, so that their retries are applied again.</summary>
     public void OnDiscarded(Proposal proposal)
     {

@@ -10,6 +10,7 @@ namespace KvStore.Core.Replication;
 internal sealed class RecentRequests(RequestTable table)
 {
     private long _owner = table.NewOwner();
+    private TimeSpan _clearedAt = -RequestTable.KeepFor;
 
     /// <summary>The dot of an operation's write, if remembered.</summary>
     public bool TryFind(RequestId request, out Dot dot)
@@ -20,6 +21,16 @@ internal sealed class RecentRequests(RequestTable table)
 
     /// <summary>Clears all entries, because their writes may not have been stored.</summary>
     public void Clear() => _owner = table.NewOwner();
+
+    /// <summary>Clears all entries although their writes were stored.</summary>
+    public void Forget(TimeSpan now)
+    {
+        Clear();
+        _clearedAt = now;
+    }
+
+    /// <summary>Returns the time for which no entry has been evicted or forgotten.</summary>
+    public TimeSpan IntactFor(TimeSpan now) => now - TimeSpan.FromTicks(Math.Max(_clearedAt.Ticks, table.EvictedUpTo.Ticks));
 
     public void Add(RequestId request, Dot dot, TimeSpan now) => table.Add(_owner, request, dot, now);
 

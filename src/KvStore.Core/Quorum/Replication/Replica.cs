@@ -234,6 +234,18 @@ internal sealed class Replica
     public Dot? DotOf(RequestId request, SiblingSet held) =>
         _writes.RememberedDot(request) is { } dot && (held.Context.Covers(dot) || Meta.Watermarks.Covers(dot)) ? dot : null;
 
+    /// <summary>Whether it knows of a write that the stored state lacks, for example because its store has only begun.</summary>
+    public bool IsInDoubt(RequestId request, SiblingSet held) =>
+        _writes.RememberedDot(request) is not null && DotOf(request, held) is null
+        && SiblingView.FindRequest(held, request) is null;
+
+    /// <summary>
+    /// Returns the time for which it has forgotten no plain write that it led or accepted. The reply cache records the events
+    /// that affect commands too, such as a restart, a lost proposal or a change of the primaries.
+    /// </summary>
+    public TimeSpan RequestsIntactFor(TimeSpan now) =>
+        TimeSpan.FromTicks(Math.Min(_writes.RequestsIntactFor(now).Ticks, CachedReplies.IntactFor(now).Ticks));
+
     /// <summary>Reads a key. Replies with Answered or Refused.</summary>
     public void OnRead(CallId call, RingEpoch epoch, BucketKey key, ReplicaTime time, List<ReplicaEffect> effects)
     {
@@ -357,11 +369,11 @@ internal sealed class Replica
     /// <summary>
     /// Called after storage has deleted the keys of dropped buckets, with no call in flight and before the fence is raised.
     /// </summary>
-    public void OnBucketsGone(List<ReplicaEffect> effects)
+    public void OnBucketsGone(TimeSpan now, List<ReplicaEffect> effects)
     {
         Invariant.Check(_queues.Calls == 0 && _stores.IsEmpty);
         _queues.Clear();
-        _writes.ClearRecentRequests();
+        _writes.ForgetRecentRequests(now);
         _state.OnBucketsGone(effects);
     }
 

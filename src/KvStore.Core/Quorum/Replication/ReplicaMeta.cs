@@ -37,6 +37,9 @@ public sealed record ReplicaMeta(
 
     internal bool IsCompletePrimary => Role == ReplicaRole.Primary && IsWhole;
 
+    /// <summary>Whether it belongs to a new cluster, and has neither led nor accepted a write in a term.</summary>
+    internal bool IsUnused => IsCompletePrimary && Tenure is null && Term.IsNone;
+
     /// <summary>Returns the read reply for a stored state. Only a complete primary may reply "not found".</summary>
     internal ReadReply ReplyTo(SiblingSet held) => !held.IsEmpty ? ReadReply.Found(held, provisional: !IsCompletePrimary)
         : IsCompletePrimary ? ReadReply.NotFound

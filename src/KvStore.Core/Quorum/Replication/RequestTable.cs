@@ -39,6 +39,13 @@ internal sealed class RequestTable(long maxBytes)
     private long _oldest = 1;
     private long _next = 1;
     private long _owners;
+    private TimeSpan _evictedUpTo = -KeepFor;
+
+    /// <summary>The time at which the last evicted entry was added. Later entries are all present.</summary>
+    public TimeSpan EvictedUpTo
+    {
+        get { lock (_gate) return _evictedUpTo; }
+    }
 
     /// <summary>Returns an id that has no requests.</summary>
     public long NewOwner() => Interlocked.Increment(ref _owners);
@@ -108,6 +115,7 @@ internal sealed class RequestTable(long maxBytes)
 
     private void EvictOldest()
     {
+        _evictedUpTo = At(_oldest).AddedAt;
         ref var chunk = ref ChunkOf(_oldest++);
         if (_oldest % ChunkSize == 0) (_spareChunk, chunk) = (chunk, null);
     }

@@ -9,7 +9,7 @@ namespace KvStore.Core.Routing;
 /// The earlier attempts of a command that its origin retries in a higher term. The new leader must prove that they had no effect
 /// before it runs the command again. A leader stores a change only after another primary has, and both cache the reply. An
 /// attempt therefore had no effect, and never will, if either its leader or every other primary has promised the higher term and
-/// has no cached reply.
+/// has no cached reply. The same holds for a plain write and its request id.
 /// </summary>
 /// <param name="EarlierLeaders">The leaders of the attempts whose outcome is unknown.</param>
 /// <param name="FirstSentAt">The start of the first attempt, on this node's monotonic clock.</param>
@@ -18,6 +18,13 @@ internal sealed record EarlierAttempts(ImmutableArray<NodeId> EarlierLeaders, Ti
     /// <summary>Covers the transit time that <see cref="FirstSentAt"/> may omit.</summary>
     public static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Whether a client or listener has sent the write again, so that any primary may have led an attempt.</summary>
+    public bool IsResent { get; private init; }
+
+    /// <summary>Returns the attempts of a plain write that its sender has repeated. They include those of its origin.</summary>
+    public static EarlierAttempts OfResent(PreferenceList preferenceList, TimeSpan firstSentAt) =>
+        new(preferenceList.AllPrimaries, firstSentAt) { IsResent = true };
+
     /// <summary>Returns an upper bound of the time since the first attempt began.</summary>
     public TimeSpan MaxAge(TimeSpan now) => now - FirstSentAt + Margin;
 
@@ -25,11 +32,14 @@ internal sealed record EarlierAttempts(ImmutableArray<NodeId> EarlierLeaders, Ti
     public bool IsCoveredBy(IReadOnlyList<Witness> witnesses, PreferenceList preferenceList, TimeSpan now)
     {
         var needed = MaxAge(now);
-        return EarlierLeaders.All(
-            leader => Remembers(leader) || preferenceList.WriteTargets.All(node => node == leader || Remembers(node)));
+        return IsCoveredBy(Remembers, preferenceList);
 
         bool Remembers(NodeId node) => witnesses.Any(witness => witness.Node == node && witness.IntactFor >= needed);
     }
+
+    /// <summary>The same, given a test for the primaries that have forgotten nothing since the first attempt.</summary>
+    public bool IsCoveredBy(Func<NodeId, bool> remembers, PreferenceList preferenceList) => EarlierLeaders.All(
+        leader => remembers(leader) || preferenceList.WriteTargets.All(node => node == leader || remembers(node)));
 
     /// <summary>
     /// Returns the healthy primaries that a new leader must read to find an earlier attempt of a plain write. If the attempts had

@@ -40,6 +40,8 @@ internal sealed class QuorumWrite(
 
     protected override NodeId Origin => (client as Links.ReplyRef)?.Node ?? Node.Self;
 
+    protected override TimeSpan StartBy => Put.StartBy ?? Deadline;
+
     private ClientProtocol.Put Put => write.Put;
 
     public override void OnStart()
@@ -135,7 +137,7 @@ internal sealed class QuorumWrite(
     private void Read(bool readsVersions)
     {
         _read = new ReadBeforeWrite(Node, PreferenceList, Put, Mandate, new TaggedRef(Self, tag: 0));
-        _read.Start(write.EarlierAttempts, readsVersions);
+        _read.Start(write.EarlierAttempts, Quorum, readsVersions);
         WriteIfRead(_read);
     }
 
@@ -144,7 +146,10 @@ internal sealed class QuorumWrite(
         if (read.MayWrite == true) StartWrite();
         else if (read.MayWrite == false)
         {
-            Reply(new PutOutcome(RequestResult.NotDone, PutReason.Refused, Refusal.Unreachable, default, Dot: null, State: null));
+            // This attempt has done nothing. Whoever has repeated the write reports its outcome as unknown.
+            var refusal = read.IsWorthRepeating ? Refusal.Unreachable : Refusal.None;
+            var reason = read.IsWorthRepeating ? PutReason.Refused : PutReason.QuorumImpossible;
+            Reply(new PutOutcome(RequestResult.NotDone, reason, refusal, default, Dot: null, State: null));
             IsFinished = true;
         }
     }
@@ -163,7 +168,7 @@ internal sealed class QuorumWrite(
         RefusesObjects = !Put.ReplacesObjects,
         Context = Mandate?.Latest > write.Context.Latest ? write.Context with { Latest = Mandate.Latest } : write.Context,
         Policy = write.Bucket.Conflicts,
-        StartBy = Put.StartBy ?? Deadline,
+        StartBy = StartBy,
         ExpiresAt = write.Bucket.DefaultTtl is null ? Put.ExpiresAt : write.Bucket.ExpiryOf(Put.ExpiresAt, Node.Clock.Now),
     };
 
@@ -182,7 +187,7 @@ internal sealed class QuorumWrite(
         /// <summary>The term in which it runs; null if it runs without one.</summary>
         public Mandate? Mandate { get; init; }
 
-        /// <summary>The attempts in earlier terms that may have been applied; null if there are none.</summary>
+        /// <summary>The earlier attempts that may have been applied; null if there are none.</summary>
         public EarlierAttempts? EarlierAttempts { get; init; }
     }
 }

@@ -30,6 +30,9 @@ internal sealed class ReadBeforeWrite(
     /// <summary>Whether the write may begin; null while replies are awaited.</summary>
     public bool? MayWrite { get; private set; }
 
+    /// <summary>Whether another attempt may succeed, if this one may not write.</summary>
+    public bool IsWorthRepeating { get; private set; } = true;
+
     public Dot? EarlierDot => _search?.Found?.Dot;
 
     /// <inheritdoc cref="OverwriteRead.Versions"/>
@@ -38,16 +41,19 @@ internal sealed class ReadBeforeWrite(
     private PartitionView View => new(preferenceList, context.Reaches, context.IsSlow, context.Alarms.Now);
 
     /// <param name="earlier">The attempts to search for, or null.</param>
+    /// <param name="quorum">The write's quorum.</param>
     /// <param name="readsVersions">Whether to collect the versions that the write must supersede.</param>
-    public void Start(EarlierAttempts? earlier, bool readsVersions)
+    public void Start(EarlierAttempts? earlier, Quorum quorum, bool readsVersions)
     {
-        if (earlier is not null) _search = new EarlierWriteSearch(put.Request, earlier, View, context.Timeouts.Replica);
+        if (earlier is not null) _search = new EarlierWriteSearch(put.Request, earlier, View, quorum);
         if (readsVersions) _overwrite = new OverwriteRead(View);
         var epoch = context.Ring.OldestLike(preferenceList.Partition, preferenceList.Epoch);
         _request = new ReplicaProtocol.ReadReplica(epoch, preferenceList.Partition, put.Key, put.Budget)
         {
             Term = mandate?.Term ?? Term.None,
             RepeatedWrite = _search is null ? default : put.Request,
+            // Releases before 0.5.0 report how long their memory is intact only for these.
+            Repeats = _search is null ? [] : [put.Request],
             // An earlier attempt is replicated again, which needs its value.
             OmitsValues = _search is null,
         };
@@ -59,7 +65,7 @@ internal sealed class ReadBeforeWrite(
     {
         if (message is ReplicaProtocol.ReplicaRead read)
         {
-            _search?.OnAnswer(read.Node, read.Answer.Set, read.EarlierDot);
+            _search?.OnAnswer(new Witness(read.Node, read.IntactFor), read.Answer.Set, read.EarlierDot, context.Alarms.Now);
             _overwrite?.OnAnswer(read.Node, read.Answer);
         }
         else if (message is ReplicaProtocol.ReplicaRefused refused)
@@ -107,6 +113,7 @@ internal sealed class ReadBeforeWrite(
         if (mandate is { IsRevoked: true }) return false;
 
         var hasSearched = _search is null ? true : _search.MayWrite(view);
+        if (hasSearched == false) IsWorthRepeating = _search!.IsWorthRepeating(view);
         if (hasSearched != true || _overwrite is null) return hasSearched;
         return _overwrite.MayWrite(view);
     }

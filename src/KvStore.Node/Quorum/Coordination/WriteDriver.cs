@@ -78,6 +78,9 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     /// <inheritdoc cref="PutOperation.Origin"/>
     protected virtual NodeId Origin => Node.Self;
 
+    /// <summary>The deadline of the client's attempt.</summary>
+    protected virtual TimeSpan StartBy => Deadline;
+
     public void Join(WriteBatch owner, int index) => (Owner, Index) = (owner, index);
 
     public abstract void OnStart();
@@ -191,6 +194,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
             IsSlow = Node.IsSlow,
             IsOverdue = Node.IsOverdue,
             Origin = Origin,
+            MayBeResent = () => Now > StartBy,
         });
 
     private void SendVerdict(ProposalVerdict verdict)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Calls;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
@@ -227,11 +228,12 @@ internal sealed class ReplicaDriver(
         };
 
     /// <summary>Adds what the replica knows of repeated requests, which must match the state that the read returns.</summary>
-    private ReplicaProtocol.ReplicaRead ReplyTo(ReplicaEffect.Answered read)
+    private IWireMessage ReplyTo(ReplicaEffect.Answered read)
     {
         var reply = new ReplicaProtocol.ReplicaRead(context.Self, read.Answer);
         if (calls.ReadOf(read.Call) is not { } request) return reply;
         if (request.OmitsValues) return reply with { Answer = read.Answer with { Set = read.Answer.Set.WithoutValues() } };
+        if (!request.RepeatedWrite.IsNone) return ReplyToSearch(request.RepeatedWrite, reply);
         var (cache, now) = (Replica.CachedReplies, Now.Now);
         var answers = cache.FindAll(request.Repeats);
         var conflictAge = answers.IsEmpty ? null : cache.RecentConflicts.AgeOf(request.Key, now);
@@ -241,9 +243,17 @@ internal sealed class ReplicaDriver(
         {
             Answers = answers,
             ConflictAge = conflictAge,
-            EarlierDot = Replica.DotOf(request.RepeatedWrite, read.Answer.Set),
             IntactFor = request.Repeats.IsEmpty || Replica.Promised.IsNone ? TimeSpan.Zero : cache.IntactFor(now),
         };
+    }
+
+    /// <summary>Adds what the replica knows of a repeated plain write.</summary>
+    private IWireMessage ReplyToSearch(RequestId write, ReplicaProtocol.ReplicaRead reply)
+    {
+        // The reply would count as proof that no attempt has arrived.
+        if (Replica.IsInDoubt(write, reply.Answer.Set))
+            return new ReplicaProtocol.ReplicaRefused(context.Self, Refusal.NotReady, Replica.Fence);
+        return reply with { EarlierDot = Replica.DotOf(write, reply.Answer.Set), IntactFor = Replica.RequestsIntactFor(Now.Now) };
     }
 
     /// <summary>Delivers the result of a call.</summary>

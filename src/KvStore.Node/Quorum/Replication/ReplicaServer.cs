@@ -220,7 +220,7 @@ internal sealed class ReplicaServer
         _names.OnOpened(opened.HasNameIndex);
         if (_driver.IsStarted) _driver.Reopen(meta);
         else Begin(meta, opened);
-        Replica.CachedReplies.MarkIncomplete(Now.Now);
+        Replica.CachedReplies.OnOpened(meta.IsUnused, Now.Now);
         Replica.Reserved.Load(opened.Reservations);
         _driver.ReportDamage([], hasHoles: opened.Reservations.Any(static record => record.State.IsEmpty));
         _primaries = PreferenceListIn(_context.Ring);
@@ -494,7 +494,7 @@ internal sealed class ReplicaServer
     private void OnBucketsDeleted()
     {
         var ring = _lifecycle.EndDeletion();
-        Replica.OnBucketsGone(Effects);
+        Replica.OnBucketsGone(Now.Now, Effects);
         RaiseFence(ring);
         Perform();
         _lifecycle.ReleaseQueued();

@@ -22,7 +22,9 @@ internal sealed class RoutedClientCall(
     public bool IsStrong { get; init; }
 
     /// <summary>A read simply runs again, and a strong key has its own record of requests. This parses the command.</summary>
-    public override bool NeedsProof => !IsStrong && Request is ClientProtocol.RunCommand run && !InternalBuckets.OnlyReads(run);
+    public override bool NeedsProof =>
+        Request is ClientProtocol.Put
+        || (!IsStrong && Request is ClientProtocol.RunCommand run && !InternalBuckets.OnlyReads(run));
 
     /// <summary>The client. It is released too, because its address may refer to the request.</summary>
     public IActorRef Client { get; private set; } = client;

@@ -337,15 +337,25 @@ internal sealed class CoordinatorActor : UntypedActor
         else if (_context.Sizes.Of(bucket)?.OnWrite(put.Key.Key, put.Key.Key.Length + put.Value?.Length ?? 0) is { } full
             && arrival.EarlierAttempts is null)
             Refuse(put, client, BadRequestCodec.Full(full));
-        else
+        else StartWrite(new QuorumWrite.Write(put, context, bucket), preferenceList, quorum, arrival);
+    }
+
+    private void StartWrite(in QuorumWrite.Write write, PreferenceList preferenceList, Quorum quorum, in Arrival arrival)
+    {
+        var put = write.Put;
+        var earlier = arrival.EarlierAttempts;
+        if (put.SinceFirstAttempt > TimeSpan.Zero && Mandate.IsRequired(_context.Ring, preferenceList, quorum))
         {
-            var write = new QuorumWrite.Write(put, context, bucket)
+            // The majority is out of reach, and may have applied an earlier attempt.
+            if (arrival.Mandate is null)
             {
-                Mandate = arrival.Mandate,
-                EarlierAttempts = arrival.EarlierAttempts,
-            };
-            _batches.AddWrite(preferenceList, quorum, write, client);
+                arrival.ReplyTo.Tell(RoutedReplies.NoQuorum(put, RequestResult.NotDone));
+                return;
+            }
+            earlier = EarlierAttempts.OfResent(preferenceList, (put.StartBy ?? Now) - put.SinceFirstAttempt);
         }
+        _batches.AddWrite(
+            preferenceList, quorum, write with { Mandate = arrival.Mandate, EarlierAttempts = earlier }, arrival.ReplyTo);
     }
 
     private void OnRegister(ClientProtocol.StrongKeyRequest request, in Arrival arrival)
