@@ -28,6 +28,23 @@ internal static class LossCleanup
         }
     }
 
+    /// <summary>
+    /// Deletes the index entries of the keys that have lost their record. A fallback gets no such key back, and runs no reap pass
+    /// that would correct its index.
+    /// </summary>
+    public static void DeleteOrphanedEntries(WriteBatch batch, LsmStore store, PartitionId partition, LostRange lost)
+    {
+        foreach (var index in (byte[][])[DataKeys.DueIndex(partition), DataKeys.Names(partition)])
+        {
+            using var entries = store.NewIterator(new IterateOptions { Prefix = index, FillCache = false });
+            for (entries.SeekToFirst(); entries.Valid; entries.Next())
+            {
+                if (KeyOfEntry(entries.Key) is not { } name || !lost.Reaches(partition, name)) continue;
+                if (!store.Contains(DataKeys.State(partition, name))) batch.Delete(entries.Key);
+            }
+        }
+    }
+
     /// <summary>Deletes the objects that have lost a page. No exchange would repair them, because their records match.</summary>
     public static void DeleteBrokenObjects(WriteBatch batch, DataSet data, PartitionId partition, LostRange lost)
     {
@@ -43,6 +60,12 @@ internal static class LossCleanup
             batch.Delete(states.Key);
             DeletePages(batch, partition, name);
         }
+    }
+
+    private static BucketKey? KeyOfEntry(ReadOnlySpan<byte> entry)
+    {
+        if (DataKeys.TryReadDue(entry, out var due)) return due.Key;
+        return DataKeys.TryReadName(entry, out var name, out _) ? name : null;
     }
 
     private static void DeletePages(WriteBatch batch, PartitionId partition, BucketKey name) =>

@@ -108,22 +108,36 @@ internal sealed class ReplicaRepair(
     {
         protected override (object Result, long BackgroundBytes) Run(LsmStore store)
         {
-            var batch = new WriteBatch();
+            var hasDeletedData = false;
             try
             {
-                LossCleanup.DeleteOrphanedPages(batch, store, Partition);
-                if (!isOnlyCopy) LossCleanup.DeleteBrokenObjects(batch, data, Partition, opened.Lost!);
-                if (batch.Count == 0) return (opened with { IsCleanedUp = true }, 0);
-                LossCleanup.DeleteDerived(batch, Partition);
-                store.Write(batch, new WriteOptions { UsesReserve = true }).ThrowIfRefused();
+                hasDeletedData = DeleteData(store);
+                var entries = new WriteBatch();
+                LossCleanup.DeleteOrphanedEntries(entries, store, Partition, opened.Lost!);
+                if (entries.Count > 0) Write(store, entries);
             }
             catch (StorageException)
             {
                 // The healing of further damage repeats this. Otherwise a read discards an object that lacks a page.
-                return (opened with { IsCleanedUp = true }, 0);
             }
+            if (!hasDeletedData) return (opened with { IsCleanedUp = true }, 0);
             var hasIndex = opened.HasNameIndex == false ? false : default(bool?);
             return (opened with { IsCleanedUp = true, Tree = null, Counts = null, Totals = [], HasNameIndex = hasIndex }, 0);
+        }
+
+        private static void Write(LsmStore store, WriteBatch batch) =>
+            store.Write(batch, new WriteOptions { UsesReserve = true }).ThrowIfRefused();
+
+        /// <summary>Returns whether there were pages or objects to delete.</summary>
+        private bool DeleteData(LsmStore store)
+        {
+            var batch = new WriteBatch();
+            LossCleanup.DeleteOrphanedPages(batch, store, Partition);
+            if (!isOnlyCopy) LossCleanup.DeleteBrokenObjects(batch, data, Partition, opened.Lost!);
+            if (batch.Count == 0) return false;
+            LossCleanup.DeleteDerived(batch, Partition);
+            Write(store, batch);
+            return true;
         }
     }
 }
