@@ -26,7 +26,9 @@ internal sealed class StartHistory
     /// <summary>Adds the end of the previous start to the batch that begins this one, before which nothing is written.</summary>
     public StartHistory(LsmStore store, ulong dataSet, uint start, WriteBatch opening)
     {
-        (_store, _dataSet, _start) = (store, dataSet, start);
+        _store = store;
+        _dataSet = dataSet;
+        _start = start;
         try
         {
             if (store.Get(DataKeys.StartFloor) is { Length: FloorSize } floor)

@@ -98,7 +98,10 @@ internal static class EntryCommands
 
     private static (StreamTrim Trim, bool Creates, AddName? Name, int IdIndex) OptionsOfAdd(Arguments arguments)
     {
-        var (trim, creates, index, name) = (new StreamTrim(), true, 1, default(AddName));
+        var trim = new StreamTrim();
+        var creates = true;
+        var index = 1;
+        var name = default(AddName);
         for (; index < arguments.Count && !arguments.Is(index, '*'); index++)
         {
             if (arguments.Option(index) == "NOMKSTREAM") creates = false;
