@@ -32,6 +32,7 @@ internal sealed class CombinedSimulation
     private readonly FaultPeriods _periods;
     private readonly Supervisor _supervisor;
     private readonly List<(string Name, Workload Workload)> _features = [];
+    private readonly List<string> _unfinished = [];
     private readonly List<string> _violations = [];
     private string _phase = "the start";
 
@@ -71,7 +72,8 @@ internal sealed class CombinedSimulation
         }
         catch (SimulationException failure)
         {
-            _violations.Add($"during {_phase}: {failure.Message}\n{failure.InnerException?.StackTrace}".TrimEnd());
+            var clients = _unfinished.Count > 0 ? $", with the clients of {string.Join("; ", _unfinished)}" : "";
+            _violations.Add($"during {_phase}{clients}: {failure.Message}\n{failure.InnerException?.StackTrace}".TrimEnd());
         }
         var description = $"  mix:     {_testbed.Mix}\n{_periods}{_supervisor}";
         if (_violations.Count > 0) _violations[0] += $"\n{description}";
@@ -127,8 +129,12 @@ internal sealed class CombinedSimulation
         _testbed.Timeline.Note($"{phase} from step {_world.Steps}");
     }
 
-    private Task ForEachFeature(Func<Workload, Task> work) => Task.WhenAll(_features.Select(
-        feature => RequestObserver.Run(() => _periods.BeginRequest(feature.Name), () => work(feature.Workload))));
+    private Task ForEachFeature(Func<Workload, Task> work) => Task.WhenAll(_features.Select(async feature =>
+    {
+        _unfinished.Add(feature.Name);
+        await RequestObserver.Run(() => _periods.BeginRequest(feature.Name), () => work(feature.Workload));
+        _unfinished.Remove(feature.Name);
+    }));
 
     private void Report(string subject, IEnumerable<string> violations) =>
         _violations.AddRange(violations.Select(violation => $"{subject}: {violation}"));
