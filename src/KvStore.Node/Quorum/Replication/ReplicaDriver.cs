@@ -253,7 +253,12 @@ internal sealed class ReplicaDriver(
         // The reply would count as proof that no attempt has arrived.
         if (Replica.IsInDoubt(write, reply.Answer.Set))
             return new ReplicaProtocol.ReplicaRefused(context.Self, Refusal.NotReady, Replica.Fence);
-        return reply with { EarlierDot = Replica.DotOf(write, reply.Answer.Set), IntactFor = Replica.RequestsIntactFor(Now.Now) };
+        var found = reply with
+        {
+            EarlierDot = Replica.DotOf(write, reply.Answer.Set),
+            IntactFor = Replica.RequestsIntactFor(Now.Now),
+        };
+        return found;
     }
 
     /// <summary>Delivers the result of a call.</summary>
