@@ -59,7 +59,7 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, u
         if (!awaited.IsEmpty) return;
         if (tables.Batch.Outbox.Bytes >= MaxOutboxBytes)
         {
-            tables.Batch.SweepAt(tables.Now + PauseMilliseconds);
+            tables.Batch.SweepAt(tables.ScheduleTime + PauseMilliseconds);
             return;
         }
         var (rest, left) = (tables.Keys.Entries with { Begin = tables.Keys.Entry(nextTable) }, StepTables);
@@ -83,7 +83,7 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, u
         partitions.Write(fields);
         fields.Number(next);
         tables.Rows.Put(tables.Keys.RepairProgress, fields.Written);
-        if (partitions.IsEmpty) tables.Batch.SweepAt(tables.Now);
+        if (partitions.IsEmpty) tables.Batch.SweepAt(tables.ScheduleTime);
     }
 
     /// <summary>Adds a table that the catalogue has lost. Returns null if it was deleted.</summary>

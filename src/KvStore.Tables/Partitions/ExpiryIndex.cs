@@ -47,7 +47,7 @@ internal static class ExpiryIndex
         var (now, deletes) = (batch.Time.ExpiryTime / 1000, 0);
         if (state.FirstExpiry >= now || !FragmentTask.HasOutboxRoom(fragment))
         {
-            fragment.ScheduleBy(state.FirstExpiry >= now ? DueAt(fragment) : fragment.Tables.Now + 1000);
+            fragment.ScheduleBy(state.FirstExpiry >= now ? DueAt(fragment) : fragment.Tables.ScheduleTime + 1000);
             return;
         }
         var range = RowRange.WithPrefix(prefix) with { Begin = KeyOf(fragment, state.FirstExpiry, []) };
@@ -58,13 +58,13 @@ internal static class ExpiryIndex
             if (time >= now || deletes++ == MaxDeletes || batch.HasReadEnough || batch.Bytes >= batch.Options.BatchBytes)
             {
                 state.FirstExpiry = time;
-                fragment.ScheduleBy(time < now ? fragment.Tables.Now : DueAt(fragment));
+                fragment.ScheduleBy(time < now ? fragment.Tables.ScheduleTime : DueAt(fragment));
                 break;
             }
             if (Intents.LockOn(fragment, position) is not null)
             {
                 state.FirstExpiry = time;
-                fragment.ScheduleBy(fragment.Tables.Now + 1000);
+                fragment.ScheduleBy(fragment.Tables.ScheduleTime + 1000);
                 break;
             }
             batch.Rows.Delete(key);

@@ -36,7 +36,7 @@ internal static class FragmentReports
         if (ids.Count > StepTables)
         {
             tables.Rows.Put(tables.Keys.ReportCursor, RowKeys.BigEndian(ids[^1]));
-            batch.SweepAt(tables.Now);
+            batch.SweepAt(tables.ScheduleTime);
             return;
         }
         tables.Rows.Delete(tables.Keys.ReportCursor);

@@ -22,11 +22,13 @@ internal static class FragmentTask
         foreach (var row in tables.Rows.Scan(tables.Keys.Tasks).Take(MaxTasks + 1).ToList())
         {
             var (time, table) = tables.Keys.ReadTask(row.Key);
-            if (time > tables.Now || left-- == 0 || batch.HasReadEnough || batch.Bytes >= batch.Options.BatchBytes)
+            var isBatchFull = left == 0 || batch.HasReadEnough || batch.Bytes >= batch.Options.BatchBytes;
+            if (time > tables.ScheduleTime || isBatchFull)
             {
                 batch.SweepAt(time);
                 return;
             }
+            left--;
             var fragment = tables.FragmentOf(table);
             fragment.Reschedule(time: null);
             SchemaChange.Continue(fragment);

@@ -48,15 +48,17 @@ internal static class SchemaChange
             if (schema.TimeToLiveAttribute is not null) added.Add(FragmentState.ExpiryIndex);
         }
         if (state.Counts.Table.Items > 0) state.Backfills.AddRange(added.Select(index => (index, Array.Empty<byte>())));
-        state.ChangingSince = fragment.Tables.Now;
-        if (state.Backfills.Count > 0) fragment.ScheduleBy(fragment.Tables.Now);
+        state.ChangingSince = fragment.Tables.ScheduleTime;
+        if (state.Backfills.Count > 0) fragment.ScheduleBy(fragment.Tables.ScheduleTime);
         else Continue(fragment);
     }
 
     /// <summary>Takes one step, and schedules the next.</summary>
     public static void Continue(Fragment fragment)
     {
-        var (state, now, outbox) = (fragment.State, fragment.Tables.Now, fragment.Tables.Batch.Outbox);
+        var state = fragment.State;
+        var now = fragment.Tables.ScheduleTime;
+        var outbox = fragment.Tables.Batch.Outbox;
         if (state.ChangingSince == 0) return;
         var hasProgressed = state.Backfills.Count > 0 && FragmentTask.HasOutboxRoom(fragment);
         if (hasProgressed)

@@ -1,4 +1,5 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
@@ -33,6 +34,9 @@ internal sealed class TableBatch : IBatchCache
 
     /// <summary>The leader's time, in milliseconds since 1970 (UTC).</summary>
     public long Now => Batch.Time.WallMilliseconds;
+
+    /// <inheritdoc cref="ReplicaTime.ScheduleTime"/>
+    public long ScheduleTime => Batch.Time.ScheduleTime;
 
     public SenderReplies Replies => _replies ??= new SenderReplies(this);
 

@@ -35,7 +35,7 @@ internal static class StreamTask
     /// <summary>Only a backlog is urgent.</summary>
     private static void SweepFor(TableBatch tables, long time)
     {
-        if (time <= tables.Batch.Time.ExpiryTime) tables.Batch.SweepAt(tables.Now);
+        if (time <= tables.Batch.Time.ExpiryTime) tables.Batch.SweepAt(tables.ScheduleTime);
         else tables.Batch.SweepBy(time);
     }
 }

@@ -122,8 +122,12 @@ internal static class Intents
     }
 
     /// <summary>Uncontended locks wait for a regular sweep, because an earlier one would cost more than the prepare.</summary>
-    private static void Schedule(Fragment fragment, PreparedPart part) =>
-        fragment.ScheduleBy(Math.Max(part.AskAt, fragment.Tables.Batch.NextRegularSweep));
+    private static void Schedule(Fragment fragment, PreparedPart part)
+    {
+        var tables = fragment.Tables;
+        var timeLeft = part.AskAt - tables.Now;
+        fragment.ScheduleBy(Math.Max(tables.ScheduleTime + timeLeft, tables.Batch.NextRegularSweep));
+    }
 
     /// <summary>The fragment is gone if its table has been deleted, and reading its state would create it again.</summary>
     private static PreparedPart? Find(Fragment fragment, TransactionId transaction) =>

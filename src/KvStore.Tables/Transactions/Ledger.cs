@@ -53,7 +53,8 @@ internal sealed class Ledger
         var keys = _tables.Rows.Scan(_tables.Keys.LedgerPeriod(period)).Take(MaxDeletes).Select(row => row.Key).ToList();
         keys.ForEach(_tables.Rows.Delete);
         if (keys.Count < MaxDeletes) _periods.Remove(period, period + 1);
-        if (_periods.Stored is [var next, ..]) _tables.Batch.SweepAt(Math.Max(_tables.Now, LedgerPeriods.ObsoleteAt(next)));
+        if (_periods.Stored is [var next, ..])
+            _tables.Batch.SweepAt(Math.Max(_tables.ScheduleTime, LedgerPeriods.ObsoleteAt(next)));
     }
 
     /// <summary>Returns the request of a token's row; null if it has none, or is too old.</summary>

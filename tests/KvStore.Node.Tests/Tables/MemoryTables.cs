@@ -55,6 +55,9 @@ internal sealed class MemoryTables : ITableSender
 
     public TimeSpan Now { get; set; }
 
+    /// <summary>How far the leaders' clock is ahead of the clocks of the other primaries.</summary>
+    public TimeSpan ClockLead { get; set; }
+
     public long Seconds => Wall / 1000;
 
     public List<PartitionId> WithOutbox => [.. Ring.Partitions.Where(one => _partitions[one.Value].Agenda.HasOutbox)];
@@ -191,7 +194,11 @@ internal sealed class MemoryTables : ITableSender
     private T InBatch<T>(PartitionId partition, Func<BatchContext, T> function)
     {
         var rows = _partitions[partition.Value];
-        var view = new LogView(_ring, partition, new ReplicaTime(Now, Wall), 1, _ => true);
+        var time = new ReplicaTime(Now, Wall + (long)ClockLead.TotalMilliseconds)
+        {
+            Majority = new MajorityTime { Reached = Wall },
+        };
+        var view = new LogView(_ring, partition, time, 1, _ => true);
         var batch = new BatchContext(new RowDraft(rows), view, rows.Agenda, Options);
         var result = function(batch);
         batch.Flush();

@@ -65,6 +65,18 @@ public sealed class TableIndexSpec : IAsyncLifetime
         Assert.Equal(5, (await _table.Query("v", Late)).Count);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(20)]
+    public async Task A_backfill_that_a_fast_clock_has_scheduled_ends_without_waiting_for_that_time(int items)
+    {
+        _cluster.ClockLead = TimeSpan.FromHours(1);
+        await BeginBackfill(items);
+        _cluster.ClockLead = TimeSpan.Zero;
+        _cluster.Settle();
+        Assert.Equal(IndexStatus.Active, (await _table.Find())!.FindIndex(Late.Name)!.Status);
+    }
+
     [Fact]
     public async Task An_old_item_with_another_key_type_is_left_out_and_can_be_deleted_but_a_new_one_is_refused()
     {

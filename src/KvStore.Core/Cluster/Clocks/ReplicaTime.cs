@@ -13,6 +13,12 @@ internal readonly record struct ReplicaTime(TimeSpan Now, long WallMilliseconds)
     /// <summary>A write treats a value as expired by this time.</summary>
     public long ExpiryTime => Majority.ExpiryTime(WallMilliseconds);
 
+    /// <summary>
+    /// The time in which stored work is scheduled, and found due. One fast clock cannot advance it. Work that such a clock has
+    /// scheduled for now would otherwise wait for hours, once the clock is corrected. Never 0, which means "not scheduled".
+    /// </summary>
+    public long ScheduleTime => Math.Max(1, ExpiryTime);
+
     /// <summary>Whether a write to this state has to wait for the other primaries' clocks.</summary>
     public bool IsExpiryUncertain(SiblingSet state)
     {

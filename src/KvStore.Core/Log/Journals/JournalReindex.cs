@@ -45,7 +45,7 @@ internal sealed record JournalReindex(byte[] Cursor, bool? IndexesAll)
             var bucket = StrongBuckets(batch).FirstOrDefault(one => key.AsSpan().SequenceEqual(KeyOf(one)));
             if (bucket is null) batch.Rows.Delete(key);
             else if (batch.Outbox.Bytes >= MaxOutboxBytes || batch.HasReadEnough)
-                batch.SweepAt(batch.Time.WallMilliseconds + PauseMilliseconds);
+                batch.SweepAt(batch.Time.ScheduleTime + PauseMilliseconds);
             else if (Of(batch, bucket) is { IndexesAll: { } indexesAll } reindex) reindex.Step(batch, bucket, indexesAll);
         }
     }
@@ -60,7 +60,7 @@ internal sealed record JournalReindex(byte[] Cursor, bool? IndexesAll)
         if (IndexesAll is { } indexesAll)
         {
             fields.Flag(indexesAll);
-            batch.SweepAt(batch.Time.WallMilliseconds);
+            batch.SweepAt(batch.Time.ScheduleTime);
         }
         batch.Rows.Put(KeyOf(bucket), fields.Written);
     }

@@ -57,7 +57,7 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
     public bool HasReadEnough => BytesRead >= options.BatchReadBytes;
 
     /// <summary>The earliest time for work that is not urgent.</summary>
-    public long NextRegularSweep => Time.WallMilliseconds + (long)options.SweepInterval.TotalMilliseconds;
+    public long NextRegularSweep => Time.ScheduleTime + (long)options.SweepInterval.TotalMilliseconds;
 
     /// <summary>
     /// The time at which the log resumed after the last rewind, in microseconds since 1970; 0 if there was none. No counter grows
@@ -84,7 +84,7 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
     /// <summary>Schedules a sweep for a time, but no sooner than the sweep interval from now.</summary>
     public void SweepBy(long time) => SweepAt(Math.Max(time, NextRegularSweep));
 
-    /// <summary>Schedules a sweep for a time, unless an earlier one is scheduled.</summary>
+    /// <summary>Schedules a sweep for a <see cref="ReplicaTime.ScheduleTime"/>, unless an earlier one is scheduled.</summary>
     public void SweepAt(long time)
     {
         if (Agenda.DueAt == 0 || time < Agenda.DueAt) Agenda = Agenda with { DueAt = time };

@@ -113,9 +113,15 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
         if (_hasGoneBuckets.Ring != view.Ring || _hasGoneBuckets.SweptAt != agenda.SweptAt)
             _hasGoneBuckets = (view.Ring, agenda.SweptAt, view.Ring.Buckets.GoneSince(agenda.SweptAt) is not null);
         if (_hasGoneBuckets.Result) return TimeSpan.Zero;
-        var dueAt = agenda.DueAt == 0 ? agenda.VerifyAt : Math.Min(agenda.DueAt, agenda.VerifyAt);
-        var longest = agenda.DueAt == 0 ? LongestSleep : options.SweepInterval;
-        var milliseconds = Math.Clamp(dueAt - view.Time.WallMilliseconds, 0, longest.Ticks / TimeSpan.TicksPerMillisecond);
-        return TimeSpan.FromMilliseconds(milliseconds);
+        var toVerification = Limited(agenda.VerifyAt - view.Time.WallMilliseconds, LongestSleep);
+        if (agenda.DueAt == 0) return toVerification;
+
+        // Nothing looks due until the other clocks have been read, which takes one round trip after a start.
+        var longest = view.Time.Majority.IsUnknown ? options.TakeOverAfter : options.SweepInterval;
+        var toWork = Limited(agenda.DueAt - view.Time.ScheduleTime, longest);
+        return toWork < toVerification ? toWork : toVerification;
+
+        static TimeSpan Limited(long milliseconds, TimeSpan longest) =>
+            TimeSpan.FromMilliseconds(Math.Clamp(milliseconds, 0, longest.Ticks / TimeSpan.TicksPerMillisecond));
     }
 }

@@ -38,7 +38,7 @@ internal sealed class StrongSweep : IRowFunction
         SweepReplies(batch);
         JournalReindex.Continue(batch);
         batch.Options.Extension?.Sweep(batch);
-        if (keysLeft == 0 || batch.HasReadEnough) batch.Agenda = batch.Agenda with { DueAt = batch.Time.WallMilliseconds };
+        if (keysLeft == 0 || batch.HasReadEnough) batch.Agenda = batch.Agenda with { DueAt = batch.Time.ScheduleTime };
         return LogResult.Done(new DecisionLedger(batch).Sweep());
     }
 
