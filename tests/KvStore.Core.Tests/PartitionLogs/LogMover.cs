@@ -14,6 +14,9 @@ internal sealed class LogMover(LogWorld world)
 
     public MovePhase Phase => world.Ring.PhaseOf(world.Partition);
 
+    /// <summary>A primary that the coordinator does not ask for the seal, because it is lost or out of its reach.</summary>
+    public NodeId Unasked { get; init; }
+
     public void Begin(IEnumerable<NodeId> primaries)
     {
         var ring = world.Ring;
@@ -51,7 +54,7 @@ internal sealed class LogMover(LogWorld world)
     private bool IsSealed()
     {
         var old = world.Ring.PreferenceList(world.Partition, 3).OldPrimaries;
-        foreach (var node in old.Select(id => world[id]).Where(node => node.Ring.Epoch >= _phaseEpoch))
+        foreach (var node in old.Remove(Unasked).Select(id => world[id]).Where(node => node.Ring.Epoch >= _phaseEpoch))
             node.Do((log, view) =>
             {
                 log.OnSealRequested(_phaseEpoch, view);

@@ -136,6 +136,23 @@ public sealed class PartitionLogSpec
     }
 
     [Fact]
+    public void A_move_ends_although_a_busy_leader_is_not_asked_for_the_seal()
+    {
+        var leader = A;
+        var mover = new LogMover(_world) { Unasked = leader.Id };
+        var total = Add(leader, 2);
+        mover.Begin(_world.Nodes.Take(3).Select(node => node == leader ? _world.Nodes[3].Id : node.Id));
+        for (var step = 0; step < 50 && mover.Phase != MovePhase.WriteBothReadNew; step++)
+        {
+            total += 2;
+            Assert.Equal(total, Add(leader, 2));
+            mover.Step();
+            _world.Run(0.2);
+        }
+        Assert.Equal(MovePhase.WriteBothReadNew, mover.Phase);
+    }
+
+    [Fact]
     public void One_node_stays_writable_while_a_second_one_has_no_copy_yet()
     {
         _world = new LogWorld(seed: 1, primaries: 1, LowLimits);

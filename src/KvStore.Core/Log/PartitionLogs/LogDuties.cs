@@ -25,6 +25,15 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
     /// <summary>Records a sign of life from a leader.</summary>
     public void OnLeaderHeard() => _waitingSince = null;
 
+    /// <summary>Records a leader's proposal, which is a sign of life unless it lacks the seal that is due.</summary>
+    public void OnProposal(LogBatch batch, in LogView view)
+    {
+        // The move coordinator asks no leader that is declared lost, or that it cannot reach. If such a leader's writes kept
+        // postponing the takeover, the log would never be sealed, and the ring change would never end.
+        var lacksSeal = leader.ShouldSeal && batch.Agenda.Seal != LogQuorums.SealOf(view.List);
+        if (!lacksSeal) OnLeaderHeard();
+    }
+
     /// <summary>Begins to seal the log for the move whose first phase began in this epoch or earlier.</summary>
     public void RequestSeal(RingEpoch epoch, TimeSpan now)
     {

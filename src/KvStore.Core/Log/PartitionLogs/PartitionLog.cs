@@ -267,7 +267,7 @@ internal sealed class PartitionLog
                 _catchUp.OnAhead(from, accept.Slot - 1);
                 break;
             case LogMessage.Accept accept:
-                _duties.OnLeaderHeard();
+                _duties.OnProposal(accept.Batch, view);
                 _follower.OnAccept(from, accept, view);
                 break;
             case LogMessage.Accepted accepted:
