@@ -46,6 +46,9 @@ public sealed class MissedStepSpec : IDisposable
         Assert.NotNull((await transaction.Hold([Increment()])).Replies);
         Nodes.Crash(leader, CrashKind.Reset);
         _world.Network.BreakConnections(Nodes.Machine(leader), Nodes.Machine(next));
+        // The new leader must notice the crash. A write that it proposes to the old one would have an unknown outcome.
+        Nodes.HealAll();
+        await Wait(0.3);
         var write = client.Ask($"SET {Counter} 10");
         await Wait(1.5);
 
@@ -53,7 +56,6 @@ public sealed class MissedStepSpec : IDisposable
         if (write.IsCompleted) Assert.Fail($"Between the transaction's read and its commit, the write has got {await write}.");
         Assert.NotNull((await transaction.Commit([], [])).Replies);
         Assert.Equal("+OK", $"{await write}");
-        Nodes.HealAll();
         await Nodes.Start(leader);
         Assert.Equal("10", await FinalValue());
     });
