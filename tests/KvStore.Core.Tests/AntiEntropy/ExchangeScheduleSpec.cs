@@ -22,6 +22,15 @@ public sealed class ExchangeScheduleSpec
     }
 
     [Fact]
+    public void Writes_that_a_former_primary_lacks_make_all_pairs_of_the_partition_due()
+    {
+        var schedule = Started(limit: 2);
+        schedule.MarkDirty(new ExchangePair(Partition, D), TimeSpan.Zero);
+        Assert.Equal(WithB, schedule.TakeDue(TimeSpan.Zero, AllReachable));
+        Assert.Equal(WithC, schedule.TakeDue(TimeSpan.Zero, AllReachable));
+    }
+
+    [Fact]
     public void A_failed_pair_is_retried_with_backoff()
     {
         var schedule = Started(limit: 2);

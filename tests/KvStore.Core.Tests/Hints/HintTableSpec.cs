@@ -184,6 +184,17 @@ public sealed class HintTableSpec
     }
 
     [Fact]
+    public void A_hint_for_a_former_primary_skips_a_lost_one_that_runs_again()
+    {
+        var lost = Ring.Member(Primary)!;
+        var members = Ring.Members.Replace(lost, lost with { Status = RingMemberStatus.Removing });
+        var ring = Ring.With(Ring.Epoch.Next(), members, Ring.Owners);
+        Keep("a", primary: Ring.Members.First(member => !List.IsPrimary(member.Id)).Id);
+        _book.OnTick(TimeSpan.Zero, ring, _ => true, _effects);
+        Assert.Equal(List.Primaries[1], Assert.IsType<HintEffect.RequestQuota>(Assert.Single(_effects)).To);
+    }
+
+    [Fact]
     public void A_delivery_stays_within_its_quota()
     {
         for (var key = 0; key < 4; key++)

@@ -51,11 +51,22 @@ internal sealed class ExchangeSchedule
             _entries.TryAdd(pair, new Entry { Due = now + _interval * random() });
     }
 
-    /// <summary>Makes a pair due immediately, because the peer may lack writes in the partition.</summary>
+    /// <summary>
+    /// Makes a pair due immediately, because the peer may lack writes in the partition. If the peer is no longer a primary, its
+    /// successor may lack them, so all pairs of the partition become due.
+    /// </summary>
     public void MarkDirty(ExchangePair pair, TimeSpan now)
     {
         if (_entries.TryGetValue(pair, out var entry))
-            (entry.IsDirty, entry.IsMarkedAgain, entry.Due) = (true, entry.IsInFlight, entry.Due < now ? entry.Due : now);
+        {
+            entry.IsDirty = true;
+            entry.IsMarkedAgain = entry.IsInFlight;
+            entry.Due = entry.Due < now ? entry.Due : now;
+            return;
+        }
+
+        foreach (var other in _entries.Keys.Where(other => other.Partition == pair.Partition))
+            MarkDirty(other, now);
     }
 
     /// <summary>

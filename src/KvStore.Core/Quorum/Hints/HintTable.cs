@@ -234,6 +234,9 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         var isSecond = ring.HasSites && hint.HasFirstOfTwo(ring);
         foreach (var node in list.AllPrimaries)
         {
+            // A lost member may be running again, but no move reads its copy.
+            if (ring.IsLost(node))
+                continue;
             if (isReachable(node) && (!isSecond || list.AreApart(node, hint.FirstOfTwo.Node)))
                 return node;
         }
