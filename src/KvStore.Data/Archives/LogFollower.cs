@@ -28,6 +28,7 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
     private Moment? _lastCut;
     private Moment? _announced = writer.Catalog.LastRestorable;
     private TimeSpan _clockOffset;
+    private (DateTimeOffset Time, long Timestamp)? _clusterTime;
     private bool _isBehind;
 
     /// <summary>The base or the pruning that runs beside the rounds.</summary>
@@ -73,9 +74,13 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         await CommitPulls();
         var members = await Members(cancelled);
         var askedAt = _time.GetUtcNow();
+        var timestamp = _time.GetTimestamp();
         var positions = await Positions(members, cancelled);
         if (positions.Count == 0) return;
-        var cut = CutOf([.. positions.Values], members.Count, askedAt);
+        var now = ClusterTimeAt(askedAt, timestamp, [.. positions.Values], members.Count);
+        _clusterTime = (now, timestamp);
+        _clockOffset = now - askedAt;
+        var cut = CutOf([.. positions.Values], now);
         _lastCut = cut;
         List<Task> started = [];
         foreach (var node in positions.Keys)
@@ -133,15 +138,22 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         async Task<CutMark> Ask(NodeId member) => await source.Position(member, either.Token);
     }
 
-    private Moment CutOf(CutMark[] positions, int members, DateTimeOffset askedAt)
+    private DateTimeOffset ClusterTimeAt(DateTimeOffset wall, long timestamp, CutMark[] positions, int members)
     {
-        // The clocks of a minority may all be wrong, so the last known difference from our own stands in for them.
-        if (2 * positions.Length > members)
-            _clockOffset = Moment.Median(positions.Select(position => position.Time), askedAt + _clockOffset) - askedAt;
+        // Our wall clock may be that of a node. If it chose between two nodes, its jump would label the cuts of the next hours.
+        var expected = _clusterTime is { } last ? last.Time + _time.GetElapsedTime(last.Timestamp, timestamp) : wall;
+
+        // The clocks of a minority may all be wrong.
+        var isMajority = 2 * positions.Length > members;
+        return isMajority ? Moment.Median(positions.Select(position => position.Time), expected) : expected;
+    }
+
+    private Moment CutOf(CutMark[] positions, DateTimeOffset now)
+    {
         var earlier = writer.Catalog.Runs.Select(run => run.Sealed).Append(_lastCut).OfType<Moment>().ToList();
         var time = earlier.Select(one => one.Time.ToUnixTimeMilliseconds() + 1)
-            .Append((askedAt + _clockOffset).ToUnixTimeMilliseconds()).Max();
-        var isAhead = DateTimeOffset.FromUnixTimeMilliseconds(time) > askedAt + _clockOffset + options.RoundEvery;
+            .Append(now.ToUnixTimeMilliseconds()).Max();
+        var isAhead = DateTimeOffset.FromUnixTimeMilliseconds(time) > now + options.RoundEvery;
         Report("the right time", isAhead ? "The nodes' clocks were set back. Until they catch up, --at is not exact." : null);
         return new Moment(
             earlier.Select(one => one.Stamp + 1).Concat(positions.Select(position => position.Stamp)).Max(),

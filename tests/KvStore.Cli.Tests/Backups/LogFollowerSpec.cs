@@ -92,6 +92,21 @@ public sealed class LogFollowerSpec : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_clock_that_the_follower_shares_with_one_of_two_nodes_labels_no_cut_when_it_jumps()
+    {
+        var shared = _cluster.Nodes[2];
+        _cluster.Options = new FollowOptions(new BackupOptions(new MachineTime(_cluster.Time, shared)));
+        _cluster.Restart();
+        await _cluster.Round("a");
+        _cluster.Nodes[0].IsAway = true;
+        foreach (var hours in (int[])[1, 0])
+        {
+            shared.Skew = TimeSpan.FromHours(hours);
+            Assert.Equal(await _cluster.Round("b"), _cluster.Stored.OpenRunOf(shared.Id)!.Sealed?.Time);
+        }
+    }
+
     [Theory]
     [InlineData(1, "a a", 1)]
     [InlineData(2, null, 2)]
@@ -204,4 +219,17 @@ public sealed class LogFollowerSpec : IDisposable
     public void A_container_reaches_a_node_that_advertises_a_port_of_its_host(
         string advertised, string remoting, string entry, string expected) =>
         Assert.Equal(expected, MemberEndpoints.PlaceOf(advertised, remoting, entry));
+
+    /// <summary>The clocks of a process on a node's machine. Only the wall clock has the machine's error.</summary>
+    private sealed class MachineTime(TimeProvider right, FollowedCluster.Machine machine) : TimeProvider
+    {
+        public override long TimestampFrequency => right.TimestampFrequency;
+
+        public override DateTimeOffset GetUtcNow() => right.GetUtcNow() + machine.Skew;
+
+        public override long GetTimestamp() => right.GetTimestamp();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            right.CreateTimer(callback, state, dueTime, period);
+    }
 }
