@@ -83,22 +83,26 @@ public sealed class WrongClockSpec
         var (fast, other) = (test.PrimariesOf(key)[0], test.PrimariesOf(key)[1]);
         while (NodeClock.Get(test.Cluster.System(fast)).Cluster.Clocks < 3) await test.Wait(1);
         SetClock(test, fast, hours: 2);
-        test.Cluster.Isolate(fast);
-        await test.Wait(15);
-        var put = new ClientProtocol.Put(new RequestId(999, 1), key, "earlier"u8.ToArray(), TimeSpan.FromSeconds(3))
-        {
-            Quorum = Quorum.Create(3, 1, 1, sloppy: false),
-        };
-        Assert.Equal(
-            RequestResult.Done,
-            (await test.Cluster.Coordinator(fast)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan)).Result);
-        await test.Wait(1);
-        await test.Send(other, "lww", "GETSET k later");
+        await AssertLaterWriteWins(test, key, fast, other);
+    });
 
-        test.Cluster.HealAll();
+    [Fact]
+    public void A_clock_that_was_fast_during_one_write_does_not_win_later_lww_conflicts() => ExpiryCluster.Run(async test =>
+    {
+        var key = ExpiryCluster.KeyOf("lww", "k");
+        var primaries = test.PrimariesOf(key);
+        var fast = primaries[0];
+
+        // With a single peer, its clock is not corrected.
+        test.Cluster.Crash(primaries[2], CrashKind.Reset);
+        await test.Wait(15);
+        SetClock(test, fast, hours: 2);
+        await test.Send(fast, "lww", "GETSET k old");
+        SetClock(test, fast, hours: 0);
+        await test.Cluster.Start(primaries[2]);
         await test.Cluster.Connected();
-        await test.Compare(test.Cluster.Ring(0)!.PartitionOf(key));
-        Assert.Equal("later", await test.Send(fast, "lww", "GETDEL k"));
+        await test.Wait(5);
+        await AssertLaterWriteWins(test, key, fast, primaries[1]);
     });
 
     [Theory]
@@ -168,6 +172,27 @@ public sealed class WrongClockSpec
             await test.Cluster.Coordinator(late)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan);
             Assert.Equal("new", await test.Send(late, "lww", "GETDEL k"));
         });
+
+    /// <summary>Writes the key at an isolated node, and then at the majority.</summary>
+    private static async Task AssertLaterWriteWins(ExpiryCluster test, BucketKey key, int fast, int other)
+    {
+        test.Cluster.Isolate(fast);
+        await test.Wait(15);
+        var put = new ClientProtocol.Put(new RequestId(999, 1), key, "earlier"u8.ToArray(), TimeSpan.FromSeconds(3))
+        {
+            Quorum = Quorum.Create(3, 1, 1, sloppy: false),
+        };
+        Assert.Equal(
+            RequestResult.Done,
+            (await test.Cluster.Coordinator(fast)!.Ask<ClientProtocol.PutDone>(put, Timeout.InfiniteTimeSpan)).Result);
+        await test.Wait(1);
+        await test.Send(other, "lww", "GETSET k later");
+
+        test.Cluster.HealAll();
+        await test.Cluster.Connected();
+        await test.Compare(test.Cluster.Ring(0)!.PartitionOf(key));
+        Assert.Equal("later", await test.Send(fast, "lww", "GETDEL k"));
+    }
 
     /// <summary>Writes a hash, a counter and a lock that expire in an hour, and returns their leader.</summary>
     private static async Task<int> Fill(ExpiryCluster test, string bucket)

@@ -3,8 +3,8 @@ namespace KvStore.Core.Causality;
 /// <summary>
 /// The hybrid logical clock that timestamps the versions of <c>lww</c> buckets. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) every timestamp is later than all that were issued or observed before, even if the wall clock steps
-/// back; (2) a timestamp more than <see cref="MaxAhead"/> ahead of the wall clock is never adopted, so one bad clock cannot pull
-/// the others into the future.</para>
+/// back, unless <see cref="DiscardIfAheadOf"/> has discarded them; (2) a timestamp more than <see cref="MaxAhead"/> ahead of the
+/// wall clock is never adopted, so one bad clock cannot pull the others into the future.</para>
 /// <para>Based on Kulkarni, Demirbas et al., "Logical Physical Clocks" (2014).</para>
 /// </summary>
 internal sealed class HybridClock(HybridTimestamp floor)
@@ -18,6 +18,13 @@ internal sealed class HybridClock(HybridTimestamp floor)
     /// <summary>Whether a remote timestamp is too far in the future to be adopted.</summary>
     public static bool IsTooFarAhead(HybridTimestamp stamp, long wallMilliseconds) =>
         stamp.Milliseconds > wallMilliseconds + (long)MaxAhead.TotalMilliseconds;
+
+    /// <summary>Discards the latest timestamp if it is too far ahead of a time that no right clock has passed.</summary>
+    public void DiscardIfAheadOf(long milliseconds)
+    {
+        if (IsTooFarAhead(Last, milliseconds))
+            Last = HybridTimestamp.None;
+    }
 
     /// <summary>Stamps a new event.</summary>
     public HybridTimestamp Next(long wallMilliseconds)

@@ -18,13 +18,18 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     private readonly FastestClock _fastest = new();
 
     /// <summary>Returns the latest timestamp seen, or the time if that is later: a restart forgets the timestamps.</summary>
-    public HybridTimestamp LatestTimestamp(ReplicaTime time) =>
-        HybridTimestamp.AtMilliseconds(time.WallMilliseconds) is var now && now > _clock.Last ? now : _clock.Last;
+    public HybridTimestamp LatestTimestamp(ReplicaTime time)
+    {
+        DiscardWrongTimestamp(time);
+        var now = HybridTimestamp.AtMilliseconds(time.WallMilliseconds);
+        return now > _clock.Last ? now : _clock.Last;
+    }
 
     /// <summary>Records the request ids of both states of a merge, and observes the incoming timestamps.</summary>
     public void Observe(SiblingSet held, SiblingSet arriving, ReplicaTime time)
     {
         _recent.Remember(held, arriving, time.Now);
+        DiscardWrongTimestamp(time);
         if (SiblingView.Latest(arriving) is { Timestamp: var stamp } && stamp > _clock.Last
             && _clock.Observe(stamp, time.WallMilliseconds))
             _fastest.Observe(stamp, time.Now);
@@ -100,6 +105,7 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     {
         (dot, after) = (default, held);
         _recent.Remember(held, time.Now);
+        DiscardWrongTimestamp(time);
         _clock.Observe(CausalContext.LatestOf(held), time.WallMilliseconds);
         for (var i = 0; i < key.Values.Length; i++)
         {
@@ -116,6 +122,15 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     private HybridTimestamp NextStamp(ReplicaTime time) =>
         _clock.Next(Math.Max(time.WallMilliseconds, _fastest.MillisecondsAt(time.Now)));
 
+    /// <summary>
+    /// After one write with a clock that was hours ahead, all writes of those hours would win every conflict. The majority's
+    /// time keeps a clock that has fallen behind from discarding a right timestamp. This precedes every observation.
+    /// </summary>
+    private void DiscardWrongTimestamp(ReplicaTime time)
+    {
+        if (time.Majority.Reached is { } reached) _clock.DiscardIfAheadOf(Math.Max(time.WallMilliseconds, reached));
+    }
+
     private bool IsRepeated(RequestId request, SiblingSet held, out Dot earlier)
     {
         if (SiblingView.FindRequest(held, request) is not { } sibling)
@@ -130,6 +145,7 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         var context = write.Context.Seen;
         if (ClaimsOwnFuture(context, dot))
             return Refusal.ContextFromFuture;
+        DiscardWrongTimestamp(time);
         _clock.Observe(CausalContext.LatestOf(held), time.WallMilliseconds);
         _clock.Observe(write.Context.Latest, time.WallMilliseconds);
         var stamp = NextStamp(time);
