@@ -97,6 +97,15 @@ internal sealed class ClientRoutes(
     private static IWireMessage AddressedTo(ClusterId cluster, IWireMessage message) =>
         message is ClientProtocol.GetRing ? message : new ClientProtocol.Addressed(cluster, WireCodec.EncodeNumbered(message));
 
+    /// <summary>
+    /// Akka.Remote carries no deadline, so the node takes the end of the budget for it. It would date a resent write's first
+    /// attempt too late, and accept the word of primaries that have forgotten that attempt.
+    /// </summary>
+    private static IWireMessage WithoutDeadline(IWireMessage message) =>
+        message is ClientProtocol.Put put && put.SinceFirstAttempt > TimeSpan.Zero
+            ? put with { SinceFirstAttempt = put.SinceFirstAttempt + put.Budget }
+            : message;
+
     private bool IsLocal(NodeId node) => local is { Ready.IsCompletedSuccessfully: true } && local.Ready.Result.Node == node;
 
     private Action<IWireMessage> RemotingTo(Address address, ClusterId cluster)
@@ -110,7 +119,7 @@ internal sealed class ClientRoutes(
         : To(address, ClientHandshake.ForRing, local is null ? AskReceptionists : RemotingTo(address, ClusterId.None));
 
     private NodeRoute To(Address address, string call, Action<IWireMessage> byRemoting) =>
-        To(address, call, SystemRuntime.Of(context.System).Connections, (message, _) => byRemoting(message));
+        To(address, call, SystemRuntime.Of(context.System).Connections, (message, _) => byRemoting(WithoutDeadline(message)));
 
     /// <summary>The route drops the messages for any other node that once had this address.</summary>
     private NodeRoute ToLocalNode(NodeId? node)
