@@ -118,12 +118,8 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         if (bucket.IsStrong && key == JournalLayout.MarkerKey) return [];
         if (bucket.IsStrong) return await StrongRows(new BucketKey(bucket.Name, key));
         if (await State(bucket, key) is not { Status: not ReadStatus.WrongType } found) return null;
-        var shown = SiblingView.Shown(found.State!, bucket.Conflicts, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        return
-        [
-            .. shown.OrderBy(sibling => (sibling.Timestamp.Value, sibling.Dot))
-                .Select((sibling, i) => new Row(bucket.Name, key, sibling.Value, sibling.ExpiresAt, shown.Count > 1 ? i + 1 : 0)),
-        ];
+        var values = SiblingView.ToCopy(found.State!, bucket.Conflicts, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        return [.. values.Select((one, i) => new Row(bucket.Name, key, one.Value, one.ExpiresAt, values.Count > 1 ? i + 1 : 0))];
     }
 
     /// <summary>Reads the key from primaries only, so that an empty fallback cannot make it appear absent.</summary>

@@ -123,12 +123,7 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
 
     private BucketDefinition BucketOf(ImportEntry entry) => ring.Buckets.Find(entry.Bucket)!;
 
-    private static List<Row> LivingRows(ImportEntry entry)
-    {
-        var (now, isWhole) = (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), entry is { IsFirst: true, IsLast: true });
-        return [.. entry.Rows.Where(row => (row.ExpiresAt == 0 || row.ExpiresAt > now)
-            && !(isWhole && row.Members.Count > 0 && row.Members.All(field => field.IsExpiredAt(now))))];
-    }
+    private static List<Row> LivingRows(ImportEntry entry) => entry.RowsToWrite(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
 
     private async Task<Written> Write(List<ImportEntry> group)
     {

@@ -40,6 +40,25 @@ internal sealed record ImportEntry(BucketName Bucket, IReadOnlyList<Row> Rows)
         && (Rows.Count == 1 || Rows.Sum(row => (long)row.Value.Length) <= WriteLimits.MaxObjectBytes);
 
     /// <summary>
+    /// Returns the rows that have not expired. If the latest sibling has, it follows them nevertheless, because Redis clients
+    /// would otherwise read an earlier value.
+    /// </summary>
+    public List<Row> RowsToWrite(long now)
+    {
+        List<Row> rows = [.. Rows.Where(row => !HasExpired(row))];
+        var hidesOthers = rows.Count > 0 && Rows[^1].Type == ObjectType.Bytes && HasExpired(Rows[^1]);
+        if (hidesOthers) rows.Add(Rows[^1]);
+        return rows;
+
+        bool HasExpired(Row row)
+        {
+            if (row.ExpiresAt != 0 && row.ExpiresAt <= now) return true;
+            var isWhole = IsFirst && IsLast;
+            return isWhole && row.Members.Count > 0 && row.Members.All(member => member.IsExpiredAt(now));
+        }
+    }
+
+    /// <summary>
     /// Builds the members. Of two with the same name, the later wins. A list element's position depends only on its index, so a
     /// retry does not duplicate it.
     /// </summary>

@@ -99,6 +99,15 @@ public sealed class CopyMergeSpec
     }
 
     [Fact]
+    public void An_expired_sibling_that_hides_the_others_from_Redis_clients_is_kept()
+    {
+        SiblingSet[] held = [Stamped(A, 3, Now), Stamped(B, 2, 0)];
+        Assert.Equal([0, Now], Merge.Merge(SomeKey.Key, held).Single().Values.Select(value => value.ExpiresAt));
+        _bucket = _bucket with { Policy = BucketPolicy.LastWriterWins };
+        Assert.Empty(Values(held));
+    }
+
+    [Fact]
     public void A_strong_key_has_the_value_of_the_highest_accepted_ballot() =>
         Assert.Equal(7ul, Register(Accepted(3) with { Promised = BallotOf(9) }, Accepted(7), null, Accepted(1))!.Version);
 

@@ -66,24 +66,26 @@ internal static class SiblingView
     }
 
     /// <summary>
+    /// Returns the versions that a backup or an export must carry, the latest last: the visible ones, and an expired one that
+    /// hides them from Redis clients. Without that one, an earlier value would return in the copy.
+    /// </summary>
+    public static IReadOnlyList<Sibling> ToCopy(SiblingSet set, ConflictPolicy policy, long wallMilliseconds)
+    {
+        var shown = Shown(set, policy, wallMilliseconds);
+        if (shown.Count == 0)
+            return shown;
+        List<Sibling> versions = [.. shown.OrderBy(version => (version.Timestamp.Value, version.Dot))];
+        if (ExpiredLatest(set, wallMilliseconds) is { } expired)
+            versions.Add(expired);
+        return versions;
+    }
+
+    /// <summary>
     /// Whether the latest of several concurrent values has expired. A reader that shows one value then shows none, because the
     /// earlier ones would look like overwritten values that have returned.
     /// </summary>
-    public static bool HasLatestExpired(SiblingSet set, long wallMilliseconds)
-    {
-        if (set.Count < 2)
-            return false;
-        Sibling? latest = null;
-        foreach (var sibling in ObjectView.Flatten(set).Siblings)
-        {
-            // Releases before 0.3.0 store an expired value as a tombstone with its expiry.
-            var isDelete = sibling.IsTombstone && sibling.ExpiresAt == 0;
-            if (!isDelete && (latest is null || sibling.Timestamp >= latest.Timestamp))
-                latest = sibling;
-        }
-
-        return latest is not null && latest.IsDeadAt(wallMilliseconds);
-    }
+    public static bool HasLatestExpired(SiblingSet set, long wallMilliseconds) =>
+        ExpiredLatest(set, wallMilliseconds) is not null;
 
     /// <summary>
     /// The version with the latest timestamp, dead or not; ties go to the greater dot. Null when there is none.
@@ -114,5 +116,21 @@ internal static class SiblingView
         }
 
         return null;
+    }
+
+    private static Sibling? ExpiredLatest(SiblingSet set, long wallMilliseconds)
+    {
+        if (set.Count < 2)
+            return null;
+        Sibling? latest = null;
+        foreach (var sibling in ObjectView.Flatten(set).Siblings)
+        {
+            // Releases before 0.3.0 store an expired value as a tombstone with its expiry.
+            var isDelete = sibling.IsTombstone && sibling.ExpiresAt == 0;
+            if (!isDelete && (latest is null || sibling.Timestamp >= latest.Timestamp))
+                latest = sibling;
+        }
+
+        return latest is not null && latest.IsDeadAt(wallMilliseconds) ? latest : null;
     }
 }

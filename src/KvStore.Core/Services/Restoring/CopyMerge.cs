@@ -75,14 +75,12 @@ internal sealed class CopyMerge(
         var firsts = all.IsPlain
             ? CellMap.None
             : CellMap.Of(type => [.. Living(type).Concat(CellsOf(key, held, type)).Take(1)]);
-        return SiblingView.Shown(all.With(firsts), bucket.Conflicts, wallMilliseconds) switch
+        return SiblingView.ToCopy(all.With(firsts), bucket.Conflicts, wallMilliseconds) switch
         {
             [] => Gone(all.Siblings.ToArray().Select(one => one.IsTombstone ? 0 : one.ExpiresAt).DefaultIfEmpty().Max()),
             [{ Type: not ObjectType.Bytes } head] =>
                 RestoredPart.Split(new RestoredKey(key, [ValueOf(head)]), head.Type, all.Hash, Living(head.Type)),
-            [var only] => [new RestoredKey(key, [ValueOf(only)])],
-            var several =>
-                [new RestoredKey(key, [.. several.OrderBy(sibling => (sibling.Timestamp, sibling.Dot)).Select(ValueOf)])],
+            var strings => [new RestoredKey(key, [.. strings.Select(ValueOf)])],
         };
 
         IEnumerable<Cell> Living(ObjectType type) =>
