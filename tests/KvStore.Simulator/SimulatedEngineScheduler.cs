@@ -5,7 +5,7 @@ namespace KvStore.Simulator;
 
 /// <summary>
 /// Runs an engine's background work as steps of the node's process, so syncs, flushes and merges take virtual time and end with
-/// the process. When the engine has to wait for a job, the job runs immediately.
+/// the process. When the engine has to wait for a job, the job runs immediately, as does a delayed one that is due in that wait.
 /// <para>Used by one engine.</para>
 /// </summary>
 internal sealed class SimulatedEngineScheduler(SimulatedProcess process) : IEngineScheduler
@@ -14,6 +14,7 @@ internal sealed class SimulatedEngineScheduler(SimulatedProcess process) : IEngi
     private const int LongestMicroseconds = 4_000;
 
     private readonly Queue<Action>[] _lanes = [.. Enum.GetValues<JobLane>().Select(_ => new Queue<Action>())];
+    private readonly List<Delayed> _delayed = [];
     private bool _isDisposed;
 
     public TimeSpan Now => process.Monotonic;
@@ -28,9 +29,11 @@ internal sealed class SimulatedEngineScheduler(SimulatedProcess process) : IEngi
 
     public IDisposable After(TimeSpan delay, JobLane lane, Action job)
     {
-        var timer = new Delayed(job);
+        var timer = new Delayed(job, Now + delay);
+        _delayed.Add(timer);
         process.After(delay, () =>
         {
+            _delayed.Remove(timer);
             if (timer.Job is { } due && !_isDisposed) Enqueue(lane, due);
         });
         return timer;
@@ -40,8 +43,12 @@ internal sealed class SimulatedEngineScheduler(SimulatedProcess process) : IEngi
     {
         foreach (var lane in Enum.GetValues<JobLane>())
             if (RunOne(lane)) return;
-        throw new InvalidOperationException(
-            "The engine waits for work that nobody has to do: a simulated process would hang here.");
+        var timer = _delayed.Find(one => one.Job is not null && one.DueAt <= Now + atMost)
+            ?? throw new InvalidOperationException(
+                "The engine waits for work that nobody has to do: a simulated process would hang here.");
+        var job = timer.Job!;
+        timer.Dispose();
+        job();
     }
 
     public void Wake(object gate)
@@ -67,8 +74,10 @@ internal sealed class SimulatedEngineScheduler(SimulatedProcess process) : IEngi
         return true;
     }
 
-    private sealed class Delayed(Action job) : IDisposable
+    private sealed class Delayed(Action job, TimeSpan dueAt) : IDisposable
     {
+        public TimeSpan DueAt => dueAt;
+
         public Action? Job { get; private set; } = job;
 
         public void Dispose() => Job = null;
