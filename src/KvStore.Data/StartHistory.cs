@@ -75,7 +75,10 @@ internal sealed class StartHistory
     public bool Lacks(DataPosition seen)
     {
         // A node with another data set is rejected for that.
-        if (seen.DataSet != _dataSet || seen.Start < _floor || seen.Process == _current?.Process) return false;
+        if (seen.DataSet != _dataSet || seen.Start < _floor) return false;
+
+        // A snapshot of a virtual machine with its memory takes the process back too. Otherwise its number only grows.
+        if (seen.Process == _current?.Process) return seen.Synced > _store.SyncedSequence.Value;
         try
         {
             return seen.IsAheadOf(Read(seen.Start));

@@ -44,6 +44,16 @@ public sealed class StartHistorySpec
     }
 
     [Fact]
+    public void A_process_that_was_reverted_with_its_machine_lacks_its_own_later_positions()
+    {
+        using var data = Start();
+        var position = Write(data);
+
+        Assert.False(data.History.Lacks(position));
+        Assert.True(data.History.Lacks(position with { Synced = position.Synced + 1 }));
+    }
+
+    [Fact]
     public void Records_that_healing_drops_raise_no_alarm()
     {
         var first = RunOnce();
