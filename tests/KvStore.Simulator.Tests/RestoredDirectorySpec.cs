@@ -133,6 +133,18 @@ public sealed class RestoredDirectorySpec : IDisposable
             for (var key = 0; key < keys; key++) await AssertHas(key);
         });
 
+    [Fact]
+    [Trait("Run", "Release")]
+    public void A_readmission_before_the_upgrade_repairs_the_logs_at_once() => Run("", ClusterVersion.V5, async () =>
+    {
+        for (var node = 0; node < 3; node++) await _cluster.Stop(node);
+        for (var node = 0; node < 3; node++) _cluster.Readmit(node);
+        for (var node = 0; node < 3; node++) await _cluster.Start(node);
+
+        await AssertAllServe();
+        Assert.Equal(1, _cluster.Ring(0)!.Rewinds.Count);
+    });
+
     private static BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"k{number}"));
 
     public void Dispose() => _world.Dispose();

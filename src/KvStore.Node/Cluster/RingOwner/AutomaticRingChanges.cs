@@ -126,7 +126,7 @@ internal sealed class AutomaticRingChanges(
     /// <summary>After a readmission, logs may end at different times, and may lack numbers that they gave out.</summary>
     private void ResumeLogs(Ring ring)
     {
-        var isDue = ring.Rewinds.Count < context.RequiredRewinds && ring.Level >= ClusterVersion.V6;
+        var isDue = ring.Rewinds.Count < context.RequiredRewinds && ring.Level >= ClusterVersion.V5;
         if (isDue && !rings.IsProposing) proposals.ProposeAutomatic(LogRewinds.ResumeAll(ring));
     }
 
