@@ -151,6 +151,15 @@ public sealed class MembershipPolicySpec
     }
 
     [Fact]
+    public void A_disk_report_is_not_required_while_an_older_seed_may_drop_it()
+    {
+        Apply(9);
+        var applicant = _applicants[0];
+        _applicants[0] = applicant with { Join = applicant.Join with { Level = ClusterVersion.V6 }, Disk = null };
+        Assert.Equal(Id(9), Commit().Node);
+    }
+
+    [Fact]
     public void A_joiner_whose_disk_is_too_small_does_not_hold_up_the_others()
     {
         Apply(8, freeBytes: 1);

@@ -133,8 +133,9 @@ internal static class MembershipGuards
     public static string? LacksSpace(MembershipFacts facts, Applicant applicant, int partitions)
     {
         if (!facts.Ring.IsAutomatic) return null;
+        // During an upgrade, a seed of an earlier release drops the report when it relays the request.
         if (applicant.Disk is not { } disk)
-            return applicant.Join.Level >= ClusterVersion.V6 ? "it has not reported its free space." : null;
+            return facts.Ring.Level >= ClusterVersion.V6 ? "it has not reported its free space." : null;
         var sources = facts.Ring.Members.Where(member => member.Status == RingMemberStatus.Valid);
         var bytes = partitions * sources.Select(member => PartitionBytes(facts, member.Id)).DefaultIfEmpty().Max();
         var needed = NeededOnNewDisk(bytes);
