@@ -35,7 +35,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     public async IAsyncEnumerable<Key> Keys(BucketName bucket, ScanPosition from)
     {
         var ring = await client.GetRingAsync();
-        await foreach (var key in KeyPages.Read(ring, from, start => Page(bucket, start))) yield return key;
+        await foreach (var listed in KeyPages.Read(ring, from, start => Page(bucket, start))) yield return listed.Key;
     }
 
     /// <summary>

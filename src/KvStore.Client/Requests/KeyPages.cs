@@ -1,3 +1,4 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -11,7 +12,8 @@ internal static class KeyPages
     /// <param name="ring">The ring.</param>
     /// <param name="from">The position of the first key.</param>
     /// <param name="page">Reads the page at a position, or throws.</param>
-    public static async IAsyncEnumerable<Key> Read(Ring ring, ScanPosition from, Func<ScanPosition, Task<ListResult>> page)
+    public static async IAsyncEnumerable<ListedKey> Read(
+        Ring ring, ScanPosition from, Func<ScanPosition, Task<ListResult>> page)
     {
         var starts = new Queue<ScanPosition>(
             ring.Partitions.Select(partition => ScanPosition.Of(partition, ring.PartitionCount)).Where(start => start > from)
@@ -25,7 +27,7 @@ internal static class KeyPages
             {
                 var keys = (await next).Page!;
                 next = keys.Next is { } position && ring.PartitionOf(position.First) == partition ? page(position) : null;
-                foreach (var listed in keys.Keys) yield return listed.Key;
+                foreach (var listed in keys.Keys) yield return listed;
             }
         }
     }

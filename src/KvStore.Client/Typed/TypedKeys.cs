@@ -52,7 +52,7 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
             .ToList();
         return (
             values.Count > 0 ? values.Aggregate(options.Merge ?? ((_, later) => later)) : default,
-            new WatchedKey(key.Memory, ObjectView.StampOf(state), values.Count > 0));
+            new WatchedKey(key.Memory, ObjectView.StampOf(state), values.Count > 0) { SeesHiddenValues = true });
     }
 
     public ReadOnlyMemory<byte> Serialize(T value) => client.Checked(_serializer.Serialize(value));
@@ -112,7 +112,11 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
     public async IAsyncEnumerable<Key> List([EnumeratorCancellation] CancellationToken cancelled)
     {
         await Definition(cancelled);
-        await foreach (var key in KeyPages.Read(await client.GetRingAsync(), default, Page)) yield return key;
+        await foreach (var listed in KeyPages.Read(await client.GetRingAsync(), default, Page))
+        {
+            // A primary that has missed a delete still lists the key.
+            if (listed.IsAgreed || await Exists(listed.Key, cancelled)) yield return listed.Key;
+        }
 
         // Each attempt goes to another node.
         async Task<ListResult> Page(ScanPosition from)
@@ -127,6 +131,13 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
                     throw new KvException($"The keys could not be listed. {listed.Problem} Nothing was changed. Try again.");
             }
         }
+    }
+
+    private async Task<bool> Exists(Key key, CancellationToken cancelled)
+    {
+        var call = new ReadCall(new BucketKey(bucket, key), GetOptions.Default, client.Options.RequestTimeout);
+        var read = await client.Send(call, cancelled);
+        return read.Status == ReadStatus.WrongType || read.EnsureKnown().IsFound;
     }
 
     private sealed class PlainSerializer : IValueSerializer<string>, IValueSerializer<byte[]>

@@ -5,7 +5,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Commands.Transactions;
 
 /// <summary>
-/// The commands between MULTI and EXEC, as one command: <c>KV.EXEC watched (key mark exists)... command...</c>. Replies with nil
+/// The commands between MULTI and EXEC, as one command: <c>KV.EXEC watched (key mark presence)... command...</c>. Replies with nil
 /// if a watched key has changed, and otherwise with each command's reply. As in Redis, an error in one command does not stop the
 /// others.
 /// </summary>
@@ -49,7 +49,7 @@ internal sealed record Transaction : MultiKeyCommand
     {
         List<ReadOnlyMemory<byte>> arguments = [ArgumentParser.OfInteger(watched.Count)];
         foreach (var key in watched)
-            arguments.AddRange(key.Key, ArgumentParser.OfInteger((long)key.Mark), ArgumentParser.OfInteger(key.Exists ? 1 : 0));
+            arguments.AddRange(key.Key, ArgumentParser.OfInteger((long)key.Mark), ArgumentParser.OfInteger(key.Presence));
         arguments.AddRange(commands.Select(InvocationCodec.Encode));
         return new Invocation(Name, arguments);
     }
@@ -94,9 +94,9 @@ internal sealed record Transaction : MultiKeyCommand
         for (; watched > 0; watched--, next += 3)
         {
             if (!ArgumentParser.TryInteger(arguments[next + 1], out var mark)
-                || !ArgumentParser.TryInteger(arguments[next + 2], out var exists))
+                || !ArgumentParser.TryInteger(arguments[next + 2], out var presence))
                 throw RefusedException.Syntax();
-            transaction._watched.Add(new WatchedKey(arguments[next], (ulong)mark, exists != 0));
+            transaction._watched.Add(WatchedKey.Of(arguments[next], (ulong)mark, presence));
             transaction._keys.Add(arguments[next]);
         }
         for (; next < arguments.Count; next++)

@@ -6,6 +6,19 @@ namespace KvStore.Commands.Transactions;
 /// <param name="Exists">Whether the key had a value. Expiry removes a value without changing the mark.</param>
 internal readonly record struct WatchedKey(ReadOnlyMemory<byte> Key, ulong Mark, bool Exists)
 {
+    /// <summary>Whether the client reads all siblings, and so also one that the expiry of a later one hides.</summary>
+    public bool SeesHiddenValues { get; init; }
+
+    /// <summary>
+    /// Encodes <see cref="Exists"/> and <see cref="SeesHiddenValues"/>. The .NET clients of earlier releases send 1, and their
+    /// nodes accept any number.
+    /// </summary>
+    public int Presence => !Exists ? 0 : SeesHiddenValues ? 1 : 2;
+
+    /// <summary>Decodes a <see cref="Presence"/>.</summary>
+    public static WatchedKey Of(ReadOnlyMemory<byte> key, ulong mark, long presence) =>
+        new(key, mark, Exists: presence != 0) { SeesHiddenValues = presence == 1 };
+
     /// <summary>A key has a version or a stamp, never both.</summary>
     public static WatchedKey Of(ReadOnlyMemory<byte> key, KeyValue current) =>
         new(key, current.Version | current.Stamp, current.Exists);
@@ -13,6 +26,10 @@ internal readonly record struct WatchedKey(ReadOnlyMemory<byte> Key, ulong Mark,
     /// <summary>
     /// Returns whether the key is unchanged. Reaping a deleted key resets its mark to 0, which does not count as a change.
     /// </summary>
-    internal bool IsStill(KeyValue current) =>
-        Of(Key, current) is var now && now.Exists == Exists && (now.Mark == Mark || (!Exists && now.Mark == 0));
+    internal bool IsStill(KeyValue current)
+    {
+        var exists = current.Exists || (SeesHiddenValues && current.HasHiddenValue);
+        var mark = Of(Key, current).Mark;
+        return exists == Exists && (mark == Mark || (!Exists && mark == 0));
+    }
 }

@@ -105,22 +105,26 @@ public sealed class OverwriteSpec
     [Fact]
     public void The_expiry_of_the_later_of_two_concurrent_values_does_not_reveal_the_earlier() => Run(async (world, cluster) =>
     {
-        var (client, keys) = await Elect(cluster, 2);
+        var (client, keys) = await Elect(cluster, 4);
         foreach (var key in keys)
         {
             await client.Expect($"SET {key} later PX 500", "+OK");
             await Plant(cluster, key, "earlier", A, B, C);
             await client.Expect($"GET {key}", "$later");
         }
+        await client.Expect($"WATCH {keys[3]}", "+OK");
         await world.Delay(Second);
 
+        client.Send("MULTI", $"SET {keys[3]} new", "EXEC");
+        Assert.True((await client.Receive(3))[^1].IsNull);
         await client.Expect($"GET {keys[0]}", "_");
         await client.Expect($"APPEND {keys[0]} new", ":3");
 
         // Other clients still see the earlier value as a sibling, until it is deleted.
         await client.Expect($"DEL {keys[1]}", ":0");
+        await client.Expect($"GETDEL {keys[2]}", "_");
         await world.Delay(Second / 10);
-        Assert.False((await CopyOn(cluster, B, keys[1])).Contains(Planted));
+        foreach (var key in keys[1..3]) Assert.False((await CopyOn(cluster, B, key)).Contains(Planted));
     });
 
     private static bool IsDone(IWireMessage reply) => reply is ClientProtocol.PutDone { Result: RequestResult.Done };
