@@ -92,6 +92,11 @@ internal sealed class SimulatedMachine
     /// <summary>
     /// Converts a duration on the machine's clock to the world's time. A delay that is out of range never expires.
     /// </summary>
-    internal TimeSpan FromLocal(TimeSpan span) =>
-        TimeSpan.FromTicks((long)Math.Min(span.Ticks / _clockRate, TimeSpan.MaxValue.Ticks / 4.0));
+    internal TimeSpan FromLocal(TimeSpan span)
+    {
+        var ticks = (long)Math.Min(span.Ticks / _clockRate, TimeSpan.MaxValue.Ticks / 4.0);
+
+        // If one tick were rounded down, a timer that is set again for its last tick would keep time from advancing.
+        return TimeSpan.FromTicks(span > TimeSpan.Zero ? Math.Max(ticks, 1) : ticks);
+    }
 }
