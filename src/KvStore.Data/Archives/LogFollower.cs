@@ -22,6 +22,7 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
     private readonly Dictionary<NodeId, Task> _releases = [];
     private readonly HashSet<long> _sealedRuns = [];
     private readonly HashSet<string> _failing = [];
+    private readonly List<(Moment From, Moment To)> _announcedGaps = [];
     private Task<IReadOnlyList<NodeId>>? _finding;
     private IReadOnlyList<NodeId>? _members;
     private Ring? _ring;
@@ -195,10 +196,27 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         else if (before is not null && catalog.Runs.Max(run => run.Sealed?.Stamp) is { } newest
             && RestorableTimes.CoverageAt(catalog, newest) is var (gaps, doubts) && gaps.Count + doubts.Count > 0)
             Report("a quorum", string.Join(' ', gaps.Concat(doubts)));
+        RetractClosedGaps(catalog);
         if (catalog.Intervals is not [.., var last] || last.From.Stamp <= before?.Stamp) return;
         if (catalog.Intervals is [.., var earlier, _])
+        {
             options.Warn($"the times from {earlier.To.Time:u} to {last.From.Time:u} cannot be restored");
+            _announcedGaps.Add((earlier.To, last.From));
+        }
         options.Backup.Remark?.Invoke($"every time from {last.From.Time.AddMilliseconds(999):u} on can be restored");
+    }
+
+    /// <summary>A returning node can close a gap. An operator who still believes in it would restore an older time.</summary>
+    private void RetractClosedGaps(Catalog catalog)
+    {
+        foreach (var gap in _announcedGaps.ToList())
+        {
+            var isClosed = catalog.Intervals.Any(one => one.From.Stamp <= gap.From.Stamp && gap.To.Stamp <= one.To.Stamp);
+            var isPruned = catalog.Intervals is [var oldest, ..] && gap.To.Stamp <= oldest.From.Stamp;
+            if (isClosed)
+                options.Backup.Remark?.Invoke($"the times from {gap.From.Time:u} to {gap.To.Time:u} can be restored after all");
+            if (isClosed || isPruned) _announcedGaps.Remove(gap);
+        }
     }
 
     private async Task Release(NodeId node, CancellationToken cancelled)

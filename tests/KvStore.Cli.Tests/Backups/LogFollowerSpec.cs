@@ -133,6 +133,7 @@ public sealed class LogFollowerSpec : IDisposable
         _cluster.Nodes[1].IsAway = false;
         await _cluster.Round("c");
         Assert.Single(_cluster.Stored.Intervals);
+        Assert.Single(_cluster.Messages, message => message.EndsWith("can be restored after all", StringComparison.Ordinal));
     }
 
     [Fact]
