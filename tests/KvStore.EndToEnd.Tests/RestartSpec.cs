@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
 
 namespace KvStore.EndToEnd;
 
@@ -26,6 +28,22 @@ public sealed class RestartSpec
         await group.Restart(2);
         await group[1].UntilReady();
         await group.UntilConnected();
+    }
+
+    [Fact]
+    public async Task Kv_up_keeps_the_node_that_restores_a_majority_although_another_cannot_start()
+    {
+        await using var cluster = await RealCluster.Up(nodes: 3, Offset);
+        var nodes = JsonElement.Parse((await cluster.Kv("up", "--detach", "--json")).Output).GetProperty("nodes");
+        await cluster.Kill(2);
+        await cluster.Kill(3);
+        using var other = new TcpListener(IPEndPoint.Parse(nodes[2].GetProperty("remoting").GetString()!));
+        other.Start();
+
+        var up = await cluster.Kv("up", "--detach");
+
+        Assert.True(up.ExitCode == 1 && up.Errors.Contains("The other nodes keep running", StringComparison.Ordinal), $"{up}");
+        Assert.Equal("PONG", await cluster.Redis(2, "PING"));
     }
 
     [Fact]

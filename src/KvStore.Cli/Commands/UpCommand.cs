@@ -137,11 +137,12 @@ internal static class UpCommand
         ClusterDirectory directory, ClusterLayout cluster, List<LocalNode> missing, CancellationToken cancelled)
     {
         var started = new List<LocalNode>();
+        var areOthersRunning = missing.Count < cluster.Active.Count();
         string? waiting = null;
         try
         {
             directory.WriteNodeFiles(cluster);
-            if (missing.Count == cluster.Active.Count()) directory.HealNetworkPartition();
+            if (!areOthersRunning) directory.HealNetworkPartition();
             foreach (var node in missing)
             {
                 var running = NodeProcess.Start(directory, node, init: !cluster.IsFounded);
@@ -160,9 +161,16 @@ internal static class UpCommand
                 if (waiting is null) throw;
             }
         }
+        catch (CliException problem) when (areOthersRunning && cluster.IsFounded)
+        {
+            // A node that has started may be the one that gives the running nodes their majority back.
+            throw new CliException(
+                problem.ExitCode,
+                $"{problem.Message.TrimEnd()}\nThe other nodes keep running; {Installation.Kv} status shows their state.");
+        }
         catch
         {
-            // Stop the nodes started here, so that no partial cluster remains. Nodes that were already running are unaffected.
+            // Stop the nodes started here, so that no partial cluster remains.
             foreach (var node in started)
             {
                 NodeProcess.Stop(node, StopsWithin);
