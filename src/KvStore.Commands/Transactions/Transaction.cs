@@ -5,7 +5,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Commands.Transactions;
 
 /// <summary>
-/// The commands between MULTI and EXEC, as one command: <c>KV.EXEC watched (key mark presence)... command...</c>. Replies with nil
+/// The commands between MULTI and EXEC, as one command: <c>KV.EXEC watched (key mark exists)... command...</c>. Replies with nil
 /// if a watched key has changed, and otherwise with each command's reply. As in Redis, an error in one command does not stop the
 /// others.
 /// </summary>
