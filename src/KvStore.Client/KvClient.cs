@@ -87,7 +87,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     internal TimeProvider Timers { get; }
 
-    internal long WallMilliseconds => _system.Scheduler.Now.ToUnixTimeMilliseconds();
+    internal long WallMilliseconds => LocalNode.Of(_system).Clock();
 
     /// <summary>Connects using the client's own actor system, which terminates with the client.</summary>
     /// <param name="contactPoints">The initial nodes, as "HOST:PORT" with the remoting port, or as "akka.tcp://NAME@HOST:PORT"

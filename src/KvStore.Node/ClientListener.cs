@@ -3,6 +3,7 @@ using Akka.Event;
 using KvStore.Client.Connection;
 using KvStore.Node.Actors;
 using KvStore.Node.Clients;
+using KvStore.Node.Clocks;
 using KvStore.Node.Coordinator;
 using KvStore.Node.Membership;
 using KvStore.Node.Overload;
@@ -37,6 +38,8 @@ internal static class ClientListener
         var failures = PortFailures.Get(system);
         var requests = NewQueue();
         var admission = node.Clients = new ClientAdmission(node.Accounts, batcher, NewQueue);
+        var clock = NodeClock.Get(system);
+        LocalNode.Of(system).Clock = () => clock.Now;
         LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, SendLocally, node.Settings.Shards));
         if (connections is null && !system.Settings.HasCluster) return;
         var stopped = coordinator.WatchAsync();

@@ -6,6 +6,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Node.Clients;
 using KvStore.Node.Clocks;
 using KvStore.Simulator.Machines;
 using KvStore.Wire;
@@ -84,6 +85,16 @@ public sealed class WrongClockSpec
         while (NodeClock.Get(test.Cluster.System(fast)).Cluster.Clocks < 3) await test.Wait(1);
         SetClock(test, fast, hours: 2);
         await AssertLaterWriteWins(test, key, fast, other);
+    });
+
+    [Fact]
+    public void The_console_of_a_node_with_a_slow_clock_hides_an_expired_value() => ExpiryCluster.Run(async test =>
+    {
+        await test.Send(0, "siblings", "SET k v EX 1");
+        while (NodeClock.Get(test.Cluster.System(2)).Cluster.Clocks < 3) await test.Wait(1);
+        SetClock(test, 2, hours: -2);
+        await test.Wait(2);
+        Assert.Empty(await new TextRequests(test.Cluster.System(2)).Get("k", "siblings"));
     });
 
     [Fact]

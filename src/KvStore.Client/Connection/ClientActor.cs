@@ -39,6 +39,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>The number of members queried in parallel when a caller waits for the ring, because one may be gone.</summary>
     private const int AskedForRing = 2;
 
+    private readonly LocalNode _localNode = LocalNode.Of(Context.System);
     private readonly KvClientOptions _options;
     private readonly string _clusterName;
     private readonly string _protocol;
@@ -350,7 +351,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private ReadResult? ReadResultOf(PendingCall pending, ReadCall call, ReplyVerdict? last)
     {
         var policy = _routes!.Ring.Buckets.Find(call.Key.Bucket)?.Conflicts ?? ConflictPolicy.Siblings;
-        var wall = Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
+        var wall = _localNode.Clock();
         var result = ReadResults.Of(last, pending.Attempts, policy, wall);
         if (last?.Answer is not ClientProtocol.GetDone { Result: GetResult.Done } done)
             return !pending.IsBehind ? result : BeginAgain(pending) ? null : ReadResults.BehindSession(result);

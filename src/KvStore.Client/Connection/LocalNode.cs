@@ -30,6 +30,12 @@ internal sealed class LocalNode(ActorSystem system) : IExtension
     /// <summary>Returns other systems that may have a node, for the time in which this one waits to join.</summary>
     public Func<IEnumerable<Address>> Peers { get; set; } = () => [];
 
+    /// <summary>
+    /// Returns the time by which clients hide expired values, in milliseconds since 1970 (UTC). A node supplies its corrected
+    /// time. With a slow machine clock, a client would show a value that a delete has found expired, and so has left alone.
+    /// </summary>
+    public Func<long> Clock { get; set; } = () => system.Scheduler.Now.ToUnixTimeMilliseconds();
+
     public Address Address => ((ExtendedActorSystem)system).Provider.DefaultAddress;
 
     public static LocalNode Of(ActorSystem system) => system.WithExtension<LocalNode, Provider>();
