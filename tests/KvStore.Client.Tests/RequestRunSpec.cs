@@ -29,6 +29,24 @@ public sealed class RequestRunSpec
         Assert.Equal(1, run.Attempts);
     }
 
+    /// <summary>The connections of a new client can all be slow to open. The last one tried must not decide the request.</summary>
+    [Fact]
+    public void Attempts_that_never_left_for_a_slow_node_do_not_use_up_the_limit()
+    {
+        var run = Started();
+        foreach (var slow in new[] { One, Two, Three })
+        {
+            run.SetWithdraw(static () => true);
+            run.OnSlow(slow, At(10), _effects);
+        }
+        run.SetWithdraw(static () => true);
+        Assert.Equal([Two, Three, One], Asked());
+
+        run.OnDue(At(110), _effects);
+
+        Assert.Equal([Two], Asked());
+    }
+
     [Fact]
     public void After_an_attempt_times_out_the_next_node_is_tried()
     {

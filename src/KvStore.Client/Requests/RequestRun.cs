@@ -32,6 +32,9 @@ internal sealed class RequestRun(
     private TimeSpan? _hedgeAt;
     private int _position;
 
+    /// <summary>The attempts that were withdrawn from a slow node before they were sent.</summary>
+    private int _diverted;
+
     /// <summary>The node of the latest attempt that was not marked as a repeat.</summary>
     private NodeId _firstTarget;
 
@@ -65,6 +68,12 @@ internal sealed class RequestRun(
 
     /// <summary>Whether invariant 6 applies.</summary>
     private bool IsExclusive => limits is { HasDeadlines: true, IsRead: false };
+
+    /// <summary>
+    /// The attempts that count toward the limit. If diverted ones did, a few connections that open slowly would use it up at once,
+    /// and the request would wait for the last of them until its deadline.
+    /// </summary>
+    private int CountedAttempts => Attempts - _diverted;
 
     /// <summary>Whether a final reply has arrived.</summary>
     private bool IsDecided => _last is { IsFinal: true };
@@ -137,9 +146,16 @@ internal sealed class RequestRun(
     public void OnSlow(NodeId node, TimeSpan now, List<RunEffect> effects)
     {
         if (IsFinished || _open is not [var attempt] || attempt.Node != node) return;
-        if (order.All(isSlow) || !_schedule.Allows(Attempts, limits.Deadline - now)) return;
-        if (attempt.TryWithdraw()) _open.Clear();
-        else if (!limits.IsRead || !budget.TrySpend(now)) return;
+        if (order.All(isSlow) || !_schedule.Allows(CountedAttempts, limits.Deadline - now)) return;
+        if (attempt.TryWithdraw())
+        {
+            _open.Clear();
+            _diverted++;
+        }
+        else if (!limits.IsRead || !budget.TrySpend(now))
+        {
+            return;
+        }
         Ask(now, effects);
     }
 
@@ -158,7 +174,7 @@ internal sealed class RequestRun(
         // The remaining attempts are kept for the case that the late node refuses the write.
         if (_isLookedUp && !_isInDoubt && _overdue.Count > 0) return;
         if ((limits.IsUnrepeatable && MayBeApplied)
-            || !_schedule.Allows(Attempts, limits.Deadline - now - pause) || !budget.TrySpend(now))
+            || !_schedule.Allows(CountedAttempts, limits.Deadline - now - pause) || !budget.TrySpend(now))
         {
             if (_overdue.Count == 0) Finish(effects);
         }
@@ -169,7 +185,8 @@ internal sealed class RequestRun(
     private void Hedge(TimeSpan now, List<RunEffect> effects)
     {
         _hedgeAt = null;
-        if (_open.Count == 1 && order.Count > 1 && Attempts < limits.MaxAttempts && budget.TrySpend(now)) Ask(now, effects);
+        var mayHedge = _open.Count == 1 && order.Count > 1 && CountedAttempts < limits.MaxAttempts;
+        if (mayHedge && budget.TrySpend(now)) Ask(now, effects);
     }
 
     private void Ask(TimeSpan now, List<RunEffect> effects)
@@ -183,7 +200,7 @@ internal sealed class RequestRun(
         }
         Attempts++;
         // No attempt waits for the last one, so it may start until the deadline.
-        var until = IsExclusive && Attempts == limits.MaxAttempts
+        var until = IsExclusive && CountedAttempts == limits.MaxAttempts
             ? limits.Deadline
             : Earlier(now + limits.AttemptTimeout, limits.Deadline);
         _open.Add(new Attempt(node, until));
