@@ -8,6 +8,12 @@ namespace KvStore.Commands.Copies;
 /// </summary>
 internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
 {
+    /// <summary>
+    /// The expiry time of an absent key with <see cref="KeyValue.HasHiddenValue"/>. Earlier releases ignore that field of an absent
+    /// key, whereas they would take a new field for a page.
+    /// </summary>
+    public const long HiddenValueMarker = 1;
+
     private const string Name = "KV.FETCH";
 
     internal static readonly CommandDefinition[] All =
@@ -30,7 +36,7 @@ internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
         fields.Flag(current.Exists);
         fields.Count(at.ExpiryTime);
         fields.Number(at.IsolatedWriter);
-        fields.Count(current.ExpiresAt);
+        fields.Count(current.HasHiddenValue ? HiddenValueMarker : current.ExpiresAt);
         fields.Count((int)current.Type);
         fields.Bytes(current.Bytes.Span);
         if (current.Members is not { } members) return Decision.Only(new Reply.Bytes(fields.Written));

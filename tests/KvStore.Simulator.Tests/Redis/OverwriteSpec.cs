@@ -105,7 +105,7 @@ public sealed class OverwriteSpec
     [Fact]
     public void The_expiry_of_the_later_of_two_concurrent_values_does_not_reveal_the_earlier() => Run(async (world, cluster) =>
     {
-        var (client, keys) = await Elect(cluster, 4);
+        var (client, keys) = await Elect(cluster, 5);
         foreach (var key in keys)
         {
             await client.Expect($"SET {key} later PX 500", "+OK");
@@ -123,8 +123,9 @@ public sealed class OverwriteSpec
         // Other clients still see the earlier value as a sibling, until it is deleted.
         await client.Expect($"DEL {keys[1]}", ":0");
         await client.Expect($"GETDEL {keys[2]}", "_");
+        await client.Expect($"EVAL return(redis.call('DEL',KEYS[1])) 2 {keys[4]} elsewhere", ":0");
         await world.Delay(Second / 10);
-        foreach (var key in keys[1..3]) Assert.False((await CopyOn(cluster, B, key)).Contains(Planted));
+        foreach (var key in keys[1..3].Append(keys[4])) Assert.False((await CopyOn(cluster, B, key)).Contains(Planted));
     });
 
     private static bool IsDone(IWireMessage reply) => reply is ClientProtocol.PutDone { Result: RequestResult.Done };
