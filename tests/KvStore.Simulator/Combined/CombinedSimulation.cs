@@ -108,6 +108,9 @@ internal sealed class CombinedSimulation
         var healthyEnd = _world.Delay(Second);
         await ForEachFeature(workload => workload.RunAgain(healthyEnd));
 
+        // Connections that are late by seconds are a fault too, and could make a new client's first request time out.
+        _world.Network.DelaysConnections = false;
+
         Enter("the checks");
         await Task.WhenAll(_features.Select(async feature => Report(feature.Name, await feature.Workload.Check())));
         Report("request paths", await new RequestPaths(_testbed).Check());

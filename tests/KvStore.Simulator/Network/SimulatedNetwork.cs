@@ -25,6 +25,9 @@ internal sealed class SimulatedNetwork
     /// <summary>The extra latency of each later message, in each direction.</summary>
     public TimeSpan ExtraDelay { get; set; }
 
+    /// <summary>Whether new connections can be late, as <see cref="SimulationOptions.OvertakeProbability"/> says.</summary>
+    public bool DelaysConnections { get; set; } = true;
+
     internal SimulatedConnections Connections { get; }
 
     /// <summary>
@@ -150,7 +153,8 @@ internal sealed class SimulatedNetwork
 
     internal bool IsHalfOpen() => _random.Chance(_world.Options.HalfOpenProbability);
 
-    internal TimeSpan DrawOvertaking() => _random.Chance(_world.Options.OvertakeProbability) ? DrawLateness() : TimeSpan.Zero;
+    internal TimeSpan DrawOvertaking() =>
+        DelaysConnections && _random.Chance(_world.Options.OvertakeProbability) ? DrawLateness() : TimeSpan.Zero;
 
     internal TimeSpan DrawLateness() => _random.Between(TimeSpan.Zero, _world.Options.MaxLateness);
 
