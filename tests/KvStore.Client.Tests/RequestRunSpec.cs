@@ -29,7 +29,7 @@ public sealed class RequestRunSpec
         Assert.Equal(1, run.Attempts);
     }
 
-    /// <summary>The connections of a new client can all be slow to open. The last one tried must not decide the request.</summary>
+    /// <summary>A new client's connections can all be slow to open. The last one must not decide the request.</summary>
     [Fact]
     public void Attempts_that_never_left_for_a_slow_node_do_not_use_up_the_limit()
     {

@@ -70,8 +70,8 @@ internal sealed class RequestRun(
     private bool IsExclusive => limits is { HasDeadlines: true, IsRead: false };
 
     /// <summary>
-    /// The attempts that count toward the limit. If diverted ones did, a few connections that open slowly would use it up at once,
-    /// and the request would wait for the last of them until its deadline.
+    /// The attempts that count toward the limit. If diverted ones did, a few connections that open slowly would use it up at
+    /// once, and the request would wait for the last of them until its deadline.
     /// </summary>
     private int CountedAttempts => Attempts - _diverted;
 

@@ -9,8 +9,8 @@ namespace KvStore.Commands.Copies;
 internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
 {
     /// <summary>
-    /// The expiry time of an absent key with <see cref="KeyValue.HasHiddenValue"/>. Earlier releases ignore that field of an absent
-    /// key, whereas they would take a new field for a page.
+    /// The expiry time of an absent key with <see cref="KeyValue.HasHiddenValue"/>. Earlier releases ignore that field of an
+    /// absent key, whereas they would take a new field for a page.
     /// </summary>
     public const long HiddenValueMarker = 1;
 
