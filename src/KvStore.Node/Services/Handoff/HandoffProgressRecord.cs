@@ -7,8 +7,8 @@ namespace KvStore.Node.Handoff;
 
 /// <summary>
 /// The progress of a stream, as stored on its receiver's disk: <c>format (1 byte) | complete (1 byte) | the source's seen vector
-/// | state key of the last name, or nothing</c>. A record that cannot be decoded is treated as absent, and the stream starts from
-/// the beginning.
+/// | state key of the last name, or nothing</c>. A record that cannot be read or decoded is treated as absent, and the stream
+/// starts from the beginning.
 /// </summary>
 internal static class HandoffProgressRecord
 {
@@ -26,8 +26,19 @@ internal static class HandoffProgressRecord
         return bytes[..(length + last.Length)];
     }
 
-    public static HandoffProgress Load(LsmStore store, HandoffId handoff) =>
-        store.Get(DataKeys.Handoff(handoff)) is { Length: > Header } bytes && bytes[0] == Format ? Read(bytes) : default;
+    public static HandoffProgress Load(LsmStore store, HandoffId handoff)
+    {
+        try
+        {
+            var bytes = store.Get(DataKeys.Handoff(handoff));
+            return bytes is { Length: > Header } && bytes[0] == Format ? Read(bytes) : default;
+        }
+        catch (StorageException failure) when (failure is CorruptionException or StorageIOException)
+        {
+            // The healer drops the block. Receiving a key twice is harmless, whereas a failure here would stop the node.
+            return default;
+        }
+    }
 
     private static HandoffProgress Read(ReadOnlySpan<byte> bytes)
     {
