@@ -1,6 +1,9 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Security.Cryptography;
 using Amazon.Runtime;
+using Amazon.Runtime.Internal;
 using Amazon.S3;
 using Amazon.S3.Model;
 using KvStore.Data.Archives;
@@ -18,10 +21,12 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly AmazonS3Client _client;
+    private readonly Func<string?, AmazonS3Client> _newClient;
+    private readonly AmazonS3Client _firstClient;
     private readonly string _bucket;
     private readonly string _prefix;
     private readonly CancellationToken _cancelled;
+    private volatile AmazonS3Client _client;
 
     /// <param name="location">The URL.</param>
     /// <param name="endpoint">The server's URL, or null for the one that the SDK is configured with.</param>
@@ -34,10 +39,13 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
             throw new BackupException($"{location} is not a place in a bucket. Nothing was changed. Use s3://BUCKET/PREFIX.");
         (_bucket, _prefix, _cancelled) = (parts[0], string.Concat(parts.Skip(1).Select(part => $"{part}/")), cancelled);
         Location = BackupFolder.S3Scheme + string.Join('/', parts);
+        _newClient = region => credentials is null
+            ? new AmazonS3Client(S3Settings.ConfigOf(endpoint, region))
+            : new AmazonS3Client(credentials, S3Settings.ConfigOf(endpoint, region));
         try
         {
-            var config = ConfigOf(endpoint);
-            _client = credentials is null ? new AmazonS3Client(config) : new AmazonS3Client(credentials, config);
+            _firstClient = _newClient(null);
+            _client = _firstClient;
         }
         catch (AmazonClientException problem)
         {
@@ -48,11 +56,30 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
     public string Location { get; }
 
     /// <summary>KvStore.Hosting finds this method by its name, because it does not reference this package.</summary>
-    public static IArchiveStorage Open(string location, CancellationToken cancelled) =>
-        new S3Storage(location, Variable("AWS_ENDPOINT_URL_S3") ?? Variable("AWS_ENDPOINT_URL"), credentials: null, cancelled);
+    public static IArchiveStorage Open(string location, CancellationToken cancelled)
+    {
+        var endpoint = S3Settings.Variable("AWS_ENDPOINT_URL_S3") ?? S3Settings.Variable("AWS_ENDPOINT_URL");
+        return new S3Storage(location, endpoint, credentials: null, cancelled);
+    }
 
-    public long? LengthOf(string name) =>
-        Send(limit => _client.GetObjectMetadataAsync(_bucket, _prefix + name, limit), IsMissing)?.ContentLength;
+    public StoredObject? Find(string name)
+    {
+        if (Send(limit => Head(name, limit), IsMissing) is not { } found) return null;
+        return new StoredObject(name, found.ContentLength)
+        {
+            WrittenAt = found.LastModified?.ToUniversalTime(),
+            Version = found.ETag,
+            IsArchived = IsArchive(found.StorageClass) || !string.IsNullOrEmpty(found.ArchiveStatus?.Value),
+        };
+    }
+
+    public IEnumerable<StoredObject> Survey(NameRange skipped) =>
+        ObjectsUnder(_prefix, skipped).Select(found => new StoredObject(found.Key[_prefix.Length..], found.Size ?? 0)
+        {
+            WrittenAt = found.LastModified?.ToUniversalTime(),
+            Version = found.ETag,
+            IsArchived = IsArchive(found.StorageClass),
+        });
 
     public string? Get(string name, Action<ReadOnlySpan<byte>> receive)
     {
@@ -61,7 +88,7 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
         long received = 0;
         for (var attempt = 1; ; attempt++)
         {
-            using var response = Send(limit => _client.GetObjectAsync(request, limit), IsMissing);
+            using var response = Send(limit => Download(request, name, limit), IsMissing);
             if (response is null) return null;
             try
             {
@@ -102,45 +129,96 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
     public IEnumerable<string> List(string folder)
     {
         var prefix = folder.Length == 0 ? _prefix : $"{_prefix}{folder}/";
-        var request = new ListObjectsV2Request { BucketName = _bucket, Prefix = prefix };
-        do
-        {
-            var page = Send(limit => _client.ListObjectsV2Async(request, limit))!;
-            // Consoles create an empty object for a folder.
-            foreach (var found in (page.S3Objects ?? []).Where(one => !one.Key.EndsWith('/')))
-                yield return found.Key[prefix.Length..];
-            request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
-        }
-        while (request.ContinuationToken is not null);
+        return ObjectsUnder(prefix, skipped: null).Select(found => found.Key[prefix.Length..]);
     }
 
     public void Delete(string name) => Send(limit => _client.DeleteObjectAsync(_bucket, _prefix + name, limit), IsMissing);
 
-    public void Dispose() => _client.Dispose();
-
-    private static AmazonS3Config ConfigOf(string? endpoint)
+    public void Dispose()
     {
-        // Compatible stores reject the optional checksums. Uploads are signed with their SHA-256, and readers check our own.
-        var config = new AmazonS3Config
-        {
-            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
-            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-        };
-        if ((endpoint ?? config.ServiceURL) is not { Length: > 0 } url) return config;
-        config.ServiceURL = url;
-        config.ForcePathStyle = true;
-        config.AuthenticationRegion = Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION") ?? "us-east-1";
-        return config;
+        _firstClient.Dispose();
+        _client.Dispose();
     }
 
-    private static string? Variable(string name) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+    private static bool IsArchive(S3StorageClass? storageClass) => storageClass?.Value is "GLACIER" or "DEEP_ARCHIVE";
+
+    /// <summary>Returns the bucket's region if the request was refused for naming another.</summary>
+    private static string? RightRegion(AmazonS3Exception refusal) =>
+        refusal is { StatusCode: HttpStatusCode.MovedPermanently or HttpStatusCode.BadRequest }
+        && refusal.InnerException is HttpErrorResponseException { Response: var response }
+        && response.GetHeaderValue("x-amz-bucket-region") is { Length: > 0 } region
+            ? region
+            : null;
 
     private static bool IsMissing(AmazonS3Exception refusal) =>
         refusal is { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" };
 
-    private PutObjectRequest Upload(string name, Stream content) =>
-        new() { BucketName = _bucket, Key = _prefix + name, InputStream = content, UseChunkEncoding = false };
+    /// <summary>This is the first request of every command, so it also finds the bucket's region.</summary>
+    private async Task<GetObjectMetadataResponse> Head(string name, CancellationToken limit)
+    {
+        try
+        {
+            return await _client.GetObjectMetadataAsync(_bucket, _prefix + name, limit);
+        }
+        catch (AmazonS3Exception refusal) when (_client == _firstClient && RightRegion(refusal) is { } region)
+        {
+            _client = _newClient(region);
+            return await _client.GetObjectMetadataAsync(_bucket, _prefix + name, limit);
+        }
+    }
+
+    private async Task<GetObjectResponse> Download(GetObjectRequest request, string name, CancellationToken limit)
+    {
+        try
+        {
+            return await _client.GetObjectAsync(request, limit);
+        }
+        catch (AmazonS3Exception refusal) when (refusal.ErrorCode == "InvalidObjectState")
+        {
+            throw new BackupException(
+                $"{Location}/{name} cannot be read: {StoredObject.Archived}. Nothing was changed. "
+                + "Retrieve it with aws s3api restore-object, or use another backup.")
+            {
+                Detail = StoredObject.Archived,
+            };
+        }
+    }
+
+    private IEnumerable<S3Object> ObjectsUnder(string prefix, NameRange? skipped)
+    {
+        // A directory bucket lists in no order, and rejects StartAfter.
+        if (_bucket.EndsWith("--x-s3", StringComparison.Ordinal)) skipped = null;
+        var request = new ListObjectsV2Request { BucketName = _bucket, Prefix = prefix };
+        while (true)
+        {
+            var page = Send(limit => _client.ListObjectsV2Async(request, limit))!;
+            var objects = page.S3Objects ?? [];
+
+            // Consoles create an empty object for a folder.
+            foreach (var found in objects.Where(one => !one.Key.EndsWith('/'))) yield return found;
+            if (page.IsTruncated != true || page.NextContinuationToken is null) yield break;
+            request = new ListObjectsV2Request { BucketName = _bucket, Prefix = prefix };
+            if (objects is [.., var last] && skipped?.Contains(last.Key[prefix.Length..]) == true)
+                request.StartAfter = prefix + skipped.Before;
+            else request.ContinuationToken = page.NextContinuationToken;
+        }
+    }
+
+    [SuppressMessage("Security", "CA5351", Justification = "S3 defines the header. It protects nothing but the transfer.")]
+    private PutObjectRequest Upload(string name, Stream content)
+    {
+        // A bucket with Object Lock refuses an upload without a checksum, and this is the one that every store accepts.
+        var digest = Convert.ToBase64String(MD5.HashData(content));
+        content.Position = 0;
+        return new PutObjectRequest
+        {
+            BucketName = _bucket,
+            Key = _prefix + name,
+            InputStream = content,
+            MD5Digest = digest,
+            UseChunkEncoding = false,
+        };
+    }
 
     /// <summary>Waits for a request. Returns the default value if the server's refusal is an expected one.</summary>
     private T? Send<T>(Func<CancellationToken, Task<T>> request, Func<AmazonS3Exception, bool>? isExpected = null, long bytes = 0)
@@ -157,7 +235,8 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
             return default;
         }
         catch (Exception problem) when (problem is AmazonServiceException or AmazonClientException or HttpRequestException
-            or IOException or System.Net.Sockets.SocketException or TimeoutException or OperationCanceledException)
+            or IOException or System.Net.Sockets.SocketException or TimeoutException or OperationCanceledException
+            or ProcessAWSCredentialException or InvalidDataException)
         {
             _cancelled.ThrowIfCancellationRequested();
             throw Unavailable(problem is OperationCanceledException ? "the request timed out" : problem.Message);
@@ -166,5 +245,7 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
 
     private ArchiveUnavailableException Unavailable(string why) => new(
         $"{Location} cannot be used ({why.Trim().TrimEnd('.')}). Finished backups are unchanged. "
-        + "Check the bucket, the AWS credentials, AWS_REGION and AWS_ENDPOINT_URL_S3.");
+        + (why.Contains("SSO", StringComparison.Ordinal)
+            ? "Run aws sso login."
+            : "Check the bucket, the AWS credentials, AWS_REGION and AWS_ENDPOINT_URL_S3."));
 }

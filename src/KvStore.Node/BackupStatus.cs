@@ -12,15 +12,20 @@ internal sealed record BackupStatus(
 {
     private const int StalledSeconds = 60;
 
-    public bool IsStalled => AgeSeconds > StalledSeconds;
+    /// <summary>Whether it had restorable times, and has lost the files for all of them.</summary>
+    public bool IsLost { get; init; }
+
+    public bool IsStalled => IsLost || AgeSeconds > StalledSeconds;
 
     public string Summary => RestorableThrough is { } last
         ? $"Backup {Name} {(IsStalled ? "has stalled, and " : "")}is restorable through "
             + string.Create(CultureInfo.InvariantCulture, $"{last.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, {Age} ago.")
+        : IsLost ? $"Backup {Name} has lost files, and has no restorable time."
         : $"Backup {Name} began {Age} ago, and has no restorable time yet.";
 
     /// <summary>Empty unless it has stalled.</summary>
     public string Remedy => !IsStalled ? ""
+        : IsLost ? "If it is running, it takes a new base. Check the backup's output, and what has happened to its files."
         : RestorableThrough is null ? "It may still be copying its first base. Check the backup's output."
         : "Check the backup's process and its storage, or end it with kv backup DEST --stop.";
 
@@ -33,6 +38,9 @@ internal sealed record BackupStatus(
 
     public static IEnumerable<BackupStatus> Of(NodeContext node) =>
         from follower in node.Disk.Data.Followers.All
-        let age = node.Clock.Now - (follower.RestorableThrough ?? follower.Since).ToUnixTimeMilliseconds()
-        select new BackupStatus(follower.Name, follower.RestorableFrom, follower.RestorableThrough, Math.Max(0, age / 1000));
+        let age = node.Clock.Now - (follower.RestorableThrough ?? follower.LostAt ?? follower.Since).ToUnixTimeMilliseconds()
+        select new BackupStatus(follower.Name, follower.RestorableFrom, follower.RestorableThrough, Math.Max(0, age / 1000))
+        {
+            IsLost = follower.LostAt is not null,
+        };
 }

@@ -13,6 +13,9 @@ internal static class BackupReport
 {
     private const string NotCounted = "not counted";
 
+    /// <summary>A listing checks only so many index pages in object storage, where each costs a request.</summary>
+    private const int CheckedPages = 32;
+
     public static void Write(BackupFolder folder, BackupResult result, IReadOnlyList<string> removed, bool asJson)
     {
         var backup = result.Manifest;
@@ -30,7 +33,7 @@ internal static class BackupReport
                     schema = 1,
                     outcome = "done",
                     folder = folder.Path,
-                    backup = JsonOf(backup),
+                    backup = JsonOf(backup, ArchiveDamage.None),
                     copied_bytes = result.CopiedBytes,
                     seconds,
                     removed,
@@ -60,6 +63,7 @@ internal static class BackupReport
     {
         var table = new TextTable("backup", "begun", "nodes", "buckets", "keys", "size", "sure", "items", "events");
         List<object> backups = [], unreadable = [];
+        var found = Check(folder);
         foreach (var name in folder.Names())
         {
             if (!folder.TryRead(name, out var backup, out var problem))
@@ -68,15 +72,19 @@ internal static class BackupReport
                 unreadable.Add(new { name, problem });
                 continue;
             }
-            backups.Add(JsonOf(backup));
+            backups.Add(JsonOf(backup, found));
+            if (backup.Files.FirstOrDefault(found.IsDamaged) is { } file)
+                HttpVerb.Remark(
+                    $"warning: backup {name} has {ProgressLine.Count(backup.Files.Count(found.IsDamaged), "damaged file")}. "
+                    + $"{folder.PathOf(file)}: {found.Problems[file.ObjectName]}. Run {Installation.Kv} verify {folder.Path}");
             var contents = ContentsOf(backup);
             table.Add(
                 name, Begun(backup), $"{backup.Ring.Members.Length - backup.Away.Count()} of {backup.Ring.Members.Length}",
                 $"{BucketsOf(backup).Count()}", TextOf(contents.Keys), ByteSize.Text(BytesOf(backup)),
-                backup.Doubts.Count == 0 ? "yes" : "no", TextOf(contents.Items), TextOf(contents.Events));
+                DoubtsOf(backup, found).Count == 0 ? "yes" : "no", TextOf(contents.Items), TextOf(contents.Events));
         }
         if (!asJson) table.Write(Console.Out);
-        var timeline = new TimelineReport(folder.ReadCatalogOrEmpty(out var damage));
+        var timeline = new TimelineReport(folder.ReadCatalogOrEmpty(out var damage), found);
         if (damage is not null)
         {
             HttpVerb.Remark(damage.Message);
@@ -95,15 +103,30 @@ internal static class BackupReport
             sum.Keys + count?.Keys, sum.Items + count?.Items, sum.Events + count?.Events, sum.Snapshots + count?.Snapshots,
             sum.Bytes + count?.Bytes));
 
-    private static object JsonOf(BackupManifest backup) => new
+    private static ArchiveDamage Check(BackupFolder folder)
+    {
+        var catalog = folder.ReadCatalogOrEmpty(out _);
+        var firstPage = folder.IsLocal ? catalog.FirstPage : Math.Max(catalog.FirstPage, catalog.OpenPage - CheckedPages);
+        return new ArchiveCheck(folder).Run(catalog, firstPage);
+    }
+
+    private static IReadOnlyList<string> DoubtsOf(BackupManifest backup, ArchiveDamage damage)
+    {
+        if (!backup.Files.Any(damage.IsDamaged)) return backup.Doubts;
+        var coverage = damage.CoverageOf(backup);
+        return [.. coverage.Gaps, .. coverage.Doubts];
+    }
+
+    private static object JsonOf(BackupManifest backup, ArchiveDamage damage) => new
     {
         name = backup.Name,
         begun = Begun(backup),
         moment = backup.Cut is { } cut ? TimelineReport.Text(cut.Time) : null,
         cluster = backup.Ring.Cluster.ToString(),
         epoch = backup.Ring.Epoch.ToString(),
-        sure = backup.Doubts.Count == 0,
-        doubts = backup.Doubts,
+        sure = DoubtsOf(backup, damage).Count == 0,
+        doubts = DoubtsOf(backup, damage),
+        damaged_files = backup.Files.Count(damage.IsDamaged),
         keys = ContentsOf(backup).Keys,
         items = ContentsOf(backup).Items,
         events = ContentsOf(backup).Events,

@@ -19,21 +19,58 @@ internal static class ContinuousBackup
                 ExitCode.Failed,
                 "--follow needs cluster version 5; nothing was done. Upgrade all nodes, and make single backups until then.");
         endpoints.RetriesFailedNodes = true;
-        using var writer = Destinations.OpenWriter(destination, endpoints.Cluster, follows: true, context.Cancelled);
-        if (asks) await Confirm(writer, options.Keep, context.Cancelled);
-        await using var source = new HttpBackupSource(endpoints, writer.Folder);
+        string? name = null;
+        while (true)
+        {
+            using var writer = Destinations.OpenWriter(destination, endpoints.Cluster, follows: true, context.Cancelled);
+            if (asks && name is null) await Confirm(writer, options.Keep, context.Cancelled);
+            await using var source = new HttpBackupSource(endpoints, writer.Folder);
+            name ??= await ChooseName(context, writer, FollowOptions.ReaderPrefix + source.Holder);
+            try
+            {
+                writer.BeginFollowing(name);
+                return await Follow(context, source, writer, options);
+            }
+            catch (DestinationLostException lost) when (MayBeginAgain(writer.Folder.Path, name))
+            {
+                Log($"{lost.What} The backup begins again there.");
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns whether the path of a lost folder has nothing, or still this backup. Following into any other would prune it, and
+    /// a missing parent suggests a volume that is not mounted.
+    /// </summary>
+    internal static bool MayBeginAgain(string path, string name)
+    {
+        if (!Directory.Exists(path)) return Directory.Exists(Path.GetDirectoryName(path));
+        if (!Directory.EnumerateFileSystemEntries(path).Any()) return true;
+        return BackupFolder.IsAt(path) && BackupFolder.Open(path).ReadCatalogOrEmpty(out _).Reader == name;
+    }
+
+    private static async Task<string> ChooseName(VerbContext context, BackupWriter writer, string derived)
+    {
+        var names = await FollowerNames.Ask(context, writer.Folder, writer.IsAt);
+        var (name, remark) = names.Choose(writer.Catalog, writer.Folder.Path, derived);
+        if (remark is not null) Log(remark);
+        return name;
+    }
+
+    private static async Task<int> Follow(VerbContext context, ILogSource source, BackupWriter writer, FollowOptions options)
+    {
         Log($"following the cluster into {writer.Folder.Path}");
+        var logged = options with { Backup = options.Backup with { Remark = Log }, EventsIn = LogEvents.In };
+        var follower = new LogFollower(source, writer, logged, LogEvents.RingIn);
         try
         {
-            var backup = options.Backup with { Reader = source.Holder, Remark = Log };
-            await new LogFollower(source, writer, options with { Backup = backup, EventsIn = LogEvents.In }, LogEvents.RingIn)
-                .Run(context.Cancelled);
+            await follower.Run(context.Cancelled);
         }
         catch (OperationCanceledException) when (context.Cancelled.IsCancellationRequested)
         {
             Log("stopped. The nodes keep their logs: run the same command to continue, or end the backup with --stop.");
         }
-        var last = writer.Catalog.LastRestorable is { } moment ? TimelineReport.Text(moment.Time) : null;
+        var last = follower.LastIntact is { } moment ? TimelineReport.Text(moment.Time) : null;
         if (context.WantsJson) Json.Write(new { schema = 1, outcome = "done", folder = writer.Folder.Path, restorable = last });
         else Console.WriteLine($"last restorable time: {last ?? "none"}");
         return ExitCode.Done;
@@ -43,7 +80,7 @@ internal static class ContinuousBackup
     public static async Task<int> Stop(VerbContext context, string destination)
     {
         var isName = destination.StartsWith(FollowOptions.ReaderPrefix, StringComparison.Ordinal) && !Path.Exists(destination);
-        var reader = (isName ? destination : Destinations.Open(destination, context.Cancelled).ReadCatalog().Reader)
+        var reader = (isName ? destination : await NameOf(context, destination))
             ?? throw new CliException(
                 ExitCode.Failed,
                 $"{destination} has no continuous backup; nothing was done. Give the name that {Installation.Kv} status shows.");
@@ -67,6 +104,21 @@ internal static class ContinuousBackup
         if (context.WantsJson) Json.Write(new { schema = 1, outcome = "done", name = reader });
         else Console.WriteLine($"the nodes no longer keep their logs for {destination}. What it holds can still be restored.");
         return ExitCode.Done;
+    }
+
+    /// <summary>Refuses a copy, because its name would end the original.</summary>
+    private static async Task<string?> NameOf(VerbContext context, string destination)
+    {
+        var folder = Destinations.Open(destination, context.Cancelled);
+
+        // The nodes are asked first, because a running follower makes their times later than those of an earlier catalog.
+        var names = await FollowerNames.Ask(context, folder, isSameFolder: _ => false);
+        var catalog = folder.ReadCatalog();
+        if (!names.IsCopy(catalog, folder.Path)) return catalog.Reader;
+        throw new CliException(
+            ExitCode.Failed,
+            $"{destination} is a copy of the backup {catalog.Reader}, and the nodes keep no logs for the copy; nothing was done. "
+            + $"To end the original, run {Installation.Kv} backup {catalog.Reader} --stop");
     }
 
     private static async Task Confirm(BackupWriter writer, TimeSpan keep, CancellationToken cancelled)

@@ -21,5 +21,5 @@ internal static class Destinations
             ? BackupWriter.Open(
                 S3Storage.Open(destination, cancelled), cluster, $"{Guid.NewGuid():N}",
                 follows ? null : DateTimeOffset.UtcNow - FollowerLease)
-            : BackupWriter.Open(destination, cluster);
+            : BackupWriter.Open(destination, cluster, id: $"{Guid.NewGuid():N}");
 }

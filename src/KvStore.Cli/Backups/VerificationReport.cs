@@ -59,7 +59,7 @@ internal static class VerificationReport
         }
         Console.WriteLine(found.Damaged.Count == 0
             ? $"sound: {found.Files} files, {ByteSize.Text(found.Bytes)}"
-            : "damaged: see above. Nothing was changed. "
+            : "damaged: see above. Nothing was changed. A running continuous backup replaces missing files by itself. "
                 + $"A new backup also repairs the files that nodes still have: {Installation.Kv} backup {path}");
     }
 

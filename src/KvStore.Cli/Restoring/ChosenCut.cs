@@ -27,6 +27,7 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
     /// <exception cref="BackupException">The time cannot be restored, or the archive is damaged.</exception>
     public static ChosenCut Of(BackupFolder folder, Catalog catalog, DateTimeOffset time, bool acceptsRisk = false)
     {
+        if (catalog.StandInFor(time) is { } stored) return Of(folder, catalog, stored.Time, acceptsRisk) with { At = time };
         var listed = ListedStamp(catalog, time);
         var plan = listed is { } stamp ? CutPlan.AtStamp(folder, catalog, stamp) : CutPlan.At(folder, catalog, time);
         var covering = catalog.Intervals.FirstOrDefault(interval => listed is null
@@ -106,7 +107,7 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
     {
         Moment?[] ends =
         [
-            catalog.Intervals.LastOrDefault(interval => interval.To.Time <= time)?.To,
+            catalog.Intervals.Select(catalog.WithIdleTime).LastOrDefault(interval => interval.To.Time <= time)?.To,
             catalog.Intervals.FirstOrDefault(interval => interval.From.Time >= time)?.From,
         ];
         var nearest = ends.OfType<Moment>().Select(end => TimeText.Exact(end.Time)).ToList();

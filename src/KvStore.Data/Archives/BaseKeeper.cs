@@ -5,20 +5,23 @@ using KvStore.Storage;
 namespace KvStore.Data.Archives;
 
 /// <summary>
-/// Takes a follower's bases and prunes its archive, beside the rounds. Only the follower calls it.
-/// <para>Invariant: it does one job at a time, so pruning never sees the files of an unfinished base.</para>
+/// Checks a follower's archive, takes its bases and prunes it, beside the rounds. Only the follower calls it.
+/// <para>Invariant: it does one job at a time, so pruning never sees the files of an unfinished base, and a check never misses
+/// a file that was pruned.</para>
 /// </summary>
 internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowOptions options)
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(10);
 
     private readonly TimeProvider _time = options.Backup.Time;
+    private readonly ArchiveWatch _watch = new(writer, options);
     private volatile bool _needsLogs;
+    private volatile bool _hasNews;
     private TimeSpan _pause;
     private long _endedAt;
     private bool _isPruned;
     private Moment? _horizon;
-    private HashSet<string> _unreadable = [];
+    private string? _checkFailure;
     private IReadOnlyList<NodeId> _tried = [];
 
     public Task Job { get; private set; } = Task.CompletedTask;
@@ -26,32 +29,68 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
     /// <summary>Whether a base has yet to read the logs between its checkpoints and its cut.</summary>
     public bool NeedsLogs => _needsLogs;
 
+    /// <summary>Whether the last job may have changed the restorable times.</summary>
+    public bool HasNews => _hasNews;
+
+    /// <inheritdoc cref="ArchiveWatch.Damage"/>
+    public ArchiveDamage? Damage => _watch.Damage;
+
     /// <summary>Starts the job that is due, if none is running. Throws what has ended the last one unexpectedly.</summary>
     /// <param name="answering">The nodes that have replied in this round.</param>
     /// <param name="cut">The round's cut.</param>
     /// <param name="clockOffset">How far the cluster's time is ahead of the follower's.</param>
+    /// <param name="isIdle">Whether the round has found no data.</param>
     /// <param name="cancelled">Ends the job.</param>
-    public async Task Tend(IReadOnlyList<NodeId> answering, Moment cut, TimeSpan clockOffset, CancellationToken cancelled)
+    public async Task Tend(
+        IReadOnlyList<NodeId> answering, Moment cut, TimeSpan clockOffset, bool isIdle, CancellationToken cancelled)
     {
         if (!Job.IsCompleted) return;
         await Job;
+        _hasNews = false;
+        Job = CheckAndWork();
+
+        async Task CheckAndWork()
+        {
+            if (_watch.IsDue(isIdle)) await Check();
+            await Work(answering, cut, clockOffset, cancelled);
+        }
+    }
+
+    private async Task Check()
+    {
+        _hasNews = Damage is null;
+        var failure = await FailureOf(() =>
+        {
+            _watch.Check();
+            return Task.CompletedTask;
+        });
+        if (failure is not null && _checkFailure is null)
+            options.Warn($"the files cannot be checked, so the nodes report no later time. {failure}");
+        if (failure is null && _checkFailure is not null) options.Backup.Remark?.Invoke("the files can be checked again");
+        _checkFailure = failure;
+    }
+
+    private Task Work(IReadOnlyList<NodeId> answering, Moment cut, TimeSpan clockOffset, CancellationToken cancelled)
+    {
         var due = answering.Where(node => NeedsBase(writer.Catalog.OpenRunOf(node), cut.Time)).ToList();
         var isDue = due.Count > 0;
         // A node that has not been tried must not wait for the failures of another, because the times may be a gap meanwhile.
         if (!isDue || due.Except(_tried).Any()) _pause = TimeSpan.Zero;
         if (isDue && (_pause == TimeSpan.Zero || _time.GetElapsedTime(_endedAt) >= _pause))
-            Job = Guarded(() => TakeBase(answering, new FollowedTime(cut.Stamp, clockOffset), cancelled));
-        else if (writer.Catalog.LastRestorable is { } last)
-        {
-            // The earlier of two clocks, so that one that jumps ahead prunes nothing.
-            var cutoff = new[] { last.Time, _time.GetUtcNow() }.Min() - options.Keep;
-            if (!_isPruned || writer.Catalog.HorizonAt(cutoff) != _horizon) Job = Guarded(() => Prune(cutoff));
-        }
+            return Guarded(() => TakeBase(answering, new FollowedTime(cut.Stamp, clockOffset), cancelled));
+
+        // The window ends at the last intact time, so that damaged backups never displace the last intact one.
+        if (Damage is not { } damage || CheckedTimes.Of(writer.Catalog, damage).Intact is not [.., var last])
+            return Task.CompletedTask;
+
+        // The earlier of two clocks, so that one that jumps ahead prunes nothing.
+        var cutoff = new[] { last.To.Time, _time.GetUtcNow() }.Min() - options.Keep;
+        return _isPruned && writer.Catalog.HorizonAt(cutoff) == _horizon ? Task.CompletedTask : Guarded(() => Prune(cutoff));
     }
 
     private bool NeedsBase(LogRun? run, DateTimeOffset now) =>
         run is not { Bases: [.., var newest] } || now - newest.Cut.Time >= options.BaseEvery
-        || run.BytesSinceBase > Math.Max(newest.Bytes, options.MinLogBytes) || _unreadable.Contains(newest.Backup);
+        || run.BytesSinceBase > Math.Max(newest.Bytes, options.MinLogBytes) || Damage?.NeedsBase(run) == true;
 
     private async Task TakeBase(IReadOnlyList<NodeId> nodes, FollowedTime followed, CancellationToken cancelled)
     {
@@ -67,11 +106,13 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
                 Reader = writer.Catalog.Reader!,
                 LogUse = LogUse.Follow,
                 IsQuick = options.Backup.IsQuick || !writer.Folder.IsLocal,
+                IsDamaged = Damage is { } damage ? damage.IsDamaged : null,
                 OnCut = BeginRuns,
             };
             var result = await new BackupRun(source, writer, backup).Run(cancelled);
             writer.Commit(catalog => catalog.WithBases(result.Manifest, page));
             _isPruned = false;
+            _watch.OnArchiveChanged();
             foreach (var (node, why) in result.Away) options.Warn($"node {node.Short()} is left out of the base. {why}");
             options.Backup.Remark?.Invoke($"base {result.Manifest.Name} is complete");
         }
@@ -103,22 +144,29 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
                 $"{writer.Folder.ManifestPath(name)} cannot be read, so old files stay. "
                 + "If a later release wrote it, update to that release. Otherwise delete it.");
         }
-        _unreadable = [.. result.Unreadable, .. writer.Catalog.Bases.Select(one => one.Backup).Except(writer.Folder.Names())];
+        if (result.Removed.Count > 0) _watch.OnArchiveChanged();
         return Task.CompletedTask;
     }
 
     private async Task Guarded(Func<Task> job)
+    {
+        _hasNews = true;
+        if (await FailureOf(job) is { } failure) options.Warn(failure);
+    }
+
+    private static async Task<string?> FailureOf(Func<Task> job)
     {
         // Storage calls block, and the round must not wait for them.
         await Task.Yield();
         try
         {
             await job();
+            return null;
         }
         catch (Exception problem) when (problem is StorageException or IOException or UnauthorizedAccessException
             or (BackupException and not WriterReplacedException))
         {
-            options.Warn(problem.Message);
+            return problem.Message;
         }
     }
 }

@@ -34,7 +34,10 @@ internal sealed record Catalog
     /// <summary>The name under which the nodes retain their logs for this archive.</summary>
     public string? Reader { get; init; }
 
-    /// <summary>The follower's own time when it last stored chunks.</summary>
+    /// <summary>The path or URL at which it was last followed. It differs in a copy, and after a move.</summary>
+    public string? Place { get; init; }
+
+    /// <summary>The follower's own time when it last committed a round.</summary>
     public DateTimeOffset? FollowedAt { get; init; }
 
     public long NextRun { get; init; }
@@ -52,6 +55,9 @@ internal sealed record Catalog
 
     public IReadOnlyList<RestorableInterval> Intervals { get; init; } = [];
 
+    /// <summary>Periods without a write, each from the end of an interval. That cut is the state at all their times.</summary>
+    public IReadOnlyList<RestorableInterval> Idle { get; init; } = [];
+
     /// <summary>Null before the first run, and if release 0.4.0 wrote the catalog.</summary>
     public CutHistory? History { get; init; }
 
@@ -60,16 +66,38 @@ internal sealed record Catalog
     [JsonIgnore]
     public long OpenPage => FirstPage + Pages.Count;
 
+    /// <summary>The first page that the newest bases of the open runs need.</summary>
     [JsonIgnore]
-    public Moment? LastRestorable => Intervals is [.., var last] ? last.To : null;
+    public long FirstCurrentPage =>
+        Runs.Where(run => !run.IsClosed && run.Bases.Count > 0).Select(run => run.Bases[^1].Page).Append(OpenPage).Min();
+
+    /// <summary>The last restorable cut that has chunks.</summary>
+    [JsonIgnore]
+    public Moment? LastStored => Intervals is [.., var last] ? last.To : null;
+
+    [JsonIgnore]
+    public Moment? LastRestorable => Intervals is [.., var last] ? WithIdleTime(last).To : null;
 
     [JsonIgnore]
     public IEnumerable<LogBase> Bases => Runs.SelectMany(run => run.Bases);
 
     /// <summary>Release 0.4.0 recorded no states, so the times that it has listed cannot be judged again.</summary>
-    private CutHistory HistoryOrFirst => History ?? new CutHistory(LastRestorable?.Stamp ?? 0);
+    private CutHistory HistoryOrFirst => History ?? new CutHistory(LastStored?.Stamp ?? 0);
 
     public LogRun? OpenRunOf(NodeId node) => Runs.FirstOrDefault(run => run.Node == node && !run.IsClosed);
+
+    /// <summary>Extends an interval by the idle period that follows it.</summary>
+    public RestorableInterval WithIdleTime(RestorableInterval interval) =>
+        Idle.FirstOrDefault(idle => idle.From == interval.To) is { } period ? interval with { To = period.To } : interval;
+
+    /// <summary>Returns the stored cut that stands for a time in an idle period, or null for any other time.</summary>
+    public Moment? StandInFor(DateTimeOffset time) =>
+        Idle.FirstOrDefault(idle => idle.From.Time < time && time <= idle.To.Time && FollowsInterval(idle))?.From;
+
+    /// <summary>Records that nothing was written between the last stored cut and a later one.</summary>
+    public Catalog IdleThrough(Moment cut) => LastStored is { } last
+        ? this with { Idle = [.. Idle.Where(idle => idle.From != last && FollowsInterval(idle)), new(last, cut)] }
+        : this;
 
     /// <summary>Starts a run at a checkpoint, unless the node's open run leads through it.</summary>
     public Catalog Begin(Checkpoint checkpoint, Moment cut)
@@ -130,7 +158,7 @@ internal sealed record Catalog
 
     /// <summary>Returns the cut of the newest base that is not after a time, nor after the last restorable one.</summary>
     public Moment? HorizonAt(DateTimeOffset time) => Bases
-        .Where(one => one.Cut.Time <= time && one.Cut.Stamp <= LastRestorable?.Stamp).MaxBy(one => one.Cut.Stamp)?.Cut;
+        .Where(one => one.Cut.Time <= time && one.Cut.Stamp <= LastStored?.Stamp).MaxBy(one => one.Cut.Stamp)?.Cut;
 
     /// <summary>Forgets what no cut from the horizon on needs. Each run keeps its own newest base before the horizon.</summary>
     public Catalog Since(Moment horizon)
@@ -156,6 +184,9 @@ internal sealed record Catalog
             Events = [.. Events.Where(one => one.Stamp > horizon.Stamp)],
         };
     }
+
+    /// <summary>False once later chunks have extended the interval over the period.</summary>
+    private bool FollowsInterval(RestorableInterval idle) => Intervals.Any(interval => interval.To == idle.From);
 
     private Catalog Change(Func<LogRun, LogRun> change) => this with { Runs = [.. Runs.Select(change)] };
 }

@@ -1,4 +1,6 @@
 using System.Buffers;
+using KvStore.Data.Backups;
+using KvStore.Storage;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Data.Archives;
@@ -15,12 +17,21 @@ internal sealed class FolderStorage(string root, IFileSystem files) : IArchiveSt
 
     public IFileSystem Files => files;
 
-    public long? LengthOf(string name)
+    /// <summary>A writer's claim. Without it, a change could reach another folder that has taken this one's path.</summary>
+    public FolderClaim? Claim { get; init; }
+
+    public StoredObject? Find(string name)
     {
         if (!files.Exists(PathOf(name))) return null;
         using var file = files.OpenRead(PathOf(name));
-        return file.Length;
+        DateTimeOffset? writtenAt = files is RealFileSystem ? File.GetLastWriteTimeUtc(PathOf(name)) : null;
+        return new StoredObject(name, file.Length) { WrittenAt = writtenAt };
     }
+
+    public IEnumerable<StoredObject> Survey(NameRange skipped) =>
+        ((string[])[BackupFolder.ManifestsFolder, BackupFolder.FilesFolder, LogIndex.Folder])
+        .SelectMany(folder => List(folder).Order(StringComparer.Ordinal).Select(name => $"{folder}/{name}"))
+        .Where(name => !skipped.Contains(name)).Select(FindIfReadable).OfType<StoredObject>();
 
     public string? Get(string name, Action<ReadOnlySpan<byte>> receive)
     {
@@ -54,6 +65,7 @@ internal sealed class FolderStorage(string root, IFileSystem files) : IArchiveSt
 
     public string? PutIf(string name, byte[] bytes, string? version)
     {
+        Claim?.Require();
         if (files.Exists(PathOf(name)) != (version is not null)) return null;
         Put(name, bytes);
         return OnlyVersion;
@@ -61,6 +73,7 @@ internal sealed class FolderStorage(string root, IFileSystem files) : IArchiveSt
 
     public void PutFile(string name, string path)
     {
+        Claim?.Require();
         var target = PathOf(name);
         files.Rename(path, target);
         files.SyncDirectory(target[..target.LastIndexOf('/')]);
@@ -70,7 +83,21 @@ internal sealed class FolderStorage(string root, IFileSystem files) : IArchiveSt
 
     public void Delete(string name)
     {
+        Claim?.Require();
         if (files.Exists(PathOf(name))) files.Delete(PathOf(name));
+    }
+
+    private StoredObject? FindIfReadable(string name)
+    {
+        try
+        {
+            return Find(name);
+        }
+        catch (StorageIOException)
+        {
+            // It cannot be opened, or was a draft that has been renamed meanwhile.
+            return null;
+        }
     }
 
     private string PathOf(string name) => name.Length == 0 ? Location : $"{Location}/{name}";

@@ -15,6 +15,9 @@ internal sealed record FollowOptions(BackupOptions Backup)
 
     public TimeSpan RoundEvery { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>How often the catalog in object storage is committed while the cluster writes nothing.</summary>
+    public TimeSpan IdleCommitEvery { get; init; } = TimeSpan.FromSeconds(15);
+
     public TimeSpan BaseEvery { get; init; } = TimeSpan.FromDays(1);
 
     /// <summary>A node's chunks cause a new base when they exceed both this size and its last base.</summary>

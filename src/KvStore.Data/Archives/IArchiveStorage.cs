@@ -12,10 +12,15 @@ internal interface IArchiveStorage
     string Location { get; }
 
     /// <summary>Returns null if there is no such object.</summary>
-    long? LengthOf(string name);
+    StoredObject? Find(string name);
+
+    /// <summary>Describes the archive's objects lazily, in the ordinal order of their names.</summary>
+    /// <param name="skipped">The names that may be omitted.</param>
+    IEnumerable<StoredObject> Survey(NameRange skipped);
 
     /// <summary>Passes an object's bytes to <paramref name="receive"/>, in order.</summary>
     /// <returns>The object's version, or null if there is no such object.</returns>
+    /// <exception cref="Backups.BackupException">The object is archived.</exception>
     string? Get(string name, Action<ReadOnlySpan<byte>> receive);
 
     void Put(string name, byte[] bytes);

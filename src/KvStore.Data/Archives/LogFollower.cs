@@ -18,6 +18,8 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
 
     private readonly TimeProvider _time = options.Backup.Time;
     private readonly BaseKeeper _bases = new(source, writer, options);
+    private readonly IdleProbe _idle = new(source, options);
+    private readonly IntactTimes _intact = new(options);
     private readonly SortedDictionary<NodeId, Task<LogPull>> _pulls = [];
     private readonly Dictionary<NodeId, Task> _releases = [];
     private readonly HashSet<long> _sealedRuns = [];
@@ -27,16 +29,21 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
     private IReadOnlyList<NodeId>? _members;
     private Ring? _ring;
     private Moment? _lastCut;
-    private Moment? _announced = writer.Catalog.LastRestorable;
+    private Moment? _announced = writer.Catalog.LastStored;
+    private long _committedAt;
     private TimeSpan _clockOffset;
     private (DateTimeOffset Time, long Timestamp)? _clusterTime;
     private bool _isBehind;
 
-    /// <summary>The base or the pruning that runs beside the rounds.</summary>
+    /// <summary>The check, base or pruning that runs beside the rounds.</summary>
     public Task Background => _bases.Job;
 
+    /// <summary>The last restorable time for which no file is known to be damaged.</summary>
+    public Moment? LastIntact =>
+        CheckedTimes.Of(writer.Catalog, _bases.Damage ?? ArchiveDamage.None).Intact is [.., var last] ? last.To : null;
+
     /// <summary>Runs rounds until it is cancelled. Failures of nodes and of the storage are reported, and retried.</summary>
-    /// <exception cref="WriterReplacedException">Another writer has taken over.</exception>
+    /// <exception cref="WriterReplacedException">Another writer has taken over, or the folder is gone.</exception>
     public async Task Run(CancellationToken cancelled)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancelled);
@@ -55,9 +62,17 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
                 {
                     Report("the destination", problem.Message);
                 }
+                if (_isBehind) continue;
+
                 // A finished base counts without waiting for the next round.
-                if (!_isBehind) await Task.WhenAny(due, Background.IsCompleted ? due : Background);
+                await Task.WhenAny(due, Background.IsCompleted ? due : Background);
+                if (!_bases.HasNews) await Task.WhenAny([due]);
             }
+        }
+        catch (DestinationLostException)
+        {
+            await Withdraw(stop.Token);
+            throw;
         }
         finally
         {
@@ -71,7 +86,9 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
     public async Task Step(CancellationToken cancelled)
     {
         _isBehind = false;
-        if (writer.Catalog.Reader is null) writer.BeginFollowing(FollowOptions.ReaderPrefix + options.Backup.Reader);
+        if (writer.Catalog.Reader is null || writer.Catalog.Place != writer.Folder.Path)
+            writer.BeginFollowing(writer.Catalog.Reader ?? FollowOptions.ReaderPrefix + options.Backup.Reader);
+        writer.RequireFolders();
         await CommitPulls();
         var members = await Members(cancelled);
         var askedAt = _time.GetUtcNow();
@@ -83,8 +100,24 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         _clockOffset = now - askedAt;
         var cut = CutOf([.. positions.Values], now);
         _lastCut = cut;
+
+        // Only object storage charges for each request.
+        var mayBeIdle = !writer.Folder.IsLocal && _pulls.Count == 0;
+        var isIdle = mayBeIdle
+            && await _idle.IsIdle(writer.Catalog, positions.Keys, cut, task => Within(task, PullWait, cancelled), cancelled);
+        if (isIdle) CommitIdle(cut);
+        else await Pull(positions.Keys, cut, cancelled);
+
+        var restorable = _intact.Update(writer.Catalog, _bases.Damage);
+        foreach (var node in positions.Keys.Where(one => _releases.GetValueOrDefault(one) is not { IsCompleted: false }))
+            _releases[node] = Release(node, restorable, cancelled);
+        await _bases.Tend([.. positions.Keys], cut, _clockOffset, isIdle, cancelled);
+    }
+
+    private async Task Pull(IEnumerable<NodeId> nodes, Moment cut, CancellationToken cancelled)
+    {
         List<Task> started = [];
-        foreach (var node in positions.Keys)
+        foreach (var node in nodes)
         {
             if (_pulls.ContainsKey(node) || writer.Catalog.OpenRunOf(node) is not { } run) continue;
             var isSteady = _sealedRuns.Contains(run.Id) && cut.Time - run.Sealed?.Time < 2 * options.RoundEvery;
@@ -92,9 +125,14 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         }
         await Within(Task.WhenAll(started), PullWait, cancelled);
         await CommitPulls();
-        foreach (var node in positions.Keys.Where(one => _releases.GetValueOrDefault(one) is not { IsCompleted: false }))
-            _releases[node] = Release(node, cancelled);
-        await _bases.Tend([.. positions.Keys], cut, _clockOffset, cancelled);
+    }
+
+    private void CommitIdle(Moment cut)
+    {
+        // The margin keeps a commit that was slow from delaying the next by a whole round.
+        if (_time.GetElapsedTime(_committedAt) < options.IdleCommitEvery - (options.RoundEvery / 2)) return;
+        writer.Commit(catalog => catalog.IdleThrough(cut) with { FollowedAt = _time.GetUtcNow() });
+        _committedAt = _time.GetTimestamp();
     }
 
     /// <summary>Returns the members that were last found, because a frozen node delays the search.</summary>
@@ -184,6 +222,8 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
             _isBehind |= pull.IsBehind;
             Report($"node {pull.Run.Node.Short()}", pull.Problem);
         }
+        _committedAt = _time.GetTimestamp();
+        _idle.OnStored(ended, committed);
         Announce(committed);
     }
 
@@ -191,8 +231,8 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
     private void Announce(Catalog catalog)
     {
         var before = _announced;
-        _announced = catalog.LastRestorable;
-        if (catalog.LastRestorable != before) Report("a quorum", null);
+        _announced = catalog.LastStored;
+        if (catalog.LastStored != before) Report("a quorum", null);
         else if (before is not null && catalog.Runs.Max(run => run.Sealed?.Stamp) is { } newest
             && RestorableTimes.CoverageAt(catalog, newest) is var (gaps, doubts) && gaps.Count + doubts.Count > 0)
             Report("a quorum", string.Join(' ', gaps.Concat(doubts)));
@@ -200,8 +240,9 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         if (catalog.Intervals is not [.., var last] || last.From.Stamp <= before?.Stamp) return;
         if (catalog.Intervals is [.., var earlier, _])
         {
-            options.Warn($"the times from {earlier.To.Time:u} to {last.From.Time:u} cannot be restored");
-            _announcedGaps.Add((earlier.To, last.From));
+            var end = catalog.WithIdleTime(earlier).To;
+            options.Warn($"the times from {end.Time:u} to {last.From.Time:u} cannot be restored");
+            _announcedGaps.Add((end, last.From));
         }
         options.Backup.Remark?.Invoke($"every time from {last.From.Time.AddMilliseconds(999):u} on can be restored");
     }
@@ -219,14 +260,22 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
         }
     }
 
-    private async Task Release(NodeId node, CancellationToken cancelled)
+    /// <summary>Keeps the nodes from reporting the times of a folder that is gone.</summary>
+    private async Task Withdraw(CancellationToken cancelled)
+    {
+        if (writer.Catalog.Reader is null) return;
+        await Within(Task.WhenAll(_releases.Values), AnswerWait, cancelled);
+        var told = _releases.Keys.Select(node => Release(node, RestorableInterval.Withdrawn, cancelled));
+        await Within(Task.WhenAll(told), AnswerWait, cancelled);
+    }
+
+    private async Task Release(NodeId node, RestorableInterval? restorable, CancellationToken cancelled)
     {
         var catalog = writer.Catalog;
         try
         {
-            await source.Release(
-                node, catalog.Reader!, _bases.NeedsLogs ? 0 : catalog.OpenRunOf(node)?.Head.BeforeMark ?? 0,
-                catalog.Intervals is [.., var last] ? last : null, cancelled);
+            var through = _bases.NeedsLogs ? 0 : catalog.OpenRunOf(node)?.Head.BeforeMark ?? 0;
+            await source.Release(node, catalog.Reader!, through, restorable, cancelled);
         }
         catch (NodeUnavailableException)
         {

@@ -18,6 +18,9 @@ internal static class LogIndex
 
     public static string PageName(Catalog catalog, long page) => PageName(page, catalog.Pages[(int)(page - catalog.FirstPage)]);
 
+    /// <summary>Returns the names of the objects that were written before a page was opened.</summary>
+    public static NameRange NamesBefore(long page) => new($"{Folder}/", $"{Folder}/{Math.Max(page, 0):D10}");
+
     /// <summary>Returns whether an object, committed or not, belongs to a page that the catalog has dropped.</summary>
     public static bool IsPruned(Catalog catalog, string name) =>
         name.Split('/', '-') is [Folder, { Length: 10 } digits, _, _]

@@ -15,6 +15,7 @@ internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted, RingR
     private readonly List<(LogChunk Chunk, LogHead Head)> _stored = [];
     private readonly List<ArchiveEvent> _events = [];
     private DiskScan? _scan;
+    private bool _hasData;
 
     public LogRun Run => run;
 
@@ -23,6 +24,9 @@ internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted, RingR
     public bool IsSealed => _stored is [.., { Chunk.Sealed: not null }];
 
     public bool IsBehind => _stored.Count == MaxChunks && !IsSealed;
+
+    /// <summary>Whether it has reached the cut, and found no data on the way.</summary>
+    public bool IsQuiet => IsSealed && !_hasData;
 
     public bool IsLost { get; private set; }
 
@@ -47,11 +51,16 @@ internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted, RingR
                 _events.AddRange(options.EventsIn?.Invoke(next.Entries.ToArray(), head.Mark) ?? []);
                 _scan ??= new DiskScan(run.States is [.., var last] ? last : AssumedState(seal, next.Entries), ringIn);
                 _scan.Read(next.Entries, head.Mark);
+                _hasData = _hasData || !IdleProbe.IsQuiet(next.Entries);
                 head = next.Head;
                 var chunk = new LogChunk(name, next.Chunk.Length, head.Sha256) { Run = run.Id, Through = head.Sequence };
                 _stored.Add((head.Sequence >= seal.Sequence ? chunk with { Sealed = cut } : chunk, head));
             }
             if (IsLost) Problem = "It no longer has the rest of its log, and needs a new base.";
+        }
+        catch (DestinationLostException)
+        {
+            // The next round ends the follower.
         }
         catch (Exception problem) when (problem is NodeUnavailableException or BackupException or StorageException)
         {

@@ -13,7 +13,11 @@ internal readonly record struct Moment(long Stamp, DateTimeOffset Time)
 }
 
 /// <summary>A period in which the archived logs overlap every write quorum.</summary>
-internal sealed record RestorableInterval(Moment From, Moment To);
+internal sealed record RestorableInterval(Moment From, Moment To)
+{
+    /// <summary>Tells a node that no time can be restored any more. A node of release 0.4.0 reports a stall since 1970.</summary>
+    public static RestorableInterval Withdrawn { get; } = new(new(0, DateTimeOffset.UnixEpoch), new(0, DateTimeOffset.UnixEpoch));
+}
 
 /// <summary>A bucket was flushed or dropped, or a table deleted. The id is the same in all nodes' logs.</summary>
 internal sealed record ArchiveEvent(string Id, long Stamp, DateTimeOffset Time, string Kind, string Name);

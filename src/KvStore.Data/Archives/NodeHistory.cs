@@ -13,7 +13,8 @@ internal sealed record NodeHistory(string Backup, NodeCopy Base, IReadOnlyList<L
         for (var i = from; i < Chunks.Count; i++)
         {
             var chunk = Chunks[i];
-            if (ChunkHeader.Unpack(folder.ReadVerified(chunk.Name, chunk.Sha256)) is not var (header, entries))
+            var bytes = folder.ReadVerified(chunk.Name, chunk.Sha256, Math.Min(chunk.Bytes, BackupFolder.MaxObjectBytes));
+            if (ChunkHeader.Unpack(bytes) is not var (header, entries))
                 throw folder.Damaged(chunk.Name, "it is not a chunk of a log");
             var continues = i == 0 ? header.After <= log.Sequence : header.Previous == Chunks[i - 1].Sha256;
             if (!continues || header.Node != Base.Node || header.DataSet != log.DataSet)

@@ -11,4 +11,12 @@ internal class BackupException(string message) : Exception(message)
 internal sealed class ArchiveUnavailableException(string message) : BackupException(message);
 
 /// <summary>Another writer has taken over the archive. This one must stop.</summary>
-internal sealed class WriterReplacedException(string message) : BackupException(message);
+internal class WriterReplacedException(string message) : BackupException(message);
+
+/// <summary>The writer's folder is no longer at its path. The writer must stop, because another folder may be there.</summary>
+internal sealed class DestinationLostException(string what)
+    : WriterReplacedException($"{what} Nothing more was written there. Check the folder, and run the command again.")
+{
+    /// <summary>The message without its advice.</summary>
+    public string What => what;
+}

@@ -19,8 +19,14 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     internal const string FilesFolder = "files";
     internal const string Missing = "it is missing";
 
-    /// <summary>The limit for an object that is read into memory.</summary>
+    /// <summary>The limit for a chunk, which is read into memory.</summary>
     internal const int MaxObjectBytes = 1 << 30;
+
+    /// <summary>The limit for a manifest, an index page or the catalog.</summary>
+    internal const int MaxDocumentBytes = 128 << 20;
+
+    /// <summary>Beyond this, an object's length is worth a request, to refuse it early or to allocate only once.</summary>
+    private const int SmallObjectBytes = 8 << 20;
 
     private const string WrongChecksum = "its checksum is wrong";
     private const string ManifestEnding = ".json";
@@ -49,7 +55,7 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     public static bool IsDestination(string? text) =>
         !string.IsNullOrWhiteSpace(text) && (IsInS3(text) || !text.Contains("://", StringComparison.Ordinal));
 
-    public static bool IsIn(IArchiveStorage storage) => (storage.LengthOf(Marker) ?? storage.LengthOf(Catalog.Name)) is not null;
+    public static bool IsIn(IArchiveStorage storage) => (storage.Find(Marker) ?? storage.Find(Catalog.Name)) is not null;
 
     /// <summary>
     /// Returns true if <c>kv backup</c> created this folder, even if it has no finished backup yet or has lost its empty marker
@@ -95,7 +101,7 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     /// <exception cref="BackupException">The catalog is damaged, or a newer release wrote it.</exception>
     public Catalog ReadCatalog() => ReadCatalog(out _);
 
-    public Catalog ReadCatalog(out string? version) => ReadAll(Catalog.Name, out version) is { } bytes
+    public Catalog ReadCatalog(out string? version) => ReadAll(Catalog.Name, MaxDocumentBytes, out version) is { } bytes
         ? ManifestFile.ReadCatalog($"{Path}/{Catalog.Name}", bytes)
         : Catalog.Empty;
 
@@ -160,13 +166,13 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     public void Download(BackupFile file, IFileSystem to, string path)
     {
         using var target = to.Create(path);
-        if (Check(file.ObjectName, file.Sha256, target) is { } problem) throw Damaged(file.ObjectName, problem);
+        if (Check(file.ObjectName, file.Bytes, file.Sha256, target) is { } problem) throw Damaged(file.ObjectName, problem);
     }
 
     /// <exception cref="BackupException">The object is missing or damaged.</exception>
-    public byte[] ReadVerified(string name, string sha256)
+    public byte[] ReadVerified(string name, string sha256, long maxBytes = MaxDocumentBytes)
     {
-        var bytes = ReadAll(name, out _) ?? throw Damaged(name, Missing);
+        var bytes = ReadAll(name, maxBytes, out _) ?? throw Damaged(name, Missing);
         return Checksum.Of(bytes) == sha256 ? bytes : throw Damaged(name, WrongChecksum);
     }
 
@@ -175,9 +181,12 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     {
         try
         {
-            if (objects.LengthOf(name) is not { } length) return Missing;
-            if (length != bytes) return $"it has {length} bytes instead of {bytes}";
-            return sha256 is null ? null : Check(name, sha256, copy: null);
+            if (sha256 is not null) return Check(name, bytes, sha256, copy: null);
+            return objects.Find(name) is { } found ? found.ProblemAs(bytes) : Missing;
+        }
+        catch (BackupException refused) when (refused.Detail is not null)
+        {
+            return refused.Detail;
         }
         catch (StorageIOException problem)
         {
@@ -200,28 +209,40 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     internal BackupException Damaged(string name, string why) =>
         new($"{Path}/{name} is damaged: {why}. Nothing was changed. Use another backup or time.") { Detail = why };
 
-    private BackupManifest ReadManifest(string name) =>
-        ManifestFile.Read(ManifestPath(name), ReadAll(ManifestName(name), out _) ?? throw Damaged(ManifestName(name), Missing));
+    private BackupManifest ReadManifest(string name)
+    {
+        var bytes = ReadAll(ManifestName(name), MaxDocumentBytes, out _) ?? throw Damaged(ManifestName(name), Missing);
+        return ManifestFile.Read(ManifestPath(name), bytes);
+    }
 
-    private byte[]? ReadAll(string name, out string? version)
+    private byte[]? ReadAll(string name, long maxBytes, out string? version)
     {
         using var all = new MemoryStream();
         version = objects.Get(name, part =>
         {
-            if (all.Length + part.Length > MaxObjectBytes) throw Damaged(name, "it is too large");
+            var length = all.Length + part.Length;
+            var isLarge = length > Math.Max(SmallObjectBytes, all.Capacity);
+            if (isLarge) length = Math.Max(length, objects.Find(name)?.Bytes ?? 0);
+            if (length > maxBytes) throw Damaged(name, $"it is too large, with more than {maxBytes} bytes");
+            if (isLarge) all.Capacity = (int)length;
             all.Write(part);
         });
-        return version is null ? null : all.ToArray();
+        if (version is null) return null;
+        return all.Length == all.Capacity ? all.GetBuffer() : all.ToArray();
     }
 
-    private string? Check(string name, string sha256, IWritableFile? copy)
+    private string? Check(string name, long bytes, string sha256, IWritableFile? copy)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var length = 0L;
         var version = objects.Get(name, part =>
         {
+            length += part.Length;
             hash.AppendData(part);
             copy?.Append(part);
         });
-        return version is null ? Missing : Convert.ToHexStringLower(hash.GetCurrentHash()) == sha256 ? null : WrongChecksum;
+        if (version is null) return Missing;
+        if (StoredObject.ProblemOfLength(length, bytes) is { } problem) return problem;
+        return Convert.ToHexStringLower(hash.GetCurrentHash()) == sha256 ? null : WrongChecksum;
     }
 }

@@ -18,6 +18,9 @@ internal sealed record BackupOptions(TimeProvider Time)
     /// <summary>Whether to trust the files already in the directory without reading them.</summary>
     public bool IsQuick { get; init; }
 
+    /// <summary>Returns whether a stored file is known to be damaged, so that it is copied again.</summary>
+    public Func<BackupFile, bool>? IsDamaged { get; init; }
+
     /// <summary>The name under which the nodes keep the checkpoints and logs.</summary>
     public string Reader { get; init; } = "backup";
 

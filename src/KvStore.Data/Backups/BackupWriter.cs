@@ -16,7 +16,7 @@ internal sealed class BackupWriter : IDisposable
 {
     private const int ClaimAttempts = 5;
 
-    private readonly IDisposable? _lock;
+    private readonly FolderClaim? _claim;
     private readonly IFileSystem _files;
     private readonly IArchiveStorage _objects;
     private readonly CatalogWriter _catalog;
@@ -25,9 +25,9 @@ internal sealed class BackupWriter : IDisposable
     private readonly Dictionary<(NodeId, string), long> _generations = [];
     private readonly Lazy<string> _partial;
 
-    private BackupWriter(BackupFolder folder, ClusterId cluster, IDisposable? held, string? id)
+    private BackupWriter(BackupFolder folder, ClusterId cluster, FolderClaim? held, string? id)
     {
-        (Folder, _objects, _cluster, _lock) = (folder, folder.Objects, cluster, held);
+        (Folder, _objects, _cluster, _claim) = (folder, folder.Objects, cluster, held);
         _files = folder.IsLocal ? folder.FileSystem : RealFileSystem.Instance;
         _partial = new(() => folder.IsLocal ? $"{folder.Path}/partial" : Directory.CreateTempSubdirectory("kv-backup-").FullName);
         _catalog = new CatalogWriter(folder, id);
@@ -40,23 +40,25 @@ internal sealed class BackupWriter : IDisposable
 
     public Catalog Catalog => _catalog.Committed;
 
+    /// <inheritdoc cref="CatalogWriter.Losses"/>
+    public long CatalogLosses => _catalog.Losses;
+
     private IReadOnlyList<string> Names => Folder.IsLocal ? Folder.Manifests() : Catalog.Backups ?? Folder.Manifests();
 
-    /// <summary>Opens the folder, and creates it if necessary.</summary>
+    /// <summary>Opens the folder, and creates it if necessary. The id must be unique to this writer.</summary>
     /// <exception cref="BackupException">The folder contains other files or another cluster's backups, or is locked.</exception>
-    public static BackupWriter Open(string path, ClusterId cluster, IFileSystem? files = null)
+    public static BackupWriter Open(string path, ClusterId cluster, IFileSystem? files = null, string id = "only")
     {
         files ??= RealFileSystem.Instance;
-        var folder = new BackupFolder(path, files);
-        var held = ArchiveClaim.Lock(folder.Path, files);
+        var held = new FolderClaim(new FolderStorage(path, files).Location, id, files);
+        var folder = new BackupFolder(new FolderStorage(path, files) { Claim = held });
         try
         {
             var writer = new BackupWriter(folder, cluster, held, id: null);
             // The marker must be durable first, because a non-empty folder without it is rejected.
             files.SyncDirectory(folder.Path);
-            foreach (var inner in new[] { folder.ManifestsPath, folder.FilesPath, writer._partial.Value })
-                ArchiveClaim.CreateDurably(inner, files);
-            if (writer.Catalog.Reader is not null) writer.CreateLogFolder();
+            held.Sign();
+            writer.RequireFolders();
             return writer;
         }
         catch
@@ -106,8 +108,12 @@ internal sealed class BackupWriter : IDisposable
 
     /// <param name="file">The file to look for.</param>
     /// <param name="byLengthAlone">Whether to trust a file of the right length without reading it.</param>
-    public bool Has(BackupFile file, bool byLengthAlone) =>
-        Folder.ProblemOf(file.ObjectName, file.Bytes, byLengthAlone ? null : file.Sha256) is null;
+    public bool Has(BackupFile file, bool byLengthAlone)
+    {
+        // An archived file does not count even while it is retrieved, because that copy expires.
+        if (Folder.ProblemOf(file.ObjectName, file.Bytes, sha256: null) is not null) return false;
+        return byLengthAlone || Folder.ProblemOf(file.ObjectName, file.Bytes, file.Sha256) is null;
+    }
 
     /// <summary>Starts receiving a file, or resumes where an earlier run stopped.</summary>
     /// <exception cref="BackupException">The file's name or checksum is not valid for a checkpoint.</exception>
@@ -122,6 +128,10 @@ internal sealed class BackupWriter : IDisposable
         // A killed run may have renamed a file without syncing the folder.
         if (Folder.IsLocal) _files.SyncDirectory(Folder.FilesPath);
         var (name, bytes) = (BackupFolder.ManifestName(manifest.Name), ManifestFile.Write(manifest));
+        if (bytes.Length > BackupFolder.MaxDocumentBytes)
+            throw new BackupException(
+                $"The nodes have so many files that the manifest would exceed {BackupFolder.MaxDocumentBytes >> 20} MiB. "
+                + "No backup was made. Compact the nodes' data, and try again.");
         if (_objects.PutIf(name, bytes, version: null) is null
             && Folder.ProblemOf(name, bytes.Length, Checksum.Of(bytes)) is not null)
             throw ArchiveClaim.Busy(Folder.Path);
@@ -132,11 +142,31 @@ internal sealed class BackupWriter : IDisposable
     /// <inheritdoc cref="CatalogWriter.Commit"/>
     public Catalog Commit(Func<Catalog, Catalog> change) => _catalog.Commit(change);
 
+    /// <summary>Records the name and place of a continuous backup. The nodes have no logs for a new name, so runs end.</summary>
     public void BeginFollowing(string reader)
     {
-        CreateLogFolder();
-        Commit(catalog => catalog with { Cluster = _cluster, Reader = reader });
+        Commit(catalog => catalog.Close(_ => catalog.Reader != reader) with
+        {
+            Cluster = _cluster,
+            Reader = reader,
+            Place = Folder.Path,
+        });
+        RequireFolders();
     }
+
+    /// <summary>Checks that a folder is still in its place, and creates the inner folders that it lacks.</summary>
+    /// <exception cref="DestinationLostException">It is not.</exception>
+    public void RequireFolders()
+    {
+        if (_claim is null) return;
+        _claim.Require();
+        foreach (var inner in new[] { Folder.ManifestsPath, Folder.FilesPath, _partial.Value })
+            ArchiveClaim.CreateDurably(inner, _files);
+        if (Catalog.Reader is not null) ArchiveClaim.CreateDurably($"{Folder.Path}/{LogIndex.Folder}", _files);
+    }
+
+    /// <inheritdoc cref="FolderClaim.IsAt"/>
+    public bool IsAt(string path) => _claim?.IsAt(path) == true;
 
     /// <summary>Removes the <see cref="Surplus"/>, and the files and chunks that nothing needs.</summary>
     public PruneResult Prune(int keep, DateTimeOffset? cutoff = null)
@@ -191,17 +221,12 @@ internal sealed class BackupWriter : IDisposable
 
     public void Dispose()
     {
-        _lock?.Dispose();
+        _claim?.Dispose();
         if (!Folder.IsLocal && _partial.IsValueCreated && Directory.Exists(_partial.Value))
             Directory.Delete(_partial.Value, recursive: true);
     }
 
     private Moment? HorizonAt(DateTimeOffset? cutoff) => cutoff is { } time ? Catalog.HorizonAt(time) : null;
-
-    private void CreateLogFolder()
-    {
-        if (Folder.IsLocal) ArchiveClaim.CreateDurably($"{Folder.Path}/{LogIndex.Folder}", _files);
-    }
 
     /// <summary>Commits the removal in object storage. A successor uses only later names for manifests and files.</summary>
     private void Retire(IReadOnlyList<string> stored, List<string> remaining)
@@ -235,6 +260,7 @@ internal sealed class BackupWriter : IDisposable
     /// <summary>False if a reader holds a <see cref="BackupLease"/> on the backup.</summary>
     private bool TryDeleteManifest(string name)
     {
+        _claim?.Require();
         try
         {
             using var exclusive = _files.Lock(Folder.ManifestPath(name));

@@ -28,7 +28,7 @@ internal sealed class FileCopier(IBackupSource source, BackupWriter writer, Back
                 ?? await source.ChecksumOf(checkpoint, listed.Name, cancelled);
             var file = writer.Place(listed.With(checkpoint.Node, checksum));
             files.Add(file);
-            if (writer.Has(file, byLengthAlone: options.IsQuick))
+            if (options.IsDamaged?.Invoke(file) != true && writer.Has(file, byLengthAlone: options.IsQuick))
             {
                 Advance(file.Bytes);
                 continue;

@@ -2,6 +2,7 @@ using System.Buffers;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
+using KvStore.Data.Archives;
 using KvStore.Storage;
 using KvStore.Storage.Retention;
 
@@ -77,8 +78,11 @@ internal sealed class NodeLog(DataSet data, Func<Ring> ring, TimeProvider time)
             if (Renew(reader) || restorableThrough is null) return;
             CheckRoomFor(reader);
             var known = data.Followers.Find(reader);
-            data.Followers.Set(new FollowerProgress(
-                reader, known?.Since ?? time.GetUtcNow(), restorableFrom ?? known?.RestorableFrom, restorableThrough));
+            var since = known?.Since ?? time.GetUtcNow();
+            var isWithdrawn = restorableThrough == RestorableInterval.Withdrawn.To.Time;
+            data.Followers.Set(isWithdrawn
+                ? new FollowerProgress(reader, since, null, null) { LostAt = known?.LostAt ?? known?.RestorableThrough ?? since }
+                : new FollowerProgress(reader, since, restorableFrom ?? known?.RestorableFrom, restorableThrough));
         }
     }
 

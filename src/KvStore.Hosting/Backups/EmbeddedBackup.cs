@@ -97,7 +97,7 @@ internal sealed class EmbeddedBackup
             var storage = _openS3?.Invoke(_options.Destination, cancelled);
             using var client = storage as IDisposable;
             using var writer = storage is null
-                ? BackupWriter.Open(_options.Destination, node.Ring.Cluster)
+                ? BackupWriter.Open(_options.Destination, node.Ring.Cluster, id: $"{Guid.NewGuid():N}")
                 : BackupWriter.Open(storage, node.Ring.Cluster, $"{Guid.NewGuid():N}");
             _lastProblem = null;
             _log.Info("This node runs the cluster's backup into {0}.", writer.Folder.Path);

@@ -108,6 +108,7 @@ internal static class StatusEndpoints
         restorable_through = backup.RestorableThrough,
         age_seconds = backup.AgeSeconds,
         stalled = backup.IsStalled,
+        lost = backup.IsLost,
         summary = backup.Summary,
         fix = backup.Remedy,
     };

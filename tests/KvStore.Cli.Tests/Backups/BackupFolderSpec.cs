@@ -108,6 +108,27 @@ public sealed class BackupFolderSpec
     }
 
     [Fact]
+    public void A_huge_manifest_is_refused_without_being_buffered()
+    {
+        const string name = "20260131-020000";
+        var folder = new BackupFolder(Directory.CreateTempSubdirectory("kv-test-").FullName, RealFileSystem.Instance);
+        try
+        {
+            Directory.CreateDirectory(folder.ManifestsPath);
+            using (var file = File.Create(folder.ManifestPath(name))) file.SetLength(BackupFolder.MaxDocumentBytes + 1);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            var refusal = Assert.Throws<BackupException>(() => folder.Read(name));
+
+            Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 32 << 20);
+            Assert.Contains("too large", refusal.Message, StringComparison.Ordinal);
+        }
+        finally
+        {
+            Directory.Delete(folder.Path, recursive: true);
+        }
+    }
+
+    [Fact]
     public async Task A_manifest_has_the_whole_ring_with_its_buckets_and_a_move()
     {
         using var cluster = new DiskCluster(2);

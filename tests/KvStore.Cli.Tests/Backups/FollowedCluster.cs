@@ -58,6 +58,9 @@ internal sealed class FollowedCluster : IDisposable
 
     public Catalog Stored => Folder.ReadCatalog();
 
+    /// <summary>What the last node would show in kv status.</summary>
+    public FollowerProgress Reported => Nodes[^1].Data.Followers.Find(Writer.Catalog.Reader!)!;
+
     public ConcurrentQueue<string> Messages { get; } = [];
 
     public void Restart(IFileSystem? disk = null)
@@ -81,6 +84,17 @@ internal sealed class FollowedCluster : IDisposable
             await Follower.Background;
         }
         return Time.GetUtcNow();
+    }
+
+    /// <summary>Runs rounds without a write.</summary>
+    public async Task Idle(TimeSpan duration)
+    {
+        for (var end = Time.GetUtcNow() + duration; Time.GetUtcNow() < end;)
+        {
+            Time.Advance(Options.RoundEvery);
+            await Follower.Step(CancellationToken.None);
+            await Follower.Background;
+        }
     }
 
     public void Put(string value)

@@ -1,0 +1,90 @@
+using System.Text.Json;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Output;
+using KvStore.Data.Archives;
+using KvStore.Data.Backups;
+using KvStore.Storage;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>
+/// Keeps two archives from using one name at the nodes. Each would release the logs that the other needs, and the progress of one
+/// would hide a stall of the other. A copy of an archive has the name of its original, and a moved one that of its former path.
+/// </summary>
+/// <param name="reported">The last restorable time of each name that the nodes know.</param>
+/// <param name="isStillAt">Returns whether another archive, at a given place, has a given name.</param>
+internal sealed class FollowerNames(IReadOnlyDictionary<string, DateTimeOffset?> reported, Func<string, string, bool> isStillAt)
+{
+    /// <summary>Stands for the time of a backup whose files are lost. Nodes of release 0.4.0 report it so.</summary>
+    private static readonly DateTimeOffset Lost = RestorableInterval.Withdrawn.To.Time;
+
+    /// <param name="context">The command.</param>
+    /// <param name="folder">The archive whose name is in question.</param>
+    /// <param name="isSameFolder">Returns whether a path is only another way to it.</param>
+    public static async Task<FollowerNames> Ask(VerbContext context, BackupFolder folder, Func<string, bool> isSameFolder)
+    {
+        var (endpoint, status) = await context.Cluster.AnyNode(context.Cancelled);
+        endpoint.Dispose();
+        return new FollowerNames(status.Items("backups").ToDictionary(backup => backup.Text("name"), TimeOf), IsStillAt);
+
+        bool IsStillAt(string place, string name)
+        {
+            // A folder's user may have no credentials for S3.
+            if (BackupFolder.IsInS3(place) && folder.IsLocal) return true;
+            return !isSameFolder(place) && HasName(place, name, context.Cancelled);
+        }
+    }
+
+    /// <summary>Returns whether another archive has a better right to the name in a catalog.</summary>
+    public bool IsCopy(Catalog catalog, string place)
+    {
+        if (catalog.Reader is not { } name) return false;
+
+        // Nodes hear only of committed times, so a later one is from another archive, which may be on another machine.
+        var ownTimes = catalog.Runs.Select(run => run.Sealed).Append(catalog.LastRestorable).Select(moment => moment?.Time);
+        if (reported.GetValueOrDefault(name) > (ownTimes.Max() ?? Lost)) return true;
+
+        return catalog.Place is { } former && former != place && isStillAt(former, name);
+    }
+
+    /// <summary>Returns the name under which an archive is followed, and what the operator should know about it.</summary>
+    /// <param name="catalog">The archive's catalog.</param>
+    /// <param name="place">The archive's path or URL.</param>
+    /// <param name="derived">The name that stands for that place.</param>
+    public (string Name, string? Remark) Choose(Catalog catalog, string place, string derived)
+    {
+        var unique = FollowOptions.ReaderPrefix + BackupOptions.ReaderOf($"{Guid.NewGuid()}");
+        if (catalog.Reader is { } own)
+        {
+            return IsCopy(catalog, place)
+                ? (unique, $"{place} is a copy of the backup {own}, and continues as {unique} with a new base. {Advice(own)}")
+                : (own, null);
+        }
+        var isFree = !reported.TryGetValue(derived, out var last) || last == Lost;
+        return isFree
+            ? (derived, null)
+            : (unique, $"{place} has held the backup {derived}, and this one is {unique}. {Advice(derived)}");
+    }
+
+    private static string Advice(string other) => $"If that backup no longer exists, run {Installation.Kv} backup {other} --stop";
+
+    private static DateTimeOffset? TimeOf(JsonElement backup)
+    {
+        if (backup.TryGetProperty("lost", out var lost) && lost.GetBoolean()) return Lost;
+        var time = backup.GetProperty("restorable_through");
+        return time.ValueKind == JsonValueKind.String ? time.GetDateTimeOffset() : null;
+    }
+
+    private static bool HasName(string place, string name, CancellationToken cancelled)
+    {
+        try
+        {
+            return Destinations.Open(place, cancelled).ReadCatalog().Reader == name;
+        }
+        catch (Exception problem) when (problem is BackupException or StorageException)
+        {
+            // If the place cannot be read, the original may still be there.
+            return problem is ArchiveUnavailableException or StorageException;
+        }
+    }
+}

@@ -1,0 +1,7 @@
+namespace KvStore.Data.Archives;
+
+/// <summary>The object names between two bounds, in ordinal order. Neither bound belongs to it.</summary>
+internal sealed record NameRange(string After, string Before)
+{
+    public bool Contains(string name) => string.CompareOrdinal(After, name) < 0 && string.CompareOrdinal(name, Before) < 0;
+}

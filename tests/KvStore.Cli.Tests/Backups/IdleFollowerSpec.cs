@@ -1,0 +1,101 @@
+using KvStore.Cli.Restoring;
+using KvStore.Data.Archives;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>A follower of an idle cluster makes few requests to object storage, and can restore each reported time.</summary>
+public sealed class IdleFollowerSpec : IDisposable
+{
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+
+    private readonly MemoryObjects _objects = new();
+    private readonly FollowedCluster _cluster;
+
+    public IdleFollowerSpec() => _cluster = new FollowedCluster(_objects);
+
+    private DateTimeOffset Now => _cluster.Time.GetUtcNow();
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Fact]
+    public async Task A_day_takes_fewer_than_6900_requests_and_the_reported_time_stays_recent()
+    {
+        const int minutes = 20;
+        await _cluster.Round("a", rounds: 4);
+        var before = _objects.Requests;
+        for (var end = Now + (minutes * Minute); Now < end;)
+        {
+            await _cluster.Idle(_cluster.Options.RoundEvery);
+            Assert.InRange(Now - _cluster.Reported.RestorableThrough!.Value, TimeSpan.Zero, TimeSpan.FromSeconds(10));
+            Assert.Equal(_cluster.Writer.Catalog.LastRestorable?.Time, _cluster.Reported.RestorableThrough);
+        }
+        var idle = _objects.Requests - before;
+        _cluster.Time.Advance(TimeSpan.FromDays(1));
+        await _cluster.Idle(4 * _cluster.Options.RoundEvery);
+        var ofBase = _objects.Requests - before - idle;
+
+        Assert.Equal(2, _cluster.Folder.Names().Count);
+        Assert.InRange((idle * 24 * 60 / minutes) + ofBase, 1, 6_900);
+    }
+
+    [Fact]
+    public async Task An_idle_time_is_restored_before_and_after_the_next_write_which_is_stored_in_its_round()
+    {
+        await _cluster.Round("a", rounds: 2);
+        await _cluster.Idle(Minute);
+        var idle = _cluster.Reported.RestorableThrough!.Value;
+        Assert.True(idle > _cluster.Stored.LastStored?.Time);
+        Assert.Equal("a a a", Restore(idle));
+
+        var written = await _cluster.Round("b");
+        Assert.Equal("b b b", Restore(written));
+        Assert.Equal("a a a", Restore(idle));
+        Assert.Single(_cluster.Stored.Intervals);
+    }
+
+    [Fact]
+    public async Task A_write_at_only_one_node_ends_the_idle_period()
+    {
+        await _cluster.Round("a", rounds: 2);
+        await _cluster.Idle(Minute);
+        _cluster.Nodes[0].Data.Store.Put("other"u8, "value"u8);
+        await _cluster.Idle(_cluster.Options.RoundEvery);
+
+        Assert.Equal(Now, _cluster.Stored.LastStored?.Time);
+    }
+
+    [Fact]
+    public async Task Two_idle_nodes_of_three_advance_the_time_and_one_does_not()
+    {
+        await _cluster.Round("a", rounds: 4);
+        _cluster.Nodes[0].IsAway = true;
+        await _cluster.Idle(Minute);
+        var last = _cluster.Stored.LastRestorable!.Value.Time;
+        Assert.True(last > _cluster.Stored.LastStored?.Time);
+
+        _cluster.Nodes[1].IsAway = true;
+        await _cluster.Idle(Minute);
+        Assert.Equal(last, _cluster.Reported.RestorableThrough);
+    }
+
+    [Fact]
+    public async Task An_idle_time_stays_restorable_if_the_nodes_then_lose_their_logs()
+    {
+        await _cluster.Round("a", rounds: 2);
+        await _cluster.Idle(Minute);
+        var idle = _cluster.Reported.RestorableThrough!.Value;
+        foreach (var node in _cluster.Nodes) node.Checkpoints.Log.Drop(_cluster.Stored.Reader!);
+        await _cluster.Round("b", rounds: 2);
+        await _cluster.Idle(Minute);
+
+        Assert.Equal(2, _cluster.Stored.Intervals.Count);
+        Assert.Equal("a a a", Restore(idle));
+    }
+
+    private string Restore(DateTimeOffset time)
+    {
+        var cut = ChosenCut.Of(_cluster.Folder, _cluster.Stored, time);
+        Assert.Equal(time, cut.At);
+        return FollowedCluster.ValuesOf(_cluster.Folder, cut.Plan with { Earliest = new Moment(cut.Stamp, time) });
+    }
+}

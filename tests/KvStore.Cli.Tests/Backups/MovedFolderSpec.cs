@@ -1,0 +1,103 @@
+using KvStore.Data.Archives;
+using KvStore.Data.Backups;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>Copying, moving or deleting a folder harms no other backup, and hides no stall.</summary>
+public sealed class MovedFolderSpec : IDisposable
+{
+    private const string Name = "follow-a";
+
+    private static readonly Moment Last = new(1, DateTimeOffset.UnixEpoch.AddDays(1));
+    private static readonly Catalog Followed = new() { Reader = Name, Place = "/a", Intervals = [new(Last, Last)] };
+
+    private readonly FollowedCluster _cluster = new();
+    private readonly string _directory = Directory.CreateTempSubdirectory("kv-test-").FullName;
+
+    public void Dispose()
+    {
+        _cluster.Dispose();
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    [Fact]
+    public async Task A_follower_whose_folder_is_gone_says_so_and_withdraws_its_times()
+    {
+        await _cluster.Round("a", rounds: 2);
+        foreach (var name in _cluster.Disk.List("/archive")) _cluster.Disk.Delete($"/archive/{name}");
+
+        var lost = await Assert.ThrowsAsync<DestinationLostException>(() => _cluster.Follower.Run(CancellationToken.None));
+        Assert.StartsWith("/archive was deleted, moved", lost.Message, StringComparison.Ordinal);
+        Assert.Null(_cluster.Reported.RestorableThrough);
+    }
+
+    [Fact]
+    public async Task A_deleted_catalog_is_written_again()
+    {
+        var first = await _cluster.Round("a", rounds: 2);
+        _cluster.Disk.Delete($"/archive/{Catalog.Name}");
+        await _cluster.Round("b");
+
+        Assert.Equal("a a a", _cluster.ValuesAt(first));
+    }
+
+    [Fact]
+    public void A_writer_changes_nothing_in_another_backup_that_has_taken_its_path()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        var path = $"{_directory}/backup";
+        using var writer = BackupWriter.Open(path, _cluster.Ring.Cluster, id: "first");
+        writer.BeginFollowing(Name);
+        Directory.Move(path, $"{_directory}/moved");
+        Assert.True(ContinuousBackup.MayBeginAgain(path, Name));
+        using var other = BackupWriter.Open(path, _cluster.Ring.Cluster, id: "second");
+        other.BeginFollowing("follow-b");
+        var file = $"files/{_cluster.Nodes[0].Id}-{Checksum.Of([])}";
+        other.Folder.Objects.Put(file, []);
+
+        Assert.Throws<DestinationLostException>(() => writer.Commit(catalog => catalog));
+        Assert.Throws<DestinationLostException>(() => writer.Prune(keep: 1));
+        Assert.Equal("follow-b", other.Folder.ReadCatalog().Reader);
+        Assert.NotNull(other.Folder.Objects.Find(file));
+        Assert.False(ContinuousBackup.MayBeginAgain(path, Name));
+        Assert.False(ContinuousBackup.MayBeginAgain($"{_directory}/unmounted/backup", Name));
+    }
+
+    [Theory]
+    [InlineData("/a", false, 0, true)]
+    [InlineData("/moved", false, 0, true)]
+    [InlineData("/copy", true, 0, false)]
+    [InlineData("/a", false, 5, false)]
+    public void An_archive_keeps_its_name_unless_the_original_exists_or_has_gone_on(
+        string place, bool originalExists, int secondsAhead, bool keepsName)
+    {
+        var names = Names(Last.Time.AddSeconds(secondsAhead), originalExists);
+
+        Assert.Equal(keepsName, names.Choose(Followed, place, derived: Name).Name == Name);
+        Assert.Equal(!keepsName, names.IsCopy(Followed, place));
+    }
+
+    [Fact]
+    public void A_new_archive_takes_the_name_of_an_earlier_one_at_its_path_only_if_that_is_known_to_be_lost()
+    {
+        Assert.NotEqual(Name, Names(Last.Time, originalExists: false).Choose(Catalog.Empty, "/a", Name).Name);
+        Assert.Equal(Name, Names(DateTimeOffset.UnixEpoch, originalExists: false).Choose(Catalog.Empty, "/a", Name).Name);
+    }
+
+    [Fact]
+    public async Task Under_a_new_name_a_follower_takes_a_base_and_leaves_the_former_name_alone()
+    {
+        var first = await _cluster.Round("a", rounds: 2);
+        var original = _cluster.Reported;
+        _cluster.Writer.BeginFollowing("follow-copy");
+        _cluster.Restart();
+        var later = await _cluster.Round("b", rounds: 3);
+
+        Assert.Equal("a a a", _cluster.ValuesAt(first));
+        Assert.Equal("b b b", _cluster.ValuesAt(later));
+        Assert.Equal(original, _cluster.Nodes[^1].Data.Followers.Find(original.Name));
+    }
+
+    private static FollowerNames Names(DateTimeOffset reported, bool originalExists) =>
+        new(new Dictionary<string, DateTimeOffset?> { [Name] = reported }, (_, _) => originalExists);
+}
