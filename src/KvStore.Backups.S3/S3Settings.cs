@@ -15,7 +15,18 @@ internal static class S3Settings
     public static string? RegionOf(Func<string, string?> variable, ICredentialProfileSource profiles)
     {
         if ((variable("AWS_REGION") ?? variable("AWS_DEFAULT_REGION")) is { } region) return region;
-        return profiles.TryGetProfile(variable("AWS_PROFILE") ?? "default", out var profile) ? profile.Region?.SystemName : null;
+        return ProfileOf(variable, profiles)?.Region?.SystemName;
+    }
+
+    /// <summary>
+    /// Returns the credentials of a profile with single sign-on, or null if they come from elsewhere. Before the first login, the
+    /// SDK would skip such a profile, and use the machine's role, which is another identity.
+    /// </summary>
+    public static AWSCredentials? SingleSignOn(Func<string, string?> variable, ICredentialProfileSource profiles)
+    {
+        var hasPriorSource = (variable("AWS_ACCESS_KEY_ID") ?? variable("AWS_WEB_IDENTITY_TOKEN_FILE")) is not null;
+        if (hasPriorSource || ProfileOf(variable, profiles) is not { Options.SsoAccountId: not null } profile) return null;
+        return AWSCredentialsFactory.TryGetAWSCredentials(profile, profiles, out var credentials) ? credentials : null;
     }
 
     /// <param name="endpoint">The server's URL, or null for the one that the SDK is configured with.</param>
@@ -39,4 +50,7 @@ internal static class S3Settings
         }
         return config;
     }
+
+    private static CredentialProfile? ProfileOf(Func<string, string?> variable, ICredentialProfileSource profiles) =>
+        profiles.TryGetProfile(variable("AWS_PROFILE") ?? "default", out var profile) ? profile : null;
 }

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Security.Cryptography;
 using Amazon.Runtime;
+using Amazon.Runtime.CredentialManagement;
 using Amazon.Runtime.Internal;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -44,6 +45,7 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
             : new AmazonS3Client(credentials, S3Settings.ConfigOf(endpoint, region));
         try
         {
+            credentials ??= S3Settings.SingleSignOn(S3Settings.Variable, new CredentialProfileStoreChain());
             _firstClient = _newClient(null);
             _client = _firstClient;
         }

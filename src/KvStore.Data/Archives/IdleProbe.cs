@@ -13,7 +13,7 @@ internal sealed class IdleProbe(ILogSource source, FollowOptions options)
     private readonly Dictionary<NodeId, ulong> _read = [];
     private Moment? _lastQuietCut;
 
-    /// <summary>Returns whether entries have only the records that the backup itself causes.</summary>
+    /// <summary>Returns whether entries have only records that an idle node writes, and that no restore needs.</summary>
     public static bool IsQuiet(ReadOnlyMemory<byte> entries)
     {
         foreach (var entry in LogEntries.In(entries))
@@ -21,9 +21,7 @@ internal sealed class IdleProbe(ILogSource source, FollowOptions options)
             var rest = entry.Operations.Span;
             while (LogEntries.TryTake(ref rest, out _, out var key, out _))
             {
-                var isOwn = key.SequenceEqual(DataKeys.Mark) || key.SequenceEqual(DataKeys.Generation)
-                    || key.SequenceEqual(DataKeys.Followers);
-                if (!isOwn) return false;
+                if (!IsBookkeeping(key)) return false;
             }
         }
         return true;
@@ -61,6 +59,11 @@ internal sealed class IdleProbe(ILogSource source, FollowOptions options)
         _lastQuietCut = cut;
         return true;
     }
+
+    /// <summary>Each seal advances a node's position, which its peers then record.</summary>
+    private static bool IsBookkeeping(ReadOnlySpan<byte> key) =>
+        key.SequenceEqual(DataKeys.Mark) || key.SequenceEqual(DataKeys.Generation) || key.SequenceEqual(DataKeys.Followers)
+        || key.SequenceEqual(DataKeys.PeerPositions) || key.SequenceEqual(DataKeys.Scrub);
 
     /// <summary>The same logs that have covered the last cut cover a later one, if nothing in them has changed.</summary>
     private static bool FormLastCut(List<LogRun> runs, Catalog catalog)

@@ -7,7 +7,7 @@ namespace KvStore.Data.Archives;
 internal sealed class IntactTimes(FollowOptions options)
 {
     private HashSet<long> _announcedEnds = [];
-    private bool _isPresentDamaged;
+    private bool _wasPresentDamaged;
 
     /// <summary>Returns the last intact interval, or null if the nodes should keep what they know.</summary>
     /// <param name="catalog">The committed catalog.</param>
@@ -24,17 +24,15 @@ internal sealed class IntactTimes(FollowOptions options)
     private void Announce(IReadOnlyList<RestorableInterval> damaged, RestorableInterval? last, bool isPresentDamaged)
     {
         var ended = damaged.SkipLast(isPresentDamaged ? 1 : 0).ToList();
-        foreach (var period in ended.Where(one => !_announcedEnds.Contains(one.To.Stamp)))
+        var news = ended.FindAll(one => !_announcedEnds.Contains(one.To.Stamp));
+        foreach (var period in news)
             options.Warn($"the times from {period.From.Time:u} to {period.To.Time:u} are lost, because files are damaged");
-        _announcedEnds = [.. ended.Select(one => one.To.Stamp)];
-
-        if (isPresentDamaged == _isPresentDamaged) return;
-        _isPresentDamaged = isPresentDamaged;
-        if (isPresentDamaged)
-        {
+        if (isPresentDamaged && !_wasPresentDamaged)
             options.Warn($"the times from {damaged[^1].From.Time:u} on cannot be restored, until there is a new base");
-            return;
-        }
-        options.Backup.Remark?.Invoke($"repaired: every time from {last!.From.Time.AddMilliseconds(999):u} on can be restored");
+        var isRepaired = !isPresentDamaged && (_wasPresentDamaged || news.Count > 0);
+        if (isRepaired)
+            options.Backup.Remark?.Invoke($"every time from {last!.From.Time.AddMilliseconds(999):u} on can be restored again");
+        _announcedEnds = [.. ended.Select(one => one.To.Stamp)];
+        _wasPresentDamaged = isPresentDamaged;
     }
 }

@@ -127,6 +127,26 @@ public sealed class S3RequestsSpec : IDisposable
         Assert.Equal(region, found);
     }
 
+    [Fact]
+    public void A_profile_with_single_sign_on_is_used_even_before_a_login_unless_variables_have_keys()
+    {
+        var directory = Directory.CreateTempSubdirectory("kv-test-").FullName;
+        File.WriteAllText($"{directory}/credentials", """
+            [default]
+            sso_start_url = http://127.0.0.1
+            sso_region = eu-west-1
+            sso_account_id = 1
+            sso_role_name = reader
+            """);
+        var profiles = new SharedCredentialsFile($"{directory}/credentials");
+        var withoutKeys = S3Settings.SingleSignOn(_ => null, profiles);
+        var withKeys = S3Settings.SingleSignOn(name => name == "AWS_ACCESS_KEY_ID" ? "dummy" : null, profiles);
+        Directory.Delete(directory, recursive: true);
+
+        Assert.IsType<SSOAWSCredentials>(withoutKeys);
+        Assert.Null(withKeys);
+    }
+
     [Theory]
     [InlineData("AWSSDK.SSO")]
     [InlineData("AWSSDK.SSOOIDC")]
