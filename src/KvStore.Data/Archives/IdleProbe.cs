@@ -11,6 +11,9 @@ internal sealed class IdleProbe(ILogSource source, FollowOptions options)
 {
     /// <summary>How far each node's log is known to have no data, beyond its run.</summary>
     private readonly Dictionary<NodeId, ulong> _read = [];
+
+    /// <summary>The nodes whose last pull had no data. Any other pull may have stored a write that follows its cut.</summary>
+    private readonly HashSet<NodeId> _quietNodes = [];
     private Moment? _lastQuietCut;
 
     /// <summary>Returns whether entries have only records that an idle node writes, and that no restore needs.</summary>
@@ -28,9 +31,14 @@ internal sealed class IdleProbe(ILogSource source, FollowOptions options)
     }
 
     /// <summary>Probing begins after a round without data, so a busy cluster's logs are not read twice.</summary>
-    public void OnStored(IEnumerable<LogPull> pulls, Catalog catalog)
+    public void OnStored(IReadOnlyList<LogPull> pulls, Catalog catalog)
     {
         _read.Clear();
+        foreach (var pull in pulls)
+        {
+            if (pull.IsQuiet) _quietNodes.Add(pull.Run.Node);
+            else _quietNodes.Remove(pull.Run.Node);
+        }
         _lastQuietCut = pulls.All(pull => pull.IsQuiet) ? catalog.LastStored : null;
     }
 
@@ -47,7 +55,10 @@ internal sealed class IdleProbe(ILogSource source, FollowOptions options)
         var isSteady = cut.Time - _lastQuietCut?.Time < 2 * options.RoundEvery;
         _lastQuietCut = null;
         var runs = answering.Select(catalog.OpenRunOf).OfType<LogRun>().ToList();
-        if (!isSteady || !FormLastCut(runs, catalog)) return false;
+
+        // A slow node's pull is committed alone, so the last commit does not speak for the other nodes.
+        var wereAllQuiet = runs.TrueForAll(run => _quietNodes.Contains(run.Node));
+        if (!isSteady || !wereAllQuiet || !FormLastCut(runs, catalog)) return false;
 
         var reading = Task.WhenAll(
             runs.Select(run => QuietEnd(run, _read.GetValueOrDefault(run.Node, run.Head.Sequence), catalog, cut, cancelled)));

@@ -64,6 +64,41 @@ public sealed class IdleFollowerSpec : IDisposable
         Assert.Equal(Now, _cluster.Stored.LastStored?.Time);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_write_between_a_cut_and_its_seal_is_not_hidden_by_the_late_pull_of_a_quiet_node(bool hasWrite)
+    {
+        await _cluster.Round("a", rounds: 2);
+        _cluster.Time.Advance(_cluster.Options.RoundEvery);
+        var cut = new Moment(_cluster.Nodes.Max(node => node.Checkpoints.Log.Position().Stamp), Now);
+        _cluster.Time.Advance(TimeSpan.FromSeconds(1));
+        if (hasWrite) _cluster.Nodes[0].Data.Store.Put("other"u8, "value"u8);
+        var probe = new IdleProbe(_cluster.Source, _cluster.Options);
+        var writer = _cluster.Writer;
+        foreach (var node in _cluster.Nodes)
+        {
+            var pull = new LogPull(writer.Catalog.OpenRunOf(node.Id)!, cut, wasInterrupted: false, LogEvents.RingIn);
+            await pull.Copy(_cluster.Source, writer, _cluster.Options, CancellationToken.None);
+            probe.OnStored([pull], writer.Commit(catalog => pull.AddTo(catalog).JudgedSince(catalog)));
+        }
+
+        var next = new Moment(_cluster.Nodes.Max(node => node.Checkpoints.Log.Position().Stamp), Now);
+        var answering = _cluster.Nodes.Select(node => node.Id);
+        Assert.Equal(!hasWrite, await probe.IsIdle(writer.Catalog, answering, next, task => task, CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task Each_base_stores_the_idle_logs_so_that_the_nodes_can_release_them()
+    {
+        _cluster.Options = _cluster.Options with { BaseEvery = Minute };
+        _cluster.Restart();
+        await _cluster.Round("a", rounds: 2);
+        await _cluster.Idle(4 * Minute);
+
+        Assert.InRange(Now - _cluster.Stored.LastStored!.Value.Time, TimeSpan.Zero, 2 * Minute);
+    }
+
     [Fact]
     public async Task Two_idle_nodes_of_three_advance_the_time_and_one_does_not()
     {
