@@ -14,7 +14,10 @@ public sealed record KvClientOptions
     /// <summary>The default options.</summary>
     public static readonly KvClientOptions Default = new();
 
-    /// <summary>The name of the cluster's actor systems, for contact points that are given as HOST:PORT.</summary>
+    /// <summary>
+    /// The name of the cluster's actor systems, for contact points that are given as HOST:PORT. Only nodes that are reached
+    /// through Akka.Remote require it, so it does not keep the client from connecting to the wrong cluster.
+    /// </summary>
     public string ClusterName { get; init; } = "kv";
 
     /// <summary>

@@ -28,9 +28,6 @@ namespace KvStore.Hosting;
 /// </summary>
 internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
 {
-    private const string Waiting =
-        "The node is waiting to form or to join its cluster, or for disk space. The log has the details.";
-
     /// <summary>The time in which an empty node finds a cluster that is running.</summary>
     private static readonly TimeSpan SearchTime = TimeSpan.FromSeconds(10);
 
@@ -61,10 +58,16 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
                     ? HealthCheckResult.Unhealthy(fault)
                     : HealthCheckResult.Healthy($"Node {node.Settings.Id} is a member of ring {node.Ring.Epoch}."),
             { Exception.InnerException: { } problem } => HealthCheckResult.Unhealthy(problem.Message, problem),
-            _ when MustLetOthersStart(context.ActorSystem) => HealthCheckResult.Degraded(Waiting),
+            _ when MustLetOthersStart(context.ActorSystem) => HealthCheckResult.Degraded(DescribeStart(context.ActorSystem)),
             // Not Degraded, which ASP.NET Core answers with 200: an orchestrator would stop the next node.
-            _ => HealthCheckResult.Unhealthy(Waiting),
+            _ => HealthCheckResult.Unhealthy(DescribeStart(context.ActorSystem)),
         });
+
+    private static string DescribeStart(ActorSystem system)
+    {
+        var step = LocalNode.Of(system).StartStep?.Invoke() ?? "it is opening its ports";
+        return $"The node is starting: {step}. The log has the details.";
+    }
 
     /// <summary>With manual membership, the other founders may be started or discovered only once this one is ready.</summary>
     private static bool MustLetOthersStart(ActorSystem system) =>

@@ -155,6 +155,8 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         if (listeners.DynamoDb is not null) app.Use(DynamoDbListener.Intercept);
         // By default routing comes first, and would match DynamoDB's requests too.
         app.UseRouting();
+        var addressee = new AddresseeMiddleware(node.Ring.Cluster, node.Settings.Id);
+        app.Use(next => context => addressee.Check(context, next));
         HttpMiddleware.Use(app, listeners.Http, node.Accounts, Address.Host);
         app.Use(next => context => AdmissionMiddleware.Check(node.Admission, context, next));
         app.MapPrometheusScrapingEndpoint("/metrics").Needs(RouteRule.Read);

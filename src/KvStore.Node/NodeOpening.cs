@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Remote;
 using KvStore.Core.Binary;
+using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
@@ -27,7 +28,7 @@ internal static class NodeOpening
 
     /// <summary>Completes synchronously, unless the node waits for disk space or its <paramref name="discovery"/>.</summary>
     public static async Task<NodeContext> Open(
-        ActorSystem system, NodeSettings settings, NodeStartup startup, Discovery? discovery)
+        ActorSystem system, NodeSettings settings, NodeStartup startup, Discovery? discovery, StartProgress progress)
     {
         startup = Completed(system, settings, startup);
         var disk = NodeDisk.Get(system);
@@ -49,12 +50,14 @@ internal static class NodeOpening
         var isListed = first is not null;
         if (discovery is not null)
         {
+            progress.Enter(StartSteps.Discovery);
             // Guests are restricted during the wait too.
             if (settings.Cluster.Seeds.Count > 0) network.Introduce(data.Identity.Cluster, settings.Id, startup.JoinsByItself);
             if (data.FirstRing is { } stored) discovery.Decide(WireCodec.DecodeRing(stored));
             var formed = await discovery.Run(JoiningMember(own, settings), isListed || !data.Identity.Cluster.IsNone, startup);
             if (!isListed) (first, startup) = (formed, startup with { Init = formed is not null });
         }
+        progress.Enter(StartSteps.Ring);
         if (first is not null)
             await RetryUntilSpace(system, disk.SpaceWait, "record its cluster", () => data.Join(
                 first.Cluster, InitialMetaOf(settings, first, startup.Init), isListed ? null : WireCodec.EncodeRing(first)));

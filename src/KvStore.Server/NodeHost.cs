@@ -12,6 +12,7 @@ using KvStore.Node.Settings;
 using KvStore.Transport;
 using KvStore.Transport.Delays;
 using KvStore.Transport.Loop;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Hosting;
 
 namespace KvStore.Server;
@@ -65,8 +66,8 @@ internal static class NodeHost
         var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
 
         using var playground = play is null ? null : new Playground(node, play, tls is not null, listeners.Http.Password);
-        await using var app = await new ListenerHost(node, listeners, tls) { Loop = loop, Playground = playground }.Start();
-        Console.WriteLine(StartBanner.Of(node, address, listeners, tls, configuration.Sources));
+        await using var app = await Listen(node, new ListenerHost(node, listeners, tls) { Loop = loop, Playground = playground });
+        if (node.WhyStopping is null) Console.WriteLine(StartBanner.Of(node, address, listeners, tls, configuration.Sources));
 
         // Wait for a stop request, or for the node to stop itself because of a bug.
         var stopped = await Task.WhenAny(stop, app.WaitForShutdownAsync(), system.WhenTerminated);
@@ -74,7 +75,22 @@ internal static class NodeHost
         await app.StopAsync();
         await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
         // Stopping after removal from the ring is not a failure.
-        return byItself && node.Ring.Contains(node.Settings.Id) ? ExitCode.HadToStop : ExitCode.Stopped;
+        if (!byItself || !node.Ring.Contains(node.Settings.Id)) return ExitCode.Stopped;
+        // The reason is printed again as the last line, where kv and operators look for it.
+        throw new NodeStoppedException(await node.Stopped);
+    }
+
+    private static async Task<WebApplication> Listen(KvNode node, ListenerHost host)
+    {
+        try
+        {
+            return await host.Start();
+        }
+        catch (Exception) when (node.WhyStopping is { } why)
+        {
+            // The listeners' actors cannot be created while the actor system terminates.
+            throw new NodeStoppedException(why);
+        }
     }
 
     /// <summary>Reports a stop during startup. Data that is still being opened is left for the next start to recover.</summary>

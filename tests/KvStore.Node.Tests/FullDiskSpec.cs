@@ -52,7 +52,7 @@ public sealed class FullDiskSpec()
     }
 
     [Fact]
-    public async Task The_time_limit_of_a_start_does_not_run_while_the_disk_is_full()
+    public async Task A_node_that_cannot_store_its_ring_starts_when_there_is_space()
     {
         // The reserve does not fit, and the log takes only the first two writes, which precede that of the ring.
         var (syncs, hasSpace) = (0, new TaskCompletionSource());
@@ -64,7 +64,7 @@ public sealed class FullDiskSpec()
             return call.Operation == FileOperation.Write && Volatile.Read(ref syncs) >= 2 ? Fault.NoSpace : Fault.None;
         };
         Sys.EventStream.Subscribe(TestActor, typeof(Warning));
-        var startup = new NodeStartup(NodeId.None) { Init = true, FileSystem = files, StartTimeout = TimeSpan.FromSeconds(0.1) };
+        var startup = new NodeStartup(NodeId.None) { Init = true, FileSystem = files };
         var start = KvNode.Start(Sys, NodeSettings.Read(Sys.Settings.Config), startup);
         await Warned("This node waits for disk space to store the ring");
 

@@ -80,7 +80,6 @@ internal static class StoredNodes
                 """).WithFallback(ConfigurationFiles.Reference).WithFallback(ConfigurationFactory.Default());
             return KvNode.Start(process.Start("kv", config), NodeSettings.Read(config), new NodeStartup(NodeId.None)
             {
-                StartTimeout = Timeout.InfiniteTimeSpan,
                 Highest = highest,
                 FileSystem = _files,
                 Scheduler = () => new SimulatedEngineScheduler(process),

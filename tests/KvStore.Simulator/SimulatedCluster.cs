@@ -329,7 +329,6 @@ internal sealed class SimulatedCluster
         var hasId = config.GetString("kv-store.node.id") is { Length: > 0 };
         var startup = new NodeStartup(hasId ? NodeId.None : new NodeId(process.Random.NextUInt64(), process.Random.NextUInt64()))
         {
-            StartTimeout = Timeout.InfiniteTimeSpan,
             Init = init,
             Buckets = _buckets,
             Highest = node.Highest,

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Net;
 using KvStore.Cli.LocalCluster;
+using KvStore.Cli.Nodes;
 using KvStore.Cli.Shell;
 using Petabridge.Cmd.Protocol;
 
@@ -41,11 +42,14 @@ internal static class ConsoleCommand
     private static async Task<int> Run(string[] words, string? data, bool wantsJson, CancellationToken cancelled)
     {
         var isNamed = words.Length > 0 && IsPlace(words[0]);
-        var place = isNamed ? words[0] : Default(ClusterDirectory.At(data));
+        var directory = ClusterDirectory.At(data);
+        var local = isNamed ? null : FirstNodeOf(directory);
+        var place = local is null ? words[0] : $"127.0.0.1:{local.ConsolePort}";
         var typed = isNamed ? words[1..] : words;
         var user = Environment.GetEnvironmentVariable("KV_USER") is { } name and not "default" ? name : "";
         using var link = await ConsoleLink.Open(
             place, user, Environment.GetEnvironmentVariable(PasswordVariable) ?? "", cancelled);
+        if (local is not null) await RequireOwn(directory, local, link.Welcome.Host, cancelled);
         if (wantsJson && link.Welcome.Palettes.Any(palette => IsSwitchOf(palette, typed)))
             (typed, wantsJson) = ([.. typed, Json], false);
         var shell = new ConsoleShell(link, place, wantsJson);
@@ -62,9 +66,37 @@ internal static class ConsoleCommand
         && palette.Commands.Any(
             command => command.Name == typed[1] && command.Arguments.Any(argument => argument.Switches.Contains(Json)));
 
-    private static string Default(ClusterDirectory directory) => directory.Load()?.Active.FirstOrDefault() is { } first
-        ? $"127.0.0.1:{first.ConsolePort}"
-        : throw new CliException(
+    /// <summary>A console tells only its remoting address, which a later cluster may have taken over.</summary>
+    private static async Task RequireOwn(ClusterDirectory directory, LocalNode node, string host, CancellationToken cancelled)
+    {
+        var hasAddress = host.EndsWith($":{node.RemotingPort}", StringComparison.Ordinal);
+        var holdsPorts = NodeProcess.IsRunning(node) || await AnswersOverHttp(directory, node, cancelled);
+        if (hasAddress && holdsPorts) return;
+        var addressee = new Addressee { Directory = directory };
+        throw new CliException(ExitCode.NothingThere, addressee.DescribeStranger($"127.0.0.1:{node.ConsolePort}"));
+    }
+
+    /// <summary>Finds a node that was started by hand.</summary>
+    private static async Task<bool> AnswersOverHttp(ClusterDirectory directory, LocalNode node, CancellationToken cancelled)
+    {
+        var keys = ClusterAccess.Local(directory).Keys.For(directory, node);
+        // The console's password is not that of the HTTP port.
+        if (keys.Password is null) keys = keys with { User = null };
+        using var endpoint = new NodeHttpClient($"127.0.0.1:{node.HttpPort}", keys);
+        try
+        {
+            await endpoint.Get(NodeHttpClient.StatusPath, cancelled);
+            return true;
+        }
+        catch (CliException problem)
+        {
+            // A node checks the addressee before it refuses a login.
+            return problem.ExitCode == ExitCode.Failed;
+        }
+    }
+
+    private static LocalNode FirstNodeOf(ClusterDirectory directory) => directory.Load()?.Active.FirstOrDefault()
+        ?? throw new CliException(
             ExitCode.NothingThere,
             $"there is no cluster in {directory.Path}; nothing was done. {Installation.Kv} up starts one, "
             + $"{Installation.Kv} console HOST:PORT connects to another node.");

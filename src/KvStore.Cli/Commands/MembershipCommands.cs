@@ -11,7 +11,6 @@ namespace KvStore.Cli.Commands;
 internal static class MembershipCommands
 {
     private const string NotYet = "nothing moves yet. kv plan shows what would move, kv commit starts it";
-    private static readonly TimeSpan AskedWithin = TimeSpan.FromSeconds(60);
 
     public static IEnumerable<Command> Create() =>
     [
@@ -177,6 +176,7 @@ internal static class MembershipCommands
         var address = status.GetProperty("address").GetString()!;
         layout = layout.WithJoiningNode(
             address[(address.IndexOf('@', StringComparison.Ordinal) + 1)..], out var joiningNode, site);
+        LocalPorts.RequireFree([joiningNode], LocalPorts.StopTheOther);
         directory.WriteNodeFiles(layout);
         joiningNode = NodeProcess.Start(directory, joiningNode, init: false);
         directory.Save(layout.With(joiningNode));
@@ -199,7 +199,8 @@ internal static class MembershipCommands
     {
         var waited = Stopwatch.StartNew();
         var words = $"join {node.Id[..8]}";
-        while (waited.Elapsed < AskedWithin)
+        var wait = NodeProcess.WaitFor(directory, node);
+        while (!wait.IsOver(waited.Elapsed, reason: ""))
         {
             var ring = await endpoint.Get("/v1/ring", cancelled);
             if (ring.Items("staged").Any(change => change.GetString()!.StartsWith(words, StringComparison.Ordinal))) return;
@@ -210,7 +211,7 @@ internal static class MembershipCommands
             await Task.Delay(100, cancelled);
         }
         throw new CliException(ExitCode.Failed,
-            $"node {node.Index} could not reach {endpoint.Place} in {AskedWithin.TotalSeconds} s and was stopped; "
+            $"node {node.Index} could not reach {endpoint.Place} in {StartWait.Limit.TotalSeconds} s and was stopped; "
             + "nothing was changed. Its log:\n" + NodeProcess.LogTail(directory, node));
     }
 

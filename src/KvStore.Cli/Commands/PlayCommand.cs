@@ -110,6 +110,7 @@ internal static class PlayCommand
         if (NodeProcess.IsRunning(node))
             throw new CliException(
                 ExitCode.Failed, $"node {node.Index} is already running; nothing was started. If it is frozen, thaw it.");
+        LocalPorts.RequireFree([node], LocalPorts.StopTheOther);
         directory.Save(cluster.With(NodeProcess.Start(directory, node, init: false)));
         return $"node {node.Index} is starting; its log is {node.Index}/log";
     }
@@ -141,7 +142,7 @@ internal static class PlayCommand
         if (cluster.Nodes.Count(NodeProcess.IsRunning) >= UpCommand.MaxNodes)
             throw new CliException(
                 ExitCode.Failed, $"{UpCommand.MaxNodes} nodes are already running; nothing was started. Remove one first.");
-        using var endpoint = new NodeHttpClient($"127.0.0.1:{seed.HttpPort}", directory.KeysOf(cluster));
+        using var endpoint = new NodeHttpClient($"127.0.0.1:{seed.HttpPort}", directory.KeysOf(cluster).For(directory, seed));
         var joiningNode = await MembershipCommands.StartJoiningNode(
             directory, cluster, endpoint, await endpoint.Get("/v1/status", cancelled), site: null, cancelled);
         return $"node {joiningNode.Index} runs and waits; nothing moves before the plan is committed on node {seed.Index}";

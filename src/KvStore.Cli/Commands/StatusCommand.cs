@@ -34,11 +34,14 @@ internal static class StatusCommand
             if (status is { } s) AddUp(table, node.Name, s);
             else AddDown(table, node.Name, StateOf(node.Local!), node.Local!.Id, $"127.0.0.1:{node.Local.RemotingPort}");
         table.Write(Console.Out);
+        foreach (var stranger in context.Cluster.Strangers) HttpVerb.Remark(stranger);
+        var reasons = WhyStopped(context.Cluster, answers.Where(one => one.Answer is null).Select(one => one.Node.Local!));
+        foreach (var (node, why) in reasons) HttpVerb.Remark($"node {context.Cluster.NameOf(node)} has stopped: {why}");
         var cutOff = context.Cluster.CutOffSites();
         foreach (var site in cutOff) HttpVerb.Remark(DelayText.OfCut(site));
         // The nodes of such a site would advise kv recover, although the others are serving.
         var connected = answers.Where(answer => !cutOff.Contains(answer.Node.Local!.Site));
-        Remark(context, [.. connected.Select(answer => answer.Answer).OfType<JsonElement>()]);
+        Remark(context, [.. connected.Select(answer => answer.Answer).OfType<JsonElement>()], reasons.Keys);
         return healthy ? ExitCode.Done : ExitCode.Failed;
     }
 
@@ -60,7 +63,7 @@ internal static class StatusCommand
             AddDown(
                 table, "", member.Is("reachable") ? "in reach" : "out of reach", member.Text("node_id"), member.Text("address"));
         table.Write(Console.Out);
-        Remark(context, [status]);
+        Remark(context, [status], explained: []);
         return healthy ? ExitCode.Done : ExitCode.Failed;
     }
 
@@ -71,12 +74,40 @@ internal static class StatusCommand
     private static string? Worst(List<JsonElement> statuses) =>
         Array.Find<string>(["at_risk", "degraded", "safe"], level => statuses.Exists(status => status.Text("safety") == level));
 
-    private static void Remark(VerbContext context, List<JsonElement> statuses)
+    /// <summary>Returns the reasons of the local nodes that have refused to start or have stopped by themselves, by id.</summary>
+    private static Dictionary<string, string> WhyStopped(ClusterAccess cluster, IEnumerable<LocalNode> silent)
+    {
+        var reasons = new Dictionary<string, string>();
+        foreach (var node in silent.Where(node => !NodeProcess.IsRunning(node)))
+        {
+            if (NodeProcess.LogOf(cluster.Directory, node).WhyStopped() is { } why) reasons[node.Id] = why;
+        }
+        return reasons;
+    }
+
+    /// <summary>Describes a split of the Akka.NET cluster as its largest group sees it, or returns null.</summary>
+    internal static string? DescribeSplit(IEnumerable<JsonElement> statuses, Func<string, string> nameOf)
+    {
+        const string field = "in_other_akka_cluster";
+        var witnesses = statuses.Where(status => status.Items(field).Any()).ToList();
+        if (witnesses.Count == 0) return null;
+        var witness = witnesses.MinBy(status => status.Items(field).Count());
+        var others = witness.Items(field).Select(node => nameOf(node.ToString()));
+        return $"the Akka.NET cluster is split: node {nameOf(witness.Text("node_id"))} is not in the same one as "
+            + $"node {string.Join(", ", others)}. The data is not affected. Stop the nodes of the smaller group, and start them";
+    }
+
+    /// <param name="context">The command.</param>
+    /// <param name="statuses">The nodes' statuses.</param>
+    /// <param name="explained">The ids of the stopped nodes whose own advice has been printed.</param>
+    private static void Remark(VerbContext context, List<JsonElement> statuses, IReadOnlyCollection<string> explained)
     {
         if (statuses.Count == 0) return;
         if (Worst(statuses) is { } worst)
             HttpVerb.Remark(statuses.Find(status => status.Text("safety") == worst).Text("summary"));
-        foreach (var problem in CopyProblem.In(statuses)) HttpVerb.Remark(problem.Describe(context.Cluster.NameOf(problem.Node)));
+        foreach (var problem in CopyProblem.In(statuses).Where(problem => !explained.Contains(problem.Node)))
+            HttpVerb.Remark(problem.Describe(context.Cluster.NameOf(problem.Node)));
+        if (DescribeSplit(statuses, context.Cluster.NameOf) is { } split) HttpVerb.Remark(split);
         MembershipCommands.RemarkWaits(context, statuses.MaxBy(status => status.Items("waits").Count()));
         foreach (var backup in DescribeBackups(statuses)) HttpVerb.Remark(backup);
         // A node that is cut off would report every other site as down.

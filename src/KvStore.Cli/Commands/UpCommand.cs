@@ -65,6 +65,9 @@ internal static class UpCommand
             if (parsed.GetValue(tls) && !cluster.HasTls)
                 throw new CliException(
                     ExitCode.Failed, $"the cluster in {directory.Path} has no TLS; nothing was started. Use another --data.");
+            var isOtherOffset = parsed.GetValue(offset) is not 0 and var wanted && wanted != cluster.PortOffset;
+            if (isOtherOffset)
+                HttpVerb.Remark($"warning: the cluster in {directory.Path} keeps its port offset, {cluster.PortOffset}");
             var call = new Call(
                 parsed.GetValue(nodes) ?? cluster.Active.Count(), parsed.GetValue(detach), parsed.GetValue(json),
                 parsed.GetValue(data), sites.NetworkOf(directory, cluster, parsed));
@@ -102,8 +105,11 @@ internal static class UpCommand
                 $"the cluster in {directory.Path} has {has} nodes, not {call.Nodes}; nothing was started. "
                 + $"Leave out --nodes, or use another --data. {Installation.Kv} join adds a node.");
 
-        if (call.Network is not null) directory.Save(call.Network);
         var missing = cluster.Active.Where(node => !NodeProcess.IsRunning(node)).ToList();
+        // Beside running nodes, each one that can start is needed, because it may give them their majority back.
+        if (missing.Count == has)
+            LocalPorts.RequireFree(missing, directory.Load() is null ? LocalPorts.StopOrMove : LocalPorts.StopTheOther);
+        if (call.Network is not null) directory.Save(call.Network);
         var isFirst = !cluster.IsFounded;
         if (missing.Count == 0)
             await Console.Error.WriteLineAsync($"the cluster in {directory.Path} is already running; nothing was started");
@@ -111,6 +117,7 @@ internal static class UpCommand
 
         var network = directory.NetworkOf(cluster);
         if (network is not { CutOff.Count: > 0 }) await UntilConnected(directory, cluster, cancelled);
+        RequireRunning(directory, cluster);
         Print(cluster, directory.KeysOf(cluster).Scheme, call.WantsJson);
         if (network is not null) await Console.Error.WriteLineAsync(DelayText.Of(network));
         foreach (var site in network?.CutOff ?? []) await Console.Error.WriteLineAsync(DelayText.OfCut(site));
@@ -241,13 +248,13 @@ internal static class UpCommand
     private static async Task UntilConnected(ClusterDirectory directory, ClusterLayout cluster, CancellationToken cancelled)
     {
         var nodes = ClusterAccess.Local(directory);
-        var running = cluster.Active.Where(node => node.IsAdmitted && NodeProcess.IsRunning(node)).Select(node => node.Id)
-            .ToHashSet();
         try
         {
             for (var waited = Stopwatch.StartNew(); waited.Elapsed < ConnectedWithin; await Task.Delay(50, cancelled))
             {
                 var answers = await nodes.AskAll(HttpMethod.Get, "/v1/status", cancelled);
+                var running = cluster.Active.Where(node => node.IsAdmitted && NodeProcess.IsRunning(node))
+                    .Select(node => node.Id).ToHashSet();
                 var members = answers.SelectMany(answer => answer.Answer?.Items("members") ?? []);
                 if (members.All(member => member.Is("reachable") || !running.Contains(member.Text("node_id")))) return;
             }
@@ -256,6 +263,17 @@ internal static class UpCommand
         {
             HttpVerb.Remark($"warning: the nodes are running, but their status cannot be read: {refused.Message}");
         }
+    }
+
+    /// <summary>A node can be ready before it meets the peer that rejects it.</summary>
+    private static void RequireRunning(ClusterDirectory directory, ClusterLayout cluster)
+    {
+        var stopped = cluster.Active.Where(node => node.IsAdmitted && !NodeProcess.IsRunning(node));
+        if (stopped.FirstOrDefault(node => !NodeProcess.HasEndedInOrder(node)) is not { } failed) return;
+        throw new CliException(
+            ExitCode.Failed,
+            $"node {failed.Index} has stopped. Its log:\n{NodeProcess.LogTail(directory, failed)}\n"
+            + $"The other nodes keep running; {Installation.Kv} status shows their state.");
     }
 
     private static void Print(ClusterLayout cluster, string scheme, bool json)

@@ -58,6 +58,6 @@ internal sealed class PortReservation : IDisposable
         {
             return false;
         }
-        return ports.All(NodeProcess.IsFree);
+        return ports.All(LocalPorts.IsFree);
     }
 }

@@ -18,6 +18,8 @@ internal sealed class ClusterDirectory
     /// <summary>The default directory name.</summary>
     private const string OwnName = ".kv";
 
+    private const string LayoutName = "cluster.json";
+
     /// <summary>The name of the certificate that kv itself uses.</summary>
     private const string Own = "kv";
 
@@ -27,24 +29,41 @@ internal sealed class ClusterDirectory
 
     public string NetworkFile => System.IO.Path.Combine(Path, NetworkConditions.FileName);
 
-    private string LayoutFile => System.IO.Path.Combine(Path, "cluster.json");
+    private string LayoutFile => System.IO.Path.Combine(Path, LayoutName);
 
     public static ClusterDirectory At(string? path) =>
         new(System.IO.Path.GetFullPath(
             path ?? System.IO.Path.Combine(Installation.Checkout ?? Environment.CurrentDirectory, OwnName)));
 
+    /// <summary>Reads the layout. A copy of a directory lists the original's processes, which are left out.</summary>
     public ClusterLayout? Load()
     {
         if (!File.Exists(LayoutFile)) return null;
         try
         {
-            return JsonSerializer.Deserialize<ClusterLayout>(SharedFile.ReadAllText(LayoutFile));
+            var layout = JsonSerializer.Deserialize<ClusterLayout>(SharedFile.ReadAllText(LayoutFile));
+            return layout is null ? null : layout with { Nodes = [.. layout.Nodes.Select(WithOwnProcess)] };
         }
         catch (JsonException problem)
         {
             throw new CliException(ExitCode.Failed,
                 $"{LayoutFile} is damaged ({problem.Message}); nothing was changed. Use another --data, or delete the file.");
         }
+    }
+
+    /// <summary>
+    /// Returns whether a node runs from another directory that lists it, of which this one is a copy or the original. That is not
+    /// so if this directory was only moved.
+    /// </summary>
+    /// <param name="nodeId">The node's id.</param>
+    /// <param name="entry">The path of a file or directory in the folder from which the node was started.</param>
+    public bool RunsFromTwin(string nodeId, string entry)
+    {
+        if (!System.IO.Path.IsPathFullyQualified(entry)) return false;
+        var other = System.IO.Path.GetFullPath(System.IO.Path.Combine(entry, "..", ".."));
+        var layout = System.IO.Path.Combine(other, LayoutName);
+        if (!File.Exists(layout) || RealPath.AreSame(other, Path)) return false;
+        return SharedFile.ReadAllText(layout).Contains(nodeId, StringComparison.Ordinal);
     }
 
     /// <summary>Replaces the layout file atomically, so that it is complete for concurrent readers and on a full disk.</summary>
@@ -114,6 +133,14 @@ internal sealed class ClusterDirectory
             Directory.CreateDirectory(NodeFolder(node));
             File.WriteAllText(ConfigFile(node), ConfigOf(node, cluster));
         }
+    }
+
+    private LocalNode WithOwnProcess(LocalNode node)
+    {
+        if (!node.Process.IsRunning) return node;
+        var file = node.StopFile ?? ProcessControl.OptionOf(node.Pid, "--config");
+        var isForeign = file is not null && RunsFromTwin(node.Id, file);
+        return isForeign ? node with { Pid = 0, ProcessStarted = 0 } : node;
     }
 
     /// <summary>

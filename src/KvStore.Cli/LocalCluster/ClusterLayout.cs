@@ -32,6 +32,9 @@ internal sealed record ClusterLayout(IReadOnlyList<LocalNode> Nodes, bool IsFoun
     [JsonIgnore]
     public IEnumerable<LocalNode> Active => Nodes.Where(node => !node.IsRetired);
 
+    [JsonIgnore]
+    public int PortOffset => Nodes[0].HttpPort - HttpBase - Nodes[0].Index;
+
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="portOffset">Added to every port, so that several clusters fit on one machine.</param>
     /// <param name="hasTls">Whether the nodes use TLS.</param>
@@ -74,7 +77,7 @@ internal sealed record ClusterLayout(IReadOnlyList<LocalNode> Nodes, bool IsFoun
     public ClusterLayout WithJoiningNode(string seed, out LocalNode joiningNode, string? site = null)
     {
         if (site is not null) RequireSites(site);
-        joiningNode = NewNode(Nodes.Max(node => node.Index) + 1, Nodes[0].HttpPort - HttpBase - Nodes[0].Index) with
+        joiningNode = NewNode(Nodes.Max(node => node.Index) + 1, PortOffset) with
         {
             Seed = seed,
             Site = site ?? Sites?.MinBy(name => Active.Count(node => node.Site == name)),

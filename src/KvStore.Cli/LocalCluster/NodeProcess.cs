@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Health;
 using KvStore.Core.Placement;
@@ -14,9 +13,13 @@ internal static class NodeProcess
 {
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan KilledWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(20);
 
     /// <summary>The processes started by this command. Only the parent process can read an exit code.</summary>
     private static readonly ConcurrentDictionary<int, Process> Started = new();
+
+    /// <summary>The logs of those starts, by file name.</summary>
+    private static readonly ConcurrentDictionary<string, StartLog> Logs = new();
 
     /// <summary>Starts the node in its own session, so that it outlives the terminal. Its output goes to its log.</summary>
     /// <param name="init">Whether the cluster is new, so that an empty data directory counts as complete.</param>
@@ -25,7 +28,7 @@ internal static class NodeProcess
         Slowdowns.EndAll(directory, node);
         Slowdowns.ForgetFreeze(directory, node);
         if (File.Exists(directory.StopFile(node))) File.Delete(directory.StopFile(node));
-        node = node with { ServesDynamoDb = IsFree(node.DynamoDbPort) };
+        node = node with { ServesDynamoDb = LocalPorts.IsFree(node.DynamoDbPort) };
         if (!node.ServesDynamoDb)
             Console.Error.WriteLine(
                 $"kv: node {node.Index} starts without its DynamoDB port, because another program uses port {node.DynamoDbPort}. "
@@ -35,6 +38,7 @@ internal static class NodeProcess
         if (!node.ServesDynamoDb) arguments.AddRange(["--set", "kv-store.listeners.dynamodb.enabled=off"]);
         node = node with { StopFile = Platform.UsesLinuxCalls ? null : directory.StopFile(node) };
         if (node.StopFile is not null) arguments.Add("--detached");
+        Logs[directory.LogFile(node)] = StartLog.FromEndOf(directory.LogFile(node));
         var process = ProcessControl.StartDetached(
             arguments, directory.LogFile(node), node.Site is null ? null : directory.NetworkFile);
         Started[process.Id] = process;
@@ -52,7 +56,7 @@ internal static class NodeProcess
     public static bool RunsFrom(ClusterDirectory directory, LocalNode node) =>
         IsRunning(node) && (node.StopFile is { } file
             ? Path.GetRelativePath(file, directory.StopFile(node)) == "." // ignores case where the system does
-            : ProcessControl.HasOption(node.Pid, "--config", directory.ConfigFile(node)));
+            : ProcessControl.OptionOf(node.Pid, "--config") == directory.ConfigFile(node));
 
     /// <summary>
     /// Returns whether a node started by this command exited with code 0: it was stopped or is no longer a member. Its main
@@ -62,13 +66,15 @@ internal static class NodeProcess
         Started.TryGetValue(node.Pid, out var process) && !IsRunning(node) && process.WaitForExit(ReadyWithin)
         && process.ExitCode == 0;
 
+    /// <summary>Waits for a node that this command has started, for as long as <see cref="StartWait"/> allows.</summary>
     public static async Task WaitUntilReady(
         ClusterDirectory directory, LocalNode node, ClientCredentials keys, CancellationToken cancelled)
     {
-        using var http = keys.NewClient($"127.0.0.1:{node.HttpPort}", timeout: TimeSpan.FromSeconds(2));
+        using var http = keys.For(directory, node).NewClient($"127.0.0.1:{node.HttpPort}", AnswersWithin);
         var address = new Uri("/health/ready", UriKind.Relative);
-        var (waited, reasons) = (Stopwatch.StartNew(), new HashSet<string> { "" });
-        while (waited.Elapsed < ReadyWithin)
+        var wait = WaitFor(directory, node);
+        var waited = Stopwatch.StartNew();
+        while (true)
         {
             if (!IsRunning(node))
                 throw new CliException(ExitCode.Failed,
@@ -76,14 +82,16 @@ internal static class NodeProcess
             if (await WhyNotReady(http, address, cancelled) is not { } reason) return;
             // Such a node serves, and its wait may take hours or depend on nodes that stay down.
             if (reason is StartupCheck.Alone or StartupCheck.Joining or StartupCheck.CatchingUp) return;
-            // A new reason shows progress: a cluster of an early release must finish its ring change before it is ready.
-            if (reasons.Add(reason)) waited.Restart();
+            if (wait.IsOver(waited.Elapsed, reason))
+                throw new CliException(ExitCode.Failed,
+                    $"node {node.Index} was not ready in {StartWait.Limit.TotalSeconds} s and was stopped. Its log:\n"
+                    + $"{LogTail(directory, node)}");
             await Task.Delay(50, cancelled);
         }
-        throw new CliException(ExitCode.Failed,
-            $"node {node.Index} was not ready in {ReadyWithin.TotalSeconds} s and was stopped. Its log:\n"
-            + $"{LogTail(directory, node)}");
     }
+
+    public static StartWait WaitFor(ClusterDirectory directory, LocalNode node) =>
+        new(LogOf(directory, node), clause => Console.Error.WriteLine($"node {node.Index} {clause}"));
 
     /// <summary>Returns why a running node waits for a higher cluster version, or null if it does not.</summary>
     public static async Task<string?> WhyWaitingForVersion(LocalNode node, ClientCredentials keys, CancellationToken cancelled)
@@ -141,26 +149,13 @@ internal static class NodeProcess
         else SpinWait.SpinUntil(() => !IsRunning(node), KilledWithin);
     }
 
-    public static bool IsFree(int port)
-    {
-        try
-        {
-            using var listener = new TcpListener(IPAddress.Loopback, port);
-            listener.Start();
-            return true;
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
-    }
-
-    /// <summary>Returns null if the node is ready, and an empty text if it does not respond.</summary>
+    /// <summary>Returns null if the node is ready, and an empty text if it does not respond, or another one does.</summary>
     private static async Task<string?> WhyNotReady(HttpClient http, Uri address, CancellationToken cancelled)
     {
         try
         {
             using var answer = await http.GetAsync(address, cancelled);
+            if (answer.StatusCode == HttpStatusCode.MisdirectedRequest) return "";
             return answer.IsSuccessStatusCode ? null : await answer.Content.ReadAsStringAsync(cancelled);
         }
         catch (HttpRequestException)
@@ -173,8 +168,9 @@ internal static class NodeProcess
         }
     }
 
-    public static string LogTail(ClusterDirectory directory, LocalNode node) =>
-        File.Exists(directory.LogFile(node))
-            ? string.Join('\n', SharedFile.ReadLines(directory.LogFile(node)).TakeLast(15))
-            : "(no log)";
+    public static string LogTail(ClusterDirectory directory, LocalNode node) => LogOf(directory, node).Tail();
+
+    /// <summary>Returns the log since this command has started the node, or else all of it.</summary>
+    public static StartLog LogOf(ClusterDirectory directory, LocalNode node) =>
+        Logs.GetValueOrDefault(directory.LogFile(node)) ?? new StartLog(directory.LogFile(node));
 }

@@ -53,9 +53,19 @@ internal static partial class ProcessControl
         else UnixSignals.Send(pid, UnixSignals.Continue);
     }
 
-    /// <summary>Reads the arguments of a running process on Linux.</summary>
-    public static bool HasOption(int pid, string name, string value) =>
-        File.ReadAllText($"/proc/{pid}/cmdline").Contains($"\0{name}\0{value}\0", StringComparison.Ordinal);
+    /// <summary>Returns the value of a process's option. Returns null without one, and on systems other than Linux.</summary>
+    public static string? OptionOf(int pid, string name)
+    {
+        try
+        {
+            var arguments = File.ReadAllText($"/proc/{pid}/cmdline").Split('\0');
+            return arguments.SkipWhile(argument => argument != name).ElementAtOrDefault(1);
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>
     /// Uses the Windows shell, which gives the process its own console. A direct start would pass on this process's pipes, and

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using KvStore.Cli.LocalCluster;
 using KvStore.Transport.Tls;
 
 namespace KvStore.Cli.Nodes;
@@ -40,9 +41,16 @@ internal sealed record ClientCredentials
     /// <summary>The password of the account, or of the HTTP port.</summary>
     public string? Password { get; init; } = Variable("KV_PASSWORD");
 
+    /// <summary>The cluster or node for which requests are meant.</summary>
+    public Addressee Addressee { get; init; } = Addressee.Anyone;
+
     public string Scheme => IsTls ? "https" : "http";
 
     public override string ToString() => $"the credentials of {User ?? "default"}";
+
+    /// <summary>Returns these credentials for one node of a local cluster.</summary>
+    public ClientCredentials For(ClusterDirectory directory, LocalNode node) =>
+        this with { Addressee = Addressee with { Node = node.Id, Directory = directory } };
 
     /// <exception cref="CliException">A certificate or key file cannot be read, or the user has no password.</exception>
     public HttpClient NewClient(string place, TimeSpan timeout)
@@ -70,6 +78,7 @@ internal sealed record ClientCredentials
             Timeout = timeout,
             MaxResponseContentBufferSize = MaxOfAnswer,
         };
+        Addressee.AddTo(client.DefaultRequestHeaders);
         if (Password is not null)
             client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue(
                 "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User ?? "default"}:{Password}")));

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using KvStore.Cli.LocalCluster;
@@ -8,10 +9,14 @@ namespace KvStore.Cli.Nodes;
 /// <summary>
 /// The nodes that a command can contact: the one given by --node, or those of the local cluster. A ring change is staged on a
 /// single node, so ring commands always use the first node that responds.
+/// <para>Invariants: (1) a local node counts only if it has the id and the directory of its entry in the layout; (2) once
+/// <see cref="AnyNode"/> has reached a cluster, the command reaches no other.</para>
 /// </summary>
 internal sealed class ClusterAccess
 {
     private static readonly TimeSpan Glance = TimeSpan.FromSeconds(10);
+
+    private readonly ConcurrentDictionary<string, string> _strangers = [];
 
     private ClusterAccess(
         ClusterDirectory directory, ClusterLayout? layout, IReadOnlyList<NodeTarget> nodes, ClientCredentials keys) =>
@@ -24,7 +29,10 @@ internal sealed class ClusterAccess
 
     public IReadOnlyList<NodeTarget> Nodes { get; }
 
-    public ClientCredentials Keys { get; }
+    public ClientCredentials Keys { get; private set; }
+
+    /// <summary>The error message for each address at which a node of another cluster has answered.</summary>
+    public IEnumerable<string> Strangers => _strangers.Values.Order(StringComparer.Ordinal);
 
     /// <summary>Opens the local cluster, whether or not it is running.</summary>
     public static ClusterAccess Local(ClusterDirectory directory)
@@ -45,17 +53,19 @@ internal sealed class ClusterAccess
     /// <summary>Returns the sites of a local cluster that kv play has cut off.</summary>
     public IReadOnlyList<string> CutOffSites() => (Layout is null ? null : Directory.NetworkOf(Layout))?.CutOff ?? [];
 
+    public NodeHttpClient ClientOf(NodeTarget node) => new(node.Place, KeysOf(node));
+
     /// <summary>Returns the first node that responds, and its status. A local site that is cut off is asked last.</summary>
     public async Task<(NodeHttpClient Endpoint, JsonElement Status)> AnyNode(CancellationToken cancelled)
     {
         var cutOff = CutOffSites();
         foreach (var node in Nodes.OrderBy(node => cutOff.Contains(node.Local?.Site)))
         {
-            var endpoint = new NodeHttpClient(node.Place, Keys);
-            if (Nodes.Count == 1) return (endpoint, await endpoint.Get("/v1/status", cancelled));
-            if (await endpoint.TryGet("/v1/status", Glance, cancelled) is { } status) return (endpoint, status);
-            endpoint.Dispose();
+            if (await StatusOf(node, cancelled) is not { } status) continue;
+            Keys = Keys with { Addressee = Keys.Addressee.InClusterOf(status) };
+            return (new NodeHttpClient(node.Place, KeysOf(node), isVerified: true), status);
         }
+        if (Strangers.FirstOrDefault() is { } stranger) throw new CliException(ExitCode.NothingThere, stranger);
         throw new CliException(
             ExitCode.NothingThere,
             $"no node of the cluster in {Directory.Path} answers; nothing was done. "
@@ -107,17 +117,32 @@ internal sealed class ClusterAccess
                 + $"Give its number in {Installation.Kv} status, its id, or four or more digits of the id.");
     }
 
+    private ClientCredentials KeysOf(NodeTarget node) => node.Local is { } local ? Keys.For(Directory, local) : Keys;
+
+    /// <summary>The failure of an only node is thrown, because it is the command's.</summary>
+    private async Task<JsonElement?> StatusOf(NodeTarget node, CancellationToken cancelled)
+    {
+        if (Nodes.Count > 1) return await Ask(node, HttpMethod.Get, NodeHttpClient.StatusPath, cancelled);
+        using var endpoint = ClientOf(node);
+        return await endpoint.Get(NodeHttpClient.StatusPath, cancelled);
+    }
+
     private async Task<JsonElement?> Ask(NodeTarget node, HttpMethod method, string path, CancellationToken cancelled)
     {
-        using var endpoint = new NodeHttpClient(node.Place, Keys);
-        if (method == HttpMethod.Get) return await endpoint.TryGet(path, Glance, cancelled);
+        using var endpoint = ClientOf(node);
         try
         {
-            return await endpoint.Send(method, path, cancelled);
+            return method == HttpMethod.Get
+                ? await endpoint.TryGet(path, Glance, cancelled)
+                : await endpoint.Send(method, path, cancelled);
         }
         catch (CliException problem) when (problem.ExitCode is ExitCode.NothingThere or ExitCode.Unknown)
         {
             return null;
+        }
+        finally
+        {
+            if (endpoint.Stranger is { } stranger) _strangers[node.Place] = stranger;
         }
     }
 }

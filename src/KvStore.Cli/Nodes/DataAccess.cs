@@ -27,7 +27,9 @@ internal static class DataAccess
                     RequestTimeout = timeout,
                     MaxValueBytes = status.Number("max_value") is > 0 and var most ? most : KvClientOptions.Default.MaxValueBytes,
                 };
-                return await LogIn(ContactPoints(status), options, UsesTls(status), context);
+                var client = await LogIn(ContactPoints(status), options, UsesTls(status), context);
+                await RequireSameCluster(client, endpoint.Place, status);
+                return client;
             }
             catch (ArgumentException problem)
             {
@@ -53,6 +55,19 @@ internal static class DataAccess
     }
 
     public static bool UsesTls(JsonElement status) => status.Text("address").Contains(".ssl.", StringComparison.Ordinal);
+
+    /// <summary>Behind a tunnel, the node's remoting address may lead to a cluster on this machine.</summary>
+    private static async Task RequireSameCluster(KvClient client, string place, JsonElement status)
+    {
+        var meant = status.Text("cluster");
+        var reached = (await client.GetRingAsync()).Cluster.ToString();
+        if (meant.Length == 0 || meant == reached) return;
+        await client.DisposeAsync();
+        throw new CliException(
+            ExitCode.NothingThere,
+            $"the node at {place} has the remoting address {status.Text("address")}, but from here its cluster's addresses lead "
+            + "to another cluster; nothing was done. Run the command on a machine that reaches the nodes' remoting ports.");
+    }
 
     private static async Task<KvClient> LogIn(
         IEnumerable<string> contacts, KvClientOptions options, bool isTls, VerbContext context)

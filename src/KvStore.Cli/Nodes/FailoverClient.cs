@@ -24,8 +24,7 @@ internal sealed class FailoverClient : IDisposable
     public static async Task<FailoverClient> Open(ClusterAccess cluster, TimeSpan timeout, CancellationToken cancelled)
     {
         var (first, status) = await cluster.AnyNode(cancelled);
-        var others = cluster.Nodes.Where(node => node.Place != first.Place)
-            .Select(node => new NodeHttpClient(node.Place, cluster.Keys));
+        var others = cluster.Nodes.Where(node => node.Place != first.Place).Select(cluster.ClientOf);
         return new FailoverClient([first, .. others], status, timeout);
     }
 

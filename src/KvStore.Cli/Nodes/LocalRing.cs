@@ -18,7 +18,7 @@ internal static class LocalRing
     {
         foreach (var node in layout.Nodes.Where(NodeProcess.IsRunning))
         {
-            if (await RingOf(node, directory.KeysOf(layout), cancelled) is { } ring) return Follow(directory, layout, ring);
+            if (await RingOf(directory, layout, node, cancelled) is { } ring) return Follow(directory, layout, ring);
         }
         return layout;
     }
@@ -30,7 +30,7 @@ internal static class LocalRing
         ClusterDirectory directory, ClusterLayout layout, CancellationToken cancelled)
     {
         var rings = await Task.WhenAll(
-            layout.Nodes.Where(NodeProcess.IsRunning).Select(node => RingOf(node, directory.KeysOf(layout), cancelled)));
+            layout.Nodes.Where(NodeProcess.IsRunning).Select(node => RingOf(directory, layout, node, cancelled)));
         return rings.Where(ring => ring is not null).MaxBy(ring => EpochOf(ring!.Value)) is { } newest
             ? Follow(directory, layout, newest)
             : layout;
@@ -44,9 +44,10 @@ internal static class LocalRing
         return followed;
     }
 
-    private static async Task<JsonElement?> RingOf(LocalNode node, ClientCredentials keys, CancellationToken cancelled)
+    private static async Task<JsonElement?> RingOf(
+        ClusterDirectory directory, ClusterLayout layout, LocalNode node, CancellationToken cancelled)
     {
-        using var endpoint = new NodeHttpClient($"127.0.0.1:{node.HttpPort}", keys);
+        using var endpoint = new NodeHttpClient($"127.0.0.1:{node.HttpPort}", directory.KeysOf(layout).For(directory, node));
         try
         {
             return await endpoint.TryGet("/v1/ring", Glance, cancelled);

@@ -8,9 +8,15 @@ namespace KvStore.Cli.Nodes;
 /// <summary>
 /// An HTTP client for one node. Error responses and connection failures throw a <c>CliException</c> with the appropriate exit
 /// code and message.
+/// <para>Invariant: it requests only the status until that has matched the <see cref="Addressee"/>.</para>
 /// </summary>
-internal sealed class NodeHttpClient(string place, ClientCredentials keys) : IDisposable
+/// <param name="place">HOST:PORT.</param>
+/// <param name="keys">The credentials and the addressee.</param>
+/// <param name="isVerified">Whether the caller has just checked the node's status.</param>
+internal sealed class NodeHttpClient(string place, ClientCredentials keys, bool isVerified = false) : IDisposable
 {
+    public const string StatusPath = "/v1/status";
+
     /// <summary>Longer than a node waits for a majority of the others.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
@@ -19,9 +25,13 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys) : IDi
 
     private readonly HttpClient _http = keys.NewClient(place, Timeout);
     private readonly string _address = $"{keys.Scheme}://{place}";
+    private volatile bool _isVerified = isVerified;
 
     /// <summary>HOST:PORT.</summary>
     public string Place => place;
+
+    /// <summary>The error message if a node other than the addressee has answered; otherwise null.</summary>
+    public string? Stranger { get; private set; }
 
     /// <summary>Sends a GET request and returns the response body.</summary>
     public async Task<JsonElement> Get(string path, CancellationToken cancelled)
@@ -58,6 +68,29 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys) : IDi
         Send(method, path, body: null, cancelled);
 
     public async Task<JsonElement> Send(HttpMethod method, string path, HttpContent? body, CancellationToken cancelled)
+    {
+        var isStatus = path == StatusPath;
+        var needsCheck = !isStatus && !_isVerified && keys.Addressee != Addressee.Anyone;
+        if (needsCheck) await Get(StatusPath, cancelled);
+        try
+        {
+            var answer = await Exchange(method, path, body, cancelled);
+            if (!isStatus) return answer;
+            if (!keys.Addressee.Matches(answer)) throw RefuseStranger();
+            _isVerified = true;
+            return answer;
+        }
+        catch (CliException problem) when (problem.ExitCode == ExitCode.NothingThere)
+        {
+            // The next node to listen at this address may be another one.
+            _isVerified = false;
+            throw;
+        }
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private async Task<JsonElement> Exchange(HttpMethod method, string path, HttpContent? body, CancellationToken cancelled)
     {
         using var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative)) { Content = body };
         try
@@ -96,10 +129,15 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys) : IDi
         }
     }
 
-    public void Dispose() => _http.Dispose();
+    private CliException RefuseStranger()
+    {
+        Stranger = keys.Addressee.DescribeStranger(place);
+        return new CliException(ExitCode.NothingThere, Stranger);
+    }
 
     private JsonElement Understand(HttpResponseMessage answer, string text)
     {
+        if (answer.StatusCode == HttpStatusCode.MisdirectedRequest) throw RefuseStranger();
         if (answer.StatusCode == HttpStatusCode.Unauthorized)
             throw new CliException(
                 ExitCode.Failed,

@@ -47,6 +47,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private readonly Func<string> _notConnected;
     private readonly StrongBox<Ring?> _published;
     private readonly ILogger _logger;
+    private readonly ClusterBinding _binding;
 
     /// <summary>The calls that arrived before the first ring.</summary>
     private readonly List<(ClientCall Call, IActorRef Requester, TimeSpan Deadline)> _early = [];
@@ -87,6 +88,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     {
         (_published, _logger, _notConnected) = (ring, options.Logger, () => NotConnectedYet.Text(contacts, local));
         (_options, _clusterName, _protocol) = (options, contacts[0].System, contacts[0].Protocol);
+        _binding = new ClusterBinding(_logger);
         _random = new Random((int)(_session ^ _session >> 32));
         (_isSlow, _budget, _changedIn) = (_slow.Contains, new RetryBudget(options.RetryShare), changedIn);
         (_sites, _local) = (new SiteOrder(_slow), local);
@@ -488,7 +490,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private void OnRing(Ring ring)
     {
         (Sender as NodeRoute)?.OnHeard();
-        if (_routes is { } known && ring.Cluster != known.Ring.Cluster) return;
+        if (!_binding.Admits(ring.Cluster)) return;
         if (SendingNode is { } node) _slow.OnRing(node, Now);
         if (_routes is null || ring.Epoch > _routes.Ring.Epoch) Follow(ring);
         _ringSource = SendingNode ?? _ringSource;

@@ -20,6 +20,9 @@ internal sealed class LocalNode(ActorSystem system) : IExtension
     /// <summary>Whether the application has started a node. It may not be ready yet.</summary>
     public bool IsStarted { get; set; }
 
+    /// <summary>Returns a clause that says what the node is doing. Null unless it is starting.</summary>
+    public Func<string>? StartStep { get; set; }
+
     /// <summary>Since when the node is empty and has found no cluster, on the monotonic clock; otherwise null.</summary>
     public TimeSpan? FormingSince
     {

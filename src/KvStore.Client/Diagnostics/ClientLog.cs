@@ -24,4 +24,10 @@ internal static partial class ClientLog
 
     [LoggerMessage(6, LogLevel.Warning, "No node is in site '{Site}', so the client prefers no site. Set Site to one of {Sites}")]
     public static partial void UnknownSite(this ILogger logger, string site, IEnumerable<string> sites);
+
+    [LoggerMessage(
+        7, LogLevel.Warning,
+        "A contact point belongs to cluster {Other}, and is ignored. This client stays with cluster {Own}. "
+        + "Correct the contact points, or create a new client if the cluster was replaced")]
+    public static partial void OtherCluster(this ILogger logger, ClusterId other, ClusterId own);
 }

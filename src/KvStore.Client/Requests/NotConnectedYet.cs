@@ -13,6 +13,8 @@ internal static class NotConnectedYet
             + "Check that a node runs there, that the port is its remoting port, and that the cluster has this name.",
         { IsStarted: false } => "This actor system has no KvStore node. Nothing was sent. "
             + "Start one with WithKvStore or Kv.Get, or configure the contact points of a separate cluster.",
+        { StartStep: { } step } =>
+            $"The KvStore node of this actor system is not ready yet: {step()}. Nothing was sent. Its log has the details.",
         _ => "The KvStore node of this actor system is not ready yet. Nothing was sent. Its log says what it waits for.",
     };
 

@@ -45,6 +45,7 @@ internal static class StatusEndpoints
         node_id = node.Settings.Id.ToString(),
         cluster = node.Ring.Cluster.ToString(),
         address = address.ToString(),
+        directory = node.Settings.Storage.InMemory ? null : node.Settings.Storage.Directory,
         runtime = Release.ActorRuntime,
         version = Release.Version,
         // Every release of kv shows a node that is not ready as "waiting" or "unheard", so a fault has its own field.
@@ -83,6 +84,7 @@ internal static class StatusEndpoints
         }),
         problems = safety.Problems.Select(
             problem => new { kind = problem.Kind, node_id = problem.Node.ToString(), what = problem.What, fix = problem.Remedy }),
+        in_other_akka_cluster = node.InOtherAkkaCluster.Select(member => member.ToString()),
         backups = node.Backups.Select(Describe),
         members = node.Ring.Members.Select(member => new
         {

@@ -66,9 +66,8 @@ public sealed class RestrictedAccountSpec(AccountsFixture node) : IClassFixture<
     {
         var (directory, layout) = (ClusterDirectory.At(_file), ClusterLayout.New(1, portOffset: 0, hasTls: false));
         var started = ProcessIdentity.Of(Environment.ProcessId)!.Value.Started;
-        directory.Save(
-            layout.With(
-                layout.Nodes[0] with { HttpPort = node.HttpPort, Pid = Environment.ProcessId, ProcessStarted = started }));
+        var entry = layout.Nodes[0] with { Id = $"{node.Node.Settings.Id}", HttpPort = node.HttpPort };
+        directory.Save(layout.With(entry with { Pid = Environment.ProcessId, ProcessStarted = started }));
         var (code, _, errors) = await JsonOutputSpec.Kv("up", "--detach", "--data", _file);
         Assert.True(code == ExitCode.Done, errors);
         Assert.Contains("their status cannot be read", errors, StringComparison.Ordinal);

@@ -30,6 +30,16 @@ public sealed class DataSafetySpec
     }
 
     [Fact]
+    public void Full_disks_are_named_beside_their_intact_copies()
+    {
+        NodeId[] full = [Rings.Node(1), Rings.Node(2)];
+        var safety = DataSafety.Of(Ring, node => full.Contains(node) ? new CopyReport(0, 0, CopyFaults.DiskFull) : default);
+
+        Assert.StartsWith("The data is degraded. Intact copies: 3 of 3", safety.Summary, StringComparison.Ordinal);
+        Assert.Contains("2 disks are full", safety.Summary, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Every_fault_names_a_command() => Assert.All(Enum.GetValues<CopyFaults>()[1..], fault => Assert.Contains(
         " kv ", DataSafety.Of(Ring, _ => new CopyReport(0, 0, fault)).Problems[0].Remedy, StringComparison.Ordinal));
 

@@ -15,7 +15,7 @@ public sealed class BootstrapVoteSpec
     private readonly List<BootstrapEffect> _effects = [];
 
     [Fact]
-    public void The_lowest_reachable_node_forms_a_cluster_with_the_promises_of_a_majority()
+    public void The_lowest_reachable_node_forms_a_cluster_with_the_promises_of_a_majority_and_the_answers_of_all()
     {
         var lowest = new BootstrapVote(Ids[0], Started, isFirstStart: false);
         lowest.OnTick(Later, Three, _ => true, _effects);
@@ -23,6 +23,8 @@ public sealed class BootstrapVoteSpec
         Assert.Equal([Ids[1], Ids[2]], _effects.Cast<BootstrapEffect.RequestVote>().Select(ask => ask.To));
 
         lowest.OnAnswered(Ids[2], round, BootstrapReply.Granted, Later, Three, _effects);
+        Assert.DoesNotContain(BootstrapEffect.FormCluster.Instance, _effects);
+        lowest.OnAnswered(Ids[1], round, BootstrapReply.Refused, Later, Three, _effects);
 
         Assert.Equal(BootstrapEffect.FormCluster.Instance, _effects[^1]);
     }
@@ -46,7 +48,7 @@ public sealed class BootstrapVoteSpec
         member.OnMember();
         lowest.OnTick(Later, Three, _ => true, _effects);
 
-        var answer = member.OnAsked(Ids[0], Later);
+        var answer = member.OnAsked(Ids[0], 1, Later);
         lowest.OnAnswered(Ids[1], round: 1, answer, Later, Three, _effects);
 
         Assert.Equal(BootstrapReply.IsMember, answer);
@@ -57,10 +59,11 @@ public sealed class BootstrapVoteSpec
     public void A_promise_is_given_to_one_node_at_a_time_and_not_soon_after_a_start()
     {
         var voter = new BootstrapVote(Ids[2], Started, isFirstStart: false);
-        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[0], Started));
-        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], Later));
-        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[1], Later + BootstrapVote.PromiseDuration / 2));
-        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[1], Later + BootstrapVote.PromiseDuration));
+        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[0], 1, Started));
+        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], 1, Later));
+        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[1], 1, Later + BootstrapVote.PromiseDuration / 2));
+        Inquire(voter, Later + BootstrapVote.PromiseDuration, BootstrapReply.Refused);
+        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[1], 1, Later + BootstrapVote.PromiseDuration));
     }
 
     [Fact]
@@ -70,7 +73,7 @@ public sealed class BootstrapVoteSpec
         last.OnTick(Started, Three, _ => false, _effects);
 
         Assert.Empty(_effects);
-        Assert.Equal(BootstrapReply.Granted, last.OnAsked(Ids[1], Started));
+        Assert.Equal(BootstrapReply.Granted, last.OnAsked(Ids[1], 1, Started));
     }
 
     [Fact]
@@ -84,6 +87,8 @@ public sealed class BootstrapVoteSpec
 
         lowest.OnTick(Started + BootstrapVote.Window / 2, Five, _ => true, _effects);
         Assert.Equal([five[1], five[2], five[4]], _effects.Cast<BootstrapEffect.RequestVote>().Select(ask => ask.To));
+        lowest.OnAnswered(five[1], round: 1, BootstrapReply.Refused, Started + BootstrapVote.Window / 2, Five, _effects);
+        lowest.OnAnswered(five[4], round: 1, BootstrapReply.Refused, Started + BootstrapVote.Window / 2, Five, _effects);
         lowest.OnAnswered(five[2], round: 1, BootstrapReply.Granted, Started + BootstrapVote.Window / 2, Five, _effects);
         Assert.Equal(BootstrapEffect.FormCluster.Instance, _effects[^1]);
     }
@@ -93,27 +98,28 @@ public sealed class BootstrapVoteSpec
     public void A_promise_is_not_extended_by_asking_again()
     {
         var voter = new BootstrapVote(Ids[2], Started, isFirstStart: true);
-        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], Started));
+        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], 1, Started));
         Assert.Equal(
-            BootstrapReply.Granted, voter.OnAsked(Ids[0], Started + BootstrapVote.PromiseDuration - BootstrapVote.Window));
+            BootstrapReply.Granted, voter.OnAsked(Ids[0], 1, Started + BootstrapVote.PromiseDuration - BootstrapVote.Window));
         Assert.Equal(
-            BootstrapReply.Refused, voter.OnAsked(Ids[0], Started + BootstrapVote.PromiseDuration - BootstrapVote.Window / 2));
-        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[1], Started + BootstrapVote.PromiseDuration));
+            BootstrapReply.Refused, voter.OnAsked(Ids[0], 1, Started + BootstrapVote.PromiseDuration - BootstrapVote.Window / 2));
+        Inquire(voter, Started + BootstrapVote.PromiseDuration, BootstrapReply.Refused);
+        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[1], 1, Started + BootstrapVote.PromiseDuration));
     }
 
     [Fact]
     public void A_node_promises_at_once_on_its_first_start_so_that_a_new_cluster_does_not_wait()
     {
         var voter = new BootstrapVote(Ids[2], Started, isFirstStart: true);
-        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], Started));
-        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[1], Started));
+        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], 1, Started));
+        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[1], 1, Started));
     }
 
     [Fact]
     public void An_expired_promise_does_not_count()
     {
         var lowest = new BootstrapVote(Ids[0], Started, isFirstStart: false);
-        lowest.OnTick(Later, Three, _ => true, _effects);
+        lowest.OnTick(Later, Three, node => node != Ids[2], _effects);
 
         lowest.OnAnswered(Ids[1], round: 1, BootstrapReply.Granted, Later + BootstrapVote.Window, Three, _effects);
 
@@ -126,6 +132,56 @@ public sealed class BootstrapVoteSpec
         var ring = Rings.Of(1, 64, replicas: 1);
         new BootstrapVote(ring.Members[0].Id, Started, isFirstStart: false).OnTick(Started, ring, _ => true, _effects);
         Assert.Equal([BootstrapEffect.FormCluster.Instance], _effects);
+    }
+
+    [Fact]
+    public void A_voter_gives_no_new_promise_while_its_candidate_may_have_formed_a_cluster()
+    {
+        var voter = new BootstrapVote(Ids[2], Started, isFirstStart: true);
+        voter.OnAsked(Ids[1], 1, Started);
+        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[0], 1, Later));
+
+        var lastHeard = Later + BootstrapVote.MaxSilence / 2;
+        Inquire(voter, lastHeard, BootstrapReply.IsMember);
+
+        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[0], 1, Later + BootstrapVote.MaxSilence));
+        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], 1, lastHeard + BootstrapVote.MaxSilence));
+    }
+
+    [Fact]
+    public void A_majority_forms_no_cluster_if_another_node_is_in_one()
+    {
+        var lowest = new BootstrapVote(Ids[0], Started, isFirstStart: true);
+        lowest.OnTick(Started, Three, _ => true, _effects);
+
+        lowest.OnAnswered(Ids[2], round: 1, BootstrapReply.Granted, Started, Three, _effects);
+        lowest.OnAnswered(Ids[1], round: 1, BootstrapReply.IsMember, Started, Three, _effects);
+        lowest.OnTick(Started + BootstrapVote.Window / 2, Three, node => node != Ids[1], _effects);
+
+        Assert.DoesNotContain(BootstrapEffect.FormCluster.Instance, _effects);
+    }
+
+    [Fact]
+    public void A_reachable_node_that_never_answers_delays_the_cluster_for_a_limited_time()
+    {
+        var lowest = new BootstrapVote(Ids[0], Started, isFirstStart: true);
+        for (var now = Started; now <= Started + BootstrapVote.MaxSilence; now += BootstrapVote.Window)
+        {
+            Assert.DoesNotContain(BootstrapEffect.FormCluster.Instance, _effects);
+            lowest.OnTick(now, Three, _ => true, _effects);
+            var round = Assert.IsType<BootstrapEffect.RequestVote>(_effects[^1]).Round;
+            lowest.OnAnswered(Ids[2], round, BootstrapReply.Granted, now, Three, _effects);
+        }
+
+        Assert.Contains(BootstrapEffect.FormCluster.Instance, _effects);
+    }
+
+    [Fact]
+    public void An_inquiry_takes_no_promise()
+    {
+        var voter = new BootstrapVote(Ids[2], Started, isFirstStart: true);
+        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[1], BootstrapVote.FirstInquiry, Started));
+        Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], 1, Started));
     }
 
     /// <summary>For any connectivity and reply delays, two nodes never both form a cluster while promises hold.</summary>
@@ -141,6 +197,14 @@ public sealed class BootstrapVoteSpec
         });
 
         Assert.InRange(founded, runs / 3, runs);
+    }
+
+    /// <summary>Lets a voter ask its former candidate whether that is in a cluster.</summary>
+    private void Inquire(BootstrapVote voter, TimeSpan now, BootstrapReply answer)
+    {
+        voter.OnTick(now, Three, _ => true, _effects);
+        var inquiry = Assert.IsType<BootstrapEffect.RequestVote>(Assert.Single(_effects));
+        voter.OnAnswered(inquiry.To, inquiry.Round, answer, now, Three, _effects);
     }
 
     private static int Run(Random random, Ring ring)
@@ -175,7 +239,7 @@ public sealed class BootstrapVoteSpec
 
         void Answer(NodeId self, BootstrapEffect.RequestVote ask)
         {
-            var answer = nodes[ask.To].OnAsked(self, now);
+            var answer = nodes[ask.To].OnAsked(self, ask.Round, now);
             Send(() => Do(self, list => nodes[self].OnAnswered(ask.To, ask.Round, answer, now, ring, list)));
         }
 

@@ -12,6 +12,8 @@ namespace KvStore.Core.Health;
 /// <param name="Problems">The reasons, each with its remedy.</param>
 internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList<SafetyProblem> Problems)
 {
+    private const string DiskFull = "disk_full";
+
     private static readonly (CopyFaults Fault, string Kind, string What, string Remedy)[] Faults =
     [
         (CopyFaults.Unrepairable, "unrepairable", "has damaged data of which no other copy is available",
@@ -23,7 +25,7 @@ internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList
         (CopyFaults.Abstaining, "abstaining", "has lost its votes on some strong data",
             "Start all nodes, and run kv repair. If another copy is lost as well, add --accept-risk."),
         (CopyFaults.Damaged, "damaged", "has damaged data", "Run kv repair, and check the disk."),
-        (CopyFaults.DiskFull, "disk_full", "has a full disk, and misses writes", "Free space, or add a node with kv join."),
+        (CopyFaults.DiskFull, DiskFull, "has a full disk, and misses writes", "Free space, or add a node with kv join."),
         (CopyFaults.Incomplete, "incomplete", "is catching up with the other copies", "Wait, or run kv repair."),
     ];
 
@@ -39,7 +41,16 @@ internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList
     public string Label => Level switch { SafetyLevel.Safe => "safe", SafetyLevel.Degraded => "degraded", _ => "at_risk" };
 
     public string Summary =>
-        $"The data is {Label.Replace('_', ' ')}. Intact copies: " + string.Join("; ", Copies.Select(one => one.Describe())) + ".";
+        $"The data is {Label.Replace('_', ' ')}. Intact copies: " + string.Join("; ", Copies.Select(one => one.Describe())) + "."
+        + FullDisksWarning;
+
+    /// <summary>A copy on a full disk is intact, so the counts alone would not show that it falls behind.</summary>
+    private string FullDisksWarning => Problems.Count(problem => problem.Kind == DiskFull) switch
+    {
+        0 => "",
+        1 => " One disk is full, so its copies miss new writes.",
+        var count => $" {count} disks are full, so their copies miss new writes, and writes may be refused.",
+    };
 
     /// <param name="ring">The ring.</param>
     /// <param name="reportOf">Returns a member's report, or null if it is unreachable.</param>
@@ -76,7 +87,8 @@ internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList
         ring.IsLost(node) ? "Its copies are being rebuilt: see kv transfers."
         : ring.Voters().Count(voter => !down.Contains(voter)) < ring.Majority
             ? "Start it. If the unreachable nodes are lost, stop the others and run kv recover."
-        : $"Start it. If it is lost, run kv {(ring.IsChanging ? "remove" : "replace")} {node.Short()}."
+        : "Start it, unless its log says that its data is unusable. In that case, or if it is lost, "
+            + $"run kv {(ring.IsChanging ? "remove" : "replace")} {node.Short()}."
             + (quorum is null ? "" : $" That needs --accept-risk, because {quorum.Description}.");
 }
 

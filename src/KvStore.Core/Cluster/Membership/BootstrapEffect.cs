@@ -9,7 +9,7 @@ internal abstract record BootstrapEffect
     {
     }
 
-    /// <summary>Request a ring member's vote, then call OnAnswered. A missing reply need not be reported.</summary>
+    /// <summary>Send a vote request or an inquiry, then call OnAnswered. A missing reply need not be reported.</summary>
     public sealed record RequestVote(NodeId To, uint Round) : BootstrapEffect;
 
     /// <summary>Form the Akka.NET cluster now.</summary>

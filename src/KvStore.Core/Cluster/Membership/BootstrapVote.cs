@@ -11,7 +11,9 @@ namespace KvStore.Core.Membership;
 /// has expired.</para>
 /// <para>Invariants: (1) a node has at most one promise outstanding; (2) a node that is in a cluster promises nothing; (3) a node
 /// that forms a cluster holds valid promises from a majority, including its own; (4) a repeated request does not extend a
-/// promise, so the votes of a split election are eventually released.</para>
+/// promise, so the votes of a split election are eventually released; (5) a node neither stands nor gives a new promise
+/// while a peer may be in a cluster, because a join can take longer than any promise; (6) a candidate forms no cluster before all
+/// reachable members have answered. The last two disregard a peer after <see cref="MaxSilence"/>.</para>
 /// </summary>
 /// <param name="self">The node that votes.</param>
 /// <param name="started">The monotonic time at which it started.</param>
@@ -24,11 +26,24 @@ internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstS
     /// <summary>The time for which a candidate counts promises, measured from before it sent the requests.</summary>
     public static readonly TimeSpan Window = TimeSpan.FromSeconds(3);
 
+    /// <summary>The time after which a peer that does not answer no longer holds up the vote.</summary>
+    public static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(1);
+
+    /// <summary>A request with this round or a higher one asks only whether the node is in a cluster.</summary>
+    public const uint FirstInquiry = 1u << 31;
+
     private readonly HashSet<NodeId> _granted = [];
+    private readonly HashSet<NodeId> _answered = [];
+
+    /// <summary>The peers that are in a cluster, or may have formed one with this node's vote, with an expiry.</summary>
+    private readonly Dictionary<NodeId, TimeSpan> _possibleMembers = [];
+    private List<NodeId> _reachable = [];
     private NodeId _promisedTo;
     private TimeSpan _promisedUntil = isFirstStart ? started : started + PromiseDuration;
     private TimeSpan _countedUntil;
+    private TimeSpan _candidateSince;
     private uint _round;
+    private uint _inquiry = FirstInquiry;
     private bool _isDecided;
 
     /// <summary>Ends the vote because this node has joined a cluster.</summary>
@@ -41,52 +56,98 @@ internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstS
     /// <param name="effects">Receives the effects.</param>
     public void OnTick(TimeSpan now, Ring ring, Func<NodeId, bool> isReachable, List<BootstrapEffect> effects)
     {
-        var candidate = ring.Members.Select(member => member.Id).FirstOrDefault(node => node == self || isReachable(node));
-        if (_isDecided || candidate != self || (ring.Members.Length > 1 && IsPromisedToOther(self, now)))
+        if (_isDecided)
             return;
-        if (ring.Members.Count(member => member.Id == self || isReachable(member.Id)) < ring.Majority)
+        if (ring.Members.Length > 1 && IsPromisedToOther(self, now))
+            return;
+        var possibleMembers = PossibleMembers(now).ToList();
+        foreach (var peer in possibleMembers)
+            effects.Add(new BootstrapEffect.RequestVote(peer, _inquiry));
+
+        _reachable = [.. ring.Members.Select(member => member.Id).Where(node => node == self || isReachable(node))];
+        var isCandidate = _reachable.Count >= ring.Majority && _reachable[0] == self;
+        if (!isCandidate || possibleMembers.Count > 0)
             return;
         if (now >= _countedUntil || _promisedTo != self)
-        {
-            (_promisedTo, _promisedUntil, _countedUntil) = (self, now + PromiseDuration, now + Window);
-            _round++;
-            _granted.Clear();
-            _granted.Add(self);
-        }
+            BeginRound(now);
 
         foreach (var member in ring.Members.Where(member => !_granted.Contains(member.Id)))
             effects.Add(new BootstrapEffect.RequestVote(member.Id, _round));
-        FormClusterIfMajority(ring, effects);
+        FormClusterIfElected(now, ring, effects);
     }
 
-    /// <summary>Returns the reply to another member's vote request.</summary>
-    public BootstrapReply OnAsked(NodeId from, TimeSpan now)
+    /// <summary>Returns the reply to another member's vote request or inquiry.</summary>
+    public BootstrapReply OnAsked(NodeId from, uint round, TimeSpan now)
     {
         if (_isDecided)
             return BootstrapReply.IsMember;
-        if (IsPromisedToOther(from, now))
+        if (round >= FirstInquiry || IsPromisedToOther(from, now))
             return BootstrapReply.Refused;
         if (_promisedTo == from && now < _promisedUntil)
             return now + Window <= _promisedUntil ? BootstrapReply.Granted : BootstrapReply.Refused;
-        (_promisedTo, _promisedUntil) = (from, now + PromiseDuration);
-        _granted.Clear();
+        if (PossibleMembers(now).Any())
+            return BootstrapReply.Refused;
+        Promise(from, now);
+        _possibleMembers[from] = _promisedUntil + MaxSilence;
+
+        // An answer to an earlier inquiry does not show what the candidate has done with this promise.
+        _inquiry++;
         return BootstrapReply.Granted;
     }
 
-    /// <summary>Handles a member's reply to this node's vote request.</summary>
+    /// <summary>Handles a member's reply to this node's vote request or inquiry.</summary>
     public void OnAnswered(NodeId from, uint round, BootstrapReply answer, TimeSpan now, Ring ring, List<BootstrapEffect> effects)
     {
-        if (_isDecided || answer != BootstrapReply.Granted || round != _round || now >= _countedUntil || _promisedTo != self)
+        if (_isDecided)
             return;
-        _granted.Add(from);
-        FormClusterIfMajority(ring, effects);
+        if (answer == BootstrapReply.IsMember)
+        {
+            _possibleMembers[from] = now + MaxSilence;
+            return;
+        }
+
+        if (round == _inquiry)
+            _possibleMembers.Remove(from);
+        _answered.Add(from);
+        if (round == _round && answer == BootstrapReply.Granted)
+            _granted.Add(from);
+        FormClusterIfElected(now, ring, effects);
     }
 
     private bool IsPromisedToOther(NodeId requester, TimeSpan now) => now < _promisedUntil && _promisedTo != requester;
 
-    private void FormClusterIfMajority(Ring ring, List<BootstrapEffect> effects)
+    private IEnumerable<NodeId> PossibleMembers(TimeSpan now) =>
+        _possibleMembers.Where(peer => now < peer.Value).Select(peer => peer.Key);
+
+    private void Promise(NodeId candidate, TimeSpan now)
     {
-        if (ring.Members.Count(member => _granted.Contains(member.Id)) < ring.Majority)
+        _promisedTo = candidate;
+        _promisedUntil = now + PromiseDuration;
+        _granted.Clear();
+    }
+
+    private void BeginRound(TimeSpan now)
+    {
+        var isNewCandidacy = _promisedTo != self || now >= _promisedUntil;
+        if (isNewCandidacy)
+        {
+            _candidateSince = now;
+            _answered.Clear();
+        }
+
+        Promise(self, now);
+        _granted.Add(self);
+        _countedUntil = now + Window;
+        _round++;
+    }
+
+    private void FormClusterIfElected(TimeSpan now, Ring ring, List<BootstrapEffect> effects)
+    {
+        var isCounting = _promisedTo == self && now < _countedUntil;
+        var hasMajority = ring.Members.Count(member => _granted.Contains(member.Id)) >= ring.Majority;
+        var haveAllAnswered = _reachable.TrueForAll(node => node == self || _answered.Contains(node));
+        var awaitsAnswers = !haveAllAnswered && now < _candidateSince + MaxSilence;
+        if (!isCounting || !hasMajority || awaitsAnswers || PossibleMembers(now).Any())
             return;
         _isDecided = true;
         effects.Add(BootstrapEffect.FormCluster.Instance);
@@ -96,7 +157,7 @@ internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstS
 /// <summary>A node's reply to a candidate that wants to form the Akka.NET cluster.</summary>
 internal enum BootstrapReply
 {
-    /// <summary>The node has promised its vote to another candidate, or may have done so before a restart.</summary>
+    /// <summary>The node is in no cluster, but gives no promise, for example because another candidate has its vote.</summary>
     Refused = 1,
 
     /// <summary>The node is not in a cluster, and will join the candidate's.</summary>

@@ -1,6 +1,7 @@
 using Akka.Event;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
+using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node.Accounts;
 using KvStore.Node.Actors;
@@ -53,6 +54,8 @@ internal record ClusterContext(
     public CurrentDescriptions Descriptions { get; } = new();
 
     public CurrentWaits Waits { get; } = new();
+
+    public SplitWatch Split { get; } = new();
 
     /// <summary>The state that the node reports in reply to a client's ping.</summary>
     public StorageHealth HealthForClients => Peers.Health.IsCutOff ? StorageHealth.CutOff : Disk.Health;

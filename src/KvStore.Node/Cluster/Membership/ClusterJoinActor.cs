@@ -14,11 +14,13 @@ namespace KvStore.Node.Membership;
 /// /user/kv/seat: joins this node to the Akka cluster, which is used for client discovery and the partition timers but not for
 /// data placement. It joins through the ring's members, and forms a new cluster only if a majority of them are in none and grant
 /// it their vote (<see cref="BootstrapVote"/>). It does nothing if the application configures seed nodes or joins by itself.
-/// Parent: the node supervisor. The vote survives a restart, because promises are binding.
+/// As a member, it watches for a second cluster. Parent: the node supervisor. The vote survives a restart, because promises are
+/// binding.
 /// </summary>
 internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CheckSplitEvery = TimeSpan.FromSeconds(5);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ClusterContext _node;
@@ -33,8 +35,8 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
         Receive<Tick>(_ => OnTick());
         Receive<CurrentRing.RingChanged>(_ => Join());
         Receive<NodeProtocol.BootstrapRequest>(OnAsked);
-        Receive<NodeProtocol.BootstrapResponse>(answered => Do(() =>
-            _vote.OnAnswered(answered.From, answered.Round, answered.Answer, Now, Ring, _effects)));
+        Receive<NodeProtocol.BootstrapResponse>(OnAnswered);
+        Receive<CheckSplit>(_ => OnCheckSplit());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -88,6 +90,7 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
         {
             _vote.OnMember();
             Timers.CancelAll();
+            Timers.StartPeriodicTimer(CheckSplit.Instance, CheckSplit.Instance, CheckSplitEvery);
             return;
         }
         // If this node's promise completed the majority, the cluster now exists. Join without waiting for Akka.NET's own retry.
@@ -99,9 +102,31 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
     private void OnAsked(NodeProtocol.BootstrapRequest ask)
     {
         if (IsMember || HostFormsCluster) _vote.OnMember();
-        var answer = _vote.OnAsked(ask.From, Now);
+        var answer = _vote.OnAsked(ask.From, ask.Round, Now);
         _hasPromised |= answer == BootstrapReply.Granted;
         Sender.Tell(new NodeProtocol.BootstrapResponse(_node.Self.Id, ask.Round, answer));
+    }
+
+    private void OnAnswered(NodeProtocol.BootstrapResponse answered)
+    {
+        if (IsMember) _node.Split.OnAnswered(answered.From, answered.Answer, Now);
+        else Do(() => _vote.OnAnswered(answered.From, answered.Round, answered.Answer, Now, Ring, _effects));
+    }
+
+    private void OnCheckSplit()
+    {
+        var present = _cluster.State.Members.Select(member => $"{member.Address.Host}:{member.Address.Port}")
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var absent = Ring.Members.Where(member => !present.Contains(member.Address)).Select(member => member.Id)
+            .Where(IsReachable).ToList();
+        var known = _node.Split.Outsiders;
+        _node.Split.OnTick(Now, absent);
+        if (_node.Split.Outsiders.Except(known).Any())
+            _log.Warning(
+                "The Akka.NET cluster is split: nodes {Nodes} are in another one. The data is not affected. "
+                + "Stop the nodes of the smaller group, and start them",
+                string.Join(", ", _node.Split.Outsiders));
+        foreach (var peer in absent) Perform(new BootstrapEffect.RequestVote(peer, BootstrapVote.FirstInquiry));
     }
 
     private bool IsReachable(NodeId node) => _node.Peers.IsLinked(node) && _node.Reachability.IsReachable(node);
@@ -127,6 +152,11 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
             default:
                 throw new UnreachableException();
         }
+    }
+
+    private sealed class CheckSplit : ILocalMessage
+    {
+        public static readonly CheckSplit Instance = new();
     }
 
     private sealed class Tick : ILocalMessage

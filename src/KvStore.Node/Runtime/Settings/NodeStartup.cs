@@ -54,6 +54,6 @@ public sealed record NodeStartup(NodeId FreshId)
     /// <summary>Returns the addresses of a seed's name; null for DNS.</summary>
     internal Func<string, CancellationToken, Task<IReadOnlyList<IPAddress>>>? Resolve { get; init; }
 
-    /// <summary>The time that a founding node may take to start. It runs on the wall clock, so a simulation has none.</summary>
-    internal TimeSpan StartTimeout { get; init; } = TimeSpan.FromMinutes(1);
+    /// <summary>How often a starting node logs its step, if that has changed. Tests lower it.</summary>
+    internal TimeSpan ProgressInterval { get; init; } = TimeSpan.FromSeconds(10);
 }

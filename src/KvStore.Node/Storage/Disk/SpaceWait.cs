@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core.Health;
 using KvStore.Storage;
 
 namespace KvStore.Node.Disk;
@@ -43,7 +44,7 @@ internal sealed class SpaceWait(ActorSystem system, string directory)
             _warnedAt = now;
         }
         Logging.GetLogger(system, typeof(SpaceWait)).Warning(
-            "This node waits for disk space to {Purpose}. Free space on the disk of {Directory}, but delete none of the node's "
+            StartSteps.WaitsForSpace + " to {Purpose}. Free space on the disk of {Directory}, but delete none of the node's "
             + "files. The node then continues by itself", purpose, directory);
     }
 

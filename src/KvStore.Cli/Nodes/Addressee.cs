@@ -1,0 +1,60 @@
+using System.Net.Http.Headers;
+using System.Text.Json;
+using KvStore.Cli.LocalCluster;
+using KvStore.Cli.Output;
+using KvStore.Wire;
+
+namespace KvStore.Cli.Nodes;
+
+/// <summary>
+/// Whom a client means to reach. Every request names it, so that any other node refuses the request. Nodes of releases before
+/// 0.5.0 do not, and copies of a local cluster have equal ids, so the client also checks the node's status. Immutable.
+/// </summary>
+internal sealed record Addressee
+{
+    private const int IdLength = 32;
+
+    public static Addressee Anyone { get; } = new();
+
+    /// <summary>The cluster's id, once a node has told it.</summary>
+    public string? Cluster { get; init; }
+
+    /// <summary>The id of a local node.</summary>
+    public string? Node { get; init; }
+
+    /// <summary>The directory of a local node's cluster.</summary>
+    public ClusterDirectory? Directory { get; init; }
+
+    /// <summary>Returns this addressee, limited to the cluster that has reported the status.</summary>
+    public Addressee InClusterOf(JsonElement status)
+    {
+        var cluster = FieldOf(status, "cluster");
+        var isId = cluster.Length == IdLength && cluster.All(char.IsAsciiHexDigit);
+        return isId ? this with { Cluster = cluster } : this;
+    }
+
+    public void AddTo(HttpRequestHeaders headers)
+    {
+        if (Cluster is not null) headers.Add(AddresseeHeaders.Cluster, Cluster);
+        if (Node is not null) headers.Add(AddresseeHeaders.Node, Node);
+    }
+
+    /// <summary>Returns whether the status is that of the addressee.</summary>
+    public bool Matches(JsonElement status)
+    {
+        var isOtherCluster = Cluster is not null && FieldOf(status, "cluster") != Cluster;
+        var isOtherNode = Node is not null && FieldOf(status, "node_id") != Node;
+        var isCopy = Directory?.RunsFromTwin(FieldOf(status, "node_id"), FieldOf(status, "directory")) == true;
+        return !isOtherCluster && !isOtherNode && !isCopy;
+    }
+
+    /// <summary>Returns the message for a place at which someone else answers.</summary>
+    public string DescribeStranger(string place) => Directory is null
+        ? $"a node of another cluster answers at {place}; nothing was done there. "
+            + "Check that the intended node runs, and that this address leads to it."
+        : $"the node at {place} does not belong to the cluster in {Directory.Path}; nothing was done there. "
+            + $"Another cluster has this port. Stop it, and run {Installation.Kv} up.";
+
+    private static string FieldOf(JsonElement status, string name) =>
+        status.ValueKind == JsonValueKind.Object ? status.Text(name) : "";
+}
