@@ -48,6 +48,8 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
     private bool IsMember =>
         _cluster.SelfMember.Status is not (MemberStatus.Removed or MemberStatus.Down or MemberStatus.Exiting);
 
+    private bool HasLeft => _cluster.IsTerminated || _cluster.SelfMember.Status is MemberStatus.Down or MemberStatus.Exiting;
+
     private bool HostFormsCluster => !_cluster.Settings.SeedNodes.IsEmpty || !_node.JoinsByItself;
 
     /// <param name="node">The node's shared state.</param>
@@ -101,8 +103,11 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
 
     private void OnAsked(NodeProtocol.BootstrapRequest ask)
     {
-        if (IsMember || HostFormsCluster) _vote.OnMember();
-        var answer = _vote.OnAsked(ask.From, ask.Round, Now);
+        var isMember = IsMember;
+        if (isMember) _vote.OnMember();
+        // A claim to be a member holds up the asker's vote, so a node through which nobody can join must not make it.
+        var abstains = !isMember && (HostFormsCluster || HasLeft);
+        var answer = abstains ? BootstrapReply.Refused : _vote.OnAsked(ask.From, ask.Round, Now);
         _hasPromised |= answer == BootstrapReply.Granted;
         Sender.Tell(new NodeProtocol.BootstrapResponse(_node.Self.Id, ask.Round, answer));
     }
