@@ -22,7 +22,7 @@ public sealed class InterruptedDemoSpec
         var ended = await demo.Result();
 
         Assert.Equal(1, ended.ExitCode);
-        Assert.StartsWith("kv: the demo was interrupted.", ended.Errors, StringComparison.Ordinal);
+        Assert.Matches(@"\A(node \d is still starting: .*\n)*kv: the demo was interrupted\.", ended.Errors);
         AssertNothingIsLeft(demo);
     }
 

@@ -72,7 +72,8 @@ public sealed partial class DemoSpec
 
         var ended = await demo.Result();
 
-        Assert.Equal("", ended.Errors);
+        // Only a busy machine makes the demo name the steps of a start.
+        Assert.Matches(@"\A(node \d is still starting: .*\n?)*\z", ended.Errors);
         Assert.Equal(0, ended.ExitCode);
         Assert.Equal(Expected, WithPlaceholders(ended.Output));
         Assert.Empty(demo.BackgroundProcesses());
