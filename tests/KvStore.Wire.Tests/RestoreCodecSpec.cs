@@ -1,3 +1,4 @@
+using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
@@ -41,6 +42,17 @@ public sealed class RestoreCodecSpec
             [Cart, Origin with { Values = [.. new RestoredValue[RestoreBatch.MaxValues - 1]] }],
         ],
         keys => Assert.False(RestoreCodec.TryRead(RestoreCodec.Encode(new RestoreBatch([.. keys], false)), out _)));
+
+    [Fact]
+    public void A_change_of_the_policy_has_its_own_kind()
+    {
+        var change = new BucketChange.Empty(BucketName.Default) { Placement = KeyPlacement.Tag, Policy = BucketPolicy.Strong };
+        var bytes = RestoreCodec.Encode(change);
+
+        Assert.Equal(9, bytes[0]);
+        Assert.True(RestoreCodec.TryReadChange(bytes, out var read));
+        Assert.Equal(change, read);
+    }
 
     [Fact]
     public void Any_bytes_are_read_or_refused() =>

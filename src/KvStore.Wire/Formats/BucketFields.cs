@@ -140,6 +140,12 @@ internal static class BucketFields
                 break;
             case Core.Buckets.BucketChange.Empty { WithDatabases: true }:
                 throw new ArgumentException("Only a node's own Redis port empties all databases.", nameof(change));
+            case Core.Buckets.BucketChange.Empty { Policy: { } policy } empty:
+                writer.Byte((byte)ChangeKind.EmptyWithPolicy);
+                writer.Bucket(change.Name);
+                writer.Byte((byte)(empty.Placement ?? throw new ArgumentException("It needs a placement.", nameof(change))));
+                writer.Byte((byte)policy);
+                break;
             case Core.Buckets.BucketChange.Empty { Placement: { } placement }:
                 writer.Byte((byte)ChangeKind.EmptyWithPlacement);
                 writer.Bucket(change.Name);
@@ -200,6 +206,11 @@ internal static class BucketFields
         ChangeKind.CreateWithPlacement => reader.Creation() with { Placement = reader.Choice<KeyPlacement>() },
         ChangeKind.EmptyWithPlacement =>
             new Core.Buckets.BucketChange.Empty(reader.Bucket()) { Placement = reader.Choice<KeyPlacement>() },
+        ChangeKind.EmptyWithPolicy => new Core.Buckets.BucketChange.Empty(reader.Bucket())
+        {
+            Placement = reader.Choice<KeyPlacement>(),
+            Policy = reader.Choice<BucketPolicy>(),
+        },
         _ => throw new WireFormatException("a change of a bucket has a repeated or misplaced prefix"),
     };
 
@@ -250,5 +261,6 @@ internal static class BucketFields
         EmptyWithPlacement = 6,
         SizeLimit = 7,
         SplitBrainProtection = 8,
+        EmptyWithPolicy = 9,
     }
 }

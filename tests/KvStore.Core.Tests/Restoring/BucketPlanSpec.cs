@@ -1,6 +1,7 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Core.Restoring;
 using KvStore.Core.Tests.Placement;
 
@@ -28,6 +29,44 @@ public sealed class BucketPlanSpec
         Assert.Equal(saved, buckets!.Find(saved.Name)! with { CreatedAt = saved.CreatedAt });
     }
 
+    [Theory]
+    [InlineData(BucketPolicy.Strong)]
+    [InlineData(BucketPolicy.LastWriterWins)]
+    public void The_default_bucket_of_an_empty_cluster_and_its_databases_get_the_policy_of_the_backup(BucketPolicy policy)
+    {
+        var saved = policy == BucketPolicy.Strong
+            ? Saved with { Policy = policy, Quorum = Quorum.OfMajorities(3, sloppy: false), DefaultTtl = null }
+            : Saved with { Policy = policy };
+        var ring = RingAt(ClusterVersion.V6);
+
+        foreach (var change in BucketPlan.Of(saved, ring, isEmpty: true).Changes)
+            Assert.Null(RingSteps.ChangeBucket(ring!, change, out ring, DatabaseSet.All));
+
+        var adopted = ring!.Buckets.Find(BucketName.Default)!;
+        Assert.Equal(saved, adopted with { CreatedAt = saved.CreatedAt });
+        Assert.All(ring.Buckets.Implicit, database => Assert.Equal(adopted, database with { Name = adopted.Name }));
+    }
+
+    [Fact]
+    public void A_database_with_keys_keeps_its_policy_when_the_default_bucket_gets_another()
+    {
+        var change = new BucketChange.Empty(BucketName.Default) { Policy = BucketPolicy.Strong };
+
+        Assert.Null(RingSteps.ChangeBucket(RingAt(ClusterVersion.V6), change, out var ring));
+
+        var database = ring!.Buckets.Find(Databases.NameOf(3))!;
+        Assert.Equal(BucketPolicy.Siblings, database.Policy);
+        Assert.Equal(RingEpoch.None, database.CreatedAt);
+    }
+
+    [Fact]
+    public void A_policy_does_not_change_before_cluster_version_6()
+    {
+        var change = new BucketChange.Empty(BucketName.Default) { Policy = BucketPolicy.Strong };
+
+        Assert.NotNull(RingSteps.ChangeBucket(RingAt(ClusterVersion.V5), change, out _));
+    }
+
     [Fact]
     public void A_bucket_in_use_is_neither_emptied_nor_changed() =>
         Assert.Empty(BucketPlan.Of(Saved, Rings.Of(3), isEmpty: false).Changes);
@@ -40,4 +79,13 @@ public sealed class BucketPlanSpec
     public void A_cluster_that_keeps_fewer_copies_says_so() => Assert.Equal(
         "bucket 'other' had N=3. Here it gets N=2, R=2, W=2.",
         BucketPlan.Of(Saved with { Name = BucketName.Create("other") }, Rings.Of(3, replicas: 2), isEmpty: true).Warning);
+
+    private static Ring RingAt(int clusterVersion)
+    {
+        var ring = Rings.Of(3);
+        return new Ring(ring.Cluster, ring.Epoch, ring.Replicas, ring.Members, ring.Owners, buckets: ring.Buckets)
+        {
+            Level = clusterVersion,
+        };
+    }
 }

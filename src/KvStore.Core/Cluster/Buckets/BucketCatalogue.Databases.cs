@@ -50,7 +50,8 @@ public sealed partial class BucketCatalogue
         BucketChange.Create create when create.Name == database.Name =>
             (create.Policy, create.Quorum.N, create.Placement ?? database.Placement)
             == (database.Policy, database.Quorum.N, database.Placement),
-        BucketChange.Empty { Placement: { } placement } when change.Name == BucketName.Default => placement == database.Placement,
+        BucketChange.Empty empty when change.Name == BucketName.Default =>
+            (empty.Policy ?? database.Policy, empty.Placement ?? database.Placement) == (database.Policy, database.Placement),
         _ => true,
     });
 

@@ -10,8 +10,8 @@ namespace KvStore.Core.Buckets;
 /// change takes one epoch, and neither moves data nor interrupts a move.
 /// <para>Immutable and thread-safe.</para>
 /// <para>Invariants: (1) definitions are unique and sorted by name, and always include the default bucket; (2) a bucket's N and
-/// policy never change; (3) a recreated bucket has a later <see cref="BucketDefinition.CreatedAt"/> than the dropped one, so the
-/// epoch of a write identifies the bucket that it belongs to.</para>
+/// policy never change while it has keys; (3) a recreated bucket has a later <see cref="BucketDefinition.CreatedAt"/> than the
+/// dropped one, so the epoch of a write identifies the bucket that it belongs to.</para>
 /// </summary>
 public sealed partial class BucketCatalogue
 {
@@ -150,6 +150,12 @@ public sealed partial class BucketCatalogue
             WhenFull = alter.WhenFull ?? known.WhenFull,
             SplitBrainProtection = alter.SplitBrainProtection ?? known.SplitBrainProtection,
         },
+        (BucketChange.Empty { Policy: { } policy } empty, { } known) =>
+            new(known.Name, epoch, policy, Quorum.OfMajorities(known.Quorum.N, sloppy: policy != BucketPolicy.Strong), null)
+            {
+                Placement = empty.Placement ?? known.Placement,
+                SplitBrainProtection = known.SplitBrainProtection,
+            },
         (BucketChange.Empty { Placement: { } placement }, { } known) when placement != known.Placement =>
             known with { Placement = placement },
         (BucketChange.Empty, var known) when !IsImplicit(change.Name) => known,

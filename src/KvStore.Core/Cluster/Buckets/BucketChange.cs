@@ -60,6 +60,12 @@ public abstract record BucketChange(BucketName Name)
         /// <summary>Whether the databases 1 to 15 are emptied in the same epoch.</summary>
         public bool WithDatabases { get; init; }
 
+        /// <summary>
+        /// The new policy, for a full restore; null keeps the current one. It needs a <see cref="Placement"/> and cluster version
+        /// 6. The bucket gets majority quorums, and loses its time to live and its size limit.
+        /// </summary>
+        internal BucketPolicy? Policy { get; init; }
+
         public override string ToString() => $"empty {Name}";
     }
 }

@@ -95,6 +95,10 @@ internal static class RingSteps
         if (change.Name == TableBucket.Name && ring.Level < ClusterVersion.V4)
             return new BucketRefusal(
                 BucketProblem.Invalid, "Tables need cluster version 4. Nothing was changed. Update all nodes; see kv status.");
+        if (change is BucketChange.Empty { Policy: not null } && ring.Level < ClusterVersion.V6)
+            return new BucketRefusal(
+                BucketProblem.Invalid,
+                "Another policy needs cluster version 6. Nothing was changed. Update all nodes, or start a cluster with it.");
         if (change is BucketChange.Create { Placement: null } create && ring.Level >= ClusterVersion.Commands
             && !ring.Buckets.IsImplicit(create.Name))
             change = create with { Placement = KeyPlacement.Tag };

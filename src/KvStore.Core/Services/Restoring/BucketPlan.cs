@@ -21,12 +21,12 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
         var (name, found) = (saved.Name, ring.Buckets.IsImplicit(saved.Name) ? null : ring.Buckets.Find(saved.Name));
         if (name == FunctionBucket.Name) return new BucketPlan(found is null ? [FunctionBucket.CreationIn(ring.Buckets)] : []);
         if (name == TableBucket.Name) return new BucketPlan(found is null ? [TableBucket.CreationIn(ring.Buckets)] : []);
-        if (found is not null && found.Policy != saved.Policy)
-            return new BucketPlan(
-                [],
-                Refusal: $"bucket '{name}' has another policy in the cluster than in the backup"
-                    + (name == BucketName.Default ? $" (start a new cluster with --policy {PolicyNames.Of(saved.Policy)})" : ""));
-        if (found is not null && !isEmpty) return new BucketPlan([]);
+        if (found is not null && !isEmpty)
+        {
+            var refusal = $"bucket '{name}' has the policy {PolicyNames.Of(saved.Policy)} in the backup, "
+                + $"and {PolicyNames.Of(found.Policy)} in the cluster";
+            return new BucketPlan([], Refusal: found.Policy == saved.Policy ? null : refusal);
+        }
 
         var copies = found?.Quorum.N
             ?? (ring.HasSites && saved.Quorum.N == 1 ? ring.Replicas : Math.Min(saved.Quorum.N, ring.Replicas));
@@ -43,12 +43,18 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
             return new BucketPlan([create with { Placement = saved.Placement, SplitBrainProtection = protection }], warning);
         }
 
+        var alter = new BucketChange.Alter(name, quorum, saved.DefaultTtl) { SplitBrainProtection = protection };
+        if (found.Policy != saved.Policy)
+        {
+            var renewal = new BucketChange.Empty(name) { Placement = saved.Placement, Policy = saved.Policy };
+            return new BucketPlan(saved.IsStrong ? [renewal] : [renewal, alter], warning);
+        }
+
         ImmutableArray<BucketChange> changes = found.Placement == saved.Placement
             ? []
             : [new BucketChange.Empty(name) { Placement = saved.Placement }];
         var changesProtection = protection is { } wanted && wanted != found.SplitBrainProtection;
-        if (found.Quorum != quorum || found.DefaultTtl != saved.DefaultTtl || changesProtection)
-            changes = changes.Add(new BucketChange.Alter(name, quorum, saved.DefaultTtl) { SplitBrainProtection = protection });
+        if (found.Quorum != quorum || found.DefaultTtl != saved.DefaultTtl || changesProtection) changes = changes.Add(alter);
         return new BucketPlan(changes, warning);
     }
 }
