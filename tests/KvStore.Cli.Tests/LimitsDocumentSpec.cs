@@ -40,6 +40,7 @@ public sealed class LimitsDocumentSpec
             FileRefused),
         ("unquoted cells with a quote in one CSV row, such as `5\" disk`",
             Number(Constant(Tool, "CsvSplitter", "MaxStrayCells")), FileRefused),
+        ("cells in one CSV row", Number(CellLimitReader.MaxCells), FileRefused),
         ("input from a pipe", $"the free space in `TMPDIR`, less {Bytes(Constant(Tool, "ImportInput", "SparedBytes"))}",
             FileRefused),
         ("one object in an RDB export, or one stream in any export", "the free space in `TMPDIR`; twice for a stream in RDB",

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Security.Cryptography;
+using KvStore.Cli.Capacity;
 using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
@@ -43,9 +44,13 @@ internal sealed class ImportCommand
     };
     private readonly Option<bool> _dry = new("--dry-run") { Description = "check the file, and write nothing" };
     private readonly Option<bool> _yes = Confirmation.YesOption();
+    private readonly Option<bool> _skipSpace = CapacityCheck.SkipOption();
 
     private Symbol[] All =>
-        [_file, _into, _keep, _skip, _dry, _yes, .. _bulk.All, _latest, _unfinished, .. _reading.All, .. _definition.All];
+    [
+        _file, _into, _keep, _skip, _dry, _yes, .. _bulk.All, _latest, _unfinished, _skipSpace, .. _reading.All,
+        .. _definition.All,
+    ];
 
     public static Command Create()
     {
@@ -95,8 +100,11 @@ internal sealed class ImportCommand
                 AllowsUnfinished = parsed.GetValue(_unfinished),
                 SkipsRefused = parsed.GetValue(_skip),
             };
-            return await new TableImportVerb(context, bulk, options, parsed.GetValue(_dry), Asks(parsed))
-                .Run(file is null ? new TableInput(path) : new TableInput(file), name);
+            var verb = new TableImportVerb(context, bulk, options, parsed.GetValue(_dry), Asks(parsed))
+            {
+                SkipsSpaceCheck = parsed.GetValue(_skipSpace),
+            };
+            return await verb.Run(file is null ? new TableInput(path) : new TableInput(file), name);
         }
         catch (Exception problem) when (TransferAbortedException.ReasonOf(problem) is { } reason)
         {
@@ -126,6 +134,7 @@ internal sealed class ImportCommand
             var account = await OwnAccount.ForData(context);
             plan = new ImportPlan(file, options, ImportTarget.Of(ring, client.MaxValueBytes) with { Account = account });
             Check(plan, name, options.SkipsRefused, context.Cancelled);
+            if (!parsed.GetValue(_skipSpace)) await new CapacityCheck(context).Run(plan.Loads());
             if (!parsed.GetValue(_dry))
             {
                 if (Asks(parsed)) await ConfirmOverwrite(context, plan);
@@ -139,6 +148,7 @@ internal sealed class ImportCommand
                     isAdmin: account.Rights.Role == Role.Admin, context.Cancelled);
                 import = new Import(plan, ring, cluster, folder, start);
                 await import.Run(bulk.Rate, context.Cancelled);
+                CheckNotEmptied(plan, ring, await client.RequireRing(isFresh: true, context.Cancelled));
             }
         }
         catch (Exception problem) when (import is not null && TransferAbortedException.ReasonOf(problem) is { } reason)
@@ -172,6 +182,15 @@ internal sealed class ImportCommand
         if (plan is { Keys: 0, Filtered: > 0 })
             throw new CliException(
                 ExitCode.Failed, $"--bucket and --match leave out all keys of {name}; nothing was written. Check these options.");
+    }
+
+    private static void CheckNotEmptied(ImportPlan plan, Ring before, Ring after)
+    {
+        var emptied = plan.Buckets.Where(bucket => !after.Buckets.Admits(bucket, before.Epoch)).ToList();
+        if (emptied.Count == 0) return;
+        throw new CliException(
+            ExitCode.Unknown,
+            $"bucket '{emptied[0]}' was emptied or dropped during the import, so it may lack keys. Run the command again.");
     }
 
     /// <summary>An import into a bucket that has since been emptied gets a different directory for its progress.</summary>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using KvStore.Cli.Capacity;
 using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
@@ -24,24 +25,36 @@ internal sealed class JournalImportCommand
     private readonly Option<bool> _noAll = new("--no-all-events") { Description = "create no index of all events" };
     private readonly Option<bool> _base64 = new("--base64") { Description = "the files have bytes in Base64, not hexadecimal" };
     private readonly Option<string?> _encoding = new("--encoding") { Description = "the files' encoding (default: detected)" };
+    private readonly Option<string?> _cells = new("--cells")
+    {
+        Description = "how the files write special characters: quoted, escaped or plain (default: detected)",
+    };
+    private readonly Option<bool> _similar = new("--allow-similar-names")
+    {
+        Description = "ids and tags that differ only in case, accents or trailing spaces are different ones",
+    };
+    private readonly Option<bool> _skipSpace = CapacityCheck.SkipOption();
+
+    private Option[] FileOptions => [_base64, _encoding, _cells, _similar, _skipSpace];
 
     public static Command Create()
     {
         var import = new JournalImportCommand();
         return HttpVerb.Create(
             "import", "Copy a journal from the tables of Akka.Persistence.Sql. Repeat it to resume, or to catch up.", import.Run,
-            [.. import._sql.All, import._finish, import._slices, import._noAll, import._base64, import._encoding]);
+            [.. import._sql.All, import._finish, import._slices, import._noAll, .. import.FileOptions]);
     }
 
     private async Task<int> Run(VerbContext context)
     {
         var (clock, parsed) = (Stopwatch.StartNew(), context.Parsed);
-        var (folder, mapping) = _sql.Read(parsed, forFiles: [_base64, _encoding], forPostgres: []);
+        var (folder, mapping) = _sql.Read(parsed, forFiles: FileOptions, forPostgres: []);
         if (parsed.GetValue(_slices) is { } slices && !JournalLayout.IsSliceCount(slices))
             throw BulkOptions.Wrong($"--slices must be a power of two up to {JournalLayout.Shards}.");
         if (parsed.GetValue(_encoding) is { } encoding && TextEncodings.Named(encoding) is null)
             throw BulkOptions.Wrong($"There is no encoding '{encoding}'.");
         if (folder is not null && !Directory.Exists(folder)) throw BulkOptions.Wrong($"{folder} is not a folder.");
+        var cells = CellsOf(parsed.GetValue(_cells));
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
         JournalImport? import = null;
         ImportReport report;
@@ -51,9 +64,18 @@ internal sealed class JournalImportCommand
             var (journal, progress) = (_sql.Journal(context, client), SqlJournalOptions.ProgressOn(line, context.Cancelled));
             using ISqlSource source = folder is null
                 ? new PostgresSource(_sql.Database(context, mapping, isReadOnly: true))
-                : new FileSource(folder, mapping, parsed.GetValue(_encoding));
+                : new FileSource(folder, mapping, parsed.GetValue(_encoding))
+                {
+                    Cells = cells,
+                    AllowsSimilarNames = parsed.GetValue(_similar),
+                };
             HttpVerb.Remark($"reading the tables {source.Schema.Names}");
-            (source as FileSource)?.Load(parsed.GetValue(_base64), progress);
+            if (source is FileSource files)
+            {
+                files.Load(parsed.GetValue(_base64), progress);
+                var bucket = (await client.GetRingAsync()).Buckets.Find(journal.Bucket);
+                await Check(context, files, new BucketLoad(journal.Bucket, bucket, files.Volume));
+            }
             import = new JournalImport(source, journal, progress)
             {
                 Slices = parsed.GetValue(_slices),
@@ -70,6 +92,23 @@ internal sealed class JournalImportCommand
         }
         Print(context, report, parsed.GetValue(_finish), Math.Round(clock.Elapsed.TotalSeconds, 1));
         return ExitCode.Done;
+    }
+
+    private static CellSyntax? CellsOf(string? name) => name switch
+    {
+        null => null,
+        "quoted" => CellSyntax.Quoted,
+        "escaped" => CellSyntax.Escaped,
+        "plain" => CellSyntax.Plain,
+        _ => throw BulkOptions.Wrong("--cells must be quoted, escaped or plain."),
+    };
+
+    /// <summary>Unlike a database, files show in advance how large they are, and whether they can finish the import.</summary>
+    private async Task Check(VerbContext context, FileSource files, BucketLoad load)
+    {
+        foreach (var note in files.Notes) HttpVerb.Remark(note);
+        if (context.Parsed.GetValue(_finish) && files.WhyNotFinal() is { } reason) throw new TransferAbortedException(reason);
+        if (!context.Parsed.GetValue(_skipSpace)) await new CapacityCheck(context).Run([load]);
     }
 
     private static void Print(VerbContext context, ImportReport report, bool finished, double seconds)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using KvStore.Cli.Backups;
+using KvStore.Cli.Capacity;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.Restoring;
@@ -73,12 +74,17 @@ internal sealed class RestoreCommand
     {
         Description = "in a full restore, also restore the keys of buckets that evict",
     };
+    private readonly Option<bool> _withoutExpiry = new("--without-expiry")
+    {
+        Description = "also restore selected keys that have expired since, and let no restored key expire",
+    };
+    private readonly Option<bool> _skipSpace = CapacityCheck.SkipOption();
     private readonly ClusterOptions _cluster = new();
 
     private Option[] Options =>
     [
         _list, _backup, _at, _buckets, _tables, _keys, _hex, _match, _as, _accounts, _merge, _replace, _scratch, _dryRun,
-        _yes, _risk, _caches,
+        _yes, _risk, _caches, _withoutExpiry, _skipSpace,
     ];
 
     public static Command Create()
@@ -187,6 +193,7 @@ internal sealed class RestoreCommand
             selection, parsed.GetValue(_replace), parsed.GetValue(_dryRun), parsed.GetValue(_yes), parsed.GetValue(_risk))
         {
             NeedsEmptyTarget = (hasTime || selection.As is not null) && !merges,
+            SkipsSpaceCheck = parsed.GetValue(_skipSpace),
         };
         if (parsed.GetValue(_list) && Options.Count(one => parsed.GetResult(one) is { Implicit: false }) > 1)
             throw Usage("--list restores nothing, so it takes no option of a restore.");
@@ -196,6 +203,8 @@ internal sealed class RestoreCommand
             throw Usage("--accounts restores no keys, so it takes no option that refers to them.");
         if (selection.IsWhole && (request.Replaces || merges))
             throw Usage($"{(merges ? "--merge" : "--replace")} needs --bucket, --table, --key or --match.");
+        if (selection.IsWhole && selection.DropsExpiry)
+            throw Usage("--without-expiry needs --bucket, --table, --key or --match.");
         return selection.RenamingProblem() is { } problem ? throw Usage(problem) : request;
     }
 
@@ -214,6 +223,7 @@ internal sealed class RestoreCommand
         {
             As = parsed.GetValue(_as),
             TakesCaches = parsed.GetValue(_caches),
+            DropsExpiry = parsed.GetValue(_withoutExpiry),
         };
         if (parsed.GetValue(_tables) is [_, ..] tables)
         {

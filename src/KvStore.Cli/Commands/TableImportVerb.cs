@@ -1,8 +1,11 @@
 using System.Diagnostics;
+using KvStore.Cli.Capacity;
 using KvStore.Cli.Exports;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Output;
 using KvStore.Cli.TableFiles;
+using KvStore.Core.Buckets;
+using KvStore.Tables;
 
 namespace KvStore.Cli.Commands;
 
@@ -10,6 +13,8 @@ namespace KvStore.Cli.Commands;
 internal sealed class TableImportVerb(
     VerbContext context, BulkOptions.Chosen bulk, TableImportOptions options, bool isDryRun, bool asks)
 {
+    public bool SkipsSpaceCheck { get; init; }
+
     /// <param name="input">The files.</param>
     /// <param name="name">Their name in messages.</param>
     public async Task<int> Run(TableInput input, string name)
@@ -66,6 +71,13 @@ internal sealed class TableImportVerb(
         ImportCommand.ReportFindings(diagnostics, name, options.SkipsRefused, "items");
         // An empty batch checks the account's rights before anything is written.
         foreach (var table in plan.Tables.Where(table => table.Definition is null)) await cluster.Write(table, [], false);
+        var tables = existing.Union(plan.Tables.Select(table => table.Name)).Count();
+        if (tables > TableLimits.Tables)
+            throw new CliException(
+                ExitCode.Failed,
+                $"the cluster would have {tables} tables, and the limit is {TableLimits.Tables}; nothing was written. "
+                + "Delete some, or select tables with --table.");
+        if (!SkipsSpaceCheck) await new CapacityCheck(context).Run([new BucketLoad(TableBucket.Name, null, plan.Volume)]);
         return plan;
     }
 

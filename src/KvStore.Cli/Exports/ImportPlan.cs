@@ -1,4 +1,5 @@
 using System.Collections;
+using KvStore.Cli.Capacity;
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
 using KvStore.Commands.Dumps;
@@ -35,6 +36,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 
     private readonly SortedSet<BucketName> _buckets = [];
     private readonly SortedSet<int> _databases = [];
+    private readonly Dictionary<BucketName, DataVolume> _volumes = [];
 
     /// <summary>One bit per selected key, in file order, set if the key is repeated later or rejected.</summary>
     private BitArray _leftOut = new(0);
@@ -93,6 +95,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
             }
             if (entry.IsFirst) keys.Add(entry.Bucket, rows[0].Key);
             if (entry.IsSmall) Bytes += entry.Bytes + (2 * rows[0].Key.Length) + 32;
+            Measure(entry);
             if (keys.Count > MaxKeys)
                 diagnostics.Mistake(
                     rows[0].Line, $"An import takes at most {MaxKeys:N0} keys. Import parts, by --bucket or --match.");
@@ -128,6 +131,39 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
         if (diagnostics.Mistakes.Count > 0 || index < _leftOut.Length) throw Changed();
 
         static TransferAbortedException Changed() => new("The file was changed after it had been checked.");
+    }
+
+    /// <summary>Returns what the checked file adds to each bucket.</summary>
+    public List<BucketLoad> Loads() =>
+    [
+        .. _volumes.Select(bucket => new BucketLoad(bucket.Key, target.Bucket(bucket.Key), bucket.Value)
+        {
+            ReadKeys = () => SizesIn(bucket.Key),
+            Replaces = !options.KeepsExisting,
+        }),
+    ];
+
+    private IEnumerable<(Key Key, long Bytes)> SizesIn(BucketName bucket)
+    {
+        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        return
+            from entry in Entries(now)
+            where entry.Bucket == bucket && entry.RowsToWrite(now).Count > 0
+            let key = entry.Rows[0].Key
+            select (key, entry.Bytes + (entry.IsFirst ? key.Length : 0));
+    }
+
+    private void Measure(ImportEntry entry)
+    {
+        if (target.Bucket(entry.Bucket) is null) return;
+        if (!_volumes.ContainsKey(entry.Bucket)) _volumes[entry.Bucket] = new DataVolume();
+        var volume = _volumes[entry.Bucket];
+        if (entry.IsFirst) volume.Add(entry.Rows[0].Key.Span);
+        foreach (var row in entry.Rows)
+        {
+            volume.Add(row.Value.Span);
+            volume.Add(row.Members);
+        }
     }
 
     /// <summary>Groups the rows by key, and splits large objects into parts.</summary>

@@ -1,6 +1,8 @@
+using KvStore.Cli.Capacity;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Tables.Catalogue;
 
 namespace KvStore.Cli.Restoring;
@@ -12,6 +14,7 @@ namespace KvStore.Cli.Restoring;
 internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selection)
 {
     private readonly Dictionary<BucketName, (long Keys, long Bytes)> _sizes = [];
+    private readonly Dictionary<BucketName, DataVolume> _volumes = [];
     private readonly Dictionary<CopyReader, string> _damage = [];
     private readonly HashSet<PartitionId> _lost = [], _doubtful = [];
     private readonly HashSet<Key> _missing = [.. selection.Keys];
@@ -28,6 +31,8 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
 
     public long LargestValue { get; private set; }
 
+    public bool HasArrays { get; private set; }
+
     /// <summary>A description of the data that cannot be restored, or null if there is none.</summary>
     public string? Loss => _lost.Count > 0 ? $"{_lost.Count} partitions have no complete, readable copy" : _oversized;
 
@@ -37,6 +42,13 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
     public SavedTables Tables { get; } = new(backup, selection);
 
     public (long Keys, long Bytes) SizeOf(BucketName bucket) => _sizes.GetValueOrDefault(bucket);
+
+    /// <summary>Returns the keys, items and journal rows of a bucket.</summary>
+    public DataVolume VolumeOf(BucketName bucket)
+    {
+        if (!_volumes.ContainsKey(bucket)) _volumes[bucket] = new DataVolume();
+        return _volumes[bucket];
+    }
 
     public IEnumerable<string> Warnings()
     {
@@ -66,6 +78,7 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
                 {
                     cancelled.ThrowIfCancellationRequested();
                     JournalOf(part.Bucket.Name).Survey(partitionKey, row);
+                    VolumeOf(part.Bucket.Name).Add(row.Value.Span);
                 }
                 if (part.Bucket.Name == TableBucket.Name) CountTables(part, cancelled);
                 Expired += backup.Expired - expiredBefore;
@@ -85,12 +98,12 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
     private SavedJournal JournalOf(BucketName bucket) =>
         Journals.TryGetValue(bucket, out var journal)
             ? journal
-            : Journals[bucket] = new SavedJournal(selection.TargetOf(bucket));
+            : Journals[bucket] = new SavedJournal(bucket, selection.TargetOf(bucket));
 
     private void CountTables(BackupPart part, CancellationToken cancelled)
     {
         var before = SizeOf(TableBucket.Name);
-        var (items, bytes) = Tables.Survey(part, cancelled);
+        var (items, bytes) = Tables.Survey(part, VolumeOf(TableBucket.Name), cancelled);
         _sizes[TableBucket.Name] = (before.Keys + items, before.Bytes + bytes);
         if (part.Partition != CatalogueRows.Partition || Tables.Definitions.Count == 0) return;
         _missing.ExceptWith(Tables.Definitions.Select(table => Key.Of(table.Name)));
@@ -114,7 +127,16 @@ internal sealed class BackupSurvey(MergedBackup backup, RestoreSelection selecti
                 _oversized ??= $"the key {key.Key} of bucket '{bucket}' is too large, "
                     + $"with {key.Values.Length} siblings and {key.Bytes} bytes";
             LargestValue = Math.Max(LargestValue, key.LargestValue);
+            HasArrays |= key.Part?.Members.Type == ObjectType.Array;
+            Measure(key, VolumeOf(bucket));
         }
         _sizes[bucket] = size;
+    }
+
+    private static void Measure(RestoredKey key, DataVolume volume)
+    {
+        volume.Add(key.Key.Span);
+        foreach (var value in key.Values) volume.Add(value.Bytes.Span);
+        if (key.Part is { } part) volume.Add(part.Members.From(0));
     }
 }

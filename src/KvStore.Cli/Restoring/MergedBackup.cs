@@ -38,32 +38,8 @@ internal sealed class MergedBackup(SavedCluster saved, RestoreSelection selectio
     /// <exception cref="DamagedCopyException">A copy is corrupt. Also thrown during enumeration.</exception>
     public (CopyMerge Merge, IEnumerable<RestoredKey> Keys) Read(BackupPart part)
     {
-        var copies = CopiesOf(part);
-        var described = Array.ConvertAll(copies, copy => copy.Describe(part.Partition));
-        var merge = new CopyMerge(part.Bucket, PreferenceListOf(part, part.Bucket.Quorum.N), described, wallMilliseconds)
-        {
-            OnExpired = CountExpired,
-        };
-        if (part.Bucket.IsStrong) return ReadStrong(part, copies, described, merge);
-        var committed = ReadableCopiesOf(part).SelectMany(copy => copy.Describe(part.Partition).Parts)
-            .Where(held => held.Bucket == part.Bucket.Name && held.IsValidIn(part.Bucket)).DistinctBy(held => held.Stamp)
-            .Where(held => Commits(part, held.Name, held.Stamp)).ToList();
-        var keys = InStep(copies.Zip(described, StatesOf), (key, held) => merge.Merge(key, held));
-        return (merge, keys.Where(MayRestore));
-
-        IEnumerable<(Key Key, SiblingSet Held)> StatesOf(CopyReader copy, PartitionCopy description)
-        {
-            var stored = copy.States(part, selection.Takes);
-            if (committed.Count == 0) return stored;
-            return copy.Guarded(CommittedResults.MergeInto(description, stored, committed, selection.Takes));
-        }
-
-        bool MayRestore(RestoredKey key)
-        {
-            if (InternalRecords.MayRestore(part.Bucket.Name, key)) return true;
-            WithForeignKeys.Add(part.Bucket.Name);
-            return false;
-        }
+        var (merge, keys) = ReadMerged(part);
+        return (merge, selection.DropsExpiry ? keys.Select(key => ExpiryRemoval.Apply(key, wallMilliseconds)) : keys);
     }
 
     /// <summary>Returns the sorted rows of a part. They belong to the bucket as a whole, and to no selected key.</summary>
@@ -90,6 +66,36 @@ internal sealed class MergedBackup(SavedCluster saved, RestoreSelection selectio
     public void Dispose()
     {
         foreach (var copy in _copies) copy.Dispose();
+    }
+
+    private (CopyMerge Merge, IEnumerable<RestoredKey> Keys) ReadMerged(BackupPart part)
+    {
+        var copies = CopiesOf(part);
+        var described = Array.ConvertAll(copies, copy => copy.Describe(part.Partition));
+        var merge = new CopyMerge(part.Bucket, PreferenceListOf(part, part.Bucket.Quorum.N), described, wallMilliseconds)
+        {
+            OnExpired = CountExpired,
+        };
+        if (part.Bucket.IsStrong) return ReadStrong(part, copies, described, merge);
+        var committed = ReadableCopiesOf(part).SelectMany(copy => copy.Describe(part.Partition).Parts)
+            .Where(held => held.Bucket == part.Bucket.Name && held.IsValidIn(part.Bucket)).DistinctBy(held => held.Stamp)
+            .Where(held => Commits(part, held.Name, held.Stamp)).ToList();
+        var keys = InStep(copies.Zip(described, StatesOf), (key, held) => merge.Merge(key, held));
+        return (merge, keys.Where(MayRestore));
+
+        IEnumerable<(Key Key, SiblingSet Held)> StatesOf(CopyReader copy, PartitionCopy description)
+        {
+            var stored = copy.States(part, selection.Takes);
+            if (committed.Count == 0) return stored;
+            return copy.Guarded(CommittedResults.MergeInto(description, stored, committed, selection.Takes));
+        }
+
+        bool MayRestore(RestoredKey key)
+        {
+            if (InternalRecords.MayRestore(part.Bucket.Name, key)) return true;
+            WithForeignKeys.Add(part.Bucket.Name);
+            return false;
+        }
     }
 
     private static (CopyReader Source, LogCopies Log)? LogOf(BackupPart part, CopyReader[] copies, LogState?[] states)

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
+using KvStore.Core.Identity;
 using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Restoring;
@@ -10,8 +11,20 @@ namespace KvStore.Cli.Restoring;
 /// <param name="Backup">The backup's name, or the restored time.</param>
 /// <param name="Epoch">The ring epoch when the keys were written. If it has changed, a bucket may have been emptied.</param>
 /// <param name="Next">The first partition of the backup that is not yet fully restored.</param>
-internal sealed record RestoreMarker(string Cluster, string Backup, string Epoch, int Next)
+internal sealed record RestoreMarker(string Cluster, string Backup, RingEpoch Epoch, int Next)
 {
+    /// <summary>The backup's time in Unix milliseconds, as its name is unique only in a folder. Null in 0.4.0.</summary>
+    public long? BegunAt { get; init; }
+
+    /// <inheritdoc cref="RestoreSelection.TakesCaches"/>
+    public bool WithCaches { get; init; }
+
+    /// <summary>Whether damaged data was left out, with --accept-risk.</summary>
+    public bool HasGaps { get; init; }
+
+    /// <summary>What <see cref="Next"/> refers to; null for the whole backup.</summary>
+    public RestoreScope? Scope { get; init; }
+
     /// <summary>Parses a marker, or returns null if it is invalid. Clients of release 0.2.0 could write to its key.</summary>
     public static RestoreMarker? Read(byte[] bytes)
     {
@@ -28,7 +41,9 @@ internal sealed record RestoreMarker(string Cluster, string Backup, string Epoch
         }
     }
 
-    public bool IsOf(BackupManifest manifest) => Cluster == manifest.Ring.Cluster.ToString() && Backup == manifest.Name;
+    public bool IsOf(BackupManifest manifest) =>
+        Cluster == manifest.Ring.Cluster.ToString() && Backup == manifest.Name
+        && (BegunAt is null || BegunAt == manifest.BegunAt.ToUnixTimeMilliseconds());
 
     /// <summary>Returns the option of kv restore that chooses the same backup or time.</summary>
     public string ToOption() => BackupName.IsValid(Backup) ? $"--backup {Backup}" : $"--at {Backup}";

@@ -23,22 +23,25 @@ internal sealed record RestorePlan(
     /// <summary>Builds the plan. An implicit bucket is included only if the survey found keys or a journal in it.</summary>
     /// <exception cref="CliException">The backup cannot be restored into this cluster.</exception>
     public static RestorePlan Of(
-        BackupManifest manifest, RestoreSelection selection, TargetState target, bool syncsEveryWrite, BackupSurvey? survey)
+        BackupManifest manifest, RestoreSelection selection, TargetState target, int from, BackupSurvey? survey)
     {
-        var (saved, existing, hasKeys) = (manifest.Ring.Buckets, target.Ring.Buckets, target.BucketWithKeys.Length > 0);
+        var saved = manifest.Ring.Buckets;
+        var existing = target.Ring.Buckets;
+        var isEmpty = selection.IsWhole && !target.HasKeys;
         var buckets = selection.BucketsOf(manifest.Ring)
             .Where(bucket => !saved.IsImplicit(bucket.Name) || survey?.SizeOf(bucket.Name).Keys > 0
                 || survey?.Journals.ContainsKey(bucket.Name) == true).ToList();
-        var from = selection.IsWhole && hasKeys ? TakeUp(manifest, target, syncsEveryWrite) : 0;
         if (from == manifest.Ring.PartitionCount) return new RestorePlan([], [], from, []);
 
         var plans = buckets
-            .Where(bucket => !saved.IsImplicit(bucket.Name) || !existing.IsImplicit(selection.TargetOf(bucket.Name)))
+            .Where(bucket => !InheritsSettings(bucket))
             .Select(bucket => bucket with { Name = selection.TargetOf(bucket.Name) })
-            .Select(bucket => BucketPlan.Of(bucket, target.Ring, isEmpty: selection.IsWhole && !hasKeys)).ToList();
+            .Select(bucket => BucketPlan.Of(bucket, target.Ring, isEmpty)).ToList();
         if (plans.Find(plan => plan.Refusal is not null) is { } refused)
             throw new CliException(
-                ExitCode.Failed, $"{refused.Refusal}; nothing was changed. Drop it first, or restore into another cluster.");
+                ExitCode.Failed,
+                $"{refused.Refusal}; nothing was changed. Restore it under a new name with --bucket and --as, "
+                + "or restore the whole backup into an empty cluster.");
         var lifted = existing.Definitions
             .Where(found => selection.IsWhole && found.HasSizeSettings && buckets.Exists(bucket => bucket.Name == found.Name))
             .Select(found => LimitOf(found, maxBytes: 0, WhenFull.Refuse));
@@ -67,6 +70,14 @@ internal sealed record RestorePlan(
         {
             Limited = [.. limited[true]],
         };
+
+        // A database follows the default bucket, which gets the backup's policy only in an empty cluster.
+        bool InheritsSettings(BucketDefinition bucket)
+        {
+            var name = selection.TargetOf(bucket.Name);
+            var areImplicit = saved.IsImplicit(bucket.Name) && existing.IsImplicit(name);
+            return areImplicit && (isEmpty || existing.Find(name)!.Policy == bucket.Policy);
+        }
     }
 
     public static BucketChange.Alter LimitOf(BucketDefinition found, long maxBytes, WhenFull whenFull) =>
@@ -79,19 +90,4 @@ internal sealed record RestorePlan(
         BucketChange.Create => "create",
         _ => "change",
     };
-
-    private static int TakeUp(BackupManifest manifest, TargetState target, bool syncsEveryWrite)
-    {
-        if (target.Note is { } note && note.IsOf(manifest))
-            return note.Next == manifest.Ring.PartitionCount || (syncsEveryWrite && note.Epoch == target.Ring.Epoch.ToString())
-                ? note.Next
-                : 0;
-        throw new CliException(
-            ExitCode.Failed,
-            $"the cluster has keys, in bucket '{target.BucketWithKeys}'; nothing was changed. "
-            + "A full restore requires an empty cluster. --bucket, --key or --match restore part of the backup into this one."
-            + (target.Note is { } other
-                ? $" To resume the earlier restore into this cluster, use {other.ToOption()}."
-                : ""));
-    }
 }

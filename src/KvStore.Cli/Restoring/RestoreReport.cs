@@ -11,6 +11,9 @@ namespace KvStore.Cli.Restoring;
 internal sealed class RestoreReport(
     SavedCluster saved, RestoreSelection selection, RestorePlan plan, BackupSurvey survey, bool wantsJson)
 {
+    /// <summary>They are printed when they are found, and repeated in the JSON.</summary>
+    public IReadOnlyList<string> SpaceWarnings { get; set; } = [];
+
     private BackupManifest Manifest => saved.Manifest;
 
     private IEnumerable<string> Warnings => plan.Warnings.Concat(survey.Warnings());
@@ -28,6 +31,8 @@ internal sealed class RestoreReport(
         if (plan.From > 0)
             output.WriteLine(
                 $"an earlier run has restored {plan.From} of {Manifest.Ring.PartitionCount} partitions. This is left:");
+        else if (selection.Scope is not null)
+            output.WriteLine("an earlier run has restored this backup, but the cluster lacks this part of it:");
         var table = new TextTable("bucket", "settings", "keys", "bytes");
         foreach (var bucket in plan.Buckets)
             table.Add(
@@ -35,8 +40,11 @@ internal sealed class RestoreReport(
                 $"{survey.SizeOf(bucket.Name).Keys}", $"{survey.SizeOf(bucket.Name).Bytes}");
         table.Write(output);
         if (selection.As is { } name)
-            output.WriteLine($"the {(selection.Buckets[0] == TableBucket.Name ? "table" : "bucket")} is restored as {name}");
-        if (survey.Expired > 0) output.WriteLine($"left out, because expired since: {ProgressLine.Count(survey.Expired, "key")}");
+            output.WriteLine($"the data will go into {(selection.Buckets[0] == TableBucket.Name ? "table" : "bucket")} '{name}'");
+        if (survey.Expired > 0)
+            output.WriteLine($"left out, because expired since: {ProgressLine.Count(survey.Expired, "key")}"
+                + (selection.IsWhole ? "" : ". --without-expiry restores such keys"));
+        if (selection.DropsExpiry) output.WriteLine("the restored data will never expire");
         foreach (var (bucket, journal) in survey.Journals)
             output.WriteLine($"bucket {selection.TargetOf(bucket)} {journal.Action}");
         if (survey.Tables.Definitions.Count is > 0 and var tables)
@@ -55,7 +63,7 @@ internal sealed class RestoreReport(
     public int DoneBefore() => End(
         "done", [],
         $"this cluster was restored from backup {Manifest.Name} already; nothing was changed. "
-        + "--bucket, --key or --match restore keys again");
+        + "--bucket, --key or --match restore keys that were changed or deleted since");
 
     public int Done(Dictionary<BucketName, OutcomeCounts> outcomes, TimeSpan took)
     {
@@ -103,6 +111,6 @@ internal sealed class RestoreReport(
             kept = outcomes.GetValueOrDefault(bucket.Name).Kept,
             journal_rows = survey.Journals.GetValueOrDefault(bucket.Name) is { IsWritten: true } journal ? journal.Rows : 0,
         }),
-        warnings = Warnings,
+        warnings = Warnings.Concat(SpaceWarnings),
     });
 }

@@ -14,6 +14,8 @@ internal sealed record RestoreRequest(
 {
     /// <summary>Whether a bucket or table that is restored as a whole must not be mixed with what the cluster has.</summary>
     public bool NeedsEmptyTarget { get; init; }
+
+    public bool SkipsSpaceCheck { get; init; }
 }
 
 /// <summary>
@@ -29,21 +31,26 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
     /// </summary>
     private static readonly TimeSpan SaveInterval = TimeSpan.FromMinutes(1);
 
-    private RestoreSelection Selection => request.Selection;
+    private RemainingWork _work = RemainingWork.Everything;
+
+    private RestoreSelection Selection => request.Selection with { Scope = _work.Scope };
 
     private BackupManifest Manifest => saved.Manifest;
 
     public async Task<int> Run()
     {
-        var (state, plan) = await Plan(survey: null);
-        using var backup = new MergedBackup(saved, Selection, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var state = await Describe();
+        if (state.HasKeys) _work = await new EarlierRestore(saved, target, state, request, context.Cancelled).Remainder();
+        var plan = RestorePlan.Of(Manifest, Selection, state, _work.From, survey: null);
+        var expiryTime = Selection.DropsExpiry ? Manifest.BegunAt : DateTimeOffset.UtcNow;
+        using var backup = new MergedBackup(saved, Selection, expiryTime.ToUnixTimeMilliseconds());
         var survey = new BackupSurvey(backup, Selection);
         if (plan.From == Manifest.Ring.PartitionCount)
             return new RestoreReport(saved, Selection, plan, survey, context.WantsJson).DoneBefore();
 
         var parts = Selection.PartsOf(Manifest.Ring).Where(part => part.Partition.Value >= plan.From).ToList();
         Read(parts, survey);
-        plan = RestorePlan.Of(Manifest, Selection, state, target.SyncsEveryWrite, survey);
+        plan = RestorePlan.Of(Manifest, Selection, state, _work.From, survey);
         parts.RemoveAll(part => !plan.Buckets.Contains(part.Bucket));
         // A resumed run that has restored keys has finished its journals and tables. It does not read the catalogue.
         if (plan.From > 0) survey.Journals.Clear();
@@ -53,16 +60,19 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         await CheckEmpty(survey, state.Ring);
         foreach (var journal in survey.Journals.Values) await journal.Plan(target, Manifest, request, context.Cancelled);
         await survey.Tables.Plan(target, state, context.Cancelled);
+        var checks = new TargetChecks(target, state, request, context);
+        var changedRing = await checks.Rehearse(plan.Changes);
+        await checks.CheckTableCount(survey.Tables);
+        report.SpaceWarnings = await checks.CheckSpace(changedRing, parts, backup, survey);
         report.ShowPlan(state.Ring.Cluster, request);
         if (request.IsDryRun) return report.Planned();
-        if (!Selection.IsWhole && !request.IsConfirmed) await Confirmation.Require(context.Cancelled);
+        // The cluster may be in use by now. A script that repeats a full restore has no --yes, and must not wait.
+        var repeatsFinishedRestore = state.HasKeys && state.Note?.Next == Manifest.Ring.PartitionCount;
+        var needsConfirmation = !Selection.IsWhole || (repeatsFinishedRestore && Confirmation.IsAtTerminal);
+        if (needsConfirmation && !request.IsConfirmed) await Confirmation.Require(context.Cancelled);
         // Clients may have written while the user read the plan.
         if (!request.IsConfirmed) await CheckEmpty(survey, state.Ring);
-        // Plan again: reading may have taken long, and changing a bucket's placement empties it.
-        if (plan.Changes.Count > 0 && !(await Plan(survey)).Plan.Changes.SequenceEqual(plan.Changes))
-            throw new CliException(
-                ExitCode.Failed,
-                "the cluster's buckets have changed since the plan was made; nothing was changed. Run the command again.");
+        if (plan.Changes.Count > 0) await CheckPlanHolds(plan, state, survey);
 
         var began = Stopwatch.GetTimestamp();
         try
@@ -82,12 +92,23 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         }
     }
 
-    private async Task<(TargetState State, RestorePlan Plan)> Plan(BackupSurvey? survey)
+    /// <summary>Reading may have taken long, and changing a bucket's placement or policy empties it.</summary>
+    private async Task CheckPlanHolds(RestorePlan plan, TargetState planned, BackupSurvey survey)
+    {
+        var state = await Describe();
+        var isSame = state.HasKeys == planned.HasKeys
+            && RestorePlan.Of(Manifest, Selection, state, _work.From, survey).Changes.SequenceEqual(plan.Changes);
+        if (!isSame)
+            throw new CliException(
+                ExitCode.Failed,
+                "the cluster's buckets have changed since the plan was made; nothing was changed. Run the command again.");
+    }
+
+    private async Task<TargetState> Describe()
     {
         try
         {
-            var state = await target.Describe(Selection.IsWhole, context.Cancelled);
-            return (state, RestorePlan.Of(Manifest, Selection, state, target.SyncsEveryWrite, survey));
+            return await target.Describe(Selection.IsWhole, context.Cancelled);
         }
         catch (CliException problem) when (problem.ExitCode == ExitCode.Unknown)
         {
@@ -130,6 +151,10 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
                 ExitCode.Failed,
                 $"the backup has a value of {survey.LargestValue} bytes, and the cluster's limit is {state.MaxValueBytes}; "
                 + "nothing was changed. Restore the other buckets with --bucket NAME.");
+        if (survey.HasArrays && state.Ring.Level < ClusterVersion.V5)
+            throw new CliException(
+                ExitCode.Failed,
+                "the backup has an array, which needs cluster version 5; nothing was changed. Finish the upgrade of all nodes.");
         if (survey.Keys + survey.Tables.Definitions.Count == 0 && !Selection.TakesEveryKey)
             throw new CliException(
                 ExitCode.Absent,
@@ -167,7 +192,13 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
     {
         foreach (var change in plan.Changes) await target.Change(change, context.Cancelled);
         var ring = (await target.Describe(whole: false, context.Cancelled)).Ring;
-        var note = new RestoreMarker($"{Manifest.Ring.Cluster}", Manifest.Name, $"{ring.Epoch}", plan.From);
+        var note = new RestoreMarker($"{Manifest.Ring.Cluster}", Manifest.Name, ring.Epoch, plan.From)
+        {
+            BegunAt = Manifest.BegunAt.ToUnixTimeMilliseconds(),
+            WithCaches = Selection.TakesCaches,
+            HasGaps = _work.HasGaps || survey.Loss is not null,
+            Scope = _work.Scope,
+        };
         await Save(note);
         foreach (var name in plan.Buckets.Where(_ => Selection.TakesEveryKey).Select(one => Selection.TargetOf(one.Name)))
         {
@@ -183,6 +214,8 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
                 if (progress.IsDue) progress.Show($"restoring the journal in bucket {bucket}: {written} of {journal.Rows} rows");
             }, context.Cancelled);
         }
+        // Replacing an unused journal has emptied its bucket.
+        if (request.Replaces && survey.Journals.Count > 0) ring = (await target.Describe(whole: false, context.Cancelled)).Ring;
         var items = await survey.Tables.Write(target, parts, request.Replaces, written =>
         {
             if (progress.IsDue) progress.Show($"restoring tables: {written} of {survey.SizeOf(TableBucket.Name).Keys} items");
@@ -200,6 +233,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
             if (progress.IsDue)
                 progress.Show($"restoring: {sender.Done.Values.Sum(outcomes => outcomes.All)} of {survey.Keys} keys");
         }, context.Cancelled);
+        await CheckNotEmptied(plan, ring.Epoch);
         foreach (var bucket in plan.Limited)
         {
             var current = (await target.Describe(whole: false, context.Cancelled)).Ring.Buckets.Find(bucket.Name) ?? bucket;
@@ -207,6 +241,15 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         }
         await Save(note with { Next = Manifest.Ring.PartitionCount });
         return sender.Done;
+    }
+
+    private async Task CheckNotEmptied(RestorePlan plan, RingEpoch since)
+    {
+        var buckets = (await target.Describe(whole: false, context.Cancelled)).Ring.Buckets;
+        var written = plan.Buckets.Where(bucket => !Selection.SkipsKeysOf(bucket)).Select(one => Selection.TargetOf(one.Name));
+        var emptied = written.Where(name => !buckets.Admits(name, since)).ToList();
+        if (emptied.Count > 0)
+            throw new CliException(ExitCode.Failed, $"bucket '{emptied[0]}' was emptied or dropped meanwhile.");
     }
 
     private Task Save(RestoreMarker note) =>

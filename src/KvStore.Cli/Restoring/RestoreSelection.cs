@@ -20,6 +20,12 @@ internal sealed record RestoreSelection(IReadOnlyList<BucketName> Buckets, IRead
     /// <summary>Whether a full restore includes the keys of caches.</summary>
     public bool TakesCaches { get; init; }
 
+    /// <summary>Whether the keys that had a value at the backup's time are restored, and never expire.</summary>
+    public bool DropsExpiry { get; init; }
+
+    /// <summary>Narrows a full restore that is repeated; null for the whole backup.</summary>
+    public RestoreScope? Scope { get; init; }
+
     public bool IsWhole => Buckets.Count == 0;
 
     public bool TakesEveryKey => Keys.Count == 0 && Patterns.Count == 0;
@@ -43,13 +49,16 @@ internal sealed record RestoreSelection(IReadOnlyList<BucketName> Buckets, IRead
     public bool Takes(Key key) =>
         TakesEveryKey || Keys.Contains(key) || Patterns.Any(pattern => GlobPattern.Matches(pattern, key.Span));
 
+    public bool TakesTable(string name) => Takes(Key.Of(name)) && (Scope is null || Scope.Tables.Contains(name));
+
     /// <summary>Returns the bucket of the cluster that receives a bucket of the backup.</summary>
     public BucketName TargetOf(BucketName saved) => As is null || saved == TableBucket.Name ? saved : BucketName.Create(As);
 
     public IReadOnlyList<BucketDefinition> BucketsOf(Ring ring)
     {
         var all = ring.Buckets.Definitions.RemoveAll(bucket => bucket.Name == RestoreBucket.Name);
-        return IsWhole ? all.AddRange(ring.Buckets.Implicit) : [.. Buckets.Distinct().Order().Select(Find)];
+        if (IsWhole) return [.. all.Concat(ring.Buckets.Implicit).Where(IsInScope)];
+        return [.. Buckets.Distinct().Order().Select(Find)];
 
         BucketDefinition Find(BucketName name) =>
             all.Concat(ring.Buckets.Implicit).FirstOrDefault(bucket => bucket.Name == name)
@@ -66,6 +75,9 @@ internal sealed record RestoreSelection(IReadOnlyList<BucketName> Buckets, IRead
         from partition in PartitionsOf(bucket, ring)
         orderby partition
         select new BackupPart(partition, bucket);
+
+    private bool IsInScope(BucketDefinition bucket) =>
+        Scope is null || (bucket.Name == TableBucket.Name ? Scope.Tables.Count > 0 : Scope.Buckets.Contains(bucket.Name));
 
     private IEnumerable<PartitionId> PartitionsOf(BucketDefinition bucket, Ring ring) =>
         bucket.Placement == KeyPlacement.Together ? [ring.PartitionOf(HashSlot.StartOf(HashSlot.Of(bucket.Name)))]

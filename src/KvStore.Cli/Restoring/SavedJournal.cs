@@ -13,7 +13,9 @@ namespace KvStore.Cli.Restoring;
 /// <para>Invariants: (1) it is never mixed with another journal; (2) until its last row is written, its marker says that it is
 /// being restored, and applications refuse to open it.</para>
 /// </summary>
-internal sealed class SavedJournal(BucketName bucket)
+/// <param name="source">Its bucket in the backup.</param>
+/// <param name="bucket">Its bucket in the cluster.</param>
+internal sealed class SavedJournal(BucketName source, BucketName bucket)
 {
     private const int BatchRows = 2048, BatchBytes = 1 << 20, InFlight = 4, MaxReservations = 5;
 
@@ -29,6 +31,8 @@ internal sealed class SavedJournal(BucketName bucket)
     public JournalLayout? Layout { get; set; }
 
     public long Rows { get; private set; }
+
+    public long Bytes { get; private set; }
 
     /// <summary>Whether the plan is to write it.</summary>
     public bool IsWritten { get; private set; }
@@ -50,6 +54,7 @@ internal sealed class SavedJournal(BucketName bucket)
     public void Survey(Key partitionKey, Row row)
     {
         Rows++;
+        Bytes += row.Value.Length;
         _repair.Survey(partitionKey, row);
     }
 
@@ -68,9 +73,9 @@ internal sealed class SavedJournal(BucketName bucket)
         }
         var found = await target.JournalIn(bucket, cancelled);
         var restoring = RestoreIn(found);
-        if (restoring?.Backup == backup.Name) _since = restoring.Value.Since;
+        if (restoring?.Backup == OriginIn(backup)) _since = restoring.Value.Since;
         _replaces = found.IsUnused && request.Replaces;
-        IsWritten = found.Marker.IsEmpty || _replaces || restoring?.Backup == backup.Name;
+        IsWritten = found.Marker.IsEmpty || _replaces || restoring?.Backup == OriginIn(backup);
         if (IsWritten)
             Action = $"also gets an event journal of {Rows} rows"
                 + (_replaces
@@ -94,7 +99,7 @@ internal sealed class SavedJournal(BucketName bucket)
         CancellationToken cancelled)
     {
         if (!IsWritten || Layout is not { } layout) return;
-        await Reserve(target, layout with { Restoring = (_since, backup.Name) }, cancelled);
+        await Reserve(target, layout with { Restoring = (_since, OriginIn(backup)) }, cancelled);
         var kept = rows.Where(one => _repair.Keep(one.PartitionKey, one.Row, layout))
             .Select(one => (one.PartitionKey, new SortedRow(one.Row.Key, one.Row.Value.ToArray())));
         var (sent, written) = (new Queue<Task>(), 0L);
@@ -111,10 +116,13 @@ internal sealed class SavedJournal(BucketName bucket)
     private static CliException Refusal(string why, string advice) =>
         new(ExitCode.Failed, $"{why}; nothing was changed. {advice}");
 
-    private static string IdOf(BackupManifest backup) => $"{backup.Ring.Cluster}/{backup.Name}";
-
     private static (long Since, string Backup)? RestoreIn(ExistingJournal found) =>
         JournalLayout.Parse(found.Marker.Span)?.Restoring;
+
+    /// <summary>Names a renamed journal's bucket too, because a backup can have several journals.</summary>
+    private string OriginIn(BackupManifest backup) => source == bucket ? backup.Name : $"{backup.Name}/{source}";
+
+    private string IdOf(BackupManifest backup) => $"{backup.Ring.Cluster}/{OriginIn(backup)}";
 
     /// <summary>
     /// Writes the marker of the restore. Only emptying the bucket closes an unused journal in the applications that have opened

@@ -1,5 +1,5 @@
+using KvStore.Cli.Capacity;
 using KvStore.Core.Buckets;
-using KvStore.Core.Identity;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Restoring;
 using KvStore.Tables.Transactions;
@@ -25,18 +25,19 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
 
     /// <summary>Returns the number and size of a part's items. The part with the catalogue must be the first.</summary>
     /// <exception cref="DamagedCopyException">A copy is corrupt.</exception>
-    public (long Items, long Bytes) Survey(BackupPart part, CancellationToken cancelled)
+    public (long Items, long Bytes) Survey(BackupPart part, DataVolume volume, CancellationToken cancelled)
     {
         foreach (var table in backup.TableRows(part, rows => rows.Definitions()).ToList())
         {
-            if (selection.Takes(Key.Of(table.Name))) _tables[table.Id] = table;
+            if (selection.TakesTable(table.Name)) _tables[table.Id] = table;
         }
-        WithStreams.UnionWith(backup.TableRows(part, rows => rows.WithStreams()).Where(name => selection.Takes(Key.Of(name))));
+        WithStreams.UnionWith(backup.TableRows(part, rows => rows.WithStreams()).Where(selection.TakesTable));
         _commits.UnionWith(backup.TableRows(part, rows => rows.Commits()));
         var (items, bytes) = (0L, 0L);
         foreach (var (_, item) in ItemsOf(part))
         {
             cancelled.ThrowIfCancellationRequested();
+            volume.Add(item.Bytes.Span);
             (items, bytes) = (items + 1, bytes + item.Size);
         }
         return (items, bytes);
@@ -67,8 +68,15 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
     public IEnumerable<(ulong Table, Item Item)> ItemsOf(BackupPart part) =>
         backup.TableRows(part, rows => rows.Items(_tables.ContainsKey, _commits));
 
-    private ItemBatch BatchOf(TableDefinition table, ItemBatchMode mode, List<Item> items) =>
-        new(table with { Name = selection.As ?? table.Name }, mode, items);
+    private ItemBatch BatchOf(TableDefinition table, ItemBatchMode mode, List<Item> items)
+    {
+        var restored = table with
+        {
+            Name = selection.As ?? table.Name,
+            TimeToLiveAttribute = selection.DropsExpiry ? null : table.TimeToLiveAttribute,
+        };
+        return new ItemBatch(restored, mode, items);
+    }
 
     private IEnumerable<ItemBatch> Batches(IEnumerable<(ulong Table, Item Item)> items, ItemBatchMode mode)
     {

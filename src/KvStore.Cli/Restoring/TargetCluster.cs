@@ -86,6 +86,22 @@ internal sealed class TargetCluster : IDisposable
     /// <summary>From cluster version 5.</summary>
     public Task<bool> HasTable(string name, CancellationToken cancelled) => IsOccupied("table", name, cancelled);
 
+    public async Task<List<string>> TableNames(Ring ring, CancellationToken cancelled)
+    {
+        var names = new List<string>();
+        if (ring.Buckets.Find(TableBucket.Name) is null) return names;
+        var after = "";
+        do
+        {
+            var path = $"/v1/tables?after={after}";
+            var page = await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled);
+            names.AddRange(page.Items("tables").Select(name => name.GetString()!));
+            after = page.Text("next");
+        }
+        while (after.Length > 0);
+        return names;
+    }
+
     public void Dispose() => _nodes.Dispose();
 
     private async Task<bool> IsOccupied(string kind, string name, CancellationToken cancelled)
@@ -105,7 +121,11 @@ internal sealed class TargetCluster : IDisposable
 /// <param name="MaxValueBytes">The largest value that the cluster accepts in a restore.</param>
 /// <param name="BucketWithKeys">The name of a bucket that has keys, or an empty string.</param>
 /// <param name="Note">The marker of an earlier full restore, if any.</param>
-internal sealed record TargetState(Ring Ring, int MaxValueBytes, string BucketWithKeys, RestoreMarker? Note);
+internal sealed record TargetState(Ring Ring, int MaxValueBytes, string BucketWithKeys, RestoreMarker? Note)
+{
+    /// <summary>Known only for a full restore.</summary>
+    public bool HasKeys => BucketWithKeys.Length > 0;
+}
 
 /// <summary>The number of keys with each <see cref="RestoreOutcome"/>.</summary>
 internal readonly record struct OutcomeCounts(long Restored, long Replaced, long Kept)

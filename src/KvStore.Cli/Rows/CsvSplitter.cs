@@ -13,19 +13,25 @@ internal sealed class CsvSplitter : IDisposable
     public const int MaxStrayCells = 64;
 
     private readonly TextReader _text;
+    private readonly CellLimitReader _limited;
     private readonly CsvParser _parser;
+    private readonly bool _hasQuotes;
     private int _strayCells;
 
     /// <param name="text">The text, positioned at the first row.</param>
     /// <param name="separator">The cell separator.</param>
     /// <param name="trims">Whether to trim spaces around cells.</param>
-    public CsvSplitter(TextReader text, char separator, bool trims)
+    /// <param name="hasQuotes">False if a quote is always an ordinary character.</param>
+    public CsvSplitter(TextReader text, char separator, bool trims, bool hasQuotes = true)
     {
         _text = text;
+        _limited = new CellLimitReader(text, separator, trims, hasQuotes);
+        _hasQuotes = hasQuotes;
         var configuration = new CsvConfiguration(CultureInfo.InvariantCulture)
         {
             Delimiter = $"{separator}",
             TrimOptions = trims ? TrimOptions.Trim : TrimOptions.None,
+            Mode = hasQuotes ? CsvMode.RFC4180 : CsvMode.NoEscape,
             IgnoreBlankLines = false,
             BadDataFound = bad =>
             {
@@ -34,7 +40,7 @@ internal sealed class CsvSplitter : IDisposable
                 HasOpenQuote |= (trims ? bad.Field.TrimStart(' ') : bad.Field).StartsWith('"');
             },
         };
-        _parser = new CsvParser(text, configuration, leaveOpen: true);
+        _parser = new CsvParser(_limited, configuration, leaveOpen: true);
     }
 
     public int LinesRead => _parser.RawRow;
@@ -50,12 +56,14 @@ internal sealed class CsvSplitter : IDisposable
         + "A cell with the separator or a line break in it needs quotes.");
 
     /// <summary>The cells of the next row; null at the end.</summary>
+    /// <exception cref="BadRowException">The row has too many cells. No further row is returned.</exception>
     public List<string>? Next()
     {
         (_strayCells, HasOpenQuote) = (0, false);
-        if (!_parser.Read()) return null;
+        if (_limited.HasRefused || !_parser.Read()) return null;
         List<string> cells = [];
         while (cells.Count < _parser.Count && !HasTooManyQuotes) cells.Add(_parser[cells.Count]);
+        if (!_hasQuotes) return cells;
         // At the end of a file, the parser mistakes half of a doubled quote for the closing quote.
         HasOpenQuote |= _text.Peek() < 0 && _parser.RawRecord is [.., '"', '"'] raw && raw.AsSpan().Count('"') % 2 == 1;
         return cells;
@@ -73,5 +81,9 @@ internal sealed class CsvSplitter : IDisposable
                 + "Put such a cell in quotes, and write its own twice.");
     }
 
-    public void Dispose() => _parser.Dispose();
+    public void Dispose()
+    {
+        _parser.Dispose();
+        _limited.Dispose();
+    }
 }

@@ -1,3 +1,4 @@
+using KvStore.Cli.Capacity;
 using KvStore.Cli.Exports;
 using KvStore.Cli.Rows;
 using KvStore.Core.Identity;
@@ -9,6 +10,8 @@ namespace KvStore.Cli.SqlJournals;
 /// <summary>Reads a journal from a folder with a file for each table, whose rows may be in any order.</summary>
 internal sealed class FileSource : ISqlSource
 {
+    private const int MaxListedTags = 5;
+
     private readonly Dictionary<SqlTable, SqlFile> _files = [];
     private readonly SqlMapping _mapping;
 
@@ -17,6 +20,7 @@ internal sealed class FileSource : ISqlSource
 
     private readonly SortedRecords<(long SequenceNr, long Timestamp)> _snapshots = new(BoundedText.MaxRow);
 
+    private readonly SimilarNames _ids = new(), _tags = new();
     private long _lastOrdering, _lastTagged;
 
     public FileSource(string folder, SqlMapping mapping, string? encoding)
@@ -45,33 +49,27 @@ internal sealed class FileSource : ISqlSource
 
     public SqlSchema Schema { get; }
 
+    /// <summary>The syntax of all files; null to detect it.</summary>
+    public CellSyntax? Cells { get; init; }
+
+    /// <summary>Whether the user knows that the database has kept <see cref="SimilarNames"/> apart.</summary>
+    public bool AllowsSimilarNames { get; init; }
+
+    /// <summary>What the user must know about the way in which the files were read.</summary>
+    public List<string> Notes { get; } = [];
+
+    /// <summary>The events and snapshots.</summary>
+    public DataVolume Volume { get; } = new();
+
     /// <summary>Checks and sorts all rows. It must be called once, before anything is read.</summary>
     public void Load(bool isBase64, Action<string, long> progress)
     {
-        Read(Schema.Journal, row =>
-        {
-            var (ordering, id, sequenceNr) =
-                (row.Number(SqlTable.Ordering), row.Name(SqlTable.Id), row.Number(SqlTable.Sequence));
-            _lastOrdering = Math.Max(_lastOrdering, ordering);
-            if (row.Flag(SqlTable.Deleted)) Add(ordering, id, sequenceNr, Kind.Deleted);
-            else Add(ordering, id, sequenceNr, Kind.Event, SqlValues.Event(
-                ordering, id, sequenceNr, row.Ticks(SqlTable.Created), row.Value(SqlTable.Identifier, SqlTable.Message),
-                row.Text(SqlTable.Writer), SqlValues.Tags(row.Text(SqlTable.TagList), _mapping.TagSeparator)).Event.Encode(0));
-        });
-        Read(Schema.Tags, row =>
-        {
-            var ordering = row.Number(SqlTable.OrderingId);
-            _lastTagged = Math.Max(_lastTagged, ordering);
-            Add(ordering, row.Name(SqlTable.Id), sequenceNr: 0, Kind.Tag, row.Name(SqlTable.Tag).Memory);
-        });
-        Read(Schema.Metadata, row => Add(ordering: 0, row.Name(SqlTable.Id), row.Number(SqlTable.Sequence), Kind.Deleted));
-        Read(Schema.Snapshots, row =>
-        {
-            var (id, number, time) =
-                SqlValues.Snapshot(row.Name(SqlTable.Id), row.Number(SqlTable.Sequence), row.Ticks(SqlTable.Created));
-            var value = row.Value(SqlTable.Serializer, SqlTable.State).Encode();
-            _snapshots.Add(JournalKeys.Snapshot(id, (ulong)number), id, (number, time), value.Span);
-        });
+        var detected = Cells ?? DetectSyntax(progress);
+        Read(Schema.Journal, AddEvent);
+        Read(Schema.Tags, AddTag);
+        Read(Schema.Metadata, AddDeletion);
+        Read(Schema.Snapshots, AddSnapshot);
+        CheckSimilarNames();
         var count = 0L;
         foreach (var _ in Events(after: 0)) progress("checking events", ++count);
 
@@ -80,7 +78,7 @@ internal sealed class FileSource : ISqlSource
             if (table is null) return;
             var (file, step, rows) = (_files[table.Table], $"reading {table.Name}", 0L);
             var places = table.Columns.ToDictionary(column => column.Key, column => file.Header.IndexOf(column.Value));
-            file.Read(cells =>
+            file.Read(Cells ?? (file.HasUnknownSyntax ? detected : CellSyntax.Quoted), cells =>
             {
                 onRow(new SqlCells(cells, places, isBase64));
                 progress(step, ++rows);
@@ -142,6 +140,93 @@ internal sealed class FileSource : ISqlSource
     {
         _rows.Dispose();
         _snapshots.Dispose();
+        _ids.Dispose();
+        _tags.Dispose();
+    }
+
+    private CellSyntax DetectSyntax(Action<string, long> progress)
+    {
+        var detector = new CellSyntaxDetector();
+        var lines = 0L;
+        foreach (var file in _files.Values.Where(file => file.HasUnknownSyntax))
+        {
+            file.ReadLines(line =>
+            {
+                detector.Add(line);
+                progress("detecting the format", ++lines);
+            });
+        }
+        var syntax = detector.Decide();
+        if (syntax == CellSyntax.Escaped)
+            Notes.Add(@"Backslashes are read as escapes, so \\ is one backslash. --cells plain keeps them.");
+        return syntax;
+    }
+
+    private void AddEvent(SqlCells row)
+    {
+        var ordering = row.Number(SqlTable.Ordering);
+        var id = row.Name(SqlTable.Id);
+        var sequenceNr = row.Number(SqlTable.Sequence);
+        _lastOrdering = Math.Max(_lastOrdering, ordering);
+        _ids.AddEvent(id, sequenceNr);
+        if (row.Flag(SqlTable.Deleted))
+        {
+            Add(ordering, id, sequenceNr, Kind.Deleted);
+            return;
+        }
+        var stored = SqlValues.Event(
+            ordering, id, sequenceNr, row.Ticks(SqlTable.Created), row.Value(SqlTable.Identifier, SqlTable.Message),
+            row.Text(SqlTable.Writer), SqlValues.Tags(row.Text(SqlTable.TagList), _mapping.TagSeparator)).Event;
+        foreach (var tag in stored.Tags) _tags.Add(tag);
+        Volume.Add(stored.Payload.Span);
+        Add(ordering, id, sequenceNr, Kind.Event, stored.Encode(0));
+    }
+
+    private void AddTag(SqlCells row)
+    {
+        var ordering = row.Number(SqlTable.OrderingId);
+        var id = row.Name(SqlTable.Id);
+        var tag = row.Name(SqlTable.Tag);
+        _lastTagged = Math.Max(_lastTagged, ordering);
+        _tags.Add(tag);
+        Add(ordering, id, sequenceNr: 0, Kind.Tag, tag.Memory);
+    }
+
+    private void AddDeletion(SqlCells row)
+    {
+        var id = row.Name(SqlTable.Id);
+        _ids.Add(id);
+        Add(ordering: 0, id, row.Number(SqlTable.Sequence), Kind.Deleted);
+    }
+
+    private void AddSnapshot(SqlCells row)
+    {
+        var (id, number, time) =
+            SqlValues.Snapshot(row.Name(SqlTable.Id), row.Number(SqlTable.Sequence), row.Ticks(SqlTable.Created));
+        var value = row.Value(SqlTable.Serializer, SqlTable.State).Encode();
+        _ids.Add(id);
+        Volume.Add(value.Span);
+        _snapshots.Add(JournalKeys.Snapshot(id, (ulong)number), id, (number, time), value.Span);
+    }
+
+    /// <summary>Similar tags get only a warning, because the files cannot show whether the database kept them apart.</summary>
+    private void CheckSimilarNames()
+    {
+        if (AllowsSimilarNames) return;
+        foreach (var (one, other) in _ids.Find())
+        {
+            throw new TransferAbortedException(
+                $"The ids {SqlValues.Quote(one)} and {SqlValues.Quote(other)} are one entity in a database whose collation "
+                + "ignores case, accents or trailing spaces, as in MySQL and SQL Server. Here they would be two, each with part "
+                + "of the events. Use one spelling in the files and the application. If they are two entities, "
+                + "add --allow-similar-names.");
+        }
+        foreach (var (one, other) in _tags.Find().Take(MaxListedTags))
+        {
+            Notes.Add(
+                $"warning: {SqlValues.Quote(one)} and {SqlValues.Quote(other)} are two tags here. If the database's collation "
+                + "treats them as one, a query will miss events. Then use one spelling in the files and the application.");
+        }
     }
 
     private IEnumerable<(SnapshotKey Key, ReadOnlyMemory<byte> Value)> AllSnapshots() =>

@@ -31,6 +31,7 @@ internal sealed class JournalImport(ISqlSource source, ClusterJournal journal, A
         using var plan = new JournalComparison();
         await plan.Run(source, existing is null ? null : journal, progress);
         if (existing is null) await journal.CreateBucket();
+        else await CopiedEvents.Check(source, journal);
         HasWritten = true;
         await journal.Mark((existing ?? new(Slices ?? DefaultSlices, !OmitsAllEvents)) with { Importing = plan.Start });
         var requests = new ImportRequests(journal, (long)journal.MarkerVersion);

@@ -44,13 +44,36 @@ internal sealed partial class SqlFile
 
     public List<string> Header { get; }
 
+    /// <summary>Whether its cells can have another syntax than <see cref="CellSyntax.Quoted"/>.</summary>
+    public bool HasUnknownSyntax => _separator == '\t' && !_isPadded;
+
+    /// <summary>Passes the header and each later line to an action.</summary>
+    public void ReadLines(Action<string> onLine)
+    {
+        using var file = File.OpenRead(_path);
+        using var text = new BoundedText(file, _encoding);
+        var number = 1L;
+        try
+        {
+            for (; text.ReadLine() is { } line; number++)
+            {
+                text.BeginRow();
+                if (number >= _headerLine) onLine(line);
+            }
+        }
+        catch (BadRowException problem)
+        {
+            throw new TransferAbortedException($"{_path}, line {number}: {problem.Message}");
+        }
+    }
+
     /// <summary>Passes each row to an action, and adds the line to any error.</summary>
-    public void Read(Action<List<string>> onRow)
+    public void Read(CellSyntax syntax, Action<List<string>> onRow)
     {
         using var file = File.OpenRead(_path);
         using var text = new BoundedText(file, _encoding);
         for (var skipped = 0; skipped < _headerLine; skipped++) text.ReadLine();
-        using var rows = new CsvSplitter(text, _separator, _isPadded);
+        using var rows = new CsvSplitter(text, _separator, _isPadded, hasQuotes: syntax == CellSyntax.Quoted);
         var (line, width) = (_headerLine + 1, Header.FindLastIndex(name => name.Length > 0) + 1);
         try
         {
@@ -62,7 +85,7 @@ internal sealed partial class SqlFile
                 if (cells.Count < width || cells.Count > Header.Count || cells.Skip(width).Any(cell => cell.Length > 0))
                     throw new BadRowException(
                         $"The row has {cells.Count} cells, and the header {width}. Save the file with quotes, or with tabs.");
-                onRow(cells);
+                onRow(syntax == CellSyntax.Escaped ? cells.ConvertAll(BackslashEscapes.Decode) : cells);
             }
         }
         catch (Exception problem) when (problem is BadRowException or TransferAbortedException)

@@ -20,8 +20,21 @@ internal static class SqlValues
         : throw new TransferAbortedException(
             $"A persistence id or a tag has 1 to {JournalKeys.MaxNameBytes} bytes, unlike {ReadDiagnostics.Quote(text)}.");
 
-    public static Key[] Tags(string list, string separator) =>
-        list.Length == 0 ? [] : [.. list.Split(separator, StringSplitOptions.RemoveEmptyEntries).Distinct().Select(Name)];
+    /// <summary>Stops at the first tag above the limit, which makes the event invalid. A cell can hold millions.</summary>
+    public static Key[] Tags(string list, string separator)
+    {
+        if (list.Length == 0) return [];
+        var tags = new List<Key>();
+        var seen = new HashSet<string>();
+        foreach (var range in list.AsSpan().Split(separator.AsSpan()))
+        {
+            var tag = list[range];
+            var isNew = tag.Length > 0 && seen.Add(tag);
+            if (isNew) tags.Add(Name(tag));
+            if (tags.Count > JournalEvent.MaxTags) break;
+        }
+        return [.. tags];
+    }
 
     /// <summary>The SQL plugin passes the serializer's manifest to event adapters, so it is also stored as theirs.</summary>
     public static ImportedEvent Event(

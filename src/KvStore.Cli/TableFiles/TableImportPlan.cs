@@ -2,6 +2,7 @@ using System.Collections;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using KvStore.Cli.Capacity;
 using KvStore.Cli.Exports;
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
@@ -59,6 +60,8 @@ internal sealed class TableImportPlan(
 
     public List<TargetTable> Tables { get; } = [];
 
+    public DataVolume Volume { get; } = new();
+
     public long Items => _repeated.Length - Repeated;
 
     public long Repeated { get; private set; }
@@ -90,6 +93,7 @@ internal sealed class TableImportPlan(
             else
             {
                 keys.Add([.. Encoding.UTF8.GetBytes(table.Name), 0, .. KeyEncoding.OfItem(table.Schema.Key.KeyOf(item)!.Value)]);
+                Volume.Add(item.Bytes.Span);
                 if (table.Schema.Indexes.Count > 0 && ProblemOf(table, item) is { } problem && table.Unindexed++ == 0)
                     diagnostics.Note(
                         $"{diagnostics.Unit} {line}: {problem} Such items of {table.Name} are imported, but not indexed.");

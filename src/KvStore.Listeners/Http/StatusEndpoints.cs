@@ -95,6 +95,7 @@ internal static class StatusEndpoints
             highest_level = node.DescriptionOf(member.Id)?.Level,
             redis = node.DescriptionOf(member.Id)?.Redis,
             http = node.DescriptionOf(member.Id)?.Http,
+            free_bytes = node.DiskUseOf(member.Id)?.FreeBytes,
             slow = node.ReportedSlowReasonOf(member.Id)?.Label(),
             slow_because = node.ReportedSlowReasonOf(member.Id)?.Describe(),
         }),

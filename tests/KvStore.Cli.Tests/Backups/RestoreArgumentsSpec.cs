@@ -10,6 +10,7 @@ public sealed class RestoreArgumentsSpec
     [InlineData("--at 5m --backup 20260131-020000", "either --at or --backup")]
     [InlineData("--list --at 5m", "--list restores nothing")]
     [InlineData("--merge", "--merge needs")]
+    [InlineData("--without-expiry", "--without-expiry needs")]
     [InlineData("--as copy", "exactly one")]
     [InlineData("--as copy --bucket a --bucket b", "exactly one")]
     [InlineData("--as copy --bucket kv.tables", "exactly one")]

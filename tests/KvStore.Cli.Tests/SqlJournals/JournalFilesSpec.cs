@@ -8,6 +8,10 @@ public sealed class JournalFilesSpec : IDisposable
 {
     private const string Header = "ordering,deleted,persistence_id,sequence_number,created,message,identifier,manifest,tags\n";
 
+    private const string TabHeader =
+        "ordering\tdeleted\tpersistence_id\tsequence_number\tcreated\tmessage\tidentifier\tmanifest\ttags\n";
+
+    private readonly List<string> _notes = [];
     private readonly string _folder = Directory.CreateTempSubdirectory("kv-sql-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -58,12 +62,79 @@ public sealed class JournalFilesSpec : IDisposable
     public void A_damaged_file_is_refused_with_the_cause(string text, string words) => Assert.Contains(
         words, Assert.Throws<TransferAbortedException>(() => Read("journal.csv", text)).Message, StringComparison.Ordinal);
 
-    private List<ImportedEvent> Read(string name, string text, string encoding = "utf-8")
+    [Theory]
+    [InlineData("Ben@x.org", "ben@x.org")]
+    [InlineData("ben", "ben ")]
+    [InlineData("Zoe", "zoë")]
+    public void Ids_that_the_database_may_have_treated_as_one_are_refused_unless_the_user_knows_better(string one, string other)
+    {
+        var text = $"{Header}1,0,{one},1,99,7B,1,,\n2,0,{other},2,99,7B,1,,\n3,0,{one},3,99,7B,1,,\n";
+
+        var refusal = Assert.Throws<TransferAbortedException>(() => Read("journal.csv", text));
+
+        Assert.Contains($"'{one}' and '{other}'", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(3, Read("journal.csv", text, allowsSimilarNames: true).Count);
+    }
+
+    [Fact]
+    public void Similar_ids_with_the_same_sequence_number_are_two_entities() => Assert.Equal(
+        3, Read("journal.csv", $"{Header}1,0,Ben,1,99,7B,1,,\n2,0,ben,1,99,7B,1,,\n3,0,ben,2,99,7B,1,,\n").Count);
+
+    [Fact]
+    public void Similar_tags_get_a_warning()
+    {
+        Read("journal.csv", $"{Header}1,0,a,1,99,7B,1,,Red\n2,0,a,2,99,7B,1,,red;blue\n");
+
+        Assert.StartsWith("warning: 'Red' and 'red'", Assert.Single(_notes), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(@"CORP\\anna", @"CORP\anna")]
+    [InlineData(@"CORP\anna", @"CORP\anna")]
+    [InlineData(@"\\host\share", @"\\host\share")]
+    [InlineData(@"a\\b\tc", "a\\b\tc")]
+    [InlineData(@"""CORP\\anna""", @"""CORP\anna""")]
+    [InlineData(@"""a """"b""""""", @"a ""b""")]
+    public void An_id_in_a_file_with_tabs_is_read_as_its_tool_wrote_it(string cell, string id) =>
+        Assert.Equal(id, IdIn(cell, cells: null));
+
+    [Theory]
+    [InlineData(@"CORP\tom", "CORP\tom", @"CORP\tom")]
+    [InlineData("\"anna\"", "\"anna\"", "anna")]
+    public void A_cell_with_two_meanings_needs_an_option(string cell, string ifEscaped, string ifQuoted)
+    {
+        var refusal = Assert.Throws<TransferAbortedException>(() => IdIn(cell, cells: null));
+
+        Assert.Contains("--cells", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(ifEscaped, IdIn(cell, CellSyntax.Escaped));
+        Assert.Equal(ifQuoted, IdIn(cell, CellSyntax.Quoted));
+        Assert.Equal(cell, IdIn(cell, CellSyntax.Plain));
+    }
+
+    [Fact]
+    public void A_cell_is_not_split_beyond_the_limit_on_tags()
+    {
+        var tags = string.Join(';', Enumerable.Range(0, 1000));
+
+        Assert.Equal(JournalEvent.MaxTags + 1, SqlValues.Tags(tags, ";").Length);
+        A_damaged_file_is_refused_with_the_cause($"{Header}1,0,a,1,99,7B,1,,{tags}", "exceeds 64 tags");
+    }
+
+    private string IdIn(string cell, CellSyntax? cells) =>
+        SqlValues.TextOf(Assert.Single(Read("journal.tsv", $"{TabHeader}1\t0\t{cell}\t1\t99\t7B\t1\t\t\r\n", cells: cells)).Id);
+
+    private List<ImportedEvent> Read(
+        string name, string text, string encoding = "utf-8", CellSyntax? cells = null, bool allowsSimilarNames = false)
     {
         File.WriteAllText(Path.Combine(_folder, name), text, Encoding.GetEncoding(encoding));
         var mapping = new SqlMapping(new Dictionary<string, string> { ["snapshot"] = "", ["journal_metadata"] = "" });
-        using var source = new FileSource(_folder, mapping, encoding: null);
+        using var source = new FileSource(_folder, mapping, encoding: null)
+        {
+            Cells = cells,
+            AllowsSimilarNames = allowsSimilarNames,
+        };
         source.Load(isBase64: false, (_, _) => { });
+        _notes.AddRange(source.Notes);
         return [.. source.Events(after: 0)];
     }
 }

@@ -1,0 +1,48 @@
+using System.IO.Compression;
+using KvStore.Core.Objects;
+
+namespace KvStore.Cli.Capacity;
+
+/// <summary>Adds up data to be written, and compresses samples to estimate its size on disk. Not thread-safe.</summary>
+internal sealed class DataVolume
+{
+    private const int SampleBytes = 32 << 10, SampleDistance = 1 << 20, Quality = 4, WindowBits = 16;
+
+    private readonly byte[] _sample = new byte[SampleBytes];
+    private long _sampledBytes, _compressedBytes;
+
+    public long Bytes { get; private set; }
+
+    /// <summary>The fraction that remains. The compression is stronger than the engine's, to err on the low side.</summary>
+    public double CompressedFraction => _sampledBytes == 0 ? 1 : (double)_compressedBytes / _sampledBytes;
+
+    public void Add(ReadOnlySpan<byte> data)
+    {
+        while (!data.IsEmpty)
+        {
+            var offset = (int)(Bytes % SampleDistance);
+            var isSampled = offset < SampleBytes;
+            var length = Math.Min(data.Length, (isSampled ? SampleBytes : SampleDistance) - offset);
+            if (isSampled) data[..length].CopyTo(_sample.AsSpan(offset));
+            if (offset + length == SampleBytes) CompressSample();
+            Bytes += length;
+            data = data[length..];
+        }
+    }
+
+    public void Add(IEnumerable<Member> members)
+    {
+        foreach (var member in members)
+        {
+            Add(member.Name.Span);
+            Add(member.Value.Span);
+        }
+    }
+
+    private void CompressSample()
+    {
+        var hasShrunk = BrotliEncoder.TryCompress(_sample, new byte[SampleBytes], out var written, Quality, WindowBits);
+        _sampledBytes += SampleBytes;
+        _compressedBytes += hasShrunk ? written : SampleBytes;
+    }
+}

@@ -1,0 +1,100 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Tables.Catalogue;
+
+namespace KvStore.Cli.Restoring;
+
+/// <summary>What a full restore has left to do.</summary>
+/// <param name="From">The first partition of the backup that an earlier run has not finished.</param>
+/// <param name="Scope">Null for the whole backup.</param>
+/// <param name="HasGaps">Whether the work that is not repeated has left out damaged data.</param>
+internal sealed record RemainingWork(int From, RestoreScope? Scope, bool HasGaps)
+{
+    public static readonly RemainingWork Everything = new(0, Scope: null, HasGaps: false);
+}
+
+/// <summary>
+/// Decides what a full restore does in a cluster that has keys. It changes nothing. Not thread-safe.
+/// <para>Invariants: (1) a marker counts only for its own backup and options, and only for the buckets and tables that still have
+/// data; (2) a bucket that was emptied after a finished restore is not mixed with the backup.</para>
+/// </summary>
+internal sealed class EarlierRestore(
+    SavedCluster saved, TargetCluster target, TargetState state, RestoreRequest request, CancellationToken cancelled)
+{
+    private Ring SavedRing => saved.Manifest.Ring;
+
+    private RestoreSelection Selection => request.Selection;
+
+    /// <exception cref="CliException">The cluster's keys are not from this backup.</exception>
+    public async Task<RemainingWork> Remainder()
+    {
+        if (state.Note is not { } marker || !marker.IsOf(saved.Manifest))
+            throw new CliException(
+                ExitCode.Failed,
+                $"the cluster has keys, in bucket '{state.BucketWithKeys}'; nothing was changed. A full restore requires "
+                + "an empty cluster. --bucket, --key or --match restore part of the backup into this one."
+                + (state.Note is { } other ? $" To resume the earlier restore into this cluster, use {other.ToOption()}." : ""));
+        if (marker.HasGaps && !request.AcceptsRisk) return RemainingWork.Everything;
+
+        var isFinished = marker.Next == SavedRing.PartitionCount;
+        var coversAllBuckets = !isFinished && marker.Scope is null;
+        var missing = await FindMissing(marker, includesBuckets: !coversAllBuckets);
+        if (isFinished) return new RemainingWork(missing.Count() == 0 ? marker.Next : 0, missing, marker.HasGaps);
+
+        var scope = marker.Scope?.Union(missing);
+        var isSameWork = marker.WithCaches == Selection.TakesCaches && scope?.Count() == marker.Scope?.Count();
+        var isProgressIntact = target.SyncsEveryWrite && marker.Epoch == state.Ring.Epoch && missing.Tables.Count == 0;
+        return new RemainingWork(isSameWork && isProgressIntact ? marker.Next : 0, scope, marker.HasGaps);
+    }
+
+    private async Task<RestoreScope> FindMissing(RestoreMarker marker, bool includesBuckets)
+    {
+        using var backup = new MergedBackup(saved, Selection, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var survey = new BackupSurvey(backup, Selection);
+        var buckets = new List<BucketName>();
+        foreach (var bucket in Selection.BucketsOf(SavedRing).Where(bucket => includesBuckets && !bucket.Name.IsReserved))
+        {
+            var isMissing = await IsMissing(bucket, marker, survey);
+            if (isMissing) buckets.Add(bucket.Name);
+        }
+        if (SavedRing.Buckets.Find(TableBucket.Name) is not { } tables) return new RestoreScope(buckets, []);
+        survey.Add(new BackupPart(CatalogueRows.Partition, tables), cancelled);
+        var existing = await target.TableNames(state.Ring, cancelled);
+        return new RestoreScope(buckets, [.. survey.Tables.Definitions.Select(table => table.Name).Except(existing)]);
+    }
+
+    private async Task<bool> IsMissing(BucketDefinition bucket, RestoreMarker marker, BackupSurvey survey)
+    {
+        if (state.Ring.Buckets.Find(bucket.Name) is not { } found) return true;
+        var wasEmptied = found.CreatedAt > marker.Epoch;
+        var wasLeftOut = bucket.IsCache && !marker.WithCaches;
+        var isInUse = await MayHaveData(found);
+        if (isInUse && !wasEmptied && !wasLeftOut) return false;
+        if (!HasSavedData(bucket, survey)) return false;
+        if (isInUse && wasEmptied)
+            throw new CliException(
+                ExitCode.Failed,
+                $"bucket '{bucket.Name}' was emptied after this backup was restored, and may have other data now; nothing was "
+                + $"changed. Empty it again, or add the backup's keys to it with --bucket {bucket.Name} --merge.");
+        return true;
+    }
+
+    private async Task<bool> MayHaveData(BucketDefinition bucket)
+    {
+        if (state.Ring.Level < ClusterVersion.V5) return true;
+        var hasJournal = bucket.IsStrong && !(await target.JournalIn(bucket.Name, cancelled)).Marker.IsEmpty;
+        return hasJournal || await target.HasKeys(bucket.Name, cancelled);
+    }
+
+    private bool HasSavedData(BucketDefinition bucket, BackupSurvey survey)
+    {
+        var onlyThis = Selection with { Scope = new RestoreScope([bucket.Name], []) };
+        foreach (var part in onlyThis.PartsOf(SavedRing))
+        {
+            survey.Add(part, cancelled);
+            if (survey.SizeOf(bucket.Name).Keys > 0 || survey.Journals.ContainsKey(bucket.Name)) return true;
+        }
+        return false;
+    }
+}

@@ -1,0 +1,40 @@
+using KvStore.Cli.Accounts;
+using KvStore.TestSupport.Redis;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>A node in this process, on which a test runs kv and Redis commands. Its tests must not run in parallel.</summary>
+internal sealed class CommandNode(AccountCommandsSpec.OpenNode node) : IAsyncDisposable
+{
+    public static async Task<CommandNode> Start(string policy = "siblings")
+    {
+        var node = new AccountCommandsSpec.OpenNode($"kv-store.cluster.policy={policy}");
+        await node.InitializeAsync();
+        return new CommandNode(node);
+    }
+
+    public string PathOf(string name) => Path.Combine(node.Folder, name);
+
+    /// <summary>Runs a command whose arguments have no spaces, and returns all that it has printed.</summary>
+    public async Task<string> Kv(string line, int expected = ExitCode.Done)
+    {
+        var (code, output, errors) = await JsonOutputSpec.Kv([.. line.Split(' '), "--node", $"127.0.0.1:{node.HttpPort}"]);
+        Assert.True(code == expected, $"kv {line}: {output}{errors}");
+        return output + errors;
+    }
+
+    public async Task Says(string line, string words) => Assert.Contains(words, await Kv(line), StringComparison.Ordinal);
+
+    public async Task Refuses(string line, string words) =>
+        Assert.Contains(words, await Kv(line, ExitCode.Failed), StringComparison.Ordinal);
+
+    public string Ask(string bucket, string command)
+    {
+        using var redis = new RawRedis(node.RedisPort);
+        redis.Ask("AUTH", AccountsFixture.PortPassword);
+        Assert.Equal("+OK\r\n", redis.Ask("KV.USE", bucket));
+        return redis.Ask(command.Split(' ')).TrimEnd();
+    }
+
+    public async ValueTask DisposeAsync() => await node.DisposeAsync();
+}

@@ -1,0 +1,51 @@
+using System.Text.Json;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+
+namespace KvStore.Cli.Capacity;
+
+public sealed class DiskDemandSpec
+{
+    private const int Mebibyte = 1 << 20;
+
+    [Fact]
+    public void Each_node_needs_its_share_of_all_copies_and_the_fullest_one_decides()
+    {
+        var demand = DiskDemand.Of(Status(9 * Mebibyte, 2 * Mebibyte, null, 9 * Mebibyte), [Load(isRandom: true)], _ => 0);
+
+        Assert.Equal(new DiskDemand("node1", 2 * Mebibyte, 3 * Mebibyte, 3 * Mebibyte), demand);
+        Assert.False(demand!.FitsCompressed);
+    }
+
+    [Fact]
+    public void Data_that_compresses_well_may_fit()
+    {
+        var demand = DiskDemand.Of(Status(Mebibyte), [Load(isRandom: false)], _ => 0)!;
+
+        Assert.False(demand.Fits);
+        Assert.True(demand.FitsCompressed);
+    }
+
+    [Fact]
+    public void Data_that_the_bucket_may_already_have_needs_no_space() =>
+        Assert.True(DiskDemand.Of(Status(Mebibyte), [Load(isRandom: true)], _ => 3 * Mebibyte)!.Fits);
+
+    [Fact]
+    public void Nodes_of_an_earlier_release_are_not_judged() =>
+        Assert.Null(DiskDemand.Of(Status(null, null), [Load(isRandom: true)], _ => 0));
+
+    private static BucketLoad Load(bool isRandom)
+    {
+        var data = new byte[4 * Mebibyte];
+        if (isRandom) new Random(1).NextBytes(data);
+        var volume = new DataVolume();
+        foreach (var value in data.Chunk(10_000)) volume.Add(value);
+        return new BucketLoad(BucketName.Default, BucketDefinition.Default(3), volume);
+    }
+
+    private static JsonElement Status(params long?[] freeBytes) => JsonSerializer.SerializeToElement(new
+    {
+        quorum = new { n = 3 },
+        members = freeBytes.Select((free, number) => new { address = $"node{number}", free_bytes = free }),
+    });
+}
