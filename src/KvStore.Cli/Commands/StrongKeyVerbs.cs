@@ -16,9 +16,7 @@ internal static class StrongKeyVerbs
     public static async Task<StrongBucket?> Find(KvClient client, BucketName? name)
     {
         var wanted = name ?? BucketName.Default;
-        return (await client.GetBucketsAsync()).Any(bucket => bucket.Name == wanted && bucket.IsStrong)
-            ? client.Strong(wanted)
-            : null;
+        return (await client.GetRingAsync()).Buckets.Find(wanted) is { IsStrong: true } ? client.Strong(wanted) : null;
     }
 
     /// <exception cref="CliException">An option was given that strong buckets do not support.</exception>

@@ -26,6 +26,7 @@ public sealed class RestoreChecksSpec
         Assert.Contains($"\ndefault\t{saved}\t", await target.Kv("bucket list"), StringComparison.Ordinal);
         Assert.Equal(":2", target.Ask("default", "APPEND k w"));
         Assert.Equal(":1", target.Ask("db3", "HLEN h"));
+        await target.Kv("put later v --bucket db3");
     }
 
     [Fact]
