@@ -1,3 +1,5 @@
+using KvStore.Cli.Commands;
+using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -17,7 +19,8 @@ internal sealed record RemainingWork(int From, RestoreScope? Scope, bool HasGaps
 /// <summary>
 /// Decides what a full restore does in a cluster that has keys. It changes nothing. Not thread-safe.
 /// <para>Invariants: (1) a marker counts only for its own backup and options, and only for the buckets and tables that still have
-/// data; (2) a bucket that was emptied after a finished restore is not mixed with the backup.</para>
+/// data; (2) a bucket that was emptied after a finished restore is not mixed with the backup; (3) keys that clients have deleted
+/// since a finished restore return only with the operator's consent.</para>
 /// </summary>
 internal sealed class EarlierRestore(
     SavedCluster saved, TargetCluster target, TargetState state, RestoreRequest request, CancellationToken cancelled)
@@ -77,7 +80,17 @@ internal sealed class EarlierRestore(
                 ExitCode.Failed,
                 $"bucket '{bucket.Name}' was emptied after this backup was restored, and may have other data now; nothing was "
                 + $"changed. Empty it again, or add the backup's keys to it with --bucket {bucket.Name} --merge.");
-        return true;
+        if (wasEmptied || wasLeftOut) return true;
+
+        var isUnfinished = marker.Next < SavedRing.PartitionCount && marker.Scope?.Buckets.Contains(bucket.Name) == true;
+        var hasConsent = request.IsConfirmed || Confirmation.IsAtTerminal;
+        if (isUnfinished || hasConsent) return true;
+
+        // A script that restores at every start would bring back the jobs of a queue that its workers have drained.
+        HttpVerb.Remark(
+            $"warning: bucket '{bucket.Name}' has none of the restored keys any more. Clients may have deleted them, "
+            + "so it stays empty. --yes restores them again.");
+        return false;
     }
 
     private async Task<bool> MayHaveData(BucketDefinition bucket)

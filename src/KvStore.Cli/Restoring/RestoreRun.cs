@@ -190,7 +190,11 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
     private async Task<Dictionary<BucketName, OutcomeCounts>> Write(
         RestorePlan plan, List<BackupPart> parts, MergedBackup backup, BackupSurvey survey)
     {
-        foreach (var change in plan.Changes) await target.Change(change, context.Cancelled);
+        foreach (var change in plan.Changes)
+        {
+            if (change is BucketChange.Empty) await CheckStillUnused(change.Name);
+            await target.Change(change, context.Cancelled);
+        }
         var ring = (await target.Describe(whole: false, context.Cancelled)).Ring;
         var note = new RestoreMarker($"{Manifest.Ring.Cluster}", Manifest.Name, ring.Epoch, plan.From)
         {
@@ -241,6 +245,18 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         }
         await Save(note with { Next = Manifest.Ring.PartitionCount });
         return sender.Done;
+    }
+
+    /// <summary>The preceding bucket changes can take seconds, in which a client may have begun to write.</summary>
+    private async Task CheckStillUnused(BucketName bucket)
+    {
+        var ring = (await target.Describe(whole: false, context.Cancelled)).Ring;
+        if (ring.Level < ClusterVersion.V5) return;
+        var journal = await target.JournalIn(bucket, context.Cancelled);
+        var hasKeys = await target.HasKeys(bucket, context.Cancelled);
+        if (hasKeys || !journal.Marker.IsEmpty)
+            throw new CliException(
+                ExitCode.Failed, $"a client has written to bucket '{bucket}' meanwhile. Stop the clients, and empty it first.");
     }
 
     private async Task CheckNotEmptied(RestorePlan plan, RingEpoch since)

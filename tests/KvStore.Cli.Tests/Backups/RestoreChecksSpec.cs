@@ -46,7 +46,9 @@ public sealed class RestoreChecksSpec
         await node.Kv("bucket drop other --yes");
         await node.Says(restore, "4 restored, 0 replaced, 0 kept");
         node.Ask("own", "DEL a b");
-        await node.Says(restore, "2 restored, 0 replaced, 0 kept");
+        await node.Says(restore, "--yes restores them again");
+        Assert.Equal(":0", node.Ask("own", "EXISTS a b"));
+        await node.Says($"{restore} --yes", "2 restored, 0 replaced, 0 kept");
         node.Ask("pages", "SET fresh 1");
         await node.Says($"{restore} --with-caches", "2 restored, 0 replaced, 0 kept");
         await node.Says($"{restore} --with-caches", "already; nothing was changed");
