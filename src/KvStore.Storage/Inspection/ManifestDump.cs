@@ -21,7 +21,8 @@ public static class ManifestDump
             byte[] bytes = ManifestReader.ReadAll(fileSystem, path);
             foreach ((long offset, ManifestEdit edit) in ManifestReader.Edits(bytes, number, path))
                 PrintEdit(report, offset, edit);
-            PrintState(report, ManifestReader.Read(fileSystem, Path.GetDirectoryName(path)!, number));
+            string directory = Path.GetFileName(path) == path ? "." : StorePaths.DirectoryOf(path);
+            PrintState(report, ManifestReader.Read(fileSystem, directory, number));
         });
         return report.ExitCode;
     }
