@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using KvStore.Node.Calls;
 
 namespace KvStore.DynamoDb;
 
@@ -23,6 +24,9 @@ internal sealed class DynamoDbMetrics : IDisposable
             "kv.dynamodb.unprocessed", "{item}", "Items and keys of batches that were returned as unprocessed");
     }
 
+    /// <summary>The node's count of this port's requests.</summary>
+    public RequestTally? Outcomes { get; init; }
+
     /// <param name="operation">The operation's name, or "unknown", so that clients cannot create arbitrary series.</param>
     /// <param name="duration">The time since the request arrived.</param>
     /// <param name="error">The error's type; null for a success.</param>
@@ -30,6 +34,7 @@ internal sealed class DynamoDbMetrics : IDisposable
     {
         if (_duration.Enabled) _duration.Record(duration.TotalSeconds, Tag(operation));
         if (error is not null) _errors.Add(1, Tag(operation), new("error", error));
+        Outcomes?.Count(hasFailed: error is "ThrottlingException" or "InternalServerError");
     }
 
     public void LeftUnprocessed(string operation, int items)

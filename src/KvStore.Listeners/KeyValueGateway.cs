@@ -12,6 +12,7 @@ using KvStore.Core.StrongCalls;
 using KvStore.Listeners.Requests;
 using KvStore.Listeners.Runtime;
 using KvStore.Node.Announcements;
+using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
@@ -78,6 +79,9 @@ internal sealed class KeyValueGateway(
 
     /// <summary>The node's entry to publish/subscribe.</summary>
     public PubSubHub PubSub { get; init; } = new();
+
+    /// <summary>Counts the outcomes of the ports' requests.</summary>
+    public PortRequests Requests { get; init; } = new();
 
     public StorageSettings Storage => settings.Storage;
 

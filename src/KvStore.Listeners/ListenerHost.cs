@@ -157,6 +157,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         app.UseRouting();
         var addressee = new AddresseeMiddleware(node.Ring.Cluster, node.Settings.Id);
         app.Use(next => context => addressee.Check(context, next));
+        app.Use(next => context => OutcomeMiddleware.Count(node.Requests.Ports, context, next));
         HttpMiddleware.Use(app, listeners.Http, node.Accounts, Address.Host);
         app.Use(next => context => AdmissionMiddleware.Check(node.Admission, context, next));
         app.MapPrometheusScrapingEndpoint("/metrics").Needs(RouteRule.Read);

@@ -55,7 +55,7 @@ internal static class ClientListener
         Answer(Connector.ForAssociations, connection => new ApplicationClient(connection, admission, service).Run(system));
         SocketTransport.Of(system)?.Tls?.AdmitsApplications = true;
 
-        ClientQueue NewQueue() => new(batcher, node.Admission, failures.Queue);
+        ClientOutcomes NewQueue() => new(new ClientQueue(batcher, node.Admission, failures.Queue), node.Requests.Ports);
 
         void SendLocally(IWireMessage request, TimeSpan? startBy, IActorRef client)
         {
@@ -65,7 +65,11 @@ internal static class ClientListener
             var now = system.Scheduler.MonotonicClock;
             if (startBy is not { } deadline) requests.Tell(request, client);
             else if (now < deadline) requests.Tell(ClientDeadline.Apply(request, deadline, now), client);
-            else client.Tell(new ClientConnectionProtocol.Expired(WireCodec.RequestOf(bytes), now));
+            else
+            {
+                ClientOutcomes.TallyOf(node.Requests.Ports, request).Count(hasFailed: true);
+                client.Tell(new ClientConnectionProtocol.Expired(WireCodec.RequestOf(bytes), now));
+            }
         }
 
         // The transport outlives an embedded node. Closing the connection makes the client turn to another node without waiting
@@ -88,8 +92,12 @@ internal static class ClientListener
             await using var revocation =
                 guard.Login.Revoked.Register(() => Retire(connection, GuardedCoordinator.Revoked, system.Scheduler));
             connection.Channel.OnDrain = () => Retire(connection, "The node's certificate has been renewed.", system.Scheduler);
-            await new ClientConnection(
-                connection, guard, accepts, system.Scheduler, () => node.HealthForClients, node.RequestMemory, log).Read();
+            var client = new ClientConnection(
+                connection, guard, accepts, system.Scheduler, () => node.HealthForClients, node.RequestMemory, log)
+            {
+                Requests = node.Requests.Ports,
+            };
+            await client.Read();
         }
     }
 

@@ -68,6 +68,9 @@ internal static class NodeGauges
         meter.CreateObservableGauge<long>(
             "kv.backup.age", () => observed.TryGetTarget(out var target) ? BackupAges(target, tag) : Nothing, "s",
             "The age of each continuous backup's last restorable time");
+        meter.CreateObservableCounter<long>(
+            "kv.port.requests", () => observed.TryGetTarget(out var target) ? Outcomes(target, tag) : Nothing, "{request}",
+            "Requests of this node's clients, by port, data and outcome");
         return meter;
 
         void Gauge(string name, string unit, string description, Func<NodeContext, long> value) => meter.CreateObservableGauge(
@@ -78,6 +81,18 @@ internal static class NodeGauges
             meter.CreateObservableCounter(
                 name, () => observed.TryGetTarget(out var target) ? [new Measurement<long>(value(target), tag)] : Nothing,
                 unit, description);
+    }
+
+    /// <summary>Includes zeros, because Prometheus sees no increase in the first value of a series.</summary>
+    private static IEnumerable<Measurement<long>> Outcomes(NodeContext node, KeyValuePair<string, object?> tag)
+    {
+        foreach (var tally in node.Requests.Ports.All)
+        {
+            var port = new KeyValuePair<string, object?>("port", tally.Port);
+            var data = new KeyValuePair<string, object?>("data", tally.Data);
+            yield return new Measurement<long>(tally.Done, tag, port, data, new("outcome", "done"));
+            yield return new Measurement<long>(tally.Failed, tag, port, data, new("outcome", "failed"));
+        }
     }
 
     private static IEnumerable<Measurement<long>> Slow(NodeContext node, KeyValuePair<string, object?> tag) =>

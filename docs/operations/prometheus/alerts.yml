@@ -33,12 +33,36 @@ groups:
         annotations: { summary: "node {{ $labels.member }} is slow: {{ $labels.reason }}" }
 
       - alert: KvRequestsFail
+        # Each port and kind of data has its own ratio, so that a busy cache does not hide a failing journal.
         expr: >
-          sum by (instance) (rate(kv_requests_duration_seconds_count{outcome!~"done|mismatch"}[5m]))
-          / sum by (instance) (rate(kv_requests_duration_seconds_count[5m])) > 0.01
+          sum by (instance, port, data) (rate(kv_port_requests_total{outcome="failed"}[5m]))
+          / sum by (instance, port, data) (rate(kv_port_requests_total[5m])) > 0.01
         for: 5m
         labels: { severity: critical }
-        annotations: { summary: "{{ $value | humanizePercentage }} of requests on {{ $labels.instance }} are failing" }
+        annotations:
+          summary: >-
+            {{ $value | humanizePercentage }} of {{ $labels.port }} requests for {{ $labels.data }}
+            on {{ $labels.instance }} are failing
+
+      - alert: KvJournalWritesRefused
+        expr: sum by (instance) (increase(kv_journal_refused_total{reason="index_behind"}[5m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} refuses events, because a journal's indexes are behind" }
+
+      - alert: KvBucketFull
+        expr: max(kv_buckets_full) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "a bucket has reached its size limit, and refuses writes" }
+
+      - alert: KvRequestsHitBugs
+        # A counter is exported only after its first increment, which increase() misses. The last term covers that case.
+        expr: >
+          sum by (instance, port) (increase(kv_port_failures_total[1h])) > 0
+          or sum by (instance, port) (kv_port_failures_total unless kv_port_failures_total offset 1h) > 0
+        labels: { severity: warning }
+        annotations: { summary: "a bug has failed a {{ $labels.port }} request on {{ $labels.instance }}; see its log" }
 
       - alert: KvRequestsSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(kv_requests_duration_seconds_bucket[5m]))) > 0.5

@@ -60,7 +60,7 @@ internal sealed class DynamoDbListener : IRequestGuard
     }
 
     public static void AddTo(IServiceCollection services, KvNode node, DynamoDbListenerSettings settings) => services
-        .AddSingleton<DynamoDbMetrics>()
+        .AddSingleton(_ => new DynamoDbMetrics { Outcomes = node.Requests.Ports.DynamoDb })
         .AddSingleton(provider => new DynamoDbListener(node, settings, provider.GetRequiredService<DynamoDbMetrics>()));
 
     /// <summary>Marks the connections of an endpoint as the DynamoDB port's.</summary>

@@ -78,10 +78,28 @@ internal sealed class JournalHandler : CommandHandlerActor
     }
 
     private void Serve(string name, Func<JournalViews, Task<JournalPage>> list) => Process(name, (command, given) =>
-        list(ViewsFor(command, QueryOf(given.ArgumentValues))).PipeTo(Sender, success: LinesOf, failure: ErrorOf));
+        Counted(list(ViewsFor(command, QueryOf(given.ArgumentValues)))).PipeTo(Sender, success: LinesOf, failure: ErrorOf));
 
-    private void Follow(Command command, Dictionary<string, string?> query, IActorRef client) => ViewsFor(command, query).Events()
-        .PipeTo(Self, client, success: page => new Followed(command, query, client, page), failure: ErrorOf);
+    private void Follow(Command command, Dictionary<string, string?> query, IActorRef client) =>
+        Counted(ViewsFor(command, query).Events())
+            .PipeTo(Self, client, success: page => new Followed(command, query, client, page), failure: ErrorOf);
+
+    private async Task<JournalPage> Counted(Task<JournalPage> read)
+    {
+        var tally = _spaces.Gateway.Requests.ConsoleJournals;
+        try
+        {
+            var page = await read;
+            tally.Count(hasFailed: false);
+            return page;
+        }
+        catch (Exception problem)
+        {
+            var isMistake = problem is JournalException { Problem.Code: not ("TRYAGAIN" or "BUSY" or "UNKNOWN") };
+            tally.Count(hasFailed: !isMistake);
+            throw;
+        }
+    }
 
     private JournalViews ViewsFor(Command command, Dictionary<string, string?> query) => new(
         new JournalSession(_spaces, ConsoleAccounts.LoginOf(command), CancellationToken.None),

@@ -151,6 +151,7 @@ internal sealed class PipelinedCommand(RespPipeline pipeline, string name, RespV
             // An unfinished command would keep its connection waiting forever.
             result = Captured(failure);
         }
+        CommandOutcomes.Count(pipeline.Outcomes, name, result, Duration);
         _result = result;
         var end = Interlocked.Exchange(ref _end, Finished);
         pipeline.OnFinished();

@@ -110,6 +110,7 @@ internal sealed class RespConnectionHandler(RespListener listener, RespLimits li
         var pipeline = new RespPipeline(listener.Commands, session, output, limits, memory, metrics, gateway.Queue)
         {
             Turns = new ConnectionTurns(gateway.Admission, gateway.Queue, socket),
+            Outcomes = gateway.Requests.Resp,
         };
         var replies = pipeline.WriteReplies(gone.Token);
         var commands = ReadCommands(session, input, pipeline, memory, gone, stopping);

@@ -6,6 +6,7 @@ using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Resp.Pushes;
 using KvStore.Listeners.Resp.Statistics;
 using KvStore.Node.Actors;
+using KvStore.Node.Calls;
 using KvStore.Transport.Loop;
 using Microsoft.AspNetCore.Connections;
 
@@ -53,6 +54,8 @@ internal sealed class RespPipeline(
     /// <summary>Commands that wait for each other run one by one, and a node that stops must finish them all.</summary>
     private const int SlotsOfDependent = 8;
 
+    private static readonly RequestTally Uncounted = new PortRequests().Resp;
+
     private readonly CommandOrder _order = new();
     private readonly RecentCommands _recent = new(commands, session.Statistics);
     private readonly Action _cancelFlush = output.CancelPendingFlush;
@@ -84,6 +87,8 @@ internal sealed class RespPipeline(
     private long _flushes;
 
     public ConnectionTurns Turns { get; init; } = new(gate: null, ThreadPoolQueue.Instance);
+
+    public RequestTally Outcomes { get; init; } = Uncounted;
 
     public RetryCodes RetryCodes { get; } = new(session);
 

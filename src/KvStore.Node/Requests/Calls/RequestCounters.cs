@@ -2,10 +2,12 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using KvStore.Core.Calls;
+using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.StrongCalls;
 using KvStore.Node.Calls;
 using KvStore.Node.Disk;
+using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
 
@@ -60,6 +62,9 @@ public sealed class RequestCounters
     /// <summary>The number of terms that this node has won.</summary>
     internal long Elections => Interlocked.Read(ref _elections);
 
+    /// <summary>The outcomes of the requests that this node's ports have received.</summary>
+    internal PortRequests Ports { get; } = new();
+
     /// <summary>Receives the latencies of client requests.</summary>
     internal BackgroundPace? Pace { get; init; }
 
@@ -104,6 +109,15 @@ public sealed class RequestCounters
 
     /// <summary>Records that a batch has replied to all its commands.</summary>
     internal void OnBatch(RequestResult result, TimeSpan took, int count = 1) => OnReplied("turn", LabelOf(result), took, count);
+
+    /// <summary>Records a request that has failed for lack of a leader, which would otherwise have recorded it.</summary>
+    internal static void OnNoLeader(ClientProtocol.ILeaderRequest request, bool isStrong, RequestResult result, TimeSpan took)
+    {
+        // Tables, journals and the steps of transactions have their own metrics.
+        if (request is ClientProtocol.RunCommand { Kind: not InvocationKind.Command }) return;
+        var quorumKind = request is ClientProtocol.Put ? "put" : "turn";
+        Record(isStrong ? "register" : quorumKind, LabelOf(result), took);
+    }
 
     internal static void OnRepair() => Repairs.Add(1);
 

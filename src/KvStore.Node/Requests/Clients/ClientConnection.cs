@@ -2,6 +2,7 @@ using System.Buffers;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Health;
+using KvStore.Node.Calls;
 using KvStore.Node.Coordination;
 using KvStore.Node.Memory;
 using KvStore.Transport;
@@ -36,6 +37,9 @@ internal sealed class ClientConnection(
     public override ActorPath Path { get; } = coordinator.Path / "line";
 
     public override IActorRefProvider Provider => ((IInternalActorRef)coordinator).Provider;
+
+    /// <summary>Counts the requests that expire here.</summary>
+    public PortRequests Requests { get; init; } = new();
 
     /// <summary>Reads requests until either side closes the connection.</summary>
     public async Task Read()
@@ -98,6 +102,7 @@ internal sealed class ClientConnection(
             else
             {
                 RequestCounters.OnRefused("expired");
+                ClientOutcomes.TallyOf(Requests, message).Count(hasFailed: true);
                 Reply(new ClientConnectionProtocol.Expired(WireCodec.RequestOf(bytes), now));
             }
         }

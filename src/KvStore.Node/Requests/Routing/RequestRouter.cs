@@ -8,6 +8,7 @@ using KvStore.Core.Routing;
 using KvStore.Core.StrongCalls;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
+using KvStore.Node.Coordination;
 using KvStore.Node.Links;
 using KvStore.Node.Overload;
 using KvStore.Wire;
@@ -170,15 +171,20 @@ internal sealed class RequestRouter(
             case RouteEffect.NoLeader { Call: RoutedClientCall call }:
                 // An earlier attempt may have taken effect. Report an unknown outcome, as for a lost connection, so that the
                 // client can retry under the same request ID.
+                RecordFailure(call, now);
                 call.Reply(LinkTraffic.Refuse(call.Request, context.Self, Refusal.Unreachable, wasSent: true)!);
                 break;
             case RouteEffect.Fail { Call: RoutedClientCall call }:
+                RecordFailure(call, now);
                 call.Reply(RoutedReplies.Failed(call));
                 break;
             default:
                 throw new UnreachableException();
         }
     }
+
+    private static void RecordFailure(RoutedClientCall call, TimeSpan now) => RequestCounters.OnNoLeader(
+        call.Request, call.IsStrong, call.MayHaveRun ? RequestResult.Unknown : RequestResult.NotDone, now - call.ArrivedAt);
 
     private void Send(RoutedClientCall call, TimeSpan now)
     {

@@ -329,7 +329,7 @@ internal sealed class CoordinatorActor : UntypedActor
         // ring yet, so it replies BUSY.
         else if (put.ForwardedAtEpoch > preferenceList.Epoch && !preferenceList.IsPrimary(_context.Self))
             RefuseAsBusy(put, client);
-        else if (coordinator is not { } node) client.Tell(RoutedReplies.NoQuorum(put, RequestResult.NotDone));
+        else if (coordinator is not { } node) FailWithoutLeader(put, isStrong: false, client);
         else if (node != _context.Self)
             _context.Peers.Link(node)
                 .Tell(put with { ForwardedAtEpoch = preferenceList.Epoch, Budget = TimeToStart(put) }, client);
@@ -349,7 +349,7 @@ internal sealed class CoordinatorActor : UntypedActor
             // The majority is out of reach, and may have applied an earlier attempt.
             if (arrival.Mandate is null)
             {
-                arrival.ReplyTo.Tell(RoutedReplies.NoQuorum(put, RequestResult.NotDone));
+                FailWithoutLeader(put, isStrong: false, arrival.ReplyTo);
                 return;
             }
             earlier = EarlierAttempts.OfResent(preferenceList, (put.StartBy ?? Now) - put.SinceFirstAttempt);
@@ -372,7 +372,7 @@ internal sealed class CoordinatorActor : UntypedActor
         var preferenceList = PreferenceListOf(request.Key, quorum);
         if (TryRoute(request, preferenceList, quorum, isStrong: true, arrival)) return;
         var coordinator = arrival.Mandate is null ? CoordinatorOf(preferenceList, request.ForwardedAtEpoch) : _context.Self;
-        if (coordinator is not { } node) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
+        if (coordinator is not { } node) FailWithoutLeader(request, isStrong: true, client);
         else if (node != _context.Self)
             _context.Peers.Link(node)
                 .Tell(request with { ForwardedAtEpoch = preferenceList.Epoch, Budget = TimeToStart(request) }, client);
@@ -409,7 +409,7 @@ internal sealed class CoordinatorActor : UntypedActor
         var leader = arrival.Mandate is not null ? _context.Self
             : isStrong ? CoordinatorOf(preferenceList, request.ForwardedAtEpoch)
             : LeaderOf(preferenceList, request.ForwardedAtEpoch);
-        if (leader is not { } node) client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
+        if (leader is not { } node) FailWithoutLeader(request, isStrong, client);
         else if (node != _context.Self)
             _context.Peers.Link(node)
                 .Tell(request with { ForwardedAtEpoch = preferenceList.Epoch, Budget = TimeToStart(request) }, client);
@@ -420,7 +420,7 @@ internal sealed class CoordinatorActor : UntypedActor
         else if (client is Links.ReplyRef requester && !_context.IsReachable(requester.Node))
             client.Tell(NotRun(request, CommandFailure.Unreachable));
         else if (!isStrong && arrival.Mandate is null && !MayRunWithoutTerm(preferenceList, quorum))
-            client.Tell(NotRun(request, CommandFailure.TooFewPrimaries));
+            FailWithoutLeader(request, isStrong, client);
         else if (_pacer.Admit(request, arrival, Now) is { } replyTo)
         {
             var run = new LeaderRun(request, bucket, replyTo, Now, arrival.Mandate, arrival.EarlierAttempts);
@@ -471,6 +471,12 @@ internal sealed class CoordinatorActor : UntypedActor
             if (_context.IsReachable(primary)) return primary;
         }
         return null;
+    }
+
+    private static void FailWithoutLeader(ClientProtocol.ILeaderRequest request, bool isStrong, IActorRef client)
+    {
+        RequestCounters.OnNoLeader(request, isStrong, RequestResult.NotDone, TimeSpan.Zero);
+        client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
     }
 
     private static ClientProtocol.CommandDone NotRun(ClientProtocol.RunCommand request, CommandFailure reason) =>
