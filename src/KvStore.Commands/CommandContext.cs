@@ -30,6 +30,9 @@ internal readonly record struct CommandContext(long Now, ulong Random, int MaxVa
     /// <summary>Counts the subscriptions that receive a channel's messages, for PUBLISH in a script. If null, none do.</summary>
     public Func<Topic, long>? ReceiversOf { get; init; }
 
+    /// <summary>Whether a script is refused PUBLISH on the <see cref="SentinelChannels"/>.</summary>
+    public bool ReservesSentinelChannels { get; init; }
+
     /// <summary>Shared by the commands of a transaction or a script; null for a command by itself.</summary>
     internal WorkBudget? Work { get; init; }
 

@@ -103,6 +103,7 @@ internal sealed class KeyValueGateway(
         Now, (ulong)Runtime.Random.NextInt64(long.MinValue, long.MaxValue), MaxValueBytes, Runtime.CoarseClock)
     {
         ProcessorTime = ThreadClock.IsSupported ? ThreadClock.Read : null,
+        ReservesSentinelChannels = PubSub.ReservesSentinelChannels,
     };
 
     public ClientProtocol.Get Get(BucketKey key) =>

@@ -94,6 +94,7 @@ internal sealed class ScriptCalls(
         if (onlyReads) return ReadOnly;
         if (PublishErrors.Of(name.Length, payload.Length, at.MaxValueBytes) is { } refusal) return refusal;
         var channel = new Topic(invocation.Name == "SPUBLISH" ? TopicKind.ShardChannel : TopicKind.Channel, name);
+        if (at.ReservesSentinelChannels && SentinelChannels.Include(channel)) return PublishErrors.SentinelChannel;
         keys.Effects.Publish(new ScriptMessage(name, payload, channel.Kind == TopicKind.ShardChannel));
         steps = new Publication(channel, payload).Size;
         return new Reply.Integer(at.ReceiversOf?.Invoke(channel) ?? 0);

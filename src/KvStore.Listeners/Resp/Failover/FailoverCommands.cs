@@ -63,7 +63,7 @@ internal sealed class FailoverCommands(RespListener listener)
             ("MASTER" or "CKQUORUM", 2) when view.Master is null => NoMaster,
             ("MASTER", 2) => Master(name, view),
             ("CKQUORUM", 2) => new RespReply.Simple($"OK {view.Sentinels.Count + 1} usable Sentinels."),
-            ("REPLICAS" or "SLAVES", 2) => new RespReply.Array([.. view.Ready.Skip(1).Select(one => Replica(one, view.Master!))]),
+            ("REPLICAS" or "SLAVES", 2) => new RespReply.Array([.. view.Replicas.Select(one => Replica(one, view.Master!))]),
             ("SENTINELS", 2) => new RespReply.Array([.. view.Sentinels.Select(one => Instance(one.Name, one, "sentinel"))]),
             _ => CommandCommand.OtherSubcommand(listener, request),
         };

@@ -14,6 +14,8 @@ internal sealed record SentinelView(IReadOnlyList<SlotNode> Ready, IReadOnlyList
 {
     public SlotNode? Master => Ready.Count > 0 ? Ready[0] : null;
 
+    public IEnumerable<SlotNode> Replicas => Ready.Skip(1);
+
     public static SentinelView Of(KvNode node)
     {
         // Without a master in the reply, a client asks its next sentinel.

@@ -105,7 +105,9 @@ internal sealed class PubSubCommands
         if (_listener.Spaces.NotServing is { } notServing) return RespArguments.Error(notServing);
         if (PublishErrors.Of(channel.Length, payload.Length, _listener.Spaces.Gateway.MaxValueBytes) is { } refused)
             return Replies.Of(refused);
-        return RespArguments.Integer(await _hub.PublishWhenReady(new Publication(new Topic(kind, channel), payload)));
+        var topic = new Topic(kind, channel);
+        if (_hub.IsReserved(topic)) return Replies.Of(PublishErrors.SentinelChannel);
+        return RespArguments.Integer(await _hub.PublishWhenReady(new Publication(topic, payload)));
     }
 
     private RespReply Inspect(RespRequest request)

@@ -67,7 +67,11 @@ internal sealed class Subscribers(PubSubHub hub, long maxBytes, Func<Rights, Pub
         return own.Reported(topic.Kind);
     }
 
-    public int Deliver(Publication message, ReadOnlySpan<Topic> patterns)
+    public int Deliver(Publication message, ReadOnlySpan<Topic> patterns) => Deliver(message, patterns, isAnnouncement: false);
+
+    public void Announce(Publication message, ReadOnlySpan<Topic> patterns) => Deliver(message, patterns, isAnnouncement: true);
+
+    private int Deliver(Publication message, ReadOnlySpan<Topic> patterns, bool isAnnouncement)
     {
         var (channel, delivered) = (message.Channel, 0);
         lock (_lock)
@@ -81,6 +85,8 @@ internal sealed class Subscribers(PubSubHub hub, long maxBytes, Func<Rights, Pub
             foreach (var pattern in patterns)
             {
                 if (!_patterns.TryGetValue(pattern, out var matching)) continue;
+                // An application's pattern, such as *, does not expect the events of Sentinel.
+                if (isAnnouncement) matching = [.. matching.Where(session => !session.Purpose.IsData)];
                 delivered += Push(matching, message, EncodedPush.Of(
                     PatternMessage, new RespReply.Bulk(pattern.Name), new RespReply.Bulk(channel.Name),
                     new RespReply.Bulk(message.Payload)));

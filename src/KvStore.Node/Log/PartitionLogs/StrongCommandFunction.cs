@@ -48,6 +48,7 @@ internal sealed class StrongCommandFunction(
             Placement = batch.Ring.Buckets.Find(bucket)!.Placement,
             RecordsChanges = !IsRead && (context.Announcements.IsInUse || context.WantsChanges(bucket)),
             ReceiversOf = context.ReceiversOf,
+            ReservesSentinelChannels = context.ReservesSentinelChannels(),
         };
         BucketKey[] names = evaluation == 1 ? command.Keys : [.. keys.Select(key => new BucketKey(bucket, key.Name))];
         command.WritesToLog = true;

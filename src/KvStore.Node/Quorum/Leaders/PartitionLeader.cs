@@ -224,6 +224,7 @@ internal sealed class PartitionLeader
         Cursors = _context.Cursors,
         Placement = run.Bucket.Placement,
         ReceiversOf = _context.ReceiversOf,
+        ReservesSentinelChannels = _context.ReservesSentinelChannels(),
         RecordsChanges = _context.WantsChanges(run.Bucket.Name),
         IsolatedWriter = run.Mandate is null ? IsolatedWriters.NumberOf(_context.Self, _context.Ring, run.Bucket.Quorum) : 0,
     };

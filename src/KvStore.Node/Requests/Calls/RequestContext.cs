@@ -107,6 +107,9 @@ internal sealed record RequestContext(
     /// <inheritdoc cref="CommandContext.ReceiversOf"/>
     public Func<Topic, long>? ReceiversOf { get; init; }
 
+    /// <inheritdoc cref="CommandContext.ReservesSentinelChannels"/>
+    public Func<bool> ReservesSentinelChannels { get; init; } = () => false;
+
     /// <summary>Direct references to this node's replicas.</summary>
     public ReplicaTable Table { get; init; } = new(Current);
 

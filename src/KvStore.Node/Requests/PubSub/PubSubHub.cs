@@ -12,7 +12,8 @@ namespace KvStore.Node.PubSub;
 /// message and returns its count at once, and so that subscriptions survive a restart of the <see cref="PubSubActor"/>, which
 /// does the I/O. Without that actor the hub has no peers. Thread-safe.
 /// <para>Invariants: (1) <see cref="Local"/> is never called under the lock, so it may call the hub under its own; (2)
-/// patterns are matched under no lock, because writes publish their notifications here.</para>
+/// patterns are matched under no lock, because writes publish their notifications here; (3) on a reserved channel, this node's
+/// subscribers receive only what <see cref="Announce"/> was given.</para>
 /// </summary>
 /// <param name="process">This node's process, as its links present it.</param>
 /// <param name="matcher">Matches patterns; null for <see cref="GlobPattern"/>.</param>
@@ -32,6 +33,9 @@ internal sealed class PubSubHub(ulong process = 0, PatternMatcher? matcher = nul
 
     /// <summary>Set by the Redis listener when it starts; null on a node without one.</summary>
     public ILocalSubscribers? Local { get; set; }
+
+    /// <summary>Whether the <see cref="SentinelChannels"/> are reserved. Set before the first subscription.</summary>
+    public bool ReservesSentinelChannels { get; set; }
 
     /// <summary>The number of messages that were published on this node.</summary>
     public long Published => Volatile.Read(ref _published);
@@ -69,6 +73,12 @@ internal sealed class PubSubHub(ulong process = 0, PatternMatcher? matcher = nul
         while (TryPublish(message, mayPause: true, out receivers) is { } progress) await progress;
         return receivers;
     }
+
+    /// <summary>Whether only <see cref="Announce"/> may use a channel.</summary>
+    public bool IsReserved(Topic channel) => ReservesSentinelChannels && SentinelChannels.Include(channel);
+
+    /// <summary>Sends an event of Sentinel to this node's subscribers. Each node announces what it sees itself.</summary>
+    public void Announce(Publication message) => Local?.Announce(message, PatternsOf(message.Channel));
 
     /// <summary>Records the number of this node's subscribers of a topic. The peers learn of it shortly.</summary>
     public void SetSubscribers(Topic topic, int subscribers)
@@ -197,6 +207,8 @@ internal sealed class PubSubHub(ulong process = 0, PatternMatcher? matcher = nul
 
     private int Deliver(Publication message, ReadOnlySpan<Topic> patterns)
     {
+        // The publisher's node may not have refused it: its release may be older, or its discovery off.
+        if (IsReserved(message.Channel)) return 0;
         var delivered = Local?.Deliver(message, patterns) ?? 0;
         if (delivered > 0) Interlocked.Add(ref _delivered, delivered);
         return delivered;
@@ -227,4 +239,7 @@ internal interface ILocalSubscribers
     /// <param name="message">The message.</param>
     /// <param name="patterns">The patterns that match its channel.</param>
     int Deliver(Publication message, ReadOnlySpan<Topic> patterns);
+
+    /// <summary>Like <see cref="Deliver"/>, but leaves out the patterns of connections that are used for data.</summary>
+    void Announce(Publication message, ReadOnlySpan<Topic> patterns);
 }
