@@ -86,6 +86,26 @@ public sealed class SentinelEventsSpec
     });
 
     [Fact]
+    public void An_application_that_listens_to_every_channel_hears_only_what_clients_publish() => Run(async (_, cluster) =>
+    {
+        var nodes = await StartDiscovery(cluster, [0, 1, 2]);
+        var application = await Subscriber(cluster, nodes[0], "CLIENT SETINFO LIB-NAME redis-py");
+        await application.Ask("PSUBSCRIBE *");
+        var monitor = await Subscriber(cluster, nodes[0], "CLIENT SETINFO LIB-NAME redis-py");
+        await monitor.Ask("PSUBSCRIBE +*");
+        var lettuce = await Subscriber(cluster, nodes[0], "CLIENT SETINFO LIB-NAME Lettuce(spring-data-redis)");
+        await lettuce.Ask("PSUBSCRIBE *");
+        var publisher = await cluster.Connect(nodes[0]);
+
+        cluster.Nodes.Crash(nodes[2], CrashKind.Reset);
+
+        Assert.Contains("$+sdown", await monitor.Next(), StringComparison.Ordinal);
+        Assert.Contains("$+sdown", await lettuce.Next(), StringComparison.Ordinal);
+        await publisher.Ask("PUBLISH __Booksleeve_MasterChanged own");
+        Assert.Equal("*[$pmessage $* $__Booksleeve_MasterChanged $own]", await application.Next());
+    });
+
+    [Fact]
     public void A_lost_replica_is_announced_without_a_new_master() => Run(async (_, cluster) =>
     {
         var nodes = await StartDiscovery(cluster, [0, 1, 2]);

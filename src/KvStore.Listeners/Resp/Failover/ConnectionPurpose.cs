@@ -29,6 +29,18 @@ internal sealed class ConnectionPurpose(RespSession session)
     /// <summary>Called on a port without discovery, which must never report the mode sentinel.</summary>
     public void AssumeData() => _isData = true;
 
+    /// <summary>
+    /// Whether a matching pattern receives the events of Sentinel, which an application may be unable to parse. An application's
+    /// subscriber rarely sends a data command, so its library also counts: only Lettuce listens to sentinels with *.
+    /// </summary>
+    public bool ExpectsEvents(ReadOnlySpan<byte> pattern)
+    {
+        if (_isData) return false;
+        if (!pattern.StartsWith("*"u8)) return true;
+        var library = session.Library;
+        return library.Length == 0 || library.StartsWith("Lettuce", StringComparison.Ordinal);
+    }
+
     /// <summary>Called for each command as it arrives, until <see cref="IsData"/>.</summary>
     public void OnCommand(RespCommand command)
     {

@@ -85,8 +85,7 @@ internal sealed class Subscribers(PubSubHub hub, long maxBytes, Func<Rights, Pub
             foreach (var pattern in patterns)
             {
                 if (!_patterns.TryGetValue(pattern, out var matching)) continue;
-                // An application's pattern, such as *, does not expect the events of Sentinel.
-                if (isAnnouncement) matching = [.. matching.Where(session => !session.Purpose.IsData)];
+                if (isAnnouncement) matching = ThatExpectEvents(matching, pattern);
                 delivered += Push(matching, message, EncodedPush.Of(
                     PatternMessage, new RespReply.Bulk(pattern.Name), new RespReply.Bulk(channel.Name),
                     new RespReply.Bulk(message.Payload)));
@@ -94,6 +93,9 @@ internal sealed class Subscribers(PubSubHub hub, long maxBytes, Func<Rights, Pub
         }
         return delivered;
     }
+
+    private static HashSet<RespSession> ThatExpectEvents(HashSet<RespSession> sessions, Topic pattern) =>
+        [.. sessions.Where(session => session.Purpose.ExpectsEvents(pattern.Name.Span))];
 
     private int Push(HashSet<RespSession> sessions, Publication message, EncodedPush push)
     {

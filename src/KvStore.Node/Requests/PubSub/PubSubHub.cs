@@ -240,6 +240,6 @@ internal interface ILocalSubscribers
     /// <param name="patterns">The patterns that match its channel.</param>
     int Deliver(Publication message, ReadOnlySpan<Topic> patterns);
 
-    /// <summary>Like <see cref="Deliver"/>, but leaves out the patterns of connections that are used for data.</summary>
+    /// <summary>Like <see cref="Deliver"/>, but leaves out the patterns that belong to applications.</summary>
     void Announce(Publication message, ReadOnlySpan<Topic> patterns);
 }
