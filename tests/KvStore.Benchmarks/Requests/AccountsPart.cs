@@ -11,7 +11,7 @@ internal static class AccountsPart
 
     /// <summary>The pattern that matches is the last of its kind, and one before it is a general glob.</summary>
     private static readonly string[] Rules =
-        ["on", "+@read", "+@write", "bucket=orders", "bucket=app-*", "bucket=default", "~session:*", "~user:*:cart", "~key:*"];
+        ["on", "+@role-write", "bucket=orders", "bucket=app-*", "bucket=default", "~session:*", "~user:*:cart", "~key:*"];
 
     public static void Print(Testbed testbed)
     {

@@ -69,7 +69,7 @@ public sealed partial class EveryRightSpec
             var hasPatterns = round >= categories.Length;
             var rules = hasPatterns
                 ? $"~b %R~r %W~w &b +@all {Some()} (~s %R~w {Some()})"
-                : $"~* &* +{categories[round]} -lolwut";
+                : $"~* &* +{categories[round]}";
             SetRules(rules);
             Assert.Equal("+OK", theirs.Say($"ACL SETUSER {Ruled} reset {rules}"));
             foreach (var (_, sample) in samples.Where(one => !hasPatterns || one.Need <= Need.Publish))

@@ -10,10 +10,11 @@ public sealed partial class RedisAccountsSpec
     [InlineData("+@read", "off resetchannels -@all +@read")]
     [InlineData("on ~a* %RW~b &c +@read +@write", "on ~a* ~b resetchannels &c -@all +@read +@write")]
     [InlineData("allkeys allchannels allcommands", "off ~* &* +@all")]
-    [InlineData("~a* &* +@all", "off ~a* &* -@all +@read +@write")]
-    [InlineData("~* &* +@all -@admin", "off ~* &* -@all +@read +@write")]
-    [InlineData("~* &* +@all -@write", "off ~* &* -@all +@read")]
-    [InlineData("~* &* +@all bucket=a bucket=b*", "off ~* &* resetbuckets bucket=a bucket=b* -@all +@read +@write")]
+    [InlineData("~a* &* +@all", "off ~a* &* +@all")]
+    [InlineData("~* &* +@all -@admin", "off ~* &* +@all -@admin")]
+    [InlineData("~* &* +@all -@write", "off ~* &* +@all -@write")]
+    [InlineData("~a* +@role-write", "off ~a* resetchannels -@all +@role-write")]
+    [InlineData("~* &* +@all bucket=a bucket=b*", "off ~* &* resetbuckets bucket=a bucket=b* +@all")]
     [InlineData("on ~* &* +@all bucket=a reset ~k +@read", "off ~k resetchannels -@all +@read")]
     [InlineData("on skip-sanitize-payload", "on resetchannels -@all")]
     [InlineData("~* &* +@all -@DANGEROUS +info -@search", "off ~* &* +@all -@dangerous +info -@search")]
@@ -50,6 +51,36 @@ public sealed partial class RedisAccountsSpec
         using var admin = node.Redis("admin");
         Assert.Contains(error, admin.Say($"ACL SETUSER refused {rules}"), StringComparison.Ordinal);
         Assert.Equal("_$", admin.Say("ACL GETUSER refused"));
+    }
+
+    [Theory]
+    [InlineData(255, 60_000, "at most 512 KiB of rules")]
+    [InlineData(8, 60_000, "A pattern has at most 256 bytes")]
+    [InlineData(65, 10, "at most 64 patterns")]
+    public void Oversized_rules_are_refused_before_any_password_is_looked_at(int count, int bytes, string error)
+    {
+        using var admin = node.Redis("admin");
+        var rules = Enumerable.Range(0, count).Select(i => $"~{i}{new string('x', bytes)}");
+        Assert.Contains(error, admin.Run(["ACL", "SETUSER", "oversized", "<not a password", .. rules]), StringComparison.Ordinal);
+        Assert.Equal("_$", admin.Say("ACL GETUSER oversized"));
+    }
+
+    [Theory]
+    [InlineData("read")]
+    [InlineData("write")]
+    public async Task A_stored_role_is_listed_by_its_name_and_survives_other_changes(string role)
+    {
+        var name = $"stored-{role}";
+        var rights = Core.Accounts.Rights.Of(Core.Accounts.RoleNames.Parse(role)!.Value);
+        await node.Create(name, rights);
+        using var admin = node.Redis("admin");
+        var listed = $"on ~* &* -@all +@role-{role}";
+        Assert.Contains(ReplyTree.Of(admin.Ask("ACL", "LIST")).Items, line => line.Text == $"user {name} {listed}");
+        foreach (var rules in (string[])["off allkeys", $"reset {listed}"])
+        {
+            Assert.Equal("+OK", admin.Say($"ACL SETUSER {name} {rules}"));
+            Assert.Equal(rights, node.Node.Accounts.Catalogue.Find(name)!.Rights);
+        }
     }
 
     [Fact]
@@ -98,7 +129,7 @@ public sealed partial class RedisAccountsSpec
     public void A_rule_takes_only_its_command_from_a_role_and_applies_to_an_open_transaction()
     {
         using RawRedis admin = node.Redis("admin"), client = new(node.RedisPort);
-        Assert.Equal("+OK", admin.Say("ACL SETUSER narrowed on >app-password ~* &* +@read +@write"));
+        Assert.Equal("+OK", admin.Say("ACL SETUSER narrowed on >app-password ~* &* +@role-write"));
         Assert.All(["AUTH narrowed app-password", "MULTI", "DEL narrowed", "PING"], line => client.Say(line));
         Assert.Equal("+OK", admin.Say("ACL SETUSER narrowed -del"));
         Assert.Matches(@"^\*\[-NOPERM ACLs rules changed .* \+PONG\]$", client.Say("EXEC"));
@@ -112,6 +143,16 @@ public sealed partial class RedisAccountsSpec
     [Theory]
     [InlineData("~* &* +@all -flushall", "ACL LIST", true)]
     [InlineData("~a* &* +@all -flushall", "ACL LIST", false)]
+    [InlineData("~* &* -@all +@read +@write", "SET w v", true)]
+    [InlineData("~* &* -@all +@read +@write", "EVAL return(1) 0", false)]
+    [InlineData("~* &* -@all +@read +@write", "SELECT 1", false)]
+    [InlineData("~* &* -@all +@read +@write", "PUBLISH news x", false)]
+    [InlineData("~* &* -@all +@read +@write", "CONFIG GET maxmemory", false)]
+    [InlineData("~* &* +@read", "SUBSCRIBE news", false)]
+    [InlineData("~* &* +@read", "INFO", false)]
+    [InlineData("~* &* +@all -@admin", "CLIENT LIST", false)]
+    [InlineData("~* &* +@all -@write", "PUBLISH news x", true)]
+    [InlineData("~* &* +@read +@write +@admin", "EVAL return(1) 0", false)]
     [InlineData("+slowlog", "SLOWLOG LEN", true)]
     [InlineData("+acl|deluser", "ACL DELUSER nobody", true)]
     [InlineData("+select|1", "SELECT 1", true)]
@@ -188,7 +229,8 @@ public sealed partial class RedisAccountsSpec
         Assert.Equal("$User reader has no permissions to run the 'set' command", admin.Say("ACL DRYRUN reader SET a b"));
         Assert.Equal("-ERR wrong number of arguments for 'get' command", admin.Say("ACL DRYRUN reader GET"));
         Assert.Matches(
-            @"^\*\[\$flags \*\[\$on\] \$passwords \*\[\$\w{8}\] \$commands \$-@all \+@read \$keys \$~own\* \$channels \$&\* ",
+            @"^\*\[\$flags \*\[\$on\] \$passwords \*\[\$\w{8}\] \$commands \$-@all \+@role-read \$keys \$~own\* "
+            + @"\$channels \$&\* ",
             admin.Say("ACL GETUSER key-reader"));
         Assert.StartsWith("*[$keyspace $read $write $set ", limited.Say("ACL CAT"), StringComparison.Ordinal);
         Assert.Contains("$config|set ", limited.Say("ACL CAT admin"), StringComparison.Ordinal);

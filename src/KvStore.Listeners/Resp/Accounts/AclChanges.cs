@@ -8,9 +8,6 @@ namespace KvStore.Listeners.Resp.Accounts;
 /// <summary>ACL SETUSER and ACL DELUSER, which change the accounts of the whole cluster. Thread-safe.</summary>
 internal sealed class AclChanges(RespAccounts accounts)
 {
-    /// <summary>The limits of one ACL SETUSER. Each password costs several slow hashes.</summary>
-    public const int MaxRules = 256, MaxPasswordRules = 4;
-
     /// <summary>Some cluster clients send the same change to all nodes at once. Those that lose start again.</summary>
     private const int MaxTries = 3;
 
@@ -20,11 +17,12 @@ internal sealed class AclChanges(RespAccounts accounts)
     public Task<RespResult> Set(
         RespSession session, string name, List<ReadOnlyMemory<byte>> rules) => Run(session, "ACL|SETUSER", async () =>
     {
-        if (rules.Count > MaxRules || rules.Count(AclRules.IsPassword) > MaxPasswordRules)
-            throw new RefusedException(
-                $"ACL SETUSER takes at most {MaxRules} rules, {MaxPasswordRules} of them passwords; nothing was changed");
+        AclLimits.Check(rules);
         var before = accounts.Catalogue.Find(name) ?? AclRules.Blank(name);
-        var after = AclRules.Apply(before, rules) with
+        var ruled = AclRules.Apply(before, rules);
+        // The catalogue checks this too, but only after the passwords' slow hashes.
+        if (ruled.Problem() is { } problem) throw new RefusedException($"{problem} Nothing was changed.");
+        var after = ruled with
         {
             Passwords = await new AclPasswords(accounts.Hasher).Apply(before.Passwords, rules),
             AcceptsAnyPassword = !before.IsDefault && (AclRules.AsksForNoPassword(rules) ?? before.AcceptsAnyPassword),

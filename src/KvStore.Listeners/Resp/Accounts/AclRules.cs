@@ -31,7 +31,7 @@ internal static class AclRules
 
     /// <summary>Whether a rule may appear in an error or a log. Whatever does not look like a rule may be a password.</summary>
     public static bool IsPublic(ReadOnlyMemory<byte> rule) =>
-        RespArguments.Text(rule) is var text
+        rule.Length <= AclLimits.MaxBytes && RespArguments.Text(rule) is var text
         && (text is ['+' or '-' or '~' or '%' or '&', ..] || IsBucket(text)
             || (text is ['(', ..] && !text.Any(one => one is '>' or '<' or '#' or '!'))
             || Keywords.Contains(text.TrimEnd(')'), StringComparer.OrdinalIgnoreCase));
@@ -40,7 +40,7 @@ internal static class AclRules
     /// <exception cref="RefusedException">A rule is invalid.</exception>
     public static Account Apply(Account account, IEnumerable<ReadOnlyMemory<byte>> rules)
     {
-        // A role allows more than its rules name, so an account with rules gets one only if its commands start over.
+        // A role allows more at the other ports, so an account with rules gets one only if its commands start over.
         var (rights, mayBeRole) = (WithCommands(account.Rights), account.Rights.Commands is null);
         foreach (var text in JoinSelectors(rules))
         {
@@ -65,6 +65,9 @@ internal static class AclRules
                 },
                 _ => WithRule(rights, text),
             };
+            if (rights.Selectors.Count() > StoredRules.MaxSelectors)
+                throw new RefusedException(
+                    $"An account has at most {StoredRules.MaxSelectors} selectors; nothing was changed. Combine some of them.");
         }
         return account with
         {
@@ -95,12 +98,7 @@ internal static class AclRules
 
     public static string Buckets(Rights rights) => Listed(BucketPrefix, rights.Buckets);
 
-    public static string Commands(Rights rights) => rights.Commands?.ToString() ?? rights.Role switch
-    {
-        Role.Admin => "+@all",
-        Role.Write => "-@all +@read +@write",
-        _ => "-@all +@read",
-    };
+    public static string Commands(Rights rights) => WithCommands(rights).Commands!.ToString();
 
     public static RefusedException Refusal(ReadOnlyMemory<byte> rule, string reason)
     {
@@ -136,9 +134,9 @@ internal static class AclRules
     }
 
     private static Rights SelectorOf(string text) =>
-        text[1..^1].Split(' ', StringSplitOptions.RemoveEmptyEntries) is { Length: <= AclChanges.MaxRules } rules
+        text[1..^1].Split(' ', StringSplitOptions.RemoveEmptyEntries) is { Length: <= AclLimits.MaxRules } rules
             ? rules.Aggregate(Rights.EmptySelector, WithRule)
-            : throw Refusal(text, $"A selector has at most {AclChanges.MaxRules} rules");
+            : throw Refusal(text, $"A selector has at most {AclLimits.MaxRules} rules");
 
     private static Rights WithSelector(Rights rights, Rights selector) =>
         rights.Next is not { } next ? rights with { Next = selector }
