@@ -57,7 +57,7 @@ internal sealed class BlockingPop
 
     public ObjectType Type => Invocation.Name[1] == 'Z' ? ObjectType.SortedSet : ObjectType.List;
 
-    private bool Moves => IsMove(Invocation.Name);
+    public bool Moves => IsMove(Invocation.Name);
 
     /// <summary>Returns the same command with only one of its sources.</summary>
     public Invocation OfSource(int index) => Moves ? Invocation : Invocation with

@@ -35,6 +35,29 @@ public sealed class WaitingOrderSpec
         }
     });
 
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData("BLPOP q 0")]
+    [InlineData("BLMOVE q taken LEFT LEFT 0")]
+    public void A_client_keeps_waiting_whenever_its_key_becomes_a_string(string wait) => Run(async (world, cluster) =>
+    {
+        var producer = await cluster.Connect(0);
+        for (var delay = 0; delay < 40; delay++)
+        {
+            // The string arrives at each point of a look that follows an element.
+            var workers = await Block(cluster, [1, 2], wait);
+            producer.Send("RPUSH q a b");
+            await world.Delay(TimeSpan.FromMilliseconds(0.25 * delay));
+            producer.Send("SET q text");
+            await producer.Receive(2);
+            await world.Delay(Second / 2);
+            await producer.Expect("DEL q", ":1");
+            await producer.Ask("RPUSH q a b");
+            foreach (var worker in workers) Assert.DoesNotContain("WRONGTYPE", await worker.Next(), StringComparison.Ordinal);
+            await producer.Ask("DEL q");
+        }
+    });
+
     [Fact]
     public void A_pipeline_that_pushes_and_pops_gets_only_what_the_waiting_clients_leave() => Run(async (_, cluster) =>
     {

@@ -66,7 +66,18 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
         if (!length.TryGet(out var reply, out _)) return length;
         var count = (reply as Reply.Integer)?.Value ?? 0;
         var mayPop = hasTurn ? count > 0 : Clients.OnLength(Client, index, count) == WaitTurn.Now;
-        return mayPop && !IsInterrupted ? await Pop(index) : Nothing;
+        if (!mayPop || IsInterrupted) return Nothing;
+        var outcome = await Pop(index);
+        return IsWrongType(outcome) ? await AfterWrongType(index, outcome) : outcome;
+    }
+
+    /// <summary>The source may have been overwritten since it was read. Only the type of a destination ends the wait.</summary>
+    private async Task<Outcome<Reply>> AfterWrongType(int index, Outcome<Reply> error)
+    {
+        if (!pop.Moves) return Nothing;
+        var length = await Run(index, pop.LengthOf(index), onlyReads: true);
+        if (!length.TryGet(out var reply, out _)) return length;
+        return reply is Reply.Integer { Value: > 0 } ? error : Nothing;
     }
 
     private Task<Outcome<Reply>> Pop(int index) => Move?.Invoke() ?? Run(index, pop.OfSource(index), onlyReads: false);
