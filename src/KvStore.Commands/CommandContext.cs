@@ -3,6 +3,7 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Clocks;
 using KvStore.Core.PubSub;
+using KvStore.Core.SizeLimits;
 
 namespace KvStore.Commands;
 
@@ -32,6 +33,9 @@ internal readonly record struct CommandContext(long Now, ulong Random, int MaxVa
 
     /// <summary>Whether a script is refused PUBLISH on the <see cref="SentinelChannels"/>.</summary>
     public bool ReservesSentinelChannels { get; init; }
+
+    /// <summary>The leader's counts of uses, for OBJECT FREQ; null unless the bucket evicts by them.</summary>
+    public FrequentUse? Frequencies { get; init; }
 
     /// <summary>Shared by the commands of a transaction or a script; null for a command by itself.</summary>
     internal WorkBudget? Work { get; init; }

@@ -35,6 +35,9 @@ internal sealed class KeyValues
     /// <summary>The effects of the commands that have run; null if there are none.</summary>
     public CommandEffects? EffectsOrNull => _effects;
 
+    /// <summary>Whether one of the scripts that have run needs room under the <see cref="FullBucketRule"/>.</summary>
+    public bool ScriptNeedsRoom { get; set; }
+
     /// <summary>Discarded together with the changes of a draft that is not kept.</summary>
     internal CommandEffects Effects => _effects ??= new CommandEffects();
 
@@ -135,6 +138,7 @@ internal sealed class KeyValues
     {
         foreach (var (key, state) in draft._keys) _keys[key] = state;
         if (draft._effects is { } effects) Effects.Append(effects);
+        ScriptNeedsRoom |= draft.ScriptNeedsRoom;
     }
 
     private (KeyValue Held, bool IsChanged) StateOf(ReadOnlyMemory<byte> key) =>

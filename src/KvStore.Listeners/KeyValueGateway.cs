@@ -157,5 +157,12 @@ internal sealed class KeyValueGateway(
     internal void Send(BucketKey key, Invocation invocation, PendingRequest pending, CancellationToken cancelled) =>
         Send(_sender.NextCommand(key, InvocationCodec.Encode(invocation), MaxBudget), pending, cancelled);
 
+    /// <summary>Sends a command that does not count as a use of its key.</summary>
+    internal void Inspect(BucketKey key, Invocation invocation, PendingRequest pending, CancellationToken cancelled)
+    {
+        var command = _sender.NextCommand(key, InvocationCodec.Encode(invocation), MaxBudget);
+        Send(command with { IsInspection = true }, pending, cancelled);
+    }
+
     private RequestId NextRequest() => new(_session, Interlocked.Increment(ref _lastRequest));
 }

@@ -73,6 +73,9 @@ internal static class ClientProtocol
 
         /// <summary>The same for a state with an array, which release 0.3.0 cannot read.</summary>
         public bool KnowsArrays { get; init; }
+
+        /// <summary>Whether the read does not count as a use of the key. Only a node's ports set it; it is not sent.</summary>
+        public bool IsInspection { get; init; }
     }
 
     /// <summary>
@@ -201,6 +204,9 @@ internal static class ClientProtocol
         public int ReplyLimit { get; set; }
 
         public InvocationKind Kind => InvocationFormat.KindOf(Invocation);
+
+        /// <summary>Whether the command does not count as a use of its keys. Releases before 0.5.0 ignore it.</summary>
+        public bool IsInspection { get; init; }
 
         /// <summary>
         /// Whether an earlier attempt with the same <paramref name="Request"/> may have run, or still may. If it did, this

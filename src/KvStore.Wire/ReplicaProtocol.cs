@@ -116,6 +116,9 @@ internal static class ReplicaProtocol
         /// <summary>Whether the reply may omit the bytes of strings. Releases before 0.5.0 ignore it.</summary>
         public bool OmitsValues { get; init; }
 
+        /// <summary>Whether the read does not count as a use of the key. Releases before 0.5.0 ignore it.</summary>
+        public bool IsInspection { get; init; }
+
         /// <summary>Whether the reply is just the stored state.</summary>
         public bool IsPlain => Repeats.IsEmpty && RepeatedWrite.IsNone && !OmitsValues;
     }

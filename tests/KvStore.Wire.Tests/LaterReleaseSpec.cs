@@ -27,8 +27,9 @@ public sealed class LaterReleaseSpec
         var omitted = new byte[message switch
         {
             ReplicaProtocol.StoreReplica store => (store.Term.IsNone ? 1 + NodeId.Size : 0) + 1,
-            ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 3,
-            ClientProtocol.RunCommand or ClientProtocol.StrongKeyRequest or ReplicaProtocol.ReplicaRefused => 1,
+            ReplicaProtocol.ReadReplica read => (read.Term.IsNone ? 1 + NodeId.Size : 0) + 4,
+            ClientProtocol.RunCommand => 2,
+            ClientProtocol.StrongKeyRequest or ReplicaProtocol.ReplicaRefused => 1,
             LeaderProtocol.TermPromised or ClientProtocol.Put => 1,
             LogProtocol.FindOldestReservation { Absent.IsEmpty: true } or LogProtocol.OldestReservation { Silence.Ticks: 0 } => 1,
             NodeProtocol.Hello or NodeProtocol.Welcome or NodeProtocol.Apply or NodeProtocol.StageChange => 1,
@@ -59,6 +60,18 @@ public sealed class LaterReleaseSpec
             BatchProtocol.ReadKeys reads => reads with { Entries = [.. reads.Entries, reads.Entries[0] with { MaxBytes = 300 }] },
             NodeProtocol.Batch batch => batch with { Stamp = 300 },
             NodeProtocol.RingLogEnvelope envelope => envelope with { Stamp = 300 },
+            _ => sample.Message,
+        };
+        Assert.Equal(Structure.Of(message), Structure.Of(WireCodec.DecodeNumbered(WireCodec.EncodeNumbered(message))));
+    });
+
+    [Fact]
+    public void An_inspection_is_transmitted_without_the_fields_before_it() => Assert.All(WireSamples.All, sample =>
+    {
+        var message = sample.Message switch
+        {
+            ClientProtocol.RunCommand command => command with { IsInspection = true },
+            ReplicaProtocol.ReadReplica read => read with { IsInspection = true },
             _ => sample.Message,
         };
         Assert.Equal(Structure.Of(message), Structure.Of(WireCodec.DecodeNumbered(WireCodec.EncodeNumbered(message))));

@@ -25,14 +25,14 @@ internal static class BucketCommands
     {
         var table = new TextTable(
             "bucket", "policy", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl s", "created", "placement", "keys", "bytes",
-            "items", "events", "snapshots", "max bytes", "when full", "split-brain protection");
+            "items", "events", "snapshots", "max bytes", "when full", "split-brain protection", "evict by");
         foreach (var bucket in answer.Items("buckets"))
             table.Add(
                 bucket.Text("name"), bucket.Text("policy"), bucket.Text("n"), bucket.Text("r"), bucket.Text("w"),
                 bucket.Text("pr"), bucket.Text("pw"), bucket.Text("dw"), bucket.Text("sloppy"), bucket.Text("ttl_seconds"),
                 bucket.Text("created"), bucket.Text("placement"), bucket.Text("keys"), bucket.Text("bytes"),
                 bucket.Text("items"), bucket.Text("events"), bucket.Text("snapshots"), bucket.Text("max_bytes"),
-                bucket.Text("when_full"), bucket.Text("split_brain_protection"));
+                bucket.Text("when_full"), bucket.Text("split_brain_protection"), bucket.Text("evict_by"));
         table.Write(Console.Out);
     });
 
@@ -52,13 +52,15 @@ internal static class BucketCommands
         var maxBytes = new Option<string?>("--max-bytes") { Description = "the size limit of one copy, such as 64MiB. 0: none" };
         var whenFull = new Option<string?>("--when-full") { Description = "refuse (the default), evict or evict-expiring" };
         whenFull.CompletionSources.Add("refuse", "evict", "evict-expiring");
+        var evictBy = new Option<string?>("--evict-by") { Description = "lru (the default), lfu, lrm, random or ttl" };
+        evictBy.CompletionSources.Add("lru", "lfu", "lrm", "random", "ttl");
         var protection = new Option<bool?>("--split-brain-protection")
         {
             Description = "whether conditional writes, pops and scripts need a majority: true (the default) or false",
         };
         Symbol[] symbols = mustExist
-            ? [name, .. numbers.Skip(1), ttl, sloppy, maxBytes, whenFull, protection]
-            : [name, .. numbers, ttl, sloppy, policy, placement, maxBytes, whenFull, protection];
+            ? [name, .. numbers.Skip(1), ttl, sloppy, maxBytes, whenFull, evictBy, protection]
+            : [name, .. numbers, ttl, sloppy, policy, placement, maxBytes, whenFull, evictBy, protection];
         return HttpVerb.Create(verb, description, async context =>
         {
             var parsed = context.Parsed;
@@ -75,6 +77,7 @@ internal static class BucketCommands
                 query = query.Append($"placement={Uri.EscapeDataString(placed)}");
             if (parsed.GetValue(maxBytes) is { } size) query = query.Append($"max_bytes={Uri.EscapeDataString(size)}");
             if (parsed.GetValue(whenFull) is { } action) query = query.Append($"when_full={Uri.EscapeDataString(action)}");
+            if (parsed.GetValue(evictBy) is { } order) query = query.Append($"evict_by={Uri.EscapeDataString(order)}");
             if (parsed.GetValue(protection) is { } isProtected)
                 query = query.Append($"split_brain_protection={(isProtected ? "true" : "false")}");
             return await Put(context, parsed.GetValue(name)!, string.Join('&', query), mustExist);

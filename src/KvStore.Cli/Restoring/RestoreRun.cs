@@ -240,8 +240,10 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         await CheckNotEmptied(plan, ring.Epoch);
         foreach (var bucket in plan.Limited)
         {
-            var current = (await target.Describe(whole: false, context.Cancelled)).Ring.Buckets.Find(bucket.Name) ?? bucket;
-            await target.Change(RestorePlan.LimitOf(current, bucket.MaxBytes, bucket.WhenFull), context.Cancelled);
+            var latest = (await target.Describe(whole: false, context.Cancelled)).Ring;
+            var limit = RestorePlan.LimitOf(latest.Buckets.Find(bucket.Name) ?? bucket, bucket.MaxBytes, bucket.WhenFull);
+            if (latest.Level >= ClusterVersion.V6) limit = limit with { EvictBy = bucket.EvictBy };
+            await target.Change(limit, context.Cancelled);
         }
         await Save(note with { Next = Manifest.Ring.PartitionCount });
         return sender.Done;

@@ -28,6 +28,9 @@ internal sealed class CopyEvaluation(
     /// <inheritdoc cref="UndeclaredKeys.KeepsSlots"/>
     public bool KeepsSlots { get; init; }
 
+    /// <summary>The error of a full bucket, or null. No leader sees a command's whole change, so it is judged here.</summary>
+    public Reply.Error? Full { get; init; }
+
     /// <summary>The commands that have finished, in order.</summary>
     public List<CopyResult> Results { get; } = [];
 
@@ -77,6 +80,11 @@ internal sealed class CopyEvaluation(
             var (isFinal, runsAlone) = (!copies.IsIncomplete, isLarge(reply));
             if (runsAlone && i > 0) break;
             steps += keys.Work.Steps + ScriptLimits.Steps - keys.Effort.StepsLeft;
+            if (isFinal && Full is not null && LacksRoom(keys, i, state))
+            {
+                reply = Full;
+                keys = new KeyValues();
+            }
             foreach (var (key, value) in keys.Changes)
             {
                 var copy = copies.Use(key);
@@ -93,6 +101,18 @@ internal sealed class CopyEvaluation(
         }
         _isEvaluated = !copies.IsIncomplete || (Results.Count > 0 && copies.Rounds >= MaxSharedRounds);
         return true;
+    }
+
+    private bool LacksRoom(KeyValues keys, int index, Dictionary<KeyCopy, KeyValue> state)
+    {
+        var growth = 0L;
+        foreach (var (key, after) in keys.Changes)
+        {
+            var copy = copies.Use(key);
+            growth += FullBucketRule.GrowthOf(key.Length, state.GetValueOrDefault(copy, copy.Value), after);
+        }
+        var (command, invocation) = commands[index];
+        return growth > 0 && FullBucketRule.NeedsRoom(command, invocation, keys.ScriptNeedsRoom);
     }
 
     private KeyValue Read(ReadOnlyMemory<byte> key, Dictionary<KeyCopy, KeyValue> state, HashSet<KeyCopy> used)

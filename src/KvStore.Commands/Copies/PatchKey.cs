@@ -1,3 +1,4 @@
+using KvStore.Commands.Transactions;
 using KvStore.Core.Binary;
 using KvStore.Core.Objects;
 
@@ -30,6 +31,14 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
     public override IReadOnlyList<ReadOnlyMemory<byte>> Keys => [Key];
 
     public override bool MayStoreValue => Encoded.Span is not [(byte)Kind.Delete or (byte)Kind.Expire, ..];
+
+    /// <summary>
+    /// Whether a transaction only repeats the result of a <see cref="CopyEvaluation"/>. The patches of MOVE and COPY name an
+    /// event, and those of an evaluation do not.
+    /// </summary>
+    public static bool AreAllOfEvaluation(Command command) =>
+        command is Transaction part
+        && part.Commands.All(step => step.Command is PatchKey && step.Invocation.Arguments.Count == 2);
 
     /// <summary>Returns the approximate size of a change, without reading a page.</summary>
     public static long SizeOf(KeyValue before, KeyValue after) => KindOf(before, after) switch

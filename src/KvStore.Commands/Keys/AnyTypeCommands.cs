@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands.Dumps;
 using KvStore.Commands.Objects;
 using KvStore.Commands.Streams;
+using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using static KvStore.Commands.CommandFlags;
 
@@ -29,7 +30,8 @@ internal static class AnyTypeCommands
             "Creates a key from a DUMP payload of KvStore or Redis. [REPLACE] [ABSTTL]",
             Restore) with { MajorityOptions = new("no REPLACE", KeepsExistingKey) },
         Generic.OnObjects("OBJECT", -2, Second, Reads,
-            "ENCODING returns the encoding that Redis would use. REFCOUNT is always 1 and IDLETIME always 0.", Describe) with
+            "ENCODING returns the encoding that Redis would use, and FREQ the recent uses. REFCOUNT is 1, and IDLETIME 0.",
+            Describe) with
         {
             Subcommands =
             [
@@ -100,6 +102,7 @@ internal static class AnyTypeCommands
             "HELP" => new Reply.List([new Reply.Status("OBJECT ENCODING|REFCOUNT|IDLETIME key")]),
             _ when !drafts.Find(arguments[1]).Exists => Reply.None,
             "ENCODING" => new Reply.Bytes(Encoding.ASCII.GetBytes(EncodingOf(drafts, arguments[1]))),
+            "FREQ" when drafts.At.Frequencies is { } uses => new Reply.Integer(uses.CountOf(Key.Create(arguments[1]))),
             "FREQ" => new Reply.Error("ERR", "An LFU maxmemory policy is not selected, access frequency not tracked."),
             _ => MemberReplies.Of(keyword == "REFCOUNT"),
         };

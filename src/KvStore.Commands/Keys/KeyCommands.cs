@@ -29,8 +29,8 @@ internal static class KeyCommands
         Generic.Define("EXISTS", -2, KeyRange.All, Reads | Fast,
             "Counts the given keys that exist. A repeated key counts each time.",
             arguments => arguments.Count == 1 ? Exists : Sum(arguments.Name, arguments)) with { Tips = SumOfShards },
-        Generic.Define("TOUCH", -2, KeyRange.All, Reads | Fast, "Same as EXISTS.", arguments => Sum("EXISTS", arguments))
-            with { Tips = SumOfShards },
+        Generic.Define("TOUCH", -2, KeyRange.All, Reads | Fast, "Like EXISTS, but counts as a use of the keys.",
+            arguments => arguments.Count == 1 ? Exists : Sum(arguments.Name, arguments)) with { Tips = SumOfShards },
         Generic.OnKeys("RENAME", 3, KeyRange.Two, Stores | NeedsMajority, "Moves the value and its expiry to another key.",
             arguments => Rename(arguments[0], arguments[1], ifAbsent: false)),
         Generic.OnKeys("RENAMENX", 3, KeyRange.Two, Stores | Fast | NeedsMajority,

@@ -13,6 +13,8 @@ internal sealed class ObjectDrafts(KeyValues keys, CommandContext at)
 
     public WorkBudget Work => keys.Work;
 
+    public CommandContext At => at;
+
     public KeyValue Find(ReadOnlyMemory<byte> key) => keys.Find(key, at.ExpiryTime);
 
     /// <summary>Makes a key available that a pattern of SORT selects. Returns why it may not be used, or null.</summary>

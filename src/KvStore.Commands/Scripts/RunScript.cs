@@ -21,10 +21,18 @@ internal sealed record RunScript(
         if (LuaVmPool.Missing is { } missing) return missing;
         if (keys.Effort.IsOver) return ScriptLimits.Explain(ScriptLimit.Time);
         var draft = keys.Draft();
-        var (reply, reached) = LuaVmPool.Use(
-            machine => machine.Run(this, new ScriptCalls(draft, Keys, at, OnlyReads), keys.Effort, keys.Work, at));
+        var calls = new ScriptCalls(draft, Keys, at, OnlyReads);
+        var (reply, reached) = LuaVmPool.Use(machine => machine.Run(this, calls, keys.Effort, keys.Work, at));
         if (reached != ScriptLimit.None) return ScriptLimits.Explain(reached);
         keys.Keep(draft);
+        keys.ScriptNeedsRoom |= NeedsRoom(calls);
         return reply;
+    }
+
+    /// <summary>As in Redis, its flags decide if the script has a shebang, and otherwise its first write does.</summary>
+    private bool NeedsRoom(ScriptCalls calls)
+    {
+        if (Source.HeadLength == 0) return calls.FirstWriteNeedsRoom == true;
+        return !Source.AllowsOom && !calls.FunctionAllowsOom;
     }
 }

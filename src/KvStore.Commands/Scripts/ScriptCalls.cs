@@ -24,6 +24,12 @@ internal sealed class ScriptCalls(
 
     private readonly SplitMix64 _random = new(at.Random);
 
+    /// <summary>The <see cref="FullBucketRule"/> for the script's first write command; null before it.</summary>
+    public bool? FirstWriteNeedsRoom { get; private set; }
+
+    /// <summary>Whether the function that has run was registered with the flag <c>allow-oom</c>.</summary>
+    public bool FunctionAllowsOom { get; set; }
+
     public static bool Knows(ReadOnlySpan<byte> word) =>
         NameOf(word) is var name
         && (name is "TIME" or "PING" or "ECHO" or "PUBLISH" or "SPUBLISH" || Forbidden.Contains(name)
@@ -44,6 +50,7 @@ internal sealed class ScriptCalls(
         if (!CommandTable.TryParse(invocation, out var command, out var wrong)) return wrong;
         if (DenialOf(command, invocation) is not Denial.None and var denial) return Denied(denial, invocation.Name);
         if (onlyReads && !Reads(command)) return ReadOnly;
+        if (definition.IsWrite && !command.IsRead) FirstWriteNeedsRoom ??= FullBucketRule.NeedsRoom(command, invocation);
         var before = new List<(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value)>();
         foreach (var key in command.KeysIn(invocation))
         {

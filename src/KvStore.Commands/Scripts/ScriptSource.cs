@@ -17,6 +17,8 @@ internal sealed record ScriptSource(ReadOnlyMemory<byte> Text)
 
     internal bool NeverWrites { get; private init; }
 
+    internal bool AllowsOom { get; private init; }
+
     internal int HeadLength { get; private init; }
 
     internal ReadOnlySpan<byte> Body => Text.Span[HeadLength..];
@@ -54,7 +56,8 @@ internal sealed record ScriptSource(ReadOnlyMemory<byte> Text)
             foreach (var flag in flags.Split(',', StringSplitOptions.RemoveEmptyEntries))
             {
                 if (flag == "no-writes") source = source with { NeverWrites = true };
-                else if (flag is not ("allow-oom" or "allow-stale" or "no-cluster" or "allow-cross-slot-keys"))
+                else if (flag == "allow-oom") source = source with { AllowsOom = true };
+                else if (flag is not ("allow-stale" or "no-cluster" or "allow-cross-slot-keys"))
                     return Wrong($"Unexpected flag in script shebang: {flag}");
             }
         }

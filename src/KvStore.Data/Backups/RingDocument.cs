@@ -76,6 +76,9 @@ internal sealed record RingDocument(
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
         public WhenFull WhenFull { get; init; }
 
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public EvictionOrder EvictBy { get; init; }
+
         /// <summary>
         /// Written from cluster version 6. If it is missing there, the kv of release 0.4.0 has dropped it, and it counts as on.
         /// </summary>
@@ -89,6 +92,7 @@ internal sealed record RingDocument(
         {
             MaxBytes = bucket.MaxBytes,
             WhenFull = bucket.WhenFull,
+            EvictBy = bucket.EvictBy,
             SplitBrainProtection = clusterVersion >= ClusterVersion.V6 ? bucket.SplitBrainProtection : null,
         };
 
@@ -100,6 +104,7 @@ internal sealed record RingDocument(
                 Placement = Placement,
                 MaxBytes = MaxBytes,
                 WhenFull = WhenFull,
+                EvictBy = EvictBy,
                 SplitBrainProtection = clusterVersion >= ClusterVersion.V6 && SplitBrainProtection != false,
             };
     }

@@ -34,7 +34,7 @@ internal static class BucketEndpoints
             Change(node, request, BucketRequest.Put(name, QueryOf(request), node.Ring)))
             .Needs(RouteRule.Change(
                 "bucket put", "name", "policy", "placement", "n", "r", "w", "pr", "pw", "dw", "sloppy", "ttl", "max_bytes",
-                "when_full", "split_brain_protection"));
+                "when_full", "evict_by", "split_brain_protection"));
         routes.MapPost("/v1/buckets/{name}/empty", (string name, HttpRequest request) =>
             Change(node, request, BucketRequest.Empty(name, QueryOf(request))))
             .Needs(RouteRule.Change("bucket empty", "name", "placement"));
@@ -91,6 +91,7 @@ internal static class BucketEndpoints
             max_bytes = bucket.MaxBytes > 0 ? bucket.MaxBytes : default(long?),
             when_full = bucket.HasSizeSettings ? WhenFullNames.Of(bucket.WhenFull) : null,
             split_brain_protection = bucket.IsStrong || bucket.SplitBrainProtection,
+            evict_by = bucket.WhenFull == WhenFull.Refuse ? null : EvictionOrderNames.Of(bucket.EvictBy),
         }),
         databases = ring.Buckets.Implicit.Where(database => rights.MayRead(database.Name)).Select(
             database => new { name = database.Name.Value, empty = counts?.ContainsKey(database.Name) == false }),

@@ -10,15 +10,15 @@ namespace KvStore.Listeners.Http;
 
 /// <summary>
 /// Parses the parameters of a bucket request: <c>n r w pr pw dw</c> (numbers), <c>sloppy</c> (true or false), <c>ttl</c> (whole
-/// seconds, 0 for none), <c>policy</c> (siblings, lww or strong), <c>placement</c>, <c>max_bytes</c>, <c>when_full</c> and
-/// <c>split_brain_protection</c> (true or false). An omitted parameter keeps its current value, or takes the default in a new
-/// bucket. Pure.
+/// seconds, 0 for none), <c>policy</c> (siblings, lww or strong), <c>placement</c>, <c>max_bytes</c>, <c>when_full</c>,
+/// <c>evict_by</c> and <c>split_brain_protection</c> (true or false). An omitted parameter keeps its current value, or takes the
+/// default in a new bucket. Pure.
 /// </summary>
 internal static class BucketRequest
 {
     private static readonly string[] Numbers = ["n", "r", "w", "pr", "pw", "dw"];
     private static readonly string[] Names =
-        [.. Numbers, "sloppy", "ttl", "policy", "placement", "max_bytes", "when_full", "split_brain_protection"];
+        [.. Numbers, "sloppy", "ttl", "policy", "placement", "max_bytes", "when_full", "evict_by", "split_brain_protection"];
 
     /// <summary>Returns a change that needs only the bucket's name.</summary>
     public static Outcome<BucketChange> Of(string name, Func<BucketName, BucketChange> change) =>
@@ -42,6 +42,7 @@ internal static class BucketRequest
         if (!TtlOf(parameters, known?.DefaultTtl).TryGet(out var ttl, out problem)) return problem;
         if (ReadPlacement(parameters, out var placement) is { } unplaced) return unplaced;
         if (ReadLimit(parameters, out var maxBytes, out var whenFull) is { } invalid) return invalid;
+        if (ReadOrder(parameters, out var evictBy) is { } unordered) return unordered;
         if (ReadProtection(parameters, out var isProtected) is { } unreadable) return unreadable;
         if (known is null)
             return new BucketChange.Create(bucket, policy, quorum, ttl.Value)
@@ -49,6 +50,7 @@ internal static class BucketRequest
                 Placement = placement,
                 MaxBytes = maxBytes ?? 0,
                 WhenFull = whenFull ?? WhenFull.Refuse,
+                EvictBy = evictBy ?? EvictionOrder.Lru,
                 SplitBrainProtection = isProtected,
             };
         if (placement is null || placement == known.Placement)
@@ -57,6 +59,7 @@ internal static class BucketRequest
                 // A form repeats the current values, also while nodes of an earlier release could not read them.
                 MaxBytes = maxBytes == known.MaxBytes ? null : maxBytes,
                 WhenFull = whenFull == known.WhenFull ? null : whenFull,
+                EvictBy = evictBy,
                 SplitBrainProtection = isProtected,
             };
         return Problem.Wrong($"The placement of '{bucket}' is {PlacementNames.Of(known.Placement)}. Nothing was changed. "
@@ -95,6 +98,14 @@ internal static class BucketRequest
             return Problem.Wrong($"'{size}' is not a size. Use one such as 64MiB or 2GB, or 0 for none. Nothing was changed.");
         return action is not null && whenFull is null
             ? Problem.Wrong($"'{action}' is not an action for a full bucket. Use {WhenFullNames.All}. Nothing was changed.")
+            : null;
+    }
+
+    private static Problem? ReadOrder(IReadOnlyDictionary<string, string> parameters, out EvictionOrder? order)
+    {
+        order = parameters.TryGetValue("evict_by", out var text) ? EvictionOrderNames.Find(text) : null;
+        return text is not null && order is null
+            ? Problem.Wrong($"'{text}' is not an order of eviction. Use {EvictionOrderNames.All}. Nothing was changed.")
             : null;
     }
 

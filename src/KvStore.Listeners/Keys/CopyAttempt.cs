@@ -52,6 +52,7 @@ internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations loca
         var evaluation = new CopyEvaluation(calls.ConvertAll(call => (call.Command, call.Invocation)), copies, IsLarge)
         {
             KeepsSlots = calls[0].Origin is { KeepsSlots: true },
+            Full = gateway.Sizes.Of(calls[0].Bucket)?.WhyFull is { } reason ? ReceivedCommand.FullError(reason) : null,
         };
         var (at, began) = (context(), gateway.Time.GetTimestamp());
         while (gateway.Time.GetElapsedTime(began) < gateway.MaxBudget && (!copies.IsIncomplete || await Fetch()))

@@ -20,10 +20,15 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
     private bool AnnouncesNewKeys =>
         gateway.Announcements.Events.Includes(EventClasses.NewKeys | EventClasses.Overwritten | EventClasses.TypeChanged);
 
-    public Task<Outcome<KeyValue>> Read(BucketKey key, CancellationToken cancelled) => Read(gateway.Get(key), cancelled);
+    /// <summary>The same keys for CLIENT NO-TOUCH: among the commands that only read, just TOUCH counts as a use.</summary>
+    public EventualKeys WithoutUses => field ??= new EventualKeys(gateway, policy, metrics) { ReadsAreUses = false };
+
+    private bool ReadsAreUses { get; init; } = true;
+
+    public Task<Outcome<KeyValue>> Read(BucketKey key, CancellationToken cancelled) => Read(Inspection(key), cancelled);
 
     public Task<Outcome<KeyValue>> ReadMonotonic(BucketKey key, CancellationToken cancelled) =>
-        Read(gateway.Get(key) with { Monotonic = true }, cancelled);
+        Read(Inspection(key) with { Monotonic = true }, cancelled);
 
     /// <summary>
     /// Runs a command. Read-modify-write commands and commands on collections run on the key's leader. The others are evaluated
@@ -33,10 +38,13 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
     public void Start(BucketKey key, KeyCommand command, Invocation invocation, IKeyCaller caller, CancellationToken cancelled)
     {
         var access = command.Access;
-        if (access == AccessMode.Updates || command.ReadsMembers || (access == AccessMode.Writes && AnnouncesNewKeys))
+        var isInspection = access == AccessMode.Reads && !IsUse(invocation.Name);
+        if (isInspection && command.ReadsMembers)
+            gateway.Inspect(key, invocation, new LeaderRequest(caller, onlyReads: true), cancelled);
+        else if (access == AccessMode.Updates || command.ReadsMembers || (access == AccessMode.Writes && AnnouncesNewKeys))
             gateway.Send(key, invocation, new LeaderRequest(caller, command.IsRead), cancelled);
         else if (access == AccessMode.Reads)
-            gateway.Send(gateway.Get(key), new ReadRequest(caller, this, command), cancelled);
+            gateway.Send(isInspection ? Inspection(key) : gateway.Get(key), new ReadRequest(caller, this, command), cancelled);
         else Write(key, command.Run(KeyValue.Nothing, gateway.CurrentContext()), caller, cancelled);
     }
 
@@ -47,6 +55,10 @@ internal sealed class EventualKeys(KeyValueGateway gateway, ConflictPolicy polic
         gateway.Send(gateway.Put(key, value), new WriteRequest(caller, Reply.Ok), cancelled);
         return true;
     }
+
+    private bool IsUse(string read) => ReadsAreUses ? !KeyUseRule.IsInspection(read) : read == "TOUCH";
+
+    private ClientProtocol.Get Inspection(BucketKey key) => gateway.Get(key) with { IsInspection = true };
 
     private void Write(BucketKey key, Decision decision, IKeyCaller caller, CancellationToken cancelled)
     {

@@ -120,6 +120,20 @@ internal sealed class RespSession(
 
     public ReplyMode ReplyMode { get; set; }
 
+    /// <summary>CLIENT NO-TOUCH: whether its reads leave the order of eviction as it is.</summary>
+    public bool NoTouch { get; set; }
+
+    /// <summary>CLIENT NO-EVICT: whether other connections are closed first when pushes take too much memory.</summary>
+    public bool NoEvict
+    {
+        get;
+        set
+        {
+            field = value;
+            Pushes?.IsEvictedLast = value;
+        }
+    }
+
     /// <summary>Null until the connection is served.</summary>
     internal PushQueue? Pushes { get; set; }
 
@@ -193,6 +207,8 @@ internal sealed class RespSession(
         RunCleanups();
         Version = RespVersion.Resp2;
         ReplyMode = ReplyMode.On;
+        NoTouch = false;
+        NoEvict = false;
         Transaction = null;
         Name = "";
         if (Slots is not null) Slots = new SlotClient(Slots.Directory);

@@ -101,14 +101,36 @@ internal static class BucketFields
         return new BucketCatalogue(buckets.ToImmutable(), catalogue.Dropped);
     }
 
+    /// <summary>One byte for each bucket that evicts above a limit, or would if it had one.</summary>
+    public static void EvictionOrders(this WireWriter writer, BucketCatalogue catalogue)
+    {
+        foreach (var bucket in catalogue.Definitions.Where(bucket => bucket.WhenFull != WhenFull.Refuse))
+            writer.Byte((byte)bucket.EvictBy);
+    }
+
+    public static BucketCatalogue EvictionOrders(this ref WireReader reader, BucketCatalogue catalogue)
+    {
+        var buckets = catalogue.Definitions.ToBuilder();
+        for (var i = 0; i < buckets.Count; i++)
+        {
+            if (buckets[i].WhenFull != WhenFull.Refuse) buckets[i] = buckets[i] with { EvictBy = reader.Choice<EvictionOrder>() };
+        }
+        return new BucketCatalogue(buckets.ToImmutable(), catalogue.Dropped);
+    }
+
     /// <summary>
     /// Writes a change as <c>kind | name</c>, followed for Create and Alter by <c>[policy] | quorum | TTL in ms</c>. A change
     /// with a trailing placement has its own kind, because an earlier release rejects an unknown kind, but would silently
-    /// skip an unknown field. For the same reason, the split-brain protection and the size limit are prefixes with their own
-    /// kinds, in that order.
+    /// skip an unknown field. For the same reason, the order of eviction, the split-brain protection and the size limit are
+    /// prefixes with their own kinds, in that order.
     /// </summary>
     public static void BucketChange(this WireWriter writer, BucketChange change)
     {
+        if (OrderOf(change) is { } order)
+        {
+            writer.Byte((byte)ChangeKind.EvictionOrder);
+            writer.Byte((byte)order);
+        }
         var protection = (change as Core.Buckets.BucketChange.Create)?.SplitBrainProtection
             ?? (change as Core.Buckets.BucketChange.Alter)?.SplitBrainProtection;
         if (protection is { } isProtected)
@@ -161,6 +183,26 @@ internal static class BucketFields
     public static BucketChange BucketChange(this ref WireReader reader)
     {
         var kind = reader.Choice<ChangeKind>();
+        if (kind != ChangeKind.EvictionOrder)
+            return reader.ProtectedChangeOf(kind);
+        var order = reader.Choice<EvictionOrder>();
+        return reader.ProtectedChangeOf(reader.Choice<ChangeKind>()) switch
+        {
+            Core.Buckets.BucketChange.Create create => create with { EvictBy = order },
+            Core.Buckets.BucketChange.Alter alter => alter with { EvictBy = order },
+            _ => throw new WireFormatException("this change of a bucket takes no order of eviction"),
+        };
+    }
+
+    private static EvictionOrder? OrderOf(BucketChange change) => change switch
+    {
+        Core.Buckets.BucketChange.Create { EvictBy: not EvictionOrder.Lru } create => create.EvictBy,
+        Core.Buckets.BucketChange.Alter alter => alter.EvictBy,
+        _ => null,
+    };
+
+    private static BucketChange ProtectedChangeOf(this ref WireReader reader, ChangeKind kind)
+    {
         if (kind != ChangeKind.SplitBrainProtection)
             return reader.LimitedChangeOf(kind);
         var isProtected = reader.Flag();
@@ -262,5 +304,6 @@ internal static class BucketFields
         SizeLimit = 7,
         SplitBrainProtection = 8,
         EmptyWithPolicy = 9,
+        EvictionOrder = 10,
     }
 }

@@ -23,7 +23,8 @@ internal static class CommandFormats
                 writer.Flag(message.IsRepeat);
                 writer.Number(message.Settled);
                 writer.Epoch(message.ForwardedAtEpoch);
-                if (message.ReplyLimit > 0) writer.Count(message.ReplyLimit);
+                if (message.ReplyLimit > 0 || message.IsInspection) writer.Count(message.ReplyLimit);
+                if (message.IsInspection) writer.Flag(true);
             },
             static (ref WireReader reader) =>
                 new(reader.Request(), reader.Key(), reader.Bytes(WireLimits.MaxCommand), reader.Budget())
@@ -32,6 +33,7 @@ internal static class CommandFormats
                     Settled = reader.Number(),
                     ForwardedAtEpoch = reader.Epoch(),
                     ReplyLimit = reader.HasMore ? reader.Count(int.MaxValue) : 0,
+                    IsInspection = reader.HasMore && reader.Flag(),
                 }),
         new MessageFormat<ClientProtocol.CommandDone>(
             91,

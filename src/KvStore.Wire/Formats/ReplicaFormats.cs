@@ -24,12 +24,14 @@ internal static class ReplicaFormats
                 writer.Key(message.Key);
                 writer.Budget(message.Budget);
                 writer.LaterRequests(message.Repeats);
-                var hasLimit = message.MaxBytes > 0 || message.OmitsValues;
+                var hasFlags = message.OmitsValues || message.IsInspection;
+                var hasLimit = message.MaxBytes > 0 || hasFlags;
                 var hasRequest = !message.RepeatedWrite.IsNone || hasLimit;
                 if (!message.Term.IsNone || hasRequest) writer.Term(message.Term);
                 if (hasRequest) writer.Request(message.RepeatedWrite);
                 if (hasLimit) writer.Count(message.MaxBytes);
-                if (message.OmitsValues) writer.Flag(true);
+                if (hasFlags) writer.Flag(message.OmitsValues);
+                if (message.IsInspection) writer.Flag(true);
             },
             static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), reader.Key(), reader.Budget())
             {
@@ -38,6 +40,7 @@ internal static class ReplicaFormats
                 RepeatedWrite = reader.HasMore ? reader.Request() : default,
                 MaxBytes = reader.HasMore ? reader.Count(int.MaxValue) : 0,
                 OmitsValues = reader.HasMore && reader.Flag(),
+                IsInspection = reader.HasMore && reader.Flag(),
             }),
         new MessageFormat<ReplicaProtocol.ReplicaStored>(
             3,

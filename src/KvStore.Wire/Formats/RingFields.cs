@@ -67,6 +67,7 @@ internal static class RingFields
         if (ring.Level < ClusterVersion.V6)
             return;
         writer.SplitBrainProtections(ring.Buckets);
+        writer.EvictionOrders(ring.Buckets);
         writer.Identity(ring.Identity);
     }
 
@@ -114,7 +115,7 @@ internal static class RingFields
             ? reader.List(SiteRules.MaxSites, 1, static (ref WireReader source) => source.Text())
             : null;
         if (clusterVersion >= ClusterVersion.V6)
-            buckets = reader.SplitBrainProtections(buckets);
+            buckets = reader.EvictionOrders(reader.SplitBrainProtections(buckets));
         var identity = clusterVersion >= ClusterVersion.V6 ? reader.Identity() : null;
         try
         {

@@ -73,6 +73,18 @@ public sealed class SizeControlSpec
     }
 
     [Fact]
+    public void The_count_of_a_key_that_is_no_longer_used_fades()
+    {
+        var uses = new FrequentUse(4096);
+        for (var i = 0; i < 1000; i++) uses.Touch(Key.Of("once hot"));
+        Assert.Equal(255, uses.CountOf(Key.Of("once hot")));
+
+        for (var i = 0; i < 4 * uses.Slots; i++) uses.Touch(Key.Of("hot"));
+        Assert.Equal(127, uses.CountOf(Key.Of("once hot")));
+        Assert.Equal(255, uses.CountOf(Key.Of("hot")));
+    }
+
+    [Fact]
     public void A_limit_survives_other_changes_and_is_never_inherited()
     {
         var alter = new BucketChange.Alter(BucketName.Default, Quorum.OfMajorities(3), null);

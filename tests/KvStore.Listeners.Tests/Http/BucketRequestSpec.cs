@@ -61,6 +61,7 @@ public sealed class BucketRequestSpec
     [InlineData("max_bytes=5s", "'5s' is not a size.")]
     [InlineData("max_bytes=99999999TiB", "'99999999TiB' is not a size.")]
     [InlineData("when_full=lru", "'lru' is not an action for a full bucket.")]
+    [InlineData("evict_by=oldest", "'oldest' is not an order of eviction.")]
     [InlineData("split_brain_protection=maybe", "split_brain_protection must be true or false")]
     [InlineData("r=x", "r must be a number, and 'x' is not.")]
     [InlineData("r=4", "R is 4; with N = 3 it may be 1 to 3.")]

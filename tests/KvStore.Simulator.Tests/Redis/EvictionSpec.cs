@@ -22,7 +22,7 @@ namespace KvStore.Simulator.Tests.Redis;
 
 /// <summary>Buckets with a size limit, as Redis clients of the first node see them.</summary>
 [Trait("Run", "Release")]
-public sealed class EvictionSpec : IDisposable
+public sealed partial class EvictionSpec : IDisposable
 {
     private const string Full = "-OOM command not allowed when used memory > 'maxmemory'. Bucket";
 
@@ -209,7 +209,7 @@ public sealed class EvictionSpec : IDisposable
         await other.Expect("CONFIG SET maxmemory 1024mb", "+OK");
         foreach (var wrong in new[] { "maxmemory -1", "maxmemory 1x", "maxmemory 99999999999gb", "maxmemory-policy lru" })
             Assert.StartsWith("ERR CONFIG SET failed", (await _client.Ask($"CONFIG SET {wrong}")).Text);
-        await other.Expect("CONFIG GET maxmemory*", "*[$maxmemory $1073741824 $maxmemory-policy $volatile-lru]");
+        await other.Expect("CONFIG GET maxmemory*", "*[$maxmemory $1073741824 $maxmemory-policy $volatile-ttl]");
         await _client.Ask("KV.USE strong");
         Assert.Contains("cannot evict", (await _client.Ask("CONFIG SET maxmemory 1 maxmemory-policy allkeys-lru")).Text);
         Assert.Equal(0, await Info("maxmemory"));

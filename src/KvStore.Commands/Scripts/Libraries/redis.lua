@@ -97,6 +97,9 @@ function R.register_function(...)
     error(wrong("Library names can only contain letters, numbers, or underscores(_) and must be at least one character long"))
   end
   if functions.byName[string.lower(name)] then error(wrong("Function already exists in the library")) end
+  for _, flag in ipairs(flags) do
+    if flag == "allow-oom" and string.lower(name) == string.lower(kv.run.name) then kv.run.allowsOom = true end
+  end
   functions.byName[string.lower(name)], functions[#functions + 1] = named.callback, { name, named.description or false, flags }
 end
 

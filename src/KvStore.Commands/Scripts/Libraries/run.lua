@@ -38,5 +38,5 @@ return function(code, isLibrary, name, keys, arguments, seed)
   end
   kv.run, G.KEYS, G.ARGV = nil, nil, nil
   if not ok then result = { err = result } end
-  return result, run.resp3
+  return result, run.allowsOom, run.resp3
 end

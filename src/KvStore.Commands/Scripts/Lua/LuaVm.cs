@@ -94,7 +94,8 @@ internal sealed unsafe class LuaVm : IDisposable
         PushList(script.Arguments);
         PushInteger(_lua, (long)at.Random);
         // The runner catches the script's own errors, so a failure here means that a limit was reached.
-        if (!HostFunctions.CallWith(calls, _lua, arguments: 6, results: 2)) _meter->Stop(ScriptLimit.Memory);
+        if (!HostFunctions.CallWith(calls, _lua, arguments: 6, results: 3)) _meter->Stop(ScriptLimit.Memory);
+        calls.FunctionAllowsOom = _meter->Reached == ScriptLimit.None && ToBoolean(_lua, -2) != 0;
         var reply = _meter->Reached == ScriptLimit.None
             ? new ResultReader(_lua, ToBoolean(_lua, -1) != 0).Read(RunnerSlot + 1)
             : Reply.None;

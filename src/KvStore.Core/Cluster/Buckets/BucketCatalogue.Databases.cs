@@ -22,7 +22,7 @@ public sealed partial class BucketCatalogue
         _hasDatabases = hasDatabases;
         if (!hasDatabases) return;
         // A cache in database 0 must not cost the other databases their keys.
-        var rules = _byName[BucketName.Default] with { MaxBytes = 0, WhenFull = WhenFull.Refuse };
+        var rules = _byName[BucketName.Default] with { MaxBytes = 0, WhenFull = WhenFull.Refuse, EvictBy = default };
         Implicit =
         [
             .. Databases.Names.Where(name => !_byName.ContainsKey(name)).Select(

@@ -61,7 +61,7 @@ public sealed partial class BucketCatalogue
 
     /// <summary>The lowest cluster version that supports these buckets.</summary>
     internal int Level =>
-        Definitions.Any(bucket => bucket.SplitBrainProtection) ? ClusterVersion.V6
+        Definitions.Any(bucket => bucket.SplitBrainProtection || bucket.EvictBy != EvictionOrder.Lru) ? ClusterVersion.V6
         : Definitions.Any(bucket => bucket.HasSizeSettings) ? ClusterVersion.V5
         : Definitions.All(bucket => bucket.Placement == KeyPlacement.Key) ? ClusterVersion.First : ClusterVersion.Commands;
 
@@ -140,6 +140,7 @@ public sealed partial class BucketCatalogue
                 Placement = create.Placement ?? database?.Placement ?? default,
                 MaxBytes = create.MaxBytes,
                 WhenFull = create.WhenFull,
+                EvictBy = create.EvictBy,
                 SplitBrainProtection = create.SplitBrainProtection ?? database?.SplitBrainProtection ?? false,
             },
         (BucketChange.Alter alter, { } known) => known with
@@ -148,6 +149,7 @@ public sealed partial class BucketCatalogue
             DefaultTtl = alter.DefaultTtl,
             MaxBytes = alter.MaxBytes ?? known.MaxBytes,
             WhenFull = alter.WhenFull ?? known.WhenFull,
+            EvictBy = alter.EvictBy ?? (alter.WhenFull is { } action && action != known.WhenFull ? default : known.EvictBy),
             SplitBrainProtection = alter.SplitBrainProtection ?? known.SplitBrainProtection,
         },
         (BucketChange.Empty { Policy: { } policy } empty, { } known) =>

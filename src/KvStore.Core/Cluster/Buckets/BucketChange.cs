@@ -27,6 +27,9 @@ public abstract record BucketChange(BucketName Name)
         /// </summary>
         public bool? SplitBrainProtection { get; init; }
 
+        /// <inheritdoc cref="BucketDefinition.EvictBy"/>
+        internal EvictionOrder EvictBy { get; init; }
+
         public override string ToString() => $"create {Name}";
     }
 
@@ -41,6 +44,9 @@ public abstract record BucketChange(BucketName Name)
 
         /// <summary>The new <see cref="BucketDefinition.SplitBrainProtection"/>; null keeps the current one.</summary>
         public bool? SplitBrainProtection { get; init; }
+
+        /// <summary>The new order of eviction. Null keeps the current one, unless <see cref="WhenFull"/> changes.</summary>
+        internal EvictionOrder? EvictBy { get; init; }
 
         public override string ToString() => $"alter {Name}";
     }

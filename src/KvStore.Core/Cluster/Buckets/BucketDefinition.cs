@@ -38,6 +38,9 @@ public sealed record BucketDefinition(
     /// </summary>
     public bool SplitBrainProtection { get; init; }
 
+    /// <summary>The keys that it evicts first.</summary>
+    internal EvictionOrder EvictBy { get; init; }
+
     /// <summary>Whether any of its keys may be evicted.</summary>
     internal bool IsCache => MaxBytes > 0 && WhenFull == WhenFull.Evict;
 
@@ -106,6 +109,10 @@ public sealed record BucketDefinition(
             return "A size limit cannot be negative. Use 0 for none.";
         if (IsStrong && WhenFull != WhenFull.Refuse)
             return "A strong bucket cannot evict keys. Let it refuse writes when it is full, or use an lww bucket.";
+        if (EvictBy != EvictionOrder.Lru && WhenFull == WhenFull.Refuse)
+            return "A bucket that refuses writes when it is full has no order of eviction. Let it evict, or leave the order out.";
+        if (EvictBy == EvictionOrder.Ttl && WhenFull != WhenFull.EvictExpiring)
+            return "The order ttl applies only to keys with an expiry. Use evict-expiring with it.";
         if (Quorum.N > replicas)
             return $"N is {Quorum.N}; this cluster keeps at most {replicas} copies.";
         if (IsStrong && Quorum != Quorum.OfMajorities(Quorum.N, sloppy: false))

@@ -6,7 +6,7 @@ public enum WhenFull : byte
     /// <summary>Refuses the writes that add data.</summary>
     Refuse = 0,
 
-    /// <summary>Deletes the keys that were least recently used.</summary>
+    /// <summary>Deletes keys, by default those that were least recently used.</summary>
     Evict = 1,
 
     /// <summary>As <see cref="Evict"/>, but only keys that have an expiry.</summary>

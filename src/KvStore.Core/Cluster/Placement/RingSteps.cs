@@ -114,6 +114,8 @@ internal static class RingSteps
                 BucketProblem.Invalid,
                 buckets.Level switch
                 {
+                    ClusterVersion.V6 when buckets.Find(change.Name) is { EvictBy: not EvictionOrder.Lru } =>
+                        "This order of eviction needs cluster version 6. Nothing was changed. Update all nodes; see kv status.",
                     ClusterVersion.V6 =>
                         "Split-brain protection needs cluster version 6. Nothing was changed. Update all nodes; see kv status.",
                     ClusterVersion.V5 =>

@@ -1,5 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 
 namespace KvStore.Core.SizeLimits;
 
@@ -20,23 +21,35 @@ internal sealed class BucketUses
     public BucketUse? Of(BucketDefinition? bucket) =>
         bucket is { MaxBytes: > 0 } && _byName.TryGetValue(bucket.Name, out var use) && use.IsOf(bucket) ? use : null;
 
-    /// <summary>Returns null unless the bucket evicts.</summary>
-    public RecentUse? RecentIn(BucketName bucket) =>
-        _byName is { Count: > 0 } all && all.TryGetValue(bucket, out var use) ? use.Recent : null;
+    /// <summary>Returns null unless reads decide which keys the bucket evicts.</summary>
+    public UseRecord? RecentIn(BucketName bucket) =>
+        _byName is { Count: > 0 } all && all.TryGetValue(bucket, out var use) ? use.Reads : null;
 
-    /// <param name="buckets">The current buckets.</param>
-    /// <param name="memoryBytes">The memory for all records of recent use.</param>
-    public void Follow(BucketCatalogue buckets, long memoryBytes)
+    /// <param name="ring">The current ring.</param>
+    /// <param name="memoryBytes">The memory for all records of use.</param>
+    public void Follow(Ring ring, long memoryBytes)
     {
-        var share = memoryBytes / Math.Max(1, buckets.Limited.Count(bucket => bucket.Evicts));
-        _byName = buckets.Limited.ToDictionary(bucket => bucket.Name, bucket =>
+        var limited = ring.Buckets.Limited;
+        var share = memoryBytes / Math.Max(1, limited.Count(bucket => bucket.Evicts));
+        _byName = limited.ToDictionary(bucket => bucket.Name, bucket =>
         {
-            var (slots, recent) = (RecentUse.SlotsFor(bucket.MaxBytes, share), RecentIn(bucket.Name));
-            // A lower limit evicts many keys at once, so it must not forget which are in use.
-            if (!bucket.Evicts) recent = null;
-            else if (recent is null || recent.Slots < slots || recent.Slots > RecentUse.SlotsFor(long.MaxValue, share))
-                recent = new RecentUse(slots);
-            return Of(bucket) is { } known && known.Recent == recent ? known : new BucketUse(bucket, recent);
+            var recent = RecordFor(bucket, share);
+            var use = Of(bucket) is { } known && known.Recent == recent ? known : new BucketUse(bucket, recent);
+            use.OriginsJudgeCopies = ring.Level >= ClusterVersion.V6;
+            return use;
         });
+    }
+
+    private UseRecord? RecordFor(BucketDefinition bucket, long memoryBytes)
+    {
+        if (!bucket.Evicts || bucket.EvictBy is EvictionOrder.Random or EvictionOrder.Ttl) return null;
+        var slots = UseRecord.SlotsFor(bucket.MaxBytes, memoryBytes);
+        // A lower limit evicts many keys at once, so it must not forget which are in use.
+        if (_byName.GetValueOrDefault(bucket.Name) is { Recent: { } kept } old && old.Bucket.EvictBy == bucket.EvictBy)
+        {
+            var fits = kept.Slots >= slots && kept.Slots <= UseRecord.SlotsFor(long.MaxValue, memoryBytes);
+            if (fits) return kept;
+        }
+        return bucket.EvictBy == EvictionOrder.Lfu ? new FrequentUse(slots) : new RecentUse(slots);
     }
 }

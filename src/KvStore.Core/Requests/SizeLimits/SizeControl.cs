@@ -22,11 +22,15 @@ internal sealed class SizeControl(BucketUse use)
     private const double EvictDownTo = 0.95, RefuseAbove = 1.25, NearlyFull = 0.9, Burst = 0.05, FullDisk = 0.9;
     private const long BusyPeriod = 1000, UsualPeriod = 5000, IdlePeriod = 30_000, TimeToCatchUp = 1000;
 
+    /// <summary>An odd multiplier that carries every bit of a number into the high bits.</summary>
+    private const ulong Scrambler = 0x9E3779B97F4A7C15;
+
     private long? _countedAt, _behindSince;
     private long _writtenAtCount, _freedSinceCount, _completeAt;
     private bool _isCounted;
     private double _fraction, _fruitlessLaps;
-    private uint _protectedAge;
+    private uint _protectedColdness;
+    private ulong _samples;
 
     /// <summary>The bytes that this node has yet to evict.</summary>
     public long Excess { get; private set; }
@@ -61,17 +65,18 @@ internal sealed class SizeControl(BucketUse use)
         _isCounted = isComplete || Math.Abs(now - _completeAt) > IdlePeriod;
         use.Bytes = _isCounted ? bytes : Math.Max(bytes, use.Bytes);
         _behindSince = use.Bytes > RefuseAbove * Limit ? _behindSince ?? now : null;
-        if (use.Recent is not { } recent) return;
+        use.PeakBytes = Math.Max(use.PeakBytes, use.Bytes);
+        if (!use.Bucket.Evicts) return;
         var hasVictims = use.Bucket.WhenFull == WhenFull.Evict || own.Expiring > 0;
         _fraction = hasVictims ? Math.Max(0, 1 - EvictDownTo * Limit / Math.Max(1, bytes)) : 0;
         // The count may have missed the evictions that ran beside it.
         var share = Math.Max(0, (long)Math.Ceiling(_fraction * own.Bytes) - _freedSinceCount);
         Excess = bytes > Limit ? share : Math.Min(Excess, share);
-        if (Excess > 0) _protectedAge = recent.AgeOfNewest((long)(own.Keys * (1 - _fraction) / 2));
+        if (Excess > 0) _protectedColdness = use.Recent?.ColdnessOfHottest((long)(own.Keys * (1 - _fraction) / 2)) ?? 0;
     }
 
     /// <summary>
-    /// Returns the least recently used keys of a sample. Neighboring keys are often equally hot, so the bucket's newest keys are
+    /// Returns the first keys of a sample in the bucket's order. Neighboring keys are often equally hot, so its hottest keys are
     /// spared even if the sample has no others, until a whole lap has freed nothing.
     /// </summary>
     /// <param name="sample">The next keys at the cursor.</param>
@@ -79,13 +84,14 @@ internal sealed class SizeControl(BucketUse use)
     public List<Victim> Choose(IReadOnlyList<Victim> sample, double laps)
     {
         if (_fruitlessLaps >= 3) (Excess, _fruitlessLaps) = (0, 0);
-        var minAge = _fruitlessLaps > 1 ? 0 : _protectedAge;
+        var minRank = _fruitlessLaps > 1 ? 0 : _protectedColdness;
+        _samples++;
         _fruitlessLaps += laps;
         var left = Math.Min(Excess, sample.Sum(key => key.Bytes) * Math.Max(_fraction, 1.0 / SampleFactor));
         var chosen = new List<Victim>();
-        foreach (var (key, age) in sample.Select(key => (key, Age: use.Recent!.AgeOf(key.Key))).OrderByDescending(key => key.Age))
+        foreach (var (key, rank) in sample.Select(key => (key, Rank: RankOf(key))).OrderByDescending(key => key.Rank))
         {
-            if (left <= 0 || age < minAge) break;
+            if (left <= 0 || rank < minRank) break;
             chosen.Add(key);
             left -= key.Bytes;
         }
@@ -115,4 +121,13 @@ internal sealed class SizeControl(BucketUse use)
         return $"Bucket '{bucket.Name}' holds {use.Bytes} bytes, and its limit is {Limit}. Nothing was changed. "
             + (bucket.IsCache ? "Eviction is behind: try again, or raise the limit." : "Delete keys, or raise the limit.");
     }
+
+    /// <summary>The key with the highest rank is evicted first.</summary>
+    private ulong RankOf(Victim victim) => use.Bucket.EvictBy switch
+    {
+        EvictionOrder.Ttl => (ulong)(long.MaxValue - victim.ExpiresAt),
+        // Each sample is shuffled differently, or the same keys would always survive.
+        EvictionOrder.Random => unchecked((UseRecord.HashOf(victim.Key) ^ (_samples * Scrambler)) * Scrambler),
+        _ => use.Recent!.ColdnessOf(victim.Key),
+    };
 }

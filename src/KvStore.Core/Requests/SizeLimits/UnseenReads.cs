@@ -16,7 +16,7 @@ internal sealed class UnseenReads
 
     public void Add(NodeId leader, Key key)
     {
-        var hash = RecentUse.HashOf(key);
+        var hash = UseRecord.HashOf(key);
         lock (_byLeader)
         {
             if (!_byLeader.TryGetValue(leader, out var hashes)) _byLeader.Add(leader, hashes = []);

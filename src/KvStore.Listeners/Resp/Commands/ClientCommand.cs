@@ -43,8 +43,8 @@ internal static class ClientCommand
             ("LIST", _) => ClientListing.List(listener.Connections, session, arguments),
             ("REPLY", 2) => SetReplyMode(session, RespArguments.Keyword(arguments[1])),
             ("UNBLOCK", 2 or 3) => ClientControl.Unblock(listener.Connections, session, arguments),
-            ("NO-EVICT" or "NO-TOUCH", 2) =>
-                RespArguments.Keyword(arguments[1]) is "ON" or "OFF" ? RespReply.Ok : RespArguments.Syntax,
+            ("NO-EVICT", 2) => Switch(arguments[1], isOn => session.NoEvict = isOn),
+            ("NO-TOUCH", 2) => Switch(arguments[1], isOn => session.NoTouch = isOn),
             ("CACHING", 2) => TrackingCommands.Caching(session, RespArguments.Keyword(arguments[1])),
             ("GETREDIR", 1) => TrackingCommands.Redirection(session),
             ("TRACKINGINFO", 1) => TrackingCommands.Describe(session),
@@ -63,6 +63,14 @@ internal static class ClientCommand
     {
         if (RefuseName(name) is { } refused) return refused;
         session.Name = name;
+        return RespReply.Ok;
+    }
+
+    private static RespReply Switch(ReadOnlyMemory<byte> argument, Action<bool> set)
+    {
+        var state = RespArguments.Keyword(argument);
+        if (state is not ("ON" or "OFF")) return RespArguments.Syntax;
+        set(state == "ON");
         return RespReply.Ok;
     }
 

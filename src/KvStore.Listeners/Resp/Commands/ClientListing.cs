@@ -59,7 +59,7 @@ internal static class ClientListing
             session.IsMonitor ? "O" : "", session.IsSubscribed ? "P" : "", transaction is null ? "" : "x",
             session.IsBlocked ? "b" : "", tracking is null ? "" : "t", tracking is { IsRedirectBroken: true } ? "R" : "",
             tracking is { Options.Broadcasts: true } ? "B" : "",
-            session.Slots is { ReadsHere: true } ? "r" : "");
+            session.Slots is { ReadsHere: true } ? "r" : "", session.NoEvict ? "e" : "", session.NoTouch ? "T" : "");
         return string.Create(CultureInfo.InvariantCulture,
             $"id={session.Id} addr={session.Peer} laddr={session.LocalAddress} fd={session.Descriptor} name={session.Name} "
             + $"age={SecondsSince(activity.ConnectedAt)} idle={SecondsSince(activity.LastReadAt)} "

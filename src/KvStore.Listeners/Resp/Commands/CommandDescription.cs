@@ -50,10 +50,15 @@ internal static class CommandDescription
         if (command.Group == "pubsub") yield return "pubsub";
         if (command.Has(CommandFlags.Reads)) yield return "readonly";
         if (command.IsWrite) yield return "write";
+        if (IsDeniedWhenFull(command)) yield return "denyoom";
         if (command.Has(CommandFlags.Fast)) yield return "fast";
         if (command.Has(CommandFlags.BeforeAuthentication)) yield return "no_auth";
         if (command.HasMovableKeys) yield return "movablekeys";
     }
+
+    /// <summary>For a script or a command with subcommands, it depends on the call.</summary>
+    private static bool IsDeniedWhenFull(CommandMetadata command) =>
+        command.Group != "scripting" && command.Subcommands.IsEmpty && FullBucketRule.NeedsRoom(command);
 
     private static IEnumerable<RespReply> KeySpecifications(CommandMetadata command)
     {

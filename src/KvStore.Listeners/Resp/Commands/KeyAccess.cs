@@ -46,7 +46,7 @@ internal sealed class KeyAccess(KeySpaces spaces)
     private Func<RespRequest, IKeyCaller, bool> StarterOf(CommandDefinition definition) => (request, caller) =>
     {
         var arguments = request.Arguments;
-        if (!spaces.Of(request.Bucket).TryGet(out var space, out _) || !Key.TryCreate(arguments[0], out var name, out _))
+        if (!SpaceOf(request).TryGet(out var space, out _) || !Key.TryCreate(arguments[0], out var name, out _))
             return false;
         var (key, invocation) = (new BucketKey(request.Bucket, name), new Invocation(request.Name, arguments));
         if (request.Name == "SET" && arguments.Count == 2 && space is EventualKeys eventual
@@ -65,9 +65,16 @@ internal sealed class KeyAccess(KeySpaces spaces)
 
     public Outcome<(IKeySpace Space, BucketKey Key)> Find(RespRequest request, ReadOnlyMemory<byte> name)
     {
-        if (!spaces.Of(request.Bucket).TryGet(out var space, out var problem)) return problem;
+        if (!SpaceOf(request).TryGet(out var space, out var problem)) return problem;
         return RespArguments.Key(request.Bucket, name).TryGet(out var key, out problem) ? (space, key) : problem;
     }
 
     public RespReply.Error? TooLarge(long bytes) => RespArguments.TooLarge(bytes, spaces.Gateway.MaxValueBytes);
+
+    private Outcome<IKeySpace> SpaceOf(RespRequest request)
+    {
+        var found = spaces.Of(request.Bucket);
+        if (!request.Session.NoTouch || !found.TryGet(out var space, out _)) return found;
+        return space is EventualKeys eventual ? new Outcome<IKeySpace>(eventual.WithoutUses) : found;
+    }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
+using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 
 namespace KvStore.Listeners.Resp.Commands;
@@ -41,8 +42,8 @@ internal static class MaxMemory
 
     public static string PolicyOf(BucketDefinition? bucket) => bucket?.WhenFull switch
     {
-        WhenFull.Evict => "allkeys-lru",
-        WhenFull.EvictExpiring => "volatile-lru",
+        WhenFull.Evict => $"allkeys-{EvictionOrderNames.Of(bucket.EvictBy)}",
+        WhenFull.EvictExpiring => $"volatile-{EvictionOrderNames.Of(bucket.EvictBy)}",
         _ => "noeviction",
     };
 
@@ -55,10 +56,14 @@ internal static class MaxMemory
         {
             var (name, value) = (RespArguments.Text(request.Arguments[i]), RespArguments.Text(request.Arguments[i + 1]));
             if (name.Equals(Size, StringComparison.OrdinalIgnoreCase)) change = change with { MaxBytes = BytesOf(value) };
-            if (name.Equals(Policy, StringComparison.OrdinalIgnoreCase)) change = change with { WhenFull = ActionOf(value) };
+            if (!name.Equals(Policy, StringComparison.OrdinalIgnoreCase)) continue;
+            // Release 0.4.0 accepts every policy and evicts by recent use, so a cluster that has such nodes still does.
+            var hasOrders = listener.Spaces.Ring.Level >= ClusterVersion.V6;
+            change = change with { WhenFull = ActionOf(value), EvictBy = hasOrders ? OrderOf(value) : null };
         }
-        if ((change.MaxBytes ?? bucket.MaxBytes) == bucket.MaxBytes && (change.WhenFull ?? bucket.WhenFull) == bucket.WhenFull)
-            return null;
+        var isUnchanged = (change.MaxBytes ?? bucket.MaxBytes) == bucket.MaxBytes
+            && (change.WhenFull ?? bucket.WhenFull) == bucket.WhenFull && (change.EvictBy ?? bucket.EvictBy) == bucket.EvictBy;
+        if (isUnchanged) return null;
         return ErrorOf(WhyNot(listener, request) ?? await listener.Spaces.Changes.Make(change, request.Cancelled));
     }
 
@@ -79,6 +84,9 @@ internal static class MaxMemory
         : text.StartsWith("allkeys", StringComparison.OrdinalIgnoreCase) ? WhenFull.Evict
         : text.StartsWith("volatile", StringComparison.OrdinalIgnoreCase) ? WhenFull.EvictExpiring
         : WhenFull.Refuse;
+
+    private static EvictionOrder OrderOf(string policy) =>
+        EvictionOrderNames.Find(policy.Split('-')[^1].ToLowerInvariant()) ?? EvictionOrder.Lru;
 
     /// <summary>As in Redis, 1k is 1000 bytes, and 1kb is 1024.</summary>
     private static long? BytesOf(string text)

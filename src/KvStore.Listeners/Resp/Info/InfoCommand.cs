@@ -33,11 +33,11 @@ internal sealed class InfoCommand(
             IsWanted("Keyspace") ? await Keyspace(request, named.Contains("KEYSPACE") ? AskedByName : InPassing) : null;
         var scripts = await usage;
         var (gateway, bucket) = (listener.Spaces.Gateway, MaxMemory.BucketOf(listener, request));
-        var bucketBytes = IsWanted("Memory") ? await LimitedBytes(bucket, session) : 0;
+        var size = IsWanted("Memory") ? await SizeOf(bucket, session) : default;
 
         if (Begin("Server")) _process.Server(text, session);
         if (Begin("Clients")) TrafficSections.Clients(text, connections);
-        if (Begin("Memory")) _process.Memory(text, scripts, gateway.Memory.Held, bucket, bucketBytes);
+        if (Begin("Memory")) _process.Memory(text, scripts, gateway.Memory.Held, bucket, size);
         if (Begin("Persistence")) _process.Persistence(text);
         if (Begin("Stats"))
             TrafficSections.Stats(text, connections, gateway.PubSub, listener.Tracking, gateway.Sizes.EvictedKeys);
@@ -64,15 +64,15 @@ internal sealed class InfoCommand(
         }
     }
 
-    /// <summary>Returns the size of a bucket that has a limit; otherwise 0.</summary>
-    private async Task<long> LimitedBytes(BucketDefinition? bucket, RespSession session)
+    private async Task<BucketSize> SizeOf(BucketDefinition? bucket, RespSession session)
     {
         if (listener.Spaces.Gateway.Sizes.Of(bucket) is not { } use
             || !session.Rights.Allows(Access.ToWholeBucket(Role.Read, use.Bucket.Name)))
-            return 0;
-        return await listener.Spaces.Counting.Contents(use.Bucket.Name, InPassing) is { Open.IsEmpty: true } counted
+            return default;
+        var bytes = await listener.Spaces.Counting.Contents(use.Bucket.Name, InPassing) is { Open.IsEmpty: true } counted
             ? counted.Sum.Bytes + counted.Rows.Bytes
             : use.Bytes;
+        return new BucketSize(bytes, use.PeakBytes);
     }
 
     /// <summary>Null unless every database was counted in time: a missing line would mean that its database is empty.</summary>

@@ -44,16 +44,22 @@ internal sealed class ProcessSections(ListenerRuntime runtime)
             .Zero("io_threads_active").Add("kvstore_version", Release.Version);
     }
 
-    /// <summary>Used memory is the resident set. The allocator is the managed heap, as of the last garbage collection.</summary>
-    public void Memory(InfoText text, ScriptUsage scripts, long clientBytes, BucketDefinition? bucket, long bucketBytes)
+    /// <summary>
+    /// Monitors compare used memory with <c>maxmemory</c>, so it is the size of a bucket that has a limit, and otherwise the
+    /// resident set. The allocator is the managed heap, as of the last garbage collection.
+    /// </summary>
+    public void Memory(InfoText text, ScriptUsage scripts, long clientBytes, BucketDefinition? bucket, BucketSize size)
     {
         using var process = Process.GetCurrentProcess();
-        var (used, heap) = (Environment.WorkingSet, GC.GetGCMemoryInfo());
-        var (peak, allocated) = (Math.Max(used, process.PeakWorkingSet64), heap.HeapSizeBytes - heap.FragmentedBytes);
-        text.Size("used_memory", used).Size("used_memory_rss", used).Size("used_memory_peak", peak)
-            .Fraction("used_memory_peak_perc", 100.0 * used / peak, "%").Zero("used_memory_overhead")
-            .Add("used_memory_startup", _startupMemory).Add("used_memory_dataset", bucketBytes)
-            .Fraction("used_memory_dataset_perc", 0, "%")
+        var (resident, heap) = (Environment.WorkingSet, GC.GetGCMemoryInfo());
+        var allocated = heap.HeapSizeBytes - heap.FragmentedBytes;
+        var isLimited = bucket is { MaxBytes: > 0 };
+        var used = isLimited ? size.Bytes : resident;
+        var peak = Math.Max(used, isLimited ? size.PeakBytes : process.PeakWorkingSet64);
+        text.Size("used_memory", used).Size("used_memory_rss", resident).Size("used_memory_peak", peak)
+            .Fraction("used_memory_peak_perc", peak == 0 ? 100 : 100.0 * used / peak, "%").Zero("used_memory_overhead")
+            .Add("used_memory_startup", isLimited ? 0 : _startupMemory).Add("used_memory_dataset", size.Bytes)
+            .Fraction("used_memory_dataset_perc", isLimited ? 100 : 0, "%")
             .Add("allocator_allocated", allocated).Add("allocator_active", heap.HeapSizeBytes)
             .Add("allocator_resident", heap.TotalCommittedBytes).Size("total_system_memory", heap.TotalAvailableMemoryBytes)
             .Size("used_memory_lua", 0).Zero("used_memory_vm_eval").Add("used_memory_scripts_eval", scripts.ScriptBytes)
@@ -64,8 +70,8 @@ internal sealed class ProcessSections(ListenerRuntime runtime)
             .Size("maxmemory", bucket?.MaxBytes ?? 0).Add("maxmemory_policy", MaxMemory.PolicyOf(bucket));
         Overhead("allocator_frag", heap.HeapSizeBytes, allocated);
         Overhead("allocator_rss", heap.TotalCommittedBytes, heap.HeapSizeBytes);
-        Overhead("rss_overhead", used, heap.TotalCommittedBytes);
-        Overhead("mem_fragmentation", used, used);
+        Overhead("rss_overhead", resident, heap.TotalCommittedBytes);
+        Overhead("mem_fragmentation", resident, resident);
         text.Zero("mem_not_counted_for_evict mem_replication_backlog mem_total_replication_buffers mem_clients_slaves")
             .Add("mem_clients_normal", clientBytes).Zero("mem_cluster_links mem_aof_buffer").Add("mem_allocator", "dotnet-gc")
             .Zero("active_defrag_running lazyfree_pending_objects lazyfreed_objects");

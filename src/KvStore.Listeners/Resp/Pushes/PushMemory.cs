@@ -46,7 +46,8 @@ internal sealed class PushMemory(RequestMemory memory)
     private void Evict()
     {
         if (Interlocked.Exchange(ref _isEvicting, 1) == 1) return;
-        foreach (var queue in _queues.Keys.Where(queue => queue.Bytes > 0).OrderByDescending(queue => queue.Bytes))
+        var behind = _queues.Keys.Where(queue => queue.Bytes > 0);
+        foreach (var queue in behind.OrderBy(queue => queue.IsEvictedLast).ThenByDescending(queue => queue.Bytes))
         {
             if (Held <= Limit) break;
             queue.Overflow();

@@ -27,6 +27,9 @@ internal sealed class PushQueue(RespLimits limits, IWorkQueue queue, Action onOv
     /// <summary>Wakes the reply writer.</summary>
     public WakeSignal HasOutput { get; } = new(queue);
 
+    /// <inheritdoc cref="RespSession.NoEvict"/>
+    public bool IsEvictedLast { get; set; }
+
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>Counts a command that enters the pipeline. Only the connection's reader calls it.</summary>

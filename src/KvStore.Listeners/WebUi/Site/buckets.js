@@ -19,8 +19,8 @@ const POLICIES = {
 /** @type {Record<string, string>} */
 const WHEN_FULL = {
   refuse: 'writes that add data are refused',
-  evict: 'the least recently used keys are deleted',
-  'evict-expiring': 'the least recently used keys that have an expiry are deleted',
+  evict: 'keys are deleted, by default the least recently used',
+  'evict-expiring': 'keys that have an expiry are deleted, by default the least recently used',
 };
 
 const COLUMNS = ['Bucket', 'Policy', '>N', '>R', '>W', '>Time to live', '>Keys', '>Events', '>Data', '>Limit', 'Protected'];

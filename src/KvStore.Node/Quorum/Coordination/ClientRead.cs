@@ -30,6 +30,8 @@ internal sealed class ClientRead(
 
     protected override int MaxBytes => _maxBytes;
 
+    protected override bool IsUse => !get.IsInspection;
+
     /// <summary>Returns the largest state that replicas may return at first.</summary>
     public static int LimitOf(RequestContext node, ClientProtocol.Get get) =>
         get.ReplyLimit > 0 ? get.ReplyLimit : node.Memory.Reads is null ? 0 : node.Memory.FirstReplyBytes;

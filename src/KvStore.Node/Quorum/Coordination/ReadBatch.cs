@@ -40,10 +40,12 @@ internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, R
     public bool TryAdd(
         PreferenceList preferenceList, Quorum quorum, ClientProtocol.Get get, IActorRef client, Func<NodeId, bool> isHealthy)
     {
+        var recent = context.Sizes.RecentIn(get.Key.Bucket);
+        // A replica counts every read of a batch as a use.
+        if (recent is not null && get.IsInspection) return false;
         if (get.Monotonic || get.Budget < context.Timeouts.Hedge || !_round.TryAdd(preferenceList, quorum, isHealthy))
             return false;
-        if (context.Sizes.RecentIn(get.Key.Bucket) is { } recent && _round.SkippedLeader is { } leader)
-            recent.Unseen.Add(leader, get.Key.Key);
+        if (recent is not null && _round.SkippedLeader is { } leader) recent.Unseen.Add(leader, get.Key.Key);
         _entries.Add(new Entry(get, quorum, client));
         _keyBytes += get.Key.Key.Memory.Length;
         if (get.Budget < _shortestBudget) _shortestBudget = get.Budget;

@@ -56,6 +56,9 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
     /// <summary>The ids of retried commands, for which the replicas also return their cached replies.</summary>
     protected virtual ImmutableArray<RequestId> Repeats => [];
 
+    /// <summary>Whether the read counts as a use of the key. The leader of a command records that itself.</summary>
+    protected virtual bool IsUse => false;
+
     /// <summary>The largest state for which memory is reserved; 0 for no limit.</summary>
     protected abstract int MaxBytes { get; }
 
@@ -178,6 +181,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
                     Repeats = Repeats,
                     MaxBytes = MaxBytes,
                     Term = term,
+                    IsInspection = !IsUse && context.Sizes.RecentIn(key.Bucket) is not null,
                 };
                 if (ReadOutbox is null) replica.Tell(request, Self);
                 else ReadOutbox.Tell(replica, request, Self);

@@ -286,7 +286,7 @@ internal sealed class ReplicaServer
     private void OnRead(ReplicaProtocol.ReadReplica m)
     {
         if (!Admits(m, isWrite: false) || !AdmitsTerm(m) || (_repair.IsLost(m.Key) && !Refuse(Refusal.Unreadable))) return;
-        if (m.Term.IsNone) _context.Sizes.RecentIn(m.Key.Bucket)?.Touch(m.Key.Key);
+        if (m.Term.IsNone && !m.IsInspection) _context.Sizes.RecentIn(m.Key.Bucket)?.Touch(m.Key.Key);
         if (m.IsPlain && Replica.CanReadDirectly(Renewed(m.Epoch), m.Key) && _disk.TryRead(m.Key) is { } held)
         {
             Reply(new ReplicaProtocol.ReplicaRead(_context.Self, Replica.ReadReplyOf(m.Key, held)));

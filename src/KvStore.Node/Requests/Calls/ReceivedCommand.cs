@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
+using KvStore.Commands.Copies;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -26,7 +27,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     private RequestMemory? _node;
     private CommandMemory? _memory;
     private int _inputBytes;
-    private bool _isPart;
+    private bool _isPart, _isInspection, _scriptNeedsRoom;
     private TimeSpan _budget;
     private Progress _progress;
 
@@ -55,6 +56,8 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     /// <summary>The command's distinct declared keys. The first is the key by which it was routed.</summary>
     public BucketKey[] Keys => keys;
 
+    public static Reply.Error FullError(string reason) => new(BadRequestCodec.FullCode, BadRequestCodec.FullWords + reason);
+
     /// <summary>Parses the request, or returns the reason why it is rejected.</summary>
     public static bool TryRead(
         ClientProtocol.RunCommand request, TimeSpan now, [NotNullWhen(true)] out ReceivedCommand? received,
@@ -79,6 +82,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     {
         (_node, ReplyLimit, _inputBytes, _budget) = (node, request.ReplyLimit, request.Invocation.Length, request.Budget);
         _isPart = request.Kind == InvocationKind.TransactionStep;
+        _isInspection = request.IsInspection;
     }
 
     public void ReleaseMemory() => _memory?.Release();
@@ -115,6 +119,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         var isLimited = _node is not null && !at.IsCommitted;
         if (isLimited && command is not KeyCommand { ReadsMembers: false })
             at = at with { Work = new WorkBudget { Memory = MemoryAt(at) } };
+        if (Use?.Recent is FrequentUse frequencies) at = at with { Frequencies = frequencies };
         var sizes = Use is null ? null : OnUsing(names, values);
         var result = command is KeyCommand one && !at.RecordsChanges
             ? ResultOf(Run(one, ref values[0], at))
@@ -123,7 +128,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
             && !at.IsCommitted)
         {
             values.Clear();
-            return Encoded(ResultOf(new Reply.Error(BadRequestCodec.FullCode, BadRequestCodec.FullWords + full)));
+            return Encoded(ResultOf(FullError(full)));
         }
         var (size, written) = (CommandMemory.SizeOf(result.Reply), 0L);
         foreach (ref var value in values) written += value is { } after ? after.Members?.TouchedBytes ?? after.Bytes.Length : 0;
@@ -141,26 +146,34 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         return _memory!.TooLarge is { } tooLarge ? Encoded(ResultOf(tooLarge)) : Refusal(_memory.Needs);
     }
 
-    private static long SizeOf(BucketKey name, in KeyValue value) =>
-        value.Exists ? name.Key.Length + (value.Members?.Bytes ?? value.Bytes.Length) : 0;
+    private static long SizeOf(BucketKey name, in KeyValue value) => FullBucketRule.SizeOf(name.Key.Length, value);
 
     /// <summary>Records the use of the keys. Returns their sizes, or null if the command only reads.</summary>
     private long[]? OnUsing(ReadOnlySpan<BucketKey> names, ReadOnlySpan<KeyValue?> values)
     {
-        foreach (var name in names) Use!.Recent?.Touch(name.Key);
+        if (Use!.Reads is { } uses && !_isInspection && !KeyUseRule.IsInspection(command, Name))
+        {
+            foreach (var name in names) uses.Touch(name.Key);
+        }
         if (command.IsRead) return null;
         var sizes = new long[names.Length];
         for (var i = 0; i < sizes.Length; i++) sizes[i] = SizeOf(names[i], values[i]!.Value);
         return sizes;
     }
 
-    /// <summary>The consumers of a stream record what they have read, but only they can empty it.</summary>
+    /// <summary>Records the changes. Returns the reason to refuse them, or null.</summary>
     private string? WhyFull(ReadOnlySpan<BucketKey> names, long[] before, ReadOnlySpan<KeyValue?> changes)
     {
         var growth = 0L;
-        for (var i = 0; i < before.Length; i++) growth += changes[i] is { } after ? SizeOf(names[i], after) - before[i] : 0;
-        var full = Use!.OnWrite(keys[0].Key, growth);
-        return command.MayStoreValue && Name is not ("XREADGROUP" or "XCLAIM" or "XAUTOCLAIM" or "XNACK") ? full : null;
+        for (var i = 0; i < before.Length; i++)
+        {
+            if (changes[i] is not { } after) continue;
+            growth += SizeOf(names[i], after) - before[i];
+            Use!.OnChanged(names[i].Key);
+        }
+        if (Use!.OnGrowth(growth) is not { } full) return null;
+        if (Use.OriginsJudgeCopies && PatchKey.AreAllOfEvaluation(command)) return null;
+        return FullBucketRule.NeedsRoom(command, invocation, _scriptNeedsRoom) ? full : null;
     }
 
     private CommandMemory MemoryAt(in CommandContext at) => _memory ??= new(_node!, ReplyLimit, _inputBytes, deadline, at.Clock)
@@ -193,6 +206,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         for (var i = 0; i < names.Length; i++) all.Add(names[i].Key.Memory, values[i]!.Value);
         at = at with { Database = Databases.NumberOf(first.Bucket), ProcessorTime = ProcessorTime };
         var answer = isLate ? TooLate : all.Run(command, invocation, at);
+        _scriptNeedsRoom = all.ScriptNeedsRoom;
         var missing = all.Undeclared.Missing;
         if (missing.Count > 0
             && (evaluation >= UndeclaredKeys.MaxEvaluations || names.Length + missing.Count > BatchLimits.MaxKeys))

@@ -16,7 +16,7 @@ internal sealed class LimitActors(LimitContext context, IActorContext supervisor
     public void OnRing(Ring ring)
     {
         var uses = context.Requests.Sizes;
-        uses.Follow(ring.Buckets, context.Node.Settings.Memory.TotalBytes / MemoryDivisor);
+        uses.Follow(ring, context.Node.Settings.Memory.TotalBytes / MemoryDivisor);
         foreach (var use in _actors.Keys.Except(uses.All).ToList())
         {
             supervisor.Stop(_actors[use]);

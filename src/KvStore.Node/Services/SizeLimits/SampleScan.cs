@@ -12,8 +12,9 @@ using KvStore.Wire;
 namespace KvStore.Node.SizeLimits;
 
 /// <summary>
-/// Reads the next keys that may be evicted, from a cursor that rotates through the partitions. It reads one lap at most. It is
-/// not paced, because it must keep up with the clients' writes. Runs on a scanner.
+/// Reads the next keys that may be evicted, from a cursor that rotates through the partitions. A sample covers at most one
+/// lap. It is not paced, because it must keep up with the clients' writes. Runs on a scanner.
+/// <para>The due index is ordered by expiry, so a bucket that evicts in that order takes each partition's first keys.</para>
 /// </summary>
 internal sealed class SampleScan(
     IActorRef replyTo, BucketDefinition bucket, PartitionId[] partitions, SampleScan.Cursor start, long wantedBytes, long now)
@@ -26,6 +27,14 @@ internal sealed class SampleScan(
     private long _sampledBytes;
     private int _pieces, _ends;
 
+    /// <summary>The most keys to take from one partition.</summary>
+    private int _share = bucket.EvictBy == EvictionOrder.Ttl ? Math.Max(1, MaxKeys / partitions.Length) : MaxKeys;
+
+    /// <summary>The size of the sample before the current partition.</summary>
+    private int _keysBefore;
+
+    private bool _hasCutPartition;
+
     private bool IsEnough => _sample.Count >= MaxKeys || (_sample.Count >= MinKeys && _sampledBytes >= wantedBytes);
 
     protected override (object, long) Run(LsmStore store)
@@ -33,10 +42,28 @@ internal sealed class SampleScan(
         var partition = partitions.FirstOrDefault(next => next.Value >= _at.Number, partitions[0]);
         var resumeAt = ReadPiece(store, partition, partition.Value == _at.Number ? _at.Record : null);
         _at = new Cursor(resumeAt is null ? partition.Value + 1 : partition.Value, resumeAt);
-        if (resumeAt is null) _ends++;
+        if (resumeAt is null) OnPartitionEnded();
         else _pieces++;
         if (!IsEnough && _ends < partitions.Length && _pieces < MaxPieces) return (this, 0);
+        if (bucket.EvictBy == EvictionOrder.Ttl) _at = new Cursor(partition.Value + 1, Record: null);
         return (new Result([.. _sample.DistinctBy(victim => victim.Key)], _at, (double)_ends / partitions.Length), 0);
+    }
+
+    private void OnPartitionEnded()
+    {
+        _ends++;
+        if (_ends == partitions.Length && _hasCutPartition && !IsEnough) RestartWithLargerShare();
+        _keysBefore = _sample.Count;
+    }
+
+    /// <summary>A few partitions have most keys, so equal shares have left the sample too small.</summary>
+    private void RestartWithLargerShare()
+    {
+        _sample.Clear();
+        _sampledBytes = 0;
+        _ends = 0;
+        _hasCutPartition = false;
+        _share = Math.Min(MaxKeys, 8 * _share);
     }
 
     /// <summary>Returns the record at which to continue, or null at the partition's end.</summary>
@@ -54,6 +81,11 @@ internal sealed class SampleScan(
             for (var (keys, bytes) = (0, 0); records.Valid; keys++, records.Next())
             {
                 if (keys == PieceKeys || bytes >= PieceBytes || IsEnough) return records.Key.ToArray();
+                if (_sample.Count - _keysBefore >= _share)
+                {
+                    _hasCutPartition = true;
+                    return null;
+                }
                 bytes += Add(store, partition, records);
             }
         }

@@ -158,6 +158,24 @@ public sealed partial class ReplyFieldsSpec(RespNode node) : IClassFixture<RespN
             all.Items.SelectMany(entry => entry.Items[9].Items.Prepend(entry)).Select(entry => entry.Items);
     }
 
+    [Fact]
+    public void A_full_bucket_refuses_only_commands_that_Redis_refuses()
+    {
+        var (theirs, ours) = Both("COMMAND");
+        var known = DeniesByName(theirs);
+        // Subscriptions and functions take no space in a bucket.
+        string[] elsewhere = ["subscribe", "psubscribe", "ssubscribe", "function|load", "function|restore"];
+        Assert.Empty(
+            from command in DeniesByName(ours)
+            where known.TryGetValue(command.Key, out var isDenied) && isDenied != command.Value
+            where !elsewhere.Contains(command.Key)
+            select command.Key);
+
+        static Dictionary<string, bool> DeniesByName(ReplyTree all) =>
+            all.Items.SelectMany(entry => entry.Items[9].Items.Prepend(entry))
+                .ToDictionary(entry => entry.Items[0].Text, entry => entry.Items[2].Items.Any(flag => flag.Text == "denyoom"));
+    }
+
     private static ReplyTree Ask(RawRedis redis, string command) => ReplyTree.Of(redis.Ask(command.Split(' ')));
 
     private (ReplyTree Theirs, ReplyTree Ours) Both(string command) => (Ask(_theirs, command), Ask(_ours, command));

@@ -1,0 +1,17 @@
+using KvStore.Commands.Calls;
+using KvStore.Commands.Transactions;
+
+namespace KvStore.Commands;
+
+/// <summary>Says which commands count as a use of their keys, which delays their eviction.</summary>
+internal static class KeyUseRule
+{
+    /// <summary>Whether a command only inspects its keys, as in Redis, or exports them.</summary>
+    public static bool IsInspection(string name) =>
+        name is "EXISTS" or "TYPE" or "TTL" or "PTTL" or "EXPIRETIME" or "PEXPIRETIME" or "OBJECT" or "MEMORY"
+            or ExportPage.Command or ReadMark.Name;
+
+    /// <summary>A transaction uses all its keys, unless it only inspects them.</summary>
+    public static bool IsInspection(Command command, string name) =>
+        command is Transaction all ? all.Commands.All(step => IsInspection(step.Invocation.Name)) : IsInspection(name);
+}
