@@ -106,7 +106,7 @@ public sealed class DataCountsSpec : IAsyncLifetime
     {
         var list = "";
         await HangGuard.Until(
-            async () => !(list = await Kv("bucket", "list")).Contains("\t\t\t\tyes\n", StringComparison.Ordinal),
+            async () => !(list = await Kv("bucket", "list")).Contains("\t\t\t\tyes\t\n", StringComparison.Ordinal),
             "all are counted");
         return list;
     }

@@ -12,6 +12,7 @@ public sealed class CacheRestoreSpec(AccountCommandsSpec.OpenNode node) : IClass
     {
         var folder = Path.Combine(node.Folder, "backups");
         await Kv("bucket", "create", "pages", "--max-bytes", "1MiB", "--when-full", "evict", "--split-brain-protection", "false");
+        await Kv("bucket", "change", "pages", "--evict-by", "lfu");
         Assert.Equal(("+OK", "+OK"), (Ask("pages", "SET", "k", "v"), Ask("default", "SET", "k", "v")));
         // This bucket is saved above its limit.
         await Kv("bucket", "change", "default", "--max-bytes", "1");
@@ -20,7 +21,7 @@ public sealed class CacheRestoreSpec(AccountCommandsSpec.OpenNode node) : IClass
         await Clear();
         Assert.Contains("bucket 'pages' is a cache", await Kv("restore", folder));
         Assert.Equal((":0", ":1"), (Ask("pages", "EXISTS", "k"), Ask("default", "EXISTS", "k")));
-        Assert.Matches(@"(?s)\t1\trefuse\tyes\n.*\t1048576\tevict\tno\n", await Kv("bucket", "list"));
+        Assert.Matches(@"(?s)\t1\trefuse\tyes\t\n.*\t1048576\tevict\tno\tlfu\n", await Kv("bucket", "list"));
         await Kv("restore", folder, "--bucket", "pages", "--yes");
         Assert.Equal(":1", Ask("pages", "EXISTS", "k"));
 
