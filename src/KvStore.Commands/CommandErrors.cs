@@ -1,4 +1,5 @@
 using System.Globalization;
+using KvStore.Core.Identity;
 
 namespace KvStore.Commands;
 
@@ -16,6 +17,9 @@ internal static class CommandErrors
     public static readonly Reply.Error KeyDenied = new("NOPERM", "No permissions to access a key");
 
     public static readonly Reply.Error ChannelDenied = new("NOPERM", "No permissions to access a channel");
+
+    public static readonly Reply.Error PatternTooLong = Wrong(
+        $"a pattern has at most {GlobPattern.MaxBytes} bytes, and this one has more; nothing was done, ask with a shorter one");
 
     internal static readonly Reply.Error Overflow = Wrong("increment or decrement would overflow");
 

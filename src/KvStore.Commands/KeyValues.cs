@@ -4,6 +4,7 @@ using KvStore.Commands.Copies;
 using KvStore.Commands.Keys;
 using KvStore.Commands.Scripts;
 using KvStore.Commands.Transactions;
+using KvStore.Core.Calls;
 
 namespace KvStore.Commands;
 
@@ -17,6 +18,9 @@ internal sealed class KeyValues
     /// <summary>The number of missing pages after which an evaluation on copies stops looking for more.</summary>
     private const int MaxMisses = 64;
 
+    /// <summary>The memory of a recorded change, and of the pages that it keeps of a collection's earlier version.</summary>
+    private const int RecordBytes = 256, RecordedPagesBytes = 1024;
+
     private static readonly Reply.Error NotFetched = new("ERR", "a page has not been fetched yet");
 
     private readonly Dictionary<ReadOnlyMemory<byte>, (KeyValue Held, bool IsChanged)> _keys = new(BytesComparer.Instance);
@@ -29,8 +33,13 @@ internal sealed class KeyValues
     /// <summary>Supplies the copy of any key, in place of <see cref="Add"/>; null at a leader. Shared with all drafts.</summary>
     public Func<ReadOnlyMemory<byte>, KeyValue>? Source { get; init; }
 
+    /// <summary>Answers KEYS and SCAN; null at a leader. Shared with all drafts.</summary>
+    public ScriptListings? Listings { get; init; }
+
     public IEnumerable<(ReadOnlyMemory<byte> Key, KeyValue Value)> Changes =>
         _keys.Where(key => key.Value.IsChanged).Select(key => (key.Key, key.Value.Held));
+
+    public bool HasTooManyChanges => _keys.Count > BatchLimits.MaxKeys && KeyLimits.AreTooMany(Changes);
 
     /// <summary>The effects of the commands that have run; null if there are none.</summary>
     public CommandEffects? EffectsOrNull => _effects;
@@ -51,7 +60,12 @@ internal sealed class KeyValues
     internal long BytesPut { get; private set; }
 
     /// <summary>Adds a key with its value before the command.</summary>
-    public void Add(ReadOnlyMemory<byte> key, KeyValue current) => _keys[key] = (current, false);
+    public void Add(ReadOnlyMemory<byte> key, KeyValue current)
+    {
+        _keys[key] = (current, false);
+        Undeclared.CountKey(key);
+        if (_keys.Count > BatchLimits.MaxKeys) Work.Hold(KeyLimits.MemoryOfKey + key.Length);
+    }
 
     /// <summary>Returns the key's new value, or null if no command has changed it.</summary>
     public KeyValue? ChangeOf(ReadOnlyMemory<byte> key) => _keys[key] is (var current, true) ? current : null;
@@ -92,9 +106,19 @@ internal sealed class KeyValues
         if (changes.Length > 0)
             Effects.Commands.Add(
                 new ExecutedCommand(invocation, reply, changes) { Events = KeyEvents.Of(invocation, reply, changes, at) });
+        foreach (var change in changes) Work.Hold(MemoryOf(change));
         BytesPut += draft.BytesPut;
         Keep(draft);
         return reply;
+    }
+
+    /// <summary>A recorded change keeps an intermediate value alive, whose charge <see cref="Apply"/> has released.</summary>
+    private long MemoryOf(KeyTransition change)
+    {
+        var (before, isIntermediate) = StateOf(change.Key);
+        var isNewString = change.After is { Exists: true, Members: null } && !change.After.Bytes.Equals(before.Bytes);
+        var pages = change.After.Members is null ? 0 : RecordedPagesBytes;
+        return RecordBytes + pages + (isIntermediate && isNewString ? before.Bytes.Length : 0);
     }
 
     /// <summary>
@@ -105,13 +129,23 @@ internal sealed class KeyValues
     /// <param name="at">The command's context.</param>
     internal Reply.Error? Use(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> declared, CommandContext at)
     {
+        if (Undeclared.HasTooManyKeys) return KeyLimits.TooManyUsed;
         if (Source is not null)
             return Undeclared.KeepsSlots ? Undeclared.Refusal(key, declared, at.Placement) : UndeclaredKeys.Invalid(key);
         if (Undeclared.Refusal(key, declared, at.Placement) is { } refusal) return refusal;
         var root = this;
         while (root._parent is { } parent) root = parent;
-        if (root._keys.TryAdd(key, (KeyValue.Nothing, false))) Undeclared.Missing.Add(key);
+        if (root._keys.ContainsKey(key)) return null;
+        root.Add(key, KeyValue.Nothing);
+        Undeclared.Missing.Add(key);
         return null;
+    }
+
+    /// <summary>Returns the value that the commands have given a key, or null. The key does not count as used.</summary>
+    internal KeyValue? PeekChange(ReadOnlyMemory<byte> key)
+    {
+        if (!_keys.TryGetValue(key, out var own)) return _parent?.PeekChange(key);
+        return own.IsChanged ? own.Held : null;
     }
 
     /// <summary>Returns a key's value, treating an expired value as absent.</summary>
@@ -127,12 +161,13 @@ internal sealed class KeyValues
             BytesPut += put.Value.Length;
             Work.Hold(put.Value.Length - (isChanged ? current.Bytes.Length : 0));
         }
+        if (change is not Change.Delete) Listings?.OnWritten(key);
         _keys[key] = (change.After(current) with { Version = isChanged ? current.Version : current.NextVersion }, true);
     }
 
     /// <summary>Returns a view for work that may be aborted. Its changes take effect only after <see cref="Keep"/>.</summary>
     internal KeyValues Draft() =>
-        new() { _parent = this, Effort = Effort, Work = Work, Undeclared = Undeclared, Source = Source };
+        new() { _parent = this, Effort = Effort, Work = Work, Undeclared = Undeclared, Source = Source, Listings = Listings };
 
     internal void Keep(KeyValues draft)
     {
@@ -141,8 +176,14 @@ internal sealed class KeyValues
         ScriptNeedsRoom |= draft.ScriptNeedsRoom;
     }
 
-    private (KeyValue Held, bool IsChanged) StateOf(ReadOnlyMemory<byte> key) =>
-        _keys.TryGetValue(key, out var own) ? own : _parent is null ? (Source!(key), false) : _parent.StateOf(key);
+    private (KeyValue Held, bool IsChanged) StateOf(ReadOnlyMemory<byte> key)
+    {
+        if (_keys.TryGetValue(key, out var own)) return own;
+        if (_parent is not null) return _parent.StateOf(key);
+        var copy = Source!(key);
+        Add(key, copy);
+        return (copy, false);
+    }
 
     private Reply Execute(Command command, Invocation invocation, CommandContext at) => command switch
     {

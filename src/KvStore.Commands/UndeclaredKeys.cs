@@ -22,16 +22,13 @@ internal sealed class UndeclaredKeys(ReadOnlyMemory<byte> routedBy = default)
     /// </summary>
     public const string ElsewhereCode = "CROSSSLOT undeclared";
 
-    public static readonly Reply.Error TooMany = new(
-        "ERR",
-        $"the command uses too many undeclared keys (the limit is {BatchLimits.MaxKeys} keys, found in {MaxEvaluations} "
-        + "evaluations); nothing was changed. Declare the keys, or use fewer at a time.");
-
     private const int MaxShown = 128;
 
     private const string Advice = "Give both the same {tag}, or use a bucket with the placement 'together'.";
 
     private ReadOnlyMemory<byte> _first = routedBy;
+    private int _usedKeys;
+    private long _nameBytes;
 
     /// <summary>Whether an evaluation on copies also refuses keys that are not colocated, as Redis Cluster does.</summary>
     public bool KeepsSlots { get; init; }
@@ -39,14 +36,31 @@ internal sealed class UndeclaredKeys(ReadOnlyMemory<byte> routedBy = default)
     /// <summary>The keys that were used but not loaded, in order of first use.</summary>
     public List<ReadOnlyMemory<byte>> Missing { get; } = [];
 
-    /// <summary>The leader's reply if a key was used that is not colocated with the others; otherwise null.</summary>
+    /// <summary>The leader's reply if the command has needed keys of other partitions; otherwise null.</summary>
     public Reply.Error? Elsewhere { get; private set; }
+
+    /// <summary>Whether the declared and undeclared keys together exceed a limit. The caller discards the result.</summary>
+    public bool HasTooManyKeys => _usedKeys > BatchLimits.MaxUsedKeys || _nameBytes > KeyLimits.MaxNameBytes;
 
     /// <summary>The number of pages that an evaluation on copies has needed but not had.</summary>
     internal int MissedPages { get; set; }
 
     internal static Reply.Error? Invalid(ReadOnlyMemory<byte> key) =>
         Key.TryCreate(key, out _, out var invalid) ? null : new Reply.Error("ERR", $"{invalid} This call did nothing.");
+
+    internal void CountKey(ReadOnlyMemory<byte> key)
+    {
+        _usedKeys++;
+        _nameBytes += key.Length;
+    }
+
+    /// <summary>Records that a script lists keys, which a leader cannot do. Returns the error of that call.</summary>
+    internal Reply.Error RefuseListing(string command)
+    {
+        var text = $"only a script that is sent to a Redis port can call {command}; nothing was done. Send it there.";
+        Elsewhere ??= new Reply.Error(ElsewhereCode, text);
+        return new Reply.Error("ERR", text);
+    }
 
     /// <inheritdoc cref="KeyValues.Use"/>
     internal Reply.Error? Refusal(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> declared, KeyPlacement placement)

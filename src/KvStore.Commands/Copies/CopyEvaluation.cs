@@ -1,5 +1,6 @@
 using KvStore.Commands.Scripts;
 using KvStore.Commands.Transactions;
+using KvStore.Core.Calls;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 
@@ -74,6 +75,7 @@ internal sealed class CopyEvaluation(
             {
                 Work = new WorkBudget { Memory = memory }, Source = key => Read(key, state, used),
                 Undeclared = new UndeclaredKeys(first) { KeepsSlots = KeepsSlots },
+                Listings = copies.Listings is { } listings ? new ScriptListings(listings, copies) : null,
             };
             var reply = Run(keys, i, at with { Random = new SplitMix64(at.Random + (ulong)i).Next() });
             if (keys.Work.LacksMemory) return false;
@@ -139,13 +141,15 @@ internal sealed class CopyEvaluation(
         var bytes = _changed.Sum(change => PatchKey.SizeOf(change.Key.Value, change.Value))
             + _used.Sum(copy => 2L * copy.Name.Length);
         if (bytes > CopyLimits.MaxChangedBytes) return new CopyStep.Refuse(CopyLimits.TooLarge);
+        if (_changed.Count > BatchLimits.MaxChangedKeys) return new CopyStep.Refuse(KeyLimits.TooManyChanged);
         var commit = new CopyStep.Commit([], [], bytes);
         foreach (var part in copies.ByPartition(_used))
         {
             var patches = part.Where(_changed.ContainsKey).Select(copy => PatchKey.Of(copy.Name, copy.Value, _changed[copy]))
                 .ToList();
+            var watched = part.Select(copy => copy.WatchedAt(expiryTime)).ToList();
             (patches.Count > 0 ? commit.Writes : commit.Checks).Add(
-                new CopyPart(part.First().Name, Transaction.Of([.. part.Select(copy => copy.WatchedAt(expiryTime))], patches)));
+                new CopyPart(part.First().Name, Transaction.Of(watched, patches)) { KeyCount = watched.Count });
         }
         return commit;
     }

@@ -19,6 +19,7 @@ internal static class CopyLimits
 
     public static readonly Reply.Error TooMany = new(
         "ERR",
-        $"the command uses too many keys of different partitions (the limit is {BatchLimits.MaxKeys} keys, fetched in "
-        + $"{UndeclaredKeys.MaxEvaluations} rounds); nothing was changed. Use fewer keys at a time.");
+        $"the command uses too many keys of different partitions (the limit is {BatchLimits.MaxUsedKeys} keys with "
+        + $"{KeyLimits.MaxNameBytes} bytes of names, fetched in {UndeclaredKeys.MaxEvaluations} rounds); nothing was changed. "
+        + "Use fewer keys at a time.");
 }

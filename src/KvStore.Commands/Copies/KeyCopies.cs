@@ -12,10 +12,25 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
     private readonly Dictionary<ReadOnlyMemory<byte>, KeyCopy> _copies = new(BytesComparer.Instance);
     private readonly HashSet<KeyCopy> _wanted = [];
 
+    /// <summary>The rest of the present round, in pieces that are each fetched at once.</summary>
+    private readonly Queue<KeyCopy[]> _pieces = new();
+    private long _nameBytes;
+
+    /// <summary>The results of KEYS and SCAN, which outlast the attempt. Null if keys cannot be listed.</summary>
+    public KeyListings? Listings { get; init; }
+
+    public int Count => _copies.Count;
+
+    /// <summary>About the memory of its keys, beside their values. That of a few keys is not charged.</summary>
+    public long MemoryOfKeys => Count > BatchLimits.MaxKeys ? _nameBytes + ((long)Count * KeyLimits.MemoryOfKey) : 0;
+
     public IEnumerable<ReadOnlyMemory<byte>> Names => _copies.Keys;
 
     /// <summary>Whether a key or a page has been needed since the last fetch, and is missing.</summary>
-    public bool IsIncomplete => _wanted.Count > 0;
+    public bool LacksKeys => _wanted.Count > 0;
+
+    /// <summary>Whether a key, a page or a listing is missing.</summary>
+    public bool IsIncomplete => LacksKeys || Listings is { Wanted.Count: > 0 };
 
     public int Rounds { get; private set; }
 
@@ -30,36 +45,58 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
     /// <summary>The limit that has been exceeded, or null.</summary>
     public Reply.Error? Excess =>
         FetchedBytes > CopyLimits.MaxFetchedBytes ? CopyLimits.TooLarge
-        : _copies.Count > BatchLimits.MaxKeys || Rounds > UndeclaredKeys.MaxEvaluations ? CopyLimits.TooMany
-        : null;
+        : HasTooManyKeys || Rounds > UndeclaredKeys.MaxEvaluations ? CopyLimits.TooMany
+        : Listings?.Excess;
+
+    private bool HasTooManyKeys => Count > BatchLimits.MaxUsedKeys || _nameBytes > KeyLimits.MaxNameBytes;
+
+    /// <summary>Returns a key's value if it has been fetched, and otherwise null.</summary>
+    public KeyValue? Peek(ReadOnlyMemory<byte> key) =>
+        _copies.GetValueOrDefault(key) is { IsFetched: true } copy ? copy.Value : null;
 
     /// <summary>Returns a key's copy. A new one is absent until the next fetch.</summary>
     public KeyCopy Use(ReadOnlyMemory<byte> key)
     {
         if (_copies.TryGetValue(key, out var copy)) return copy;
         // The attempt fails, so further keys need no memory.
-        if (_copies.Count > BatchLimits.MaxKeys) return _wanted.First();
+        if (HasTooManyKeys) return _wanted.First();
+        _nameBytes += key.Length;
         _wanted.Add(copy = _copies[key] = new KeyCopy(key, missing => _wanted.Add(missing)));
         return copy;
     }
 
-    public IEnumerable<IGrouping<PartitionId, KeyCopy>> ByPartition(IEnumerable<KeyCopy> copies) =>
-        copies.GroupBy(copy => partitionOf(copy.Name));
+    public IEnumerable<IGrouping<PartitionId, KeyCopy>> ByPartition(IEnumerable<KeyCopy> copies)
+    {
+        var parts = copies.GroupBy(copy => partitionOf(copy.Name));
+        // So many keys are reserved in pieces, and a transaction may wait only for partitions below those that it holds.
+        return Count > BatchLimits.MaxKeys ? parts.OrderByDescending(static part => part.Key.Value) : parts;
+    }
 
     /// <summary>Returns the parts that name all keys and change none.</summary>
     public List<CopyPart> Holds() =>
     [
         .. ByPartition(_copies.Values).Select(part => new CopyPart(
-            part.First().Name, Transaction.Of([], [new Invocation("EXISTS", [.. part.Select(copy => copy.Name)])]))),
+            part.First().Name, Transaction.Of([], [new Invocation("EXISTS", [.. part.Select(copy => copy.Name)])]))
+        {
+            KeyCount = part.Count(),
+        }),
     ];
 
-    /// <summary>Returns the parts that fetch what is missing. The read-ahead leaves a quarter of the limit.</summary>
+    /// <summary>
+    /// Returns the parts that fetch the next piece of what is missing, so that the limit on bytes is checked before all keys are
+    /// read. The read-ahead leaves a quarter of that limit.
+    /// </summary>
     public List<CopyPart> Fetches()
     {
+        if (_pieces.Count == 0)
+        {
+            var wanted = ByPartition(_wanted).SelectMany(part => part);
+            foreach (var piece in wanted.Chunk(BatchLimits.MaxKeys)) _pieces.Enqueue(piece);
+        }
         var ahead = Math.Clamp((CopyLimits.MaxFetchedBytes / 4 * 3) - FetchedBytes, 0, MaxAheadBytes) / _wanted.Count;
         return
         [
-            .. ByPartition(_wanted).Select(
+            .. ByPartition(_pieces.Peek()).Select(
                 part => new CopyPart(part.First().Name, Transaction.Of([], part.Select(copy => copy.NextFetch(ahead))))),
         ];
     }
@@ -67,18 +104,16 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
     /// <summary>Adds the replies of <see cref="Fetches"/>, in their order. Returns false if a key has changed.</summary>
     public bool TryAdd(IEnumerable<Reply.List> replies)
     {
-        foreach (var (copy, reply) in ByPartition(_wanted).SelectMany(part => part).Zip(replies.SelectMany(part => part.Items)))
+        var piece = ByPartition(_pieces.Dequeue()).SelectMany(part => part);
+        foreach (var (copy, reply) in piece.Zip(replies.SelectMany(part => part.Items)))
         {
+            _wanted.Remove(copy);
             if (reply is not Reply.Bytes fetched || !copy.TryAdd(fetched.Value)) return false;
             FetchedBytes += fetched.Value.Length;
             IsolatedWriter = Math.Max(IsolatedWriter, copy.IsolatedWriter);
             if (Rounds == 0) ExpiryTime = Math.Max(ExpiryTime, copy.ExpiryTime);
         }
-        _wanted.Clear();
-        Rounds++;
+        if (_pieces.Count == 0) Rounds++;
         return true;
     }
 }
-
-/// <summary>A transaction on keys of one partition, with the key by which it is routed.</summary>
-internal readonly record struct CopyPart(ReadOnlyMemory<byte> Key, Invocation Commands);

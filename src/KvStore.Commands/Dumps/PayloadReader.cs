@@ -119,6 +119,7 @@ internal sealed class PayloadReader(ReadOnlyMemory<byte> bytes, WorkBudget? work
     {
         if (work is not null && (_expanded += length) > CommandLimits.MaxAtomicBytes)
             throw new RefusedException(MemberBuffer.TooMany);
+        work?.Hold(length);
         work?.Spend(length / 4);
         if (length > stored * MaxCompressionRatio) throw Damaged();
         return Math.Max(stored, length) > MaxStringBytes

@@ -7,6 +7,9 @@ namespace KvStore.Commands.Objects;
 /// <summary>Collects members in memory, up to the size limit of an atomic write.</summary>
 internal static class MemberBuffer
 {
+    /// <summary>The memory of a collected member, beside its bytes, which belong to its source.</summary>
+    private const int MemberBytes = 64;
+
     public static readonly Reply.Error TooMany = new(
         "ERR",
         $"the result has more than {CommandLimits.MaxAtomicBytes} bytes; nothing was changed. "
@@ -26,6 +29,7 @@ internal static class MemberBuffer
         {
             if ((bytes += Cell.Overhead + member.Name.Length + member.Value.Length) > CommandLimits.MaxAtomicBytes)
                 throw new RefusedException(TooMany);
+            work.Hold(MemberBytes);
             work.Spend(WorkBudget.Search);
             all.Add(member);
         }

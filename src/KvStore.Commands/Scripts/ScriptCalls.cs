@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Text;
 using KvStore.Commands.Accounts;
 using KvStore.Commands.Codecs;
+using KvStore.Commands.Keys;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Core.PubSub;
@@ -15,7 +16,7 @@ internal sealed class ScriptCalls(
     private static readonly FrozenSet<string> Forbidden = FrozenSet.Create(
         "EVAL", "EVAL_RO", "EVALSHA", "EVALSHA_RO", "SCRIPT", "FCALL", "FCALL_RO", "FUNCTION", "MULTI", "EXEC", "DISCARD",
         "WATCH", "UNWATCH", "AUTH", "HELLO", "QUIT", "RESET", "CLIENT", "CONFIG", "SUBSCRIBE", "PSUBSCRIBE", "MONITOR", "WAIT",
-        "SHUTDOWN", "SELECT", "INFO", "KEYS", "SCAN", "DBSIZE", "RANDOMKEY", "FLUSHDB", "FLUSHALL",
+        "SHUTDOWN", "SELECT", "INFO", "DBSIZE", "RANDOMKEY", "FLUSHDB", "FLUSHALL",
         "SSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE", "PUBSUB", "WAITAOF");
 
     private static readonly Reply.Error ReadOnly = Wrong("Write commands are not allowed from read-only scripts.");
@@ -30,9 +31,13 @@ internal sealed class ScriptCalls(
     /// <summary>Whether the function that has run was registered with the flag <c>allow-oom</c>.</summary>
     public bool FunctionAllowsOom { get; set; }
 
+    public bool HasTooManyKeys => keys.Undeclared.HasTooManyKeys;
+
+    public static long SizeOf(List<ReadOnlyMemory<byte>> words) => words.Sum(static word => (long)word.Length);
+
     public static bool Knows(ReadOnlySpan<byte> word) =>
         NameOf(word) is var name
-        && (name is "TIME" or "PING" or "ECHO" or "PUBLISH" or "SPUBLISH" || Forbidden.Contains(name)
+        && (name is "TIME" or "PING" or "ECHO" or "PUBLISH" or "SPUBLISH" or "KEYS" or "SCAN" || Forbidden.Contains(name)
             || CommandTable.Find(name) is not null);
 
     /// <param name="words">The command's name and its arguments.</param>
@@ -44,7 +49,9 @@ internal sealed class ScriptCalls(
         if (Forbidden.Contains(invocation.Name) || invocation.Name.StartsWith("KV.", StringComparison.Ordinal))
             return Wrong("This Redis command is not allowed from script");
         if (invocation.Name is "PUBLISH" or "SPUBLISH") return Publish(invocation, ref steps);
-        if (invocation.Name is "TIME" or "PING" or "ECHO" && !Allows(words)) return Denied(Denial.Role, invocation.Name);
+        if (invocation.Name is "TIME" or "PING" or "ECHO" or "KEYS" or "SCAN" && !Allows(words))
+            return Denied(Denial.Role, invocation.Name);
+        if (invocation.Name is "KEYS" or "SCAN") return List(invocation, ref steps);
         if (CommandTable.Find(invocation.Name) is not { } definition) return WithoutKeys(invocation);
         if (!definition.Takes(words.Count)) return WrongNumber;
         if (!CommandTable.TryParse(invocation, out var command, out var wrong)) return wrong;
@@ -59,6 +66,8 @@ internal sealed class ScriptCalls(
                 return refusal;
             before.Add((key, keys.Find(key, at.ExpiryTime).Bytes));
         }
+        // The record of a change keeps the command's arguments.
+        if (at.RecordsChanges && !Reads(command)) keys.Work.Hold(SizeOf(words));
         var worked = keys.Work.Steps;
         var reply = keys.Run(command, invocation, at with { Random = _random.Next() });
         steps = keys.Work.Steps - worked;
@@ -93,7 +102,7 @@ internal sealed class ScriptCalls(
         _ => CommandErrors.KeyDenied.Text,
     });
 
-    /// <summary>Keeps a message until the script's changes are acknowledged. Its steps bound the memory of all of them.</summary>
+    /// <summary>Keeps a message until the script's changes are acknowledged. Its steps bound the size of all of them.</summary>
     private Reply Publish(Invocation invocation, ref long steps)
     {
         if (invocation.Arguments is not [var name, var payload]) return WrongNumber;
@@ -104,7 +113,18 @@ internal sealed class ScriptCalls(
         if (at.ReservesSentinelChannels && SentinelChannels.Include(channel)) return PublishErrors.SentinelChannel;
         keys.Effects.Publish(new ScriptMessage(name, payload, channel.Kind == TopicKind.ShardChannel));
         steps = new Publication(channel, payload).Size;
+        keys.Work.Hold(steps);
         return new Reply.Integer(at.ReceiversOf?.Invoke(channel) ?? 0);
+    }
+
+    private Reply List(Invocation invocation, ref long steps)
+    {
+        var isKeys = invocation.Name == "KEYS";
+        if (invocation.Arguments.Count == 0 || (isKeys && invocation.Arguments.Count > 1)) return WrongNumber;
+        if (keys.Listings is not { } listings) return keys.Undeclared.RefuseListing(invocation.Name);
+        if (isKeys) return listings.Keys(invocation.Arguments[0], keys, at, out steps);
+        if (!ScanOptions.TryParse(invocation.Arguments, out var options, out var wrong)) return wrong;
+        return listings.Scan(options, keys, at, out steps);
     }
 
     private Reply WithoutKeys(Invocation invocation) => invocation switch

@@ -46,6 +46,7 @@ internal static class ScriptLimits
         ScriptLimit.Answer =>
             $"the script's reply is too large (the limit is {AnswerBytes / MiB} MiB, {Depth} tables deep); "
             + "nothing was changed, return less",
+        ScriptLimit.Keys => KeyLimits.TooManyUsed.Text,
         _ => throw new UnreachableException(),
     });
 }
@@ -56,4 +57,5 @@ internal enum ScriptLimit
     Time,
     Memory,
     Answer,
+    Keys,
 }

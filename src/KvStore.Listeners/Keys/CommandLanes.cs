@@ -54,7 +54,7 @@ internal sealed class CommandLanes(KeyValueGateway gateway, ILaneRunner runner)
             List<Outcome<Reply>> outcomes;
             try
             {
-                outcomes = IsAbandoned(group[0]) ? [TooLate] : await runner.Run(group, () => Extend(group, lane));
+                outcomes = IsAbandoned(group[0], lane) ? [TooLate] : await runner.Run(group, () => Extend(group, lane));
             }
             catch (Exception failure)
             {
@@ -62,6 +62,7 @@ internal sealed class CommandLanes(KeyValueGateway gateway, ILaneRunner runner)
                 foreach (var call in group) call.SetException(failure);
                 continue;
             }
+            if (group[0].RunsLong) lane.ResumedAt = gateway.Time.GetTimestamp();
             hasMore = Remove(lane, outcomes.Count);
             foreach (var (call, outcome) in group.Zip(outcomes))
             {
@@ -71,8 +72,11 @@ internal sealed class CommandLanes(KeyValueGateway gateway, ILaneRunner runner)
         }
     }
 
-    private bool IsAbandoned(LaneCall call) => call.IsCancelled
-        || gateway.Time.GetElapsedTime(Math.Max(call.ArrivedAt, call.Origin?.Sequence?.AdvancedAt ?? 0)) >= gateway.MaxBudget;
+    private bool IsAbandoned(LaneCall call, Lane lane)
+    {
+        var waitsSince = Math.Max(Math.Max(call.ArrivedAt, lane.ResumedAt), call.Origin?.Sequence?.AdvancedAt ?? 0);
+        return call.IsCancelled || gateway.Time.GetElapsedTime(waitsSince) >= gateway.MaxBudget;
+    }
 
     private void Extend(List<LaneCall> group, Lane lane)
     {
@@ -105,6 +109,9 @@ internal sealed class CommandLanes(KeyValueGateway gateway, ILaneRunner runner)
     {
         /// <summary>The running calls, followed by the waiting ones.</summary>
         public Queue<LaneCall> Calls { get; } = new();
+
+        /// <summary>When a call that <see cref="LaneCall.RunsLong"/> last ended. The wait for it is not timed.</summary>
+        public long ResumedAt { get; set; }
 
         public void Execute() => _ = lanes.Drain(this);
     }

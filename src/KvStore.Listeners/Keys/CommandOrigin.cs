@@ -1,3 +1,5 @@
+using KvStore.Core.Identity;
+
 namespace KvStore.Listeners.Keys;
 
 /// <summary>
@@ -8,6 +10,9 @@ internal sealed class CommandOrigin
 {
     /// <summary>Set on the cluster port, where a command must not combine keys of different slots.</summary>
     public bool KeepsSlots { get; init; }
+
+    /// <summary>On the cluster port, returns the partitions whose keys a script lists; otherwise null.</summary>
+    public Func<IReadOnlySet<PartitionId>?>? Share { get; init; }
 
     /// <summary>Shared by consecutive scripts of a connection, which their lane keeps in order; or null.</summary>
     public ScriptSequence? Sequence { get; set; }

@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Commands.Copies;
 using KvStore.Commands.Transactions;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
 using KvStore.Listeners.Requests;
@@ -9,6 +10,7 @@ using KvStore.Listeners.Runtime;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Wire;
 
 namespace KvStore.Listeners.Keys;
 
@@ -16,14 +18,26 @@ namespace KvStore.Listeners.Keys;
 /// Executes the steps of one <see cref="CopyEvaluation"/> in one transaction. Disposing of it releases its keys and its memory.
 /// One owner; not thread-safe.
 /// </summary>
-internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations local, List<LaneCall> calls, KeyCopies copies)
-    : IDisposable
+internal sealed class CopyAttempt(
+    KeyValueGateway gateway, LocalEvaluations local, List<LaneCall> calls, KeyCopies copies, KeyListing listing) : IDisposable
 {
     /// <summary>The total size of the large replies that MGETs may take from one attempt.</summary>
     private const int MaxSharedReplyBytes = 4 * 1024 * 1024;
 
-    private readonly OpenTransaction _transaction = new(gateway);
+    /// <summary>The factor by which the timeout of a script with very many keys grows.</summary>
+    private const int Extension = 4;
+
+    /// <summary>Splits a group: a listing must not be older than the commands that precede its script.</summary>
+    private static readonly Problem ListsInGroup = new("TRYAGAIN", "the script must run alone; nothing was changed, try again");
+
+    private readonly OpenTransaction _transaction = new(gateway) { IsFetching = true };
     private readonly CopyMemory _memory = new(gateway);
+    private long _chargedBytes;
+
+    /// <summary>The time allowed for the command, not counting its listings.</summary>
+    public TimeSpan Timeout => _transaction.Timeout;
+
+    public bool HasListed { get; private set; }
 
     public CopyMemory Memory => _memory;
 
@@ -48,15 +62,22 @@ internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations loca
     {
         ReplyMemory.Current = _memory;
         if (copies.Excess is { } excess) return Fail(excess);
-        if (holds && copies.IsIncomplete && RepliesOf(await _transaction.Hold(Encode(copies.Holds()))) is null) return null;
+        if (!Charge()) return null;
+        if (holds && copies.LacksKeys && !await Prepare(copies.Holds(), isContended: true)) return null;
         var evaluation = new CopyEvaluation(calls.ConvertAll(call => (call.Command, call.Invocation)), copies, IsLarge)
         {
             KeepsSlots = calls[0].Origin is { KeepsSlots: true },
             Full = gateway.Sizes.Of(calls[0].Bucket)?.WhyFull is { } reason ? ReceivedCommand.FullError(reason) : null,
         };
         var (at, began) = (context(), gateway.Time.GetTimestamp());
-        while (gateway.Time.GetElapsedTime(began) < gateway.MaxBudget && (!copies.IsIncomplete || await Fetch()))
+        while (gateway.Time.GetElapsedTime(began) < Timeout)
         {
+            if (copies.Listings is { Wanted.Count: > 0 } listings)
+            {
+                if (!await List(listings)) return null;
+                began = gateway.Time.GetTimestamp();
+            }
+            if (!await Fetch()) return null;
             switch (await local.Run(() => Advance(evaluation, at)))
             {
                 case CopyStep.Commit commit:
@@ -83,11 +104,46 @@ internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations loca
         _memory.Dispose();
     }
 
+    private async Task<bool> List(KeyListings listings)
+    {
+        if (calls.Count > 1)
+        {
+            Problem = ListsInGroup;
+            return false;
+        }
+        calls[0].RunsAlone = true;
+        calls[0].RunsLong = true;
+        HasListed = true;
+        Problem = await new ScriptLister(listing, calls[0], listings).ListWanted();
+        return Problem is null;
+    }
+
+    /// <summary>Fetches what is missing, unless a limit is exceeded. Returns false if the attempt has failed.</summary>
     private async Task<bool> Fetch()
     {
-        var before = copies.FetchedBytes;
-        return RepliesOf(await _transaction.Read(Encode(copies.Fetches()))) is { } replies && copies.TryAdd(replies)
-            && (Problem = _memory.Hold(RequestMemory.CopiesOfReply * (copies.FetchedBytes - before))) is null;
+        while (copies.Excess is null)
+        {
+            if (!Charge()) return false;
+            if (!copies.LacksKeys) return true;
+            var replies = RepliesOf(await _transaction.Read(Encode(copies.Fetches())));
+            if (replies is null || !copies.TryAdd(replies)) return false;
+        }
+        return true;
+    }
+
+    /// <summary>Charges what has been found since the last call, and allows time for it. Returns false without memory.</summary>
+    private bool Charge()
+    {
+        if (copies.Count > BatchLimits.MaxKeys)
+        {
+            _transaction.Timeout = TimeSpan.FromTicks(Math.Min(Extension * gateway.MaxBudget.Ticks, WireLimits.MaxBudget.Ticks));
+            calls[0].RunsLong = true;
+        }
+        var listed = copies.Listings?.MemoryBytes ?? 0;
+        var total = (RequestMemory.CopiesOfReply * copies.FetchedBytes) + copies.MemoryOfKeys + listed;
+        Problem = total > _chargedBytes ? _memory.Hold(total - _chargedBytes) : null;
+        _chargedBytes = total;
+        return Problem is null;
     }
 
     private CopyStep Advance(CopyEvaluation evaluation, CommandContext at)
@@ -110,8 +166,29 @@ internal sealed class CopyAttempt(KeyValueGateway gateway, LocalEvaluations loca
         for (var i = 0; i < results.Count && Problem is null; i++) Problem = await ReserveFor(calls[i], results[i].Reply);
         if (Problem is not null) return false;
         Proposed = results.Count;
-        return commit is { Writes: [], Checks: [] }
-            || RepliesOf(await _transaction.Commit(Encode(commit.Writes), Encode(commit.Checks))) is not null;
+        if (commit is { Writes: [], Checks: [] }) return true;
+        if (copies.Count > BatchLimits.MaxKeys) return await CommitInPieces(commit);
+        return RepliesOf(await _transaction.Commit(Encode(commit.Writes), Encode(commit.Checks))) is not null;
+    }
+
+    /// <summary>As in a single call, the checks run while all changes are reserved.</summary>
+    private async Task<bool> CommitInPieces(CopyStep.Commit commit)
+    {
+        if (!await Prepare(commit.Writes, isContended: false)) return false;
+        foreach (var piece in CopyPart.InPieces(commit.Checks))
+        {
+            if (RepliesOf(await _transaction.Read(Encode(piece))) is null) return false;
+        }
+        return RepliesOf(await _transaction.Commit([], [])) is not null;
+    }
+
+    private async Task<bool> Prepare(List<CopyPart> parts, bool isContended)
+    {
+        foreach (var piece in CopyPart.InPieces(parts))
+        {
+            if (RepliesOf(await _transaction.Hold(Encode(piece), isContended)) is null) return false;
+        }
+        return true;
     }
 
     /// <summary>MGETs share larger replies, or each would wait for busy keys in a transaction of its own.</summary>

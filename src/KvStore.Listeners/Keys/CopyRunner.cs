@@ -15,7 +15,8 @@ namespace KvStore.Listeners.Keys;
 /// After conflicts, each attempt first reserves all keys found so far, so busy keys cannot starve it. Thread-safe.
 /// <para>Invariant: only an attempt that has certainly changed nothing is repeated.</para>
 /// </summary>
-internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, LocalEvaluations local) : ILaneRunner
+internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, LocalEvaluations local, KeyListing listing)
+    : ILaneRunner
 {
     /// <summary>How often a group queues for memory, each time with a new timeout.</summary>
     private const int MaxWaits = 32;
@@ -36,12 +37,14 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
         // The writers that an MGET meets pass no gate.
         var gate = calls[0].Command is Transaction or ScatterCommand ? null : CopyGates.Of(name, calls[0].LikelyKeys);
         var holds = false;
-        while (isWaiting || gateway.Time.GetElapsedTime(began) < gateway.MaxBudget)
+        var listings = new KeyListings(key => ScanPosition.Of(calls[0].Bucket.TokenOf(Key.Create(key))));
+        var timeout = gateway.MaxBudget;
+        while (isWaiting || gateway.Time.GetElapsedTime(began) < timeout)
         {
             var current = ring();
             var bucket = current.Buckets.Find(name) ?? calls[0].Bucket;
-            var copies = new KeyCopies(key => current.PartitionOf(bucket.TokenOf(Key.Create(key))));
-            using var attempt = new CopyAttempt(gateway, local, calls, copies);
+            var copies = new KeyCopies(key => current.PartitionOf(bucket.TokenOf(Key.Create(key)))) { Listings = listings };
+            using var attempt = new CopyAttempt(gateway, local, calls, copies, listing);
             if (isWaiting)
             {
                 await attempt.Memory.WaitFor(needs);
@@ -60,6 +63,8 @@ internal sealed class CopyRunner(KeyValueGateway gateway, Func<Ring> ring, Local
             if (!isWaiting && attempt.Problem is { } problem) return Fail(calls, problem, attempt.Proposed);
             if (!isWaiting && (gate is not { } contended || !_gates.OnConflict(contended))) holds = true;
             found = copies.Names;
+            timeout = attempt.Timeout;
+            if (attempt.HasListed) began = gateway.Time.GetTimestamp();
         }
         return Fail(calls, Contended, proposed: 0);
     }

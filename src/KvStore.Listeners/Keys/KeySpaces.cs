@@ -16,6 +16,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     private readonly EventualKeys _lastWriter = new(gateway, ConflictPolicy.LastWriterWins, metrics);
     private readonly StrongKeys _strong = new(gateway);
     private DefaultSpace? _default;
+    private MultiKeyRunner? _together;
 
     public KeyValueGateway Gateway => gateway;
 
@@ -23,7 +24,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
     internal VersionedKeys Versions { get; } = new(gateway);
 
     /// <summary>Runs commands atomically on several keys.</summary>
-    internal MultiKeyRunner Together { get; } = new(gateway, ring);
+    internal MultiKeyRunner Together => _together ?? LazyInitializer.EnsureInitialized(ref _together, NewRunner);
 
     internal KeyUpdates Updates { get; } = new(gateway);
 
@@ -72,6 +73,8 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
         if (known is null || known.Buckets != buckets) _default = known = new DefaultSpace(buckets, SpaceOf(buckets.Find(name)!));
         return new Outcome<IKeySpace>(known.Space);
     }
+
+    private MultiKeyRunner NewRunner() => new(gateway, ring, new KeyListing(this));
 
     private IKeySpace SpaceOf(BucketDefinition bucket) => bucket.Policy switch
     {

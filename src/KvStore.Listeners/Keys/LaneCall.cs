@@ -26,6 +26,11 @@ internal sealed class LaneCall(
         ? command.KeysIn(invocation)
         : command.KeysIn(invocation).Where(static key => key.Span.IndexOfAnyExceptInRange((byte)'-', (byte)'9') >= 0);
 
+    public CancellationToken Cancelled => cancelled;
+
+    /// <summary>Whether it has listed keys or used very many, and so may have outlasted the request timeout.</summary>
+    public bool RunsLong { get; set; }
+
     public bool IsCancelled => cancelled.IsCancellationRequested;
 
     public long ArrivedAt { get; init; }

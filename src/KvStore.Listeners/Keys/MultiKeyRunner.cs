@@ -17,7 +17,7 @@ namespace KvStore.Listeners.Keys;
 /// Runs a command atomically on all its keys: on their common leader, as one part for each partition, or on copies of the keys
 /// if it combines those of several partitions. Thread-safe.
 /// </summary>
-internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
+internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, KeyListing listing)
 {
     /// <summary>Begins with Redis Cluster's message, which clients recognize.</summary>
     private const string Apart = "Keys in request don't hash to the same slot. Nothing was done.";
@@ -41,8 +41,8 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
     private readonly CommandLanes _scatterLanes = new(gateway, new ScatterRunner(gateway, ring));
     private CommandLanes? _copyLanes;
 
-    private CommandLanes CopyLanes =>
-        LazyInitializer.EnsureInitialized(ref _copyLanes, () => new CommandLanes(gateway, new CopyRunner(gateway, ring, _local)));
+    private CommandLanes CopyLanes => LazyInitializer.EnsureInitialized(
+        ref _copyLanes, () => new CommandLanes(gateway, new CopyRunner(gateway, ring, _local, listing)));
 
     public Task<Outcome<Reply>> Run(
         BucketDefinition bucket, Command command, Invocation invocation, CancellationToken cancelled) =>
@@ -150,6 +150,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring)
             var (keys, reply) = await RunHere(bucket, command, invocation);
             if (keys.Undeclared.Missing is not [var undeclared, ..])
             {
+                if (keys.Undeclared.Elsewhere is { } elsewhere) return elsewhere;
                 if (keys.EffectsOrNull is not { } effects) return reply;
                 if (KeySpaces.NotServingAt(ring()) is { } cannotPublish) return cannotPublish;
                 _publisher.OnAcknowledged(bucket.Name, effects);

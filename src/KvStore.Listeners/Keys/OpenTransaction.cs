@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using KvStore.Commands.Codecs;
+using KvStore.Commands.Copies;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
@@ -14,12 +15,15 @@ namespace KvStore.Listeners.Keys;
 
 /// <summary>
 /// A listener's handle on one transaction across partitions, which this node coordinates. It serves one call at a time. Any
-/// result without replies has ended the transaction. Recovery aborts one that holds a part for more than about three seconds.
+/// result without replies has ended the transaction. Recovery aborts one that holds a part for more than a few seconds.
 /// </summary>
 internal sealed class OpenTransaction(KeyValueGateway gateway)
 {
     /// <summary>A call's three phases each have the request timeout, and the rest is a margin.</summary>
     private const int Timeouts = 4;
+
+    /// <summary>The room for the overhead of replies, which the limit on fetched bytes does not count.</summary>
+    private const int FetchMarginBytes = 1 << 20;
 
     private readonly IActorRef _coordinator =
         gateway.Admission is { } gate ? new CountedCoordinator(gateway.Coordinator, gate) : gateway.Coordinator;
@@ -27,6 +31,12 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     private TransactionCoordinator? _open;
     private BucketKey? _shard;
     private BucketName? _internalBucket;
+
+    /// <summary>The time allowed for each call of an open transaction.</summary>
+    public TimeSpan Timeout { get; set; } = gateway.MaxBudget;
+
+    /// <summary>Whether its reads fetch copies, and so are refused as soon as their known sizes exceed that limit.</summary>
+    public bool IsFetching { get; init; }
 
     /// <summary>Runs a whole transaction in one call.</summary>
     /// <param name="parts">The parts, in partition order.</param>
@@ -53,7 +63,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     {
         if (_shard is not null && _open is null) throw new InvalidOperationException("The transaction has ended.");
         _shard ??= call.Parts.Concat(call.Reads).First().Key;
-        return new TransactionsActor.Run(call.Parts, gateway.MaxBudget)
+        return new TransactionsActor.Run(call.Parts, Timeout)
         {
             Call = call with { SurvivesRejection = true },
             Key = _shard.Value,
@@ -89,6 +99,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
         var (memory, larger, reserved) = (ReplyMemory.Current, ImmutableDictionary<Key, int>.Empty, 0L);
         var common = memory is null ? 0 : Math.Min(gateway.FirstReplyLimit(), gateway.Memory.SmallReplyBytes);
         var count = run.Parts.Length + (run.Call?.Reads.Length ?? 0);
+        var sizes = ImmutableDictionary<Key, long>.Empty;
         for (var refusals = 1; ; refusals++)
         {
             var ended = await AskInTurn(run with { ReplyLimitOf = LimitOf }, reserved, cancelled);
@@ -98,6 +109,10 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
             // The other parts are often similar, and each would cost another attempt.
             common = Math.Max(common, Math.Min(shortage.NextLimit, CommandLimits.MaxAtomicBytes / count));
             var key = Key.Create(shortage.Part);
+            // A part that lacks memory for its work reports no size.
+            if (shortage.Bytes != CommandMemory.HeavyLimit) sizes = sizes.SetItem(key, shortage.Bytes);
+            if (IsFetching && sizes.Values.Sum() > CopyLimits.MaxFetchedBytes + FetchMarginBytes)
+                return PartReplies.Failed(Problem.Wrong(CopyLimits.TooLarge.Text));
             if (shortage.NextLimit > larger.GetValueOrDefault(key))
                 (larger, refusals) = (larger.SetItem(key, shortage.NextLimit), 1);
             if (larger.Values.Sum(bytes => (long)bytes) > gateway.Memory.MaxRequestBytes)

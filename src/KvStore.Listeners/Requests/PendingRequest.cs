@@ -20,7 +20,7 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
 {
     private const int MaxRefusalsInBurst = 3, BytesInBurst = 4 << 20;
 
-    /// <summary>The factor by which a timeout grows while large requests queue.</summary>
+    /// <summary>The factor by which a timeout grows while large requests queue, and for heavy commands.</summary>
     private const int Extension = 4;
 
     /// <summary>A request that has waited for less is sent even if its client has left, like one that never waits.</summary>
@@ -315,6 +315,9 @@ internal abstract class PendingRequest : MinimalActorRef, IThreadPoolWorkItem
         next.ReplyLimit = limit;
         (_request, _reply, _hasBegun, _isResolving) = (next, null, false, false);
         _isSettled = false;
+        // A script with tens of thousands of keys needs seconds to read them.
+        var isHeavy = next is ClientProtocol.RunCommand && limit >= CommandMemory.HeavyLimit;
+        if (isHeavy && memory.IsPatient) ExtendTimeout();
         if (next is ClientProtocol.ILeaderRequest write) _sender.WriteObserver?.Invoke(write, _cancelled);
         Send(reserved: limit);
     }

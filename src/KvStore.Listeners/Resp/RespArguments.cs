@@ -12,8 +12,7 @@ internal static class RespArguments
 
     public static readonly RespReply.Error NotAnInteger = Replies.Of(CommandErrors.NotAnInteger);
 
-    public static readonly RespReply.Error PatternTooLong = new("ERR",
-        $"a pattern has at most {GlobPattern.MaxBytes} bytes, and this one has more; nothing was done, ask with a shorter one");
+    public static readonly RespReply.Error PatternTooLong = Replies.Of(CommandErrors.PatternTooLong);
 
     /// <summary>Returns the argument in upper case, because options are case-insensitive.</summary>
     public static string Keyword(ReadOnlyMemory<byte> argument) => Encoding.Latin1.GetString(argument.Span).ToUpperInvariant();

@@ -474,7 +474,8 @@ internal sealed class RespPipeline(
     /// <summary>Returns the end of the earlier commands that a command must wait for, or null if there are none.</summary>
     private Task? EarlierOf(PipelinedCommand command, RespCommandInfo info, RespRequest request, long argumentBytes)
     {
-        var origin = command.Origin = new CommandOrigin { KeepsSlots = session.Slots is not null };
+        var isClusterPort = session.Slots is not null;
+        var origin = command.Origin = new() { KeepsSlots = isClusterPort, Share = isClusterPort ? session.Share : null };
         var (range, arguments) = request.Transaction is { } transaction
             ? (KeyRange.All, transaction.Keys)
             : info.LocateKeys(request.Arguments);

@@ -93,13 +93,24 @@ public sealed class CopyEvaluationSpec
     [Theory]
     [InlineData("for i = 1, 33 do redis.call('STRLEN', i) end", "too much data")]
     [InlineData("for i = 1, 16 do redis.call('COPY', 1, -i) end", "too much data")]
-    [InlineData("for i = 1, 5000 do redis.call('GET', -i) end", "too many keys")]
+    [InlineData("for i = 1, 50001 do redis.call('EXISTS', -i, 'a' .. i) end", "too many keys")]
+    [InlineData("local s = ('x'):rep(2000) for i = 1, 5000 do redis.call('GET', s .. i) end", "too many keys")]
     public void A_command_beyond_a_limit_is_refused(string script, string error)
     {
         var large = KeyValue.Value(new byte[1 << 20]);
         for (var i = 1; i <= 33; i++) _leaders[$"{i}"] = large;
         var refusal = Assert.IsType<CopyStep.Refuse>(Evaluate(Read("EVAL", script, "0")));
         Assert.Contains(error, refusal.Error.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Many_keys_are_fetched_in_pieces_and_committed_together()
+    {
+        _leaders["k4999"] = KeyValue.Value(Bytes("1"));
+        var commit = Evaluate(Read("EVAL", "for i = 1, 5000 do redis.call('DEL', 'k' .. i) end", "0"));
+        Assert.Equal(1, _copies.Rounds);
+        Assert.True(TryCommit(commit));
+        Assert.False(_leaders["k4999"].Exists);
     }
 
     [Fact]

@@ -238,8 +238,12 @@ public sealed class LimitsDocumentSpec
     [Fact]
     public void The_manual_has_the_limits_of_transactions() => AssertTable("Transactions",
     [
-        ("keys of a script or `MSETNX`, or of a transaction in one partition",
-            $"{Number(BatchLimits.MaxKeys)}, including undeclared keys", Error),
+        ("declared keys of a script, `MSETNX` or transaction in one partition", Number(BatchLimits.MaxKeys), Error),
+        ("keys that a script or `SORT` uses, including undeclared and absent ones",
+            $"{Number(BatchLimits.MaxUsedKeys)}, with {Bytes(KeyLimits.MaxNameBytes)} of names", Error),
+        ("keys that a script changes",
+            $"{Number(BatchLimits.MaxChangedKeys)}. Above {Number(BatchLimits.MaxKeys)} in one partition, each counts as "
+            + $"{KeyLimits.BytesOfChange} further bytes", Error),
         ("keys of an atomic `MSET`, `MGET`, `DEL` or `EXISTS`", Number(BatchLimits.MaxKeys),
             "it works key by key, as it does beyond the sizes below"),
         ("evaluations in which a script or `SORT` finds its undeclared keys", Number(UndeclaredKeys.MaxEvaluations), Error),
@@ -266,6 +270,9 @@ public sealed class LimitsDocumentSpec
             $"{Bytes(ScriptLimits.SourceBytes)}, with {Number(ScriptLimits.Branches)} of `and`, `or`, `elseif`, `break` and `%`",
             Error),
         ("argument of `EVAL`, `EVALSHA` or `FCALL`", AsValue, Error),
+        ("keys that a script lists with `KEYS` and `SCAN`",
+            $"{Number(KeyListings.MaxKeys)}, with {Bytes(KeyLimits.MaxNameBytes)} of names, in {KeyListings.MaxListings} "
+            + "listings", Error),
         ("repetitions and captures in a pattern", Number(ScriptLimits.PatternDepth), "an error inside the script"),
         ("concurrent scripts on a connection", Number(RespLimits.MaxScriptsInFlight), Wait),
         ("scripts cached by a node",

@@ -91,7 +91,10 @@ internal static unsafe class HostFunctions
     {
         if (WordsOf(lua) is not { } words) return 0;
         var reply = _calls!.Run(words, out var steps);
-        LuaMeter.Of(lua)->Spend(50 + steps);
+        var meter = LuaMeter.Of(lua);
+        if (_calls.HasTooManyKeys) meter->Stop(ScriptLimit.Keys);
+        meter->Hold(-ScriptCalls.SizeOf(words));
+        if (!meter->Spend(50 + steps)) return 0;
         PushAnswer(lua, reply, isResp3: ToBoolean(lua, 2) != 0);
         return 1;
     }
@@ -100,10 +103,14 @@ internal static unsafe class HostFunctions
     {
         if (WordsOf(lua) is not { } words) return 0;
         PushBoolean(lua, _calls?.Allows(words) != false ? 1 : 0);
+        LuaMeter.Of(lua)->Hold(-ScriptCalls.SizeOf(words));
         return 1;
     }
 
-    /// <summary>Copies the command in the first argument. Returns null if the script has reached a limit.</summary>
+    /// <summary>
+    /// Copies the command in the first argument, and charges its memory, which the caller releases. Returns null if the script
+    /// has reached a limit.
+    /// </summary>
     private static List<ReadOnlyMemory<byte>>? WordsOf(nint lua)
     {
         var meter = LuaMeter.Of(lua);
@@ -113,6 +120,7 @@ internal static unsafe class HostFunctions
             // These bytes leave Lua's memory limit and may be retained, so their step cost bounds them.
             var word = TypeOf(lua, -1) == LuaType.Number ? ArgumentOf(ToNumber(lua, -1)) : BytesAt(lua, -1);
             if (!meter->Spend(30 + word.Length / 3)) return null;
+            if (!meter->Hold(word.Length)) return null;
             words.Add(word.ToArray());
         }
         return words;

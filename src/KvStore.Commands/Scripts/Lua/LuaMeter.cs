@@ -75,6 +75,17 @@ internal unsafe struct LuaMeter
         return Reached == ScriptLimit.None;
     }
 
+    /// <summary>
+    /// Charges or releases memory outside Lua. Returns false if the script is stopped, also because one of its commands has
+    /// lacked memory.
+    /// </summary>
+    public bool Hold(long bytes)
+    {
+        var fits = _work!.Hold(bytes);
+        if (!fits) Stop(ScriptLimit.Memory);
+        return Reached == ScriptLimit.None;
+    }
+
     public void Stop(ScriptLimit limit)
     {
         if (Reached != ScriptLimit.None) return;

@@ -22,6 +22,9 @@ namespace KvStore.Core.Leaders;
 /// </summary>
 internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition bucket, IReadOnlyList<BatchCall> calls)
 {
+    /// <summary>What an unchanged key counts as in a batch of very many keys, so that one message holds all its states.</summary>
+    private const int MinSpreadBytes = BatchLimits.MaxWrittenBytes / 15_000;
+
     private CachedReply[] _replies = [];
     private (ReplyCache Cache, TimeSpan At) _run;
     private bool _hasNoEffect;
@@ -225,10 +228,13 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     }
 
     /// <summary>Returns the size of an unchanged key that must be replicated, or 0 for any other.</summary>
-    private static long BytesToSpread(BatchKey key, SiblingSet state) =>
-        key is { IsUsedByWrite: true, IsChanged: false, IsRecord: false } && !key.InTwoSites.Covers(state.Context)
-            ? 1 + key.Name.Key.Length + (state.Cells.IsLarge ? 0 : state.ValueBytes())
-            : 0;
+    private long BytesToSpread(BatchKey key, SiblingSet state)
+    {
+        if (key is not { IsUsedByWrite: true, IsChanged: false, IsRecord: false }) return 0;
+        if (key.InTwoSites.Covers(state.Context)) return 0;
+        long bytes = 1 + key.Name.Key.Length + (state.Cells.IsLarge ? 0 : state.ValueBytes());
+        return Keys.Length > BatchLimits.MaxChangedKeys ? Math.Max(bytes, MinSpreadBytes) : bytes;
+    }
 
     /// <summary>Postpones the calls if such keys do not fit beside their changes. The batch then replicates only keys.</summary>
     private void MakeRoomToSpread(ReadOnlySpan<SiblingSet> stored)

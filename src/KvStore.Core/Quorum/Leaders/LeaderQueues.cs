@@ -20,6 +20,9 @@ internal sealed class LeaderQueues
     /// <summary>The same limit for requeued calls, which have been in one batch and have since found more keys.</summary>
     private const int MaxRequeuedKeys = 256;
 
+    /// <summary>The keys of a larger batch are evicted by a tick, because the partition's next call may never come.</summary>
+    private const int MaxLingeringKeys = 128;
+
     /// <summary>After this time a batch reads the reservation again, because another leader may have ended it.</summary>
     private static readonly TimeSpan HoldFor = TimeSpan.FromMilliseconds(200);
 
@@ -31,6 +34,7 @@ internal sealed class LeaderQueues
     private readonly Queue<LeaderKey> _ready = new();
     private readonly List<LeaderKey> _batchKeys = [];
     private readonly Dictionary<BucketKey, (LeaderKey[] Keys, TimeSpan Until)> _holds = [];
+    private TimeSpan _evictAt;
 
     /// <summary>The number of tracked keys.</summary>
     public int Count => _keys.Count;
@@ -56,10 +60,15 @@ internal sealed class LeaderQueues
         return new CommandBatch([new BatchKey(name) { NeedsQuorumRead = true }], bucket, [call]);
     }
 
-    /// <summary>Ends the holds that are overdue, and requests a tick for the next one.</summary>
+    /// <summary>Ends the holds that are overdue, and requests a tick for the next one or for an eviction.</summary>
     public void EndOverdueHolds(TimeSpan now, List<LeaderEffect> effects)
     {
-        if (_holds.Count == 0) return;
+        if (_holds.Count == 0)
+        {
+            if (now < _evictAt) effects.Add(new LeaderEffect.StartTimer { After = _evictAt - now });
+            return;
+        }
+
         var next = TimeSpan.MaxValue;
         foreach (var (record, hold) in _holds)
         {
@@ -92,6 +101,8 @@ internal sealed class LeaderQueues
     public void End(CommandBatch batch, TimeSpan? freshUntil, TimeSpan now = default)
     {
         var isDone = freshUntil != TimeSpan.Zero;
+        var hasManyKeys = batch.Keys.Length > MaxLingeringKeys || (batch.Part is not null && _idle.Count > MaxLingeringKeys);
+        if (hasManyKeys) _evictAt = now + TermlessBatchScheduler.Freshness;
         // The end of a part may not have read its keys.
         if (isDone && batch.Part is { Finishes: true }) freshUntil = null;
         foreach (var key in batch.Keys)
@@ -163,6 +174,8 @@ internal sealed class LeaderQueues
         if (_keys.Count > 0 || _keys.Capacity <= MaxRequeuedKeys) return;
         _keys.TrimExcess();
         _idle.TrimExcess();
+        _ready.TrimExcess();
+        _batchKeys.TrimExcess();
     }
 
     /// <summary>
@@ -278,6 +291,8 @@ internal sealed class LeaderQueues
     {
         // A new call may miss keys of its own. If one joined each time, the requeued calls would never finish.
         if (first.IsRequeued && !waiting.IsRequeued) return false;
+        // The limit on changed keys is checked for each command, so only one may use a batch that could exceed it.
+        if (_batchKeys.Count > BatchLimits.MaxChangedKeys) return false;
         var room = Math.Max(0, (waiting.IsRequeued ? MaxRequeuedKeys : MaxCoalescedKeys) - _batchKeys.Count);
         foreach (var key in waiting.Keys)
         {

@@ -108,7 +108,7 @@ internal sealed class HeldParts
         }
 
         foreach (var entry in _entries.Values.SelectMany(static entries => entries))
-            entry.Checks = ReservedKeys.OverdueAfterChecks;
+            entry.Checks = PartRecovery.MaxChecks;
     }
 
     /// <summary>Records the stored state of a transaction's record, and the one that is being stored.</summary>
@@ -140,7 +140,8 @@ internal sealed class HeldParts
         var overdue = new List<PreparedPart>();
         foreach (var entry in _entries.Values.SelectMany(static entries => entries))
         {
-            if (++entry.Checks >= ReservedKeys.OverdueAfterChecks) overdue.Add(entry.Part);
+            entry.Checks++;
+            if (entry.Checks >= PartRecovery.ChecksBefore(entry.Part.Keys.Length)) overdue.Add(entry.Part);
         }
 
         return overdue;

@@ -12,8 +12,19 @@ namespace KvStore.Core.Transactions;
 /// <param name="timeout">The time allowed for each step.</param>
 internal sealed class PartRecovery(TransactionName name, BucketKey key, TimeSpan timeout) : IStepSequence
 {
+    /// <summary>The most checks after which a part is overdue.</summary>
+    public const int MaxChecks = 15;
+
+    private const int MinChecks = 3, KeysPerCheck = 32;
+
     /// <summary>The chosen decision; null until it is known.</summary>
     public TransactionDecision? Decision { get; private set; }
+
+    /// <summary>
+    /// Returns the number of checks, a second apart, after which a part is overdue. One with many keys may belong to a script
+    /// with as many in every partition, whose other parts take seconds to prepare.
+    /// </summary>
+    public static int ChecksBefore(int keys) => Math.Min(MinChecks + (keys / KeysPerCheck), MaxChecks);
 
     public void Start(TimeSpan now, List<StepRequest> requests) =>
         requests.Add(new StepRequest(key, new TransactionStep(StepKind.Propose, name), now + timeout));

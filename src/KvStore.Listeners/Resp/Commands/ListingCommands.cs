@@ -1,9 +1,8 @@
-using System.Buffers.Text;
 using KvStore.Commands;
+using KvStore.Commands.Keys;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Requests;
@@ -111,7 +110,7 @@ internal static class ListingCommands
 
     private static async ValueTask<RespResult> Scan(ScanReadAhead ahead, KeyListing listing, RespRequest request)
     {
-        if (!ScanOptions.Parse(request.Arguments).TryGet(out var options, out var problem)) return RespArguments.Error(problem);
+        if (!ScanOptions.TryParse(request.Arguments, out var options, out var wrong)) return Replies.Of(wrong);
         var found = new List<RespReply>();
         var share = request.Session.Share();
         listing = listing.Preferring(options.Pattern);
@@ -119,7 +118,7 @@ internal static class ListingCommands
         for (var pages = 0; next is { } from && found.Count < options.Count && pages < PagesOfScan; pages++)
         {
             if (!(await listing.ScanPage(ahead, request.Bucket, from, options.Count, options.Only, request.Cancelled))
-                .TryGet(out var page, out problem))
+                .TryGet(out var page, out var problem))
                 return RespArguments.Error(problem);
             Add(found, Readable(request, page.Keys), options.Pattern);
             next = listing.Within(share, page.Next);
@@ -158,56 +157,6 @@ internal static class ListingCommands
         {
             if (pattern is not { } wanted || GlobPattern.Matches(wanted.Span, key.Span))
                 found.Add(new RespReply.Bulk(key.Memory));
-        }
-    }
-
-    /// <summary>The options of SCAN.</summary>
-    /// <param name="From">The cursor.</param>
-    /// <param name="Count">The approximate number of keys to return.</param>
-    /// <param name="Pattern">The pattern to match; null for all keys.</param>
-    /// <param name="Only">The type to match; null for all types.</param>
-    /// <param name="IsOfOtherType">Whether the requested type is unsupported, so that no key matches.</param>
-    private readonly record struct ScanOptions(
-        ScanPosition From, int Count, ReadOnlyMemory<byte>? Pattern, ObjectType? Only, bool IsOfOtherType)
-    {
-        private const int DefaultCount = 10;
-
-        /// <summary>A larger COUNT is reduced to this.</summary>
-        private const int MaxCount = 10_000;
-
-        public static Outcome<ScanOptions> Parse(IReadOnlyList<ReadOnlyMemory<byte>> arguments)
-        {
-            var cursor = arguments[0].Span;
-            if (!Utf8Parser.TryParse(cursor, out ulong from, out var used) || used != cursor.Length
-                || from > ScanPosition.MaxValue)
-                return Problem.Wrong("invalid cursor");
-            var options = new ScanOptions(new ScanPosition(from), DefaultCount, Pattern: null, Only: null, IsOfOtherType: false);
-            for (var i = 1; i < arguments.Count; i += 2)
-            {
-                if (i + 1 == arguments.Count) return Problem.Wrong(RespArguments.Syntax.Text);
-                switch (RespArguments.Keyword(arguments[i]))
-                {
-                    case "COUNT":
-                        if (!ArgumentParser.TryInteger(arguments[i + 1], out var count))
-                            return Problem.Wrong(RespArguments.NotAnInteger.Text);
-                        if (count < 1) return Problem.Wrong(RespArguments.Syntax.Text);
-                        options = options with { Count = (int)Math.Min(count, MaxCount) };
-                        break;
-                    case "MATCH":
-                        if (arguments[i + 1].Length > GlobPattern.MaxBytes)
-                            return Problem.Wrong(RespArguments.PatternTooLong.Text);
-                        options = options with { Pattern = arguments[i + 1] };
-                        break;
-                    case "TYPE":
-                        var name = RespArguments.Keyword(arguments[i + 1]).ToLowerInvariant();
-                        var only = Enum.GetValues<ObjectType>().Cast<ObjectType?>().FirstOrDefault(type => type?.Name() == name);
-                        options = options with { Only = only, IsOfOtherType = only is null };
-                        break;
-                    default:
-                        return Problem.Wrong(RespArguments.Syntax.Text);
-                }
-            }
-            return options;
         }
     }
 }

@@ -1,6 +1,7 @@
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Strong;
+using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Transactions;
 using KvStore.Wire;
@@ -13,8 +14,6 @@ namespace KvStore.Node.PartitionLogs;
 /// </summary>
 internal sealed class ReservationWatch(PartitionTimers timers, Action<object> publish)
 {
-    private const int OverdueAfterChecks = 3;
-
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private Dictionary<ulong, int> _checksByStamp = [];
@@ -40,7 +39,8 @@ internal sealed class ReservationWatch(PartitionTimers timers, Action<object> pu
         foreach (var held in check.Found)
         {
             var checks = _checksByStamp[held.Stamp] = before.GetValueOrDefault(held.Stamp) + 1;
-            if (checks >= OverdueAfterChecks && held.IsValidIn(ring)) publish(new OverduePart(held.Transaction, held.Key));
+            var isOverdue = checks >= PartRecovery.ChecksBefore(held.KeyHashes.Length);
+            if (isOverdue && held.IsValidIn(ring)) publish(new OverduePart(held.Transaction, held.Key));
         }
     }
 

@@ -14,7 +14,14 @@ namespace KvStore.Node.Coordination;
 /// </summary>
 internal sealed class BatchMemory(RequestMemory reads)
 {
+    /// <summary>The room for the clocks of the states, which the limit on values does not count.</summary>
+    private const int MarginBytes = 1 << 20;
+
     private RequestMemory.Share? _share;
+    private long _expectedBytes;
+
+    /// <summary>Whether the sizes that replicas have reported exceed what a batch may read.</summary>
+    public bool IsOverBudget => _expectedBytes > BatchLimits.MaxRead + MarginBytes;
 
     /// <summary>The size of the state that did not fit; otherwise 0.</summary>
     public int Missing { get; private set; }
@@ -27,8 +34,12 @@ internal sealed class BatchMemory(RequestMemory reads)
             ? new BatchMemory(stage)
             : null;
 
+    /// <summary>Counts a key's reported size, before its state is loaded.</summary>
+    public void Expect(int bytes) => _expectedBytes += bytes;
+
     public bool TryReserve(int bytes)
     {
+        if (IsOverBudget) return false;
         if (!(_share ??= reads.Open()).TryTake(bytes)) Missing = bytes;
         return Missing == 0;
     }

@@ -19,6 +19,12 @@ internal sealed class BatchRead(
     /// <summary>The number of concurrent reads. A link can buffer this many values of the usual maximum size.</summary>
     private const int MaxConcurrent = 16;
 
+    /// <summary>The same for a script with very many keys. Its memory limits the large values that are in flight.</summary>
+    private const int MaxConcurrentOfMany = 256;
+
+    private readonly int _concurrent =
+        memory is not null && batch.Keys.Length > BatchLimits.MaxKeys ? MaxConcurrentOfMany : MaxConcurrent;
+
     private readonly Dictionary<long, KeyRead> _open = [];
     private int _next;
     private long _bytes;
@@ -34,7 +40,7 @@ internal sealed class BatchRead(
 
     public void StartMore(TimeSpan timeout)
     {
-        for (; Outcome is null && _open.Count < MaxConcurrent && _next < batch.Keys.Length; _next++)
+        for (; Outcome is null && _open.Count < _concurrent && _next < batch.Keys.Length; _next++)
         {
             if (!batch.Keys[_next].NeedsQuorumRead) continue;
             var read = new KeyRead(context, PreferenceList, quorum, batch, batch.Keys[_next], timeout)
@@ -67,7 +73,8 @@ internal sealed class BatchRead(
         IsSloppy |= read.IsSloppy;
         if (read.PreferenceList.Epoch > PreferenceList.Epoch) PreferenceList = read.PreferenceList;
         foreach (var state in batch.Keys[index].PeerStates) _bytes += state.ValueBytes();
-        if (outcome != GetResult.Done) Outcome = CommandFailure.TooFewPrimaries;
+        if (memory is { IsOverBudget: true }) Outcome = CommandFailure.OverBudget;
+        else if (outcome != GetResult.Done) Outcome = CommandFailure.TooFewPrimaries;
         else if (_bytes > BatchLimits.MaxRead) Outcome = CommandFailure.OverBudget;
     }
 }

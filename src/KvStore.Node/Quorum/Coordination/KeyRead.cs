@@ -71,6 +71,7 @@ internal sealed class KeyRead(
     {
         if (message is ReplicaProtocol.ReplicaRefused { Bytes: > 0 } large && Memory is not null)
         {
+            if (_reservedBytes == 0) Memory.Expect(large.Bytes);
             _reservedBytes = new ReplyShortage(large.Bytes).NextLimit;
             if (Memory.TryReserve(_reservedBytes)) ReadAgain(large.Node);
             else Finish(GetResult.QuorumImpossible);

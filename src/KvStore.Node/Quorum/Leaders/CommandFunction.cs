@@ -28,6 +28,12 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
 
     public ImmutableArray<BucketKey> Keys { get; private set; } = ImmutableCollectionsMarshal.AsImmutableArray(command.Keys);
 
+    /// <summary>
+    /// The keys that the end of its part must queue for. A long part leaves out the unchanged ones but the first, because the
+    /// ends of all parts run at once.
+    /// </summary>
+    public ImmutableArray<BucketKey> KeysToFinish { get; private set; }
+
     public ReceivedCommand Received => command;
 
     public bool MayStoreValue => command.Command.MayStoreValue;
@@ -78,7 +84,18 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
             if (values[i] is { } after) changes[i] = ContentOf(after);
         }
 
+        KeysToFinish = values.Length > MaxShortKeys ? FirstAndChanged(names, values) : Keys;
         return result.Answer;
+    }
+
+    private static ImmutableArray<BucketKey> FirstAndChanged(ReadOnlySpan<BucketKey> names, KeyValue?[] changes)
+    {
+        var keys = ImmutableArray.CreateBuilder<BucketKey>();
+        for (var i = 0; i < names.Length; i++)
+        {
+            if (i == 0 || changes[i] is not null) keys.Add(names[i]);
+        }
+        return keys.ToImmutable();
     }
 
     /// <summary>Whether a command is or contains a script, a SORT or an LCS, or is a long transaction.</summary>

@@ -41,7 +41,8 @@ internal sealed class LeaderParts
         if (done is { Stamp: { } stamp, Commands: CommandFunction commands })
         {
             Sweep(now);
-            _entries[step.Transaction] = new Entry(step.Round, stamp, commands.Keys, new(commands.Effects), now + Lifetime);
+            _entries[step.Transaction] =
+                new Entry(step.Round, stamp, commands.KeysToFinish, new(commands.Effects), now + Lifetime);
         }
 
         if (done.Finishes && _entries.TryGetValue(step.Transaction, out var entry) && entry.Round <= step.Round)

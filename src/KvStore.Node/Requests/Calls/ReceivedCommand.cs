@@ -62,16 +62,22 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     public static bool TryRead(
         ClientProtocol.RunCommand request, TimeSpan now, [NotNullWhen(true)] out ReceivedCommand? received,
         [NotNullWhen(false)] out string? error) =>
-        TryRead(request.Key, request.Invocation, now + request.Budget, out received, out error);
+        TryRead(request.Key, request.Invocation, now + request.Budget, BatchLimits.MaxKeys, out received, out error);
 
+    /// <summary>Parses a part of a transaction. That of a script declares all keys that the script has used.</summary>
     public static bool TryRead(
         BucketKey routedBy, ReadOnlyMemory<byte> encoded, TimeSpan deadline, [NotNullWhen(true)] out ReceivedCommand? received,
-        [NotNullWhen(false)] out string? error)
+        [NotNullWhen(false)] out string? error) =>
+        TryRead(routedBy, encoded, deadline, BatchLimits.MaxUsedKeys, out received, out error);
+
+    private static bool TryRead(
+        BucketKey routedBy, ReadOnlyMemory<byte> encoded, TimeSpan deadline, int maxKeys,
+        [NotNullWhen(true)] out ReceivedCommand? received, [NotNullWhen(false)] out string? error)
     {
         (received, error) = (null, null);
         if (!InvocationCodec.TryRead(encoded, out var invocation)) error = "The command is damaged. Nothing was done.";
         else if (!CommandTable.TryParse(invocation, out var command, out var parseError)) error = parseError.Text;
-        else if (KeysOf(command, invocation, routedBy) is { } keys)
+        else if (KeysOf(command, invocation, routedBy, maxKeys) is { } keys)
             received = new ReceivedCommand(command, invocation, keys, deadline);
         else error = $"{invocation.Name} has too many keys, or a key is empty or too long. Nothing was done.";
         return received is not null;
@@ -201,6 +207,13 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     {
         // Each script has a time limit, but a batch may contain thousands of scripts, so check the deadline before each.
         var isLate = command is not KeyCommand && at.Clock?.Invoke() >= deadline;
+        // A batch limits only the keys that it reads, and it does not read those of a recent evaluation again.
+        if (evaluation > 1 && !at.IsCommitted && LoadedBytesOf(values) > BatchLimits.MaxRead)
+        {
+            values.Clear();
+            return ResultOf(KeyLimits.TooMuchRead);
+        }
+
         var first = keys[0];
         var all = new KeyValues { Undeclared = new UndeclaredKeys(first.Key.Memory), Work = at.Work ?? new WorkBudget() };
         for (var i = 0; i < names.Length; i++) all.Add(names[i].Key.Memory, values[i]!.Value);
@@ -208,17 +221,10 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         var answer = isLate ? TooLate : all.Run(command, invocation, at);
         _scriptNeedsRoom = all.ScriptNeedsRoom;
         var missing = all.Undeclared.Missing;
-        if (missing.Count > 0
-            && (evaluation >= UndeclaredKeys.MaxEvaluations || names.Length + missing.Count > BatchLimits.MaxKeys))
+        if (RefusalOf(all, at, evaluation) is { } refusal)
         {
             values.Clear();
-            return ResultOf(UndeclaredKeys.TooMany);
-        }
-
-        if (all.Undeclared.Elsewhere is { } elsewhere && missing.Count == 0 && !at.IsCommitted)
-        {
-            values.Clear();
-            return ResultOf(elsewhere);
+            return ResultOf(refusal);
         }
 
         for (var i = 0; i < names.Length; i++) values[i] = all.ChangeOf(names[i].Key.Memory);
@@ -228,13 +234,32 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         };
     }
 
-    private static BucketKey[]? KeysOf(Command command, Invocation invocation, BucketKey first)
+    /// <summary>Returns the reply that replaces the result of an evaluation, or null.</summary>
+    private static Reply.Error? RefusalOf(KeyValues all, in CommandContext at, int evaluation)
+    {
+        if (all.Undeclared.HasTooManyKeys) return KeyLimits.TooManyUsed;
+        if (all.Undeclared.Missing.Count > 0) return evaluation >= UndeclaredKeys.MaxEvaluations ? KeyLimits.TooManyUsed : null;
+        if (at.IsCommitted) return null;
+        if (all.Undeclared.Elsewhere is { } elsewhere) return elsewhere;
+        return all.HasTooManyChanges ? KeyLimits.TooManyChanged : null;
+    }
+
+    /// <summary>The pages of a large object are read on demand, and have their own limit.</summary>
+    private static long LoadedBytesOf(ReadOnlySpan<KeyValue?> values)
+    {
+        var bytes = 0L;
+        foreach (var value in values)
+            bytes += value!.Value.Members is { Cells.IsLarge: false } small ? small.Bytes : value.Value.Bytes.Length;
+        return bytes;
+    }
+
+    private static BucketKey[]? KeysOf(Command command, Invocation invocation, BucketKey first, int maxKeys)
     {
         if (command is KeyCommand) return [first];
         var keys = new List<BucketKey>();
         foreach (var name in command.KeysIn(invocation).Prepend(first.Key.Memory).Distinct(BytesComparer.Instance))
         {
-            if (keys.Count == BatchLimits.MaxKeys || !Key.TryCreate(name, out var key, out _)) return null;
+            if (keys.Count == maxKeys || !Key.TryCreate(name, out var key, out _)) return null;
             keys.Add(first with { Key = key });
         }
         return [.. keys];

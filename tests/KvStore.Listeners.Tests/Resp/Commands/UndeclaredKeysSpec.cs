@@ -68,11 +68,39 @@ public sealed class UndeclaredKeysSpec(RespNode node) : IClassFixture<RespNode>
     {
         using var redis = new RawRedis(node.Port.Port);
         redis.Ask("KV.USE", bucket);
-        Assert.Contains(
-            "too many undeclared keys", redis.Ask("EVAL", "for i = 1, 5000 do redis.call('SET', '{x}' .. i, 1) end", "1", "{x}k"),
-            StringComparison.Ordinal);
-        Assert.Equal(":0\r\n", redis.Ask("EXISTS", "{x}1"));
+        const string script = "local name = '{x}' .. ('x'):rep(2000) redis.call('SET', KEYS[1], 1) "
+            + "for i = 1, 5000 do redis.call('GET', name .. i) end";
+        Assert.Contains("too many undeclared keys", redis.Ask("EVAL", script, "1", "{x}k"), StringComparison.Ordinal);
+        Assert.Equal(":0\r\n", redis.Ask("EXISTS", "{x}k"));
     }
+
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData("{many}")]
+    [InlineData("many:")]
+    public void Too_many_changes_are_refused(string prefix)
+    {
+        using var redis = new RawRedis(node.Port.Port);
+        const string script = "for i = 0, 50 do local t = {} for j = 1, 2000 do t[j] = ARGV[1] .. (2000 * i + j) end "
+            + "redis.call('MSET', unpack(t)) end";
+        Assert.Contains("changes too many keys", redis.Ask("EVAL", script, "0", prefix), StringComparison.Ordinal);
+        Assert.Equal(":0\r\n", redis.Ask("EXISTS", $"{prefix}1"));
+    }
+
+    [Theory]
+    [InlineData("default", "{backlog}:")]
+    [InlineData("default", "backlog:")]
+    public void A_script_removes_a_backlog_of_jobs(string bucket, string prefix) => RemoveBacklog(bucket, prefix, jobs: 800);
+
+    /// <summary>BullMQ cleans 10,000 jobs at a time.</summary>
+    [Theory]
+    [Trait("Run", "Release")]
+    [InlineData("default", "{large}:")]
+    [InlineData("default", "large:")]
+    [InlineData(RespNode.Strong, "{large}:")]
+    [InlineData(RespNode.Strong, "large:")]
+    public void A_script_removes_a_large_backlog_of_jobs(string bucket, string prefix) =>
+        RemoveBacklog(bucket, prefix, jobs: 10_000);
 
     [Theory]
     [InlineData("default")]
@@ -89,6 +117,22 @@ public sealed class UndeclaredKeysSpec(RespNode node) : IClassFixture<RespNode>
 
     private static string WithoutTags(string word) =>
         word.Replace("{q}", "q:", StringComparison.Ordinal).Replace("{s}", "s:", StringComparison.Ordinal);
+
+    /// <summary>Deletes six keys for each job, of which one exists.</summary>
+    private void RemoveBacklog(string bucket, string prefix, int jobs)
+    {
+        const string add = "for id = 1, ARGV[2] do redis.call('ZADD', KEYS[1], id, id) "
+            + "redis.call('HSET', ARGV[1] .. id, 'name', 'job') end return 1";
+        const string remove = "local removed = 0 for _, id in ipairs(redis.call('ZRANGE', KEYS[1], 0, -1)) do "
+            + "local k = ARGV[1] .. id "
+            + "removed = removed + redis.call('DEL', k, k .. ':a', k .. ':b', k .. ':c', k .. ':d', k .. ':e') end "
+            + "redis.call('DEL', KEYS[1]) return removed";
+        using var redis = new RawRedis(node.Port.Port);
+        redis.Ask("KV.USE", bucket);
+        Assert.Equal(":1\r\n", redis.Ask("EVAL", add, "1", $"{prefix}done", prefix, $"{jobs}"));
+        Assert.Equal($":{jobs}\r\n", redis.Ask("EVAL", remove, "1", $"{prefix}done", prefix));
+        Assert.Equal(":0\r\n", redis.Ask("EXISTS", $"{prefix}done", $"{prefix}1", $"{prefix}{jobs}"));
+    }
 
     private async Task Compare(string bucket, IEnumerable<string[]> generated)
     {
