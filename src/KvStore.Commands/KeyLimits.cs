@@ -10,7 +10,7 @@ internal static class KeyLimits
     public const int MaxNameBytes = BatchLimits.MaxKeys * Key.MaxLength;
 
     /// <summary>About the memory that a key needs while its command runs, even if it is absent.</summary>
-    public const int MemoryOfKey = 1400;
+    public const int MemoryOfKey = 1700;
 
     /// <summary>The most that a changed key adds to a message or to a log's batch, beside its name and its value.</summary>
     public const int BytesOfChange = 256;

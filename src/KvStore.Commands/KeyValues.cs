@@ -64,8 +64,13 @@ internal sealed class KeyValues
     {
         _keys[key] = (current, false);
         Undeclared.CountKey(key);
-        if (_keys.Count > BatchLimits.MaxKeys) Work.Hold(KeyLimits.MemoryOfKey + key.Length);
+        if (_keys.Count <= BatchLimits.MaxKeys) return;
+        Work.Hold(KeyLimits.MemoryOfKey + key.Length);
+        Effort.ExtendForKey();
     }
+
+    /// <summary>Makes room for keys, so that adding very many leaves no garbage.</summary>
+    public void EnsureCapacity(int keys) => _keys.EnsureCapacity(keys);
 
     /// <summary>Returns the key's new value, or null if no command has changed it.</summary>
     public KeyValue? ChangeOf(ReadOnlyMemory<byte> key) => _keys[key] is (var current, true) ? current : null;

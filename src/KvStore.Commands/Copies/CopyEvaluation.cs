@@ -81,7 +81,7 @@ internal sealed class CopyEvaluation(
             if (keys.Work.LacksMemory) return false;
             var (isFinal, runsAlone) = (!copies.IsIncomplete, isLarge(reply));
             if (runsAlone && i > 0) break;
-            steps += keys.Work.Steps + ScriptLimits.Steps - keys.Effort.StepsLeft;
+            steps += keys.Work.Steps + ScriptLimits.Steps + keys.Effort.ExtraSteps - keys.Effort.StepsLeft;
             if (isFinal && Full is not null && LacksRoom(keys, i, state))
             {
                 reply = Full;

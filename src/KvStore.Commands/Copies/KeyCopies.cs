@@ -9,6 +9,9 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
 {
     private const int MaxAheadBytes = 4 * 1024 * 1024;
 
+    /// <summary>About the memory of an absent key's copy, and of its entry in the transaction.</summary>
+    private const int MemoryOfCopy = 1024;
+
     private readonly Dictionary<ReadOnlyMemory<byte>, KeyCopy> _copies = new(BytesComparer.Instance);
     private readonly HashSet<KeyCopy> _wanted = [];
 
@@ -22,7 +25,7 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
     public int Count => _copies.Count;
 
     /// <summary>About the memory of its keys, beside their values. That of a few keys is not charged.</summary>
-    public long MemoryOfKeys => Count > BatchLimits.MaxKeys ? _nameBytes + ((long)Count * KeyLimits.MemoryOfKey) : 0;
+    public long MemoryOfKeys => Count > BatchLimits.MaxKeys ? _nameBytes + ((long)Count * MemoryOfCopy) : 0;
 
     public IEnumerable<ReadOnlyMemory<byte>> Names => _copies.Keys;
 

@@ -70,7 +70,7 @@ internal sealed class ScriptCalls(
         if (at.RecordsChanges && !Reads(command)) keys.Work.Hold(SizeOf(words));
         var worked = keys.Work.Steps;
         var reply = keys.Run(command, invocation, at with { Random = _random.Next() });
-        steps = keys.Work.Steps - worked;
+        steps = keys.Work.Steps - worked - keys.Effort.TakeExtraSteps();
         foreach (var (key, value) in before)
             steps += keys.Find(key, at.ExpiryTime).Bytes is var after && after.Equals(value) ? 0 : after.Length / 16;
         return reply;

@@ -17,6 +17,9 @@ internal static class ScriptLimits
     /// <summary>The limit on processor time, for steps that take far longer than usual.</summary>
     public const int Milliseconds = 1000;
 
+    /// <summary>What each key beyond those that a command can declare adds to both limits, for the calls on it.</summary>
+    public const int StepsPerKey = 400, MicrosecondsPerKey = 30;
+
     /// <summary>The memory limit, including uncollected garbage.</summary>
     public const int MemoryBytes = 64 * MiB;
 

@@ -17,6 +17,11 @@ internal sealed class ScriptTimeBudget
     private Func<TimeSpan>? _clock, _processorTime;
     private TimeSpan _nextReading;
     private TimeSpan? _processorDeadline;
+    private TimeSpan _extraTime;
+    private long _untakenSteps;
+
+    /// <summary>The steps that keys have added to the limit.</summary>
+    public long ExtraSteps { get; private set; }
 
     public long StepsLeft { get; set; } = ScriptLimits.Steps;
 
@@ -31,10 +36,25 @@ internal sealed class ScriptTimeBudget
             (_clock, _processorTime, _nextReading) = (clock, at.ProcessorTime ?? clock, clock() + Unmeasured);
     }
 
+    public void ExtendForKey()
+    {
+        _extraTime += TimeSpan.FromMicroseconds(ScriptLimits.MicrosecondsPerKey);
+        _untakenSteps += ScriptLimits.StepsPerKey;
+    }
+
+    /// <summary>Returns the steps that keys have added since the last call. A running script keeps its own count.</summary>
+    public long TakeExtraSteps()
+    {
+        var steps = _untakenSteps;
+        _untakenSteps = 0;
+        ExtraSteps += steps;
+        return steps;
+    }
+
     private bool IsOutOfTime(TimeSpan now)
     {
         var used = _processorTime!();
-        var left = (_processorDeadline ??= used + Limit - Unmeasured) - used;
+        var left = (_processorDeadline ??= used + Limit - Unmeasured) + _extraTime - used;
         // Processor time passes no faster than the clock.
         _nextReading = now + left;
         return left < TimeSpan.Zero;

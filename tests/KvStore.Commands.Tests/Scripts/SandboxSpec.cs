@@ -121,6 +121,16 @@ public sealed class SandboxSpec
             Resp.Shown(Resp.Of(_keys.Run(Transaction.Of([], [script, script, script]), TestKeys.At(0)))));
     }
 
+    [Fact]
+    public void Very_many_keys_give_a_script_further_steps()
+    {
+        var script = $"for i = 1, 20000 do redis.call('EXISTS', i) end for i = 1, {ScriptLimits.Steps * 0.95} do end return 1";
+        var invocation = TestKeys.Read("EVAL", script, "0");
+        Assert.True(CommandTable.TryParse(invocation, out var command, out _));
+        var keys = new KeyValues { Source = _ => KeyValue.Nothing };
+        Assert.Equal(Reply.One, keys.Run(command, invocation, TestKeys.At(0)));
+    }
+
     [Theory]
     [InlineData(" ", ScriptLimits.SourceBytes, "pass data as arguments")]
     [InlineData("a or ", ScriptLimits.Branches + 1, "split it")]

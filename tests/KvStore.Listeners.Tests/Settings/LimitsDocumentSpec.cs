@@ -263,6 +263,8 @@ public sealed class LimitsDocumentSpec
     [
         ("run time of a script, or of all scripts in a transaction",
             $"{Number(ScriptLimits.Steps)} steps, and {ScriptLimits.Milliseconds / 1e3} s of processor time", Error),
+        ($"further run time for each key beyond {Number(BatchLimits.MaxKeys)}",
+            $"{ScriptLimits.StepsPerKey} steps, and {ScriptLimits.MicrosecondsPerKey} µs", Error),
         ("memory of a script, including garbage", Bytes(ScriptLimits.MemoryBytes), Error),
         ($"reply, counting {OfCommands("ResultReader", "BytesPerItem")} extra bytes per item",
             $"{Bytes(ScriptLimits.AnswerBytes)}, {ScriptLimits.Depth} tables deep", Error),

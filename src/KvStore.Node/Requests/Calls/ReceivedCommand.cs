@@ -216,6 +216,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
 
         var first = keys[0];
         var all = new KeyValues { Undeclared = new UndeclaredKeys(first.Key.Memory), Work = at.Work ?? new WorkBudget() };
+        all.EnsureCapacity(names.Length);
         for (var i = 0; i < names.Length; i++) all.Add(names[i].Key.Memory, values[i]!.Value);
         at = at with { Database = Databases.NumberOf(first.Bucket), ProcessorTime = ProcessorTime };
         var answer = isLate ? TooLate : all.Run(command, invocation, at);
