@@ -77,6 +77,22 @@ public sealed class TermBatchSchedulerSpec
         Assert.IsType<LeaderEffect.Closed>(_effects[^1]);
     }
 
+    [Fact]
+    public void The_eviction_after_a_large_batch_asks_for_a_tick_without_delaying_another()
+    {
+        BucketKey[] keys = [.. Enumerable.Range(0, 200).Select(key => new BucketKey(BucketName.Default, Key.Of($"k{key}")))];
+        var call = new BatchCall(new RequestId(1, 1), NoFunction.Instance, TimeSpan.MaxValue) { Mandate = _first };
+        _leader.OnCall(keys, Bucket, call, _view, _effects);
+        End();
+        var timer = Assert.Single(_effects.OfType<LeaderEffect.StartTimer>());
+        Assert.Equal(TermlessBatchScheduler.Freshness, timer.After);
+        Assert.True(timer.KeepsRunningTimer);
+
+        _effects.Clear();
+        _leader.OnTick(_view with { Now = _view.Now + timer.After }, _effects);
+        Assert.Empty(_effects);
+    }
+
     private void Call(Mandate mandate) => _leader.OnCall(
         [SomeKey], Bucket,
         new BatchCall(new RequestId(1, ++_calls), NoFunction.Instance, TimeSpan.MaxValue) { Mandate = mandate }, _view,

@@ -41,6 +41,9 @@ internal abstract record LeaderEffect
         public static readonly StartTimer Instance = new();
 
         public TimeSpan After { get; init; } = TimeSpan.FromMilliseconds(200);
+
+        /// <summary>Whether any tick will do. Both schedulers share one timer, for which the other may be waiting.</summary>
+        public bool KeepsRunningTimer { get; init; }
     }
 
     /// <summary>Every batch has ended, and none will begin.</summary>

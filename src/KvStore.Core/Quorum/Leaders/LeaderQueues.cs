@@ -63,12 +63,6 @@ internal sealed class LeaderQueues
     /// <summary>Ends the holds that are overdue, and requests a tick for the next one or for an eviction.</summary>
     public void EndOverdueHolds(TimeSpan now, List<LeaderEffect> effects)
     {
-        if (_holds.Count == 0)
-        {
-            if (now < _evictAt) effects.Add(new LeaderEffect.StartTimer { After = _evictAt - now });
-            return;
-        }
-
         var next = TimeSpan.MaxValue;
         foreach (var (record, hold) in _holds)
         {
@@ -77,6 +71,7 @@ internal sealed class LeaderQueues
         }
 
         if (_holds.Count > 0) effects.Add(new LeaderEffect.StartTimer { After = next - now });
+        else if (now < _evictAt) effects.Add(new LeaderEffect.StartTimer { After = _evictAt - now, KeepsRunningTimer = true });
     }
 
     /// <summary>Returns the next batch that can begin, or null.</summary>

@@ -96,6 +96,7 @@ internal sealed class PartitionLeader
                 break;
             case Alarm alarm:
                 if (alarm != _alarm) break;
+                _alarm = null;
                 _termless.OnTick(View(), _effects);
                 _inTerm.OnTick(View(), _effects);
                 break;
@@ -357,6 +358,7 @@ internal sealed class PartitionLeader
                     requester.Tell(new ReplicaProtocol.LeadershipYielded(_context.Self, _partition, yield.For, yield.Number));
                 break;
             case LeaderEffect.StartTimer timer:
+                if (timer.KeepsRunningTimer && _alarm is not null) break;
                 _context.Alarms.Set(ref _alarm, timer.After, Self);
                 break;
             case LeaderEffect.Closed:
