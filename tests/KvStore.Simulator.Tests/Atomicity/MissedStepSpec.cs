@@ -43,9 +43,10 @@ public sealed class MissedStepSpec : IDisposable
     {
         var (transaction, client) = (BeginAt(last), await _cluster.Connect(next));
         _world.Network.CutOneWay(Nodes.Machine(leader), [Nodes.Machine(next)]);
+        // A connection that breaks later could still deliver the reservation, once the cut has healed.
+        _world.Network.BreakConnections(Nodes.Machine(leader), Nodes.Machine(next));
         Assert.NotNull((await transaction.Hold([Increment()])).Replies);
         Nodes.Crash(leader, CrashKind.Reset);
-        _world.Network.BreakConnections(Nodes.Machine(leader), Nodes.Machine(next));
         // The new leader must notice the crash. A write that it proposes to the old one would have an unknown outcome.
         Nodes.HealAll();
         await Wait(0.3);
