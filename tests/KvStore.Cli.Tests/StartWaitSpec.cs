@@ -78,7 +78,7 @@ public sealed class StartWaitSpec : IDisposable
         Assert.Contains("node 1 is not in the same one as node 3.", split, StringComparison.Ordinal);
 
         static JsonElement StatusOf(string id, params string[] others) =>
-            JsonSerializer.SerializeToElement(new { node_id = id, in_other_akka_cluster = others });
+            JsonSerializer.SerializeToElement(new { node_id = id, akka_split = others });
     }
 
     private StartWait NewWait() => new(StartLog.FromEndOf(_log), _reports.Add);

@@ -88,7 +88,7 @@ internal static class StatusCommand
     /// <summary>Describes a split of the Akka.NET cluster as its largest group sees it, or returns null.</summary>
     internal static string? DescribeSplit(IEnumerable<JsonElement> statuses, Func<string, string> nameOf)
     {
-        const string field = "in_other_akka_cluster";
+        const string field = "akka_split";
         var witnesses = statuses.Where(status => status.Items(field).Any()).ToList();
         if (witnesses.Count == 0) return null;
         var witness = witnesses.MinBy(status => status.Items(field).Count());

@@ -84,7 +84,7 @@ internal static class StatusEndpoints
         }),
         problems = safety.Problems.Select(
             problem => new { kind = problem.Kind, node_id = problem.Node.ToString(), what = problem.What, fix = problem.Remedy }),
-        in_other_akka_cluster = node.InOtherAkkaCluster.Select(member => member.ToString()),
+        akka_split = node.InOtherAkkaCluster.Select(member => member.ToString()),
         backups = node.Backups.Select(Describe),
         members = node.Ring.Members.Select(member => new
         {
