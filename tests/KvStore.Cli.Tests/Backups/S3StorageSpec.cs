@@ -22,6 +22,8 @@ public sealed class S3StorageSpec
         var old = await cluster.Round("a", rounds: 2);
         var replaced = cluster.Follower;
         cluster.Restart();
+        // The follower of an idle cluster meets the fence at its next commit, which it does not make in every round.
+        cluster.Time.Advance(TimeSpan.FromSeconds(15));
         await Assert.ThrowsAsync<WriterReplacedException>(() => replaced.Step(CancellationToken.None));
         Assert.Equal("a a a", cluster.ValuesAt(old));
 
