@@ -27,7 +27,10 @@ internal sealed class BackupWriter : IDisposable
 
     private BackupWriter(BackupFolder folder, ClusterId cluster, FolderClaim? held, string? id)
     {
-        (Folder, _objects, _cluster, _claim) = (folder, folder.Objects, cluster, held);
+        Folder = folder;
+        _objects = folder.Objects;
+        _cluster = cluster;
+        _claim = held;
         _files = folder.IsLocal ? folder.FileSystem : RealFileSystem.Instance;
         _partial = new(() => folder.IsLocal ? $"{folder.Path}/partial" : Directory.CreateTempSubdirectory("kv-backup-").FullName);
         _catalog = new CatalogWriter(folder, id);
