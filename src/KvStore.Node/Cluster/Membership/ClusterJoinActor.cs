@@ -105,7 +105,7 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
     {
         var isMember = IsMember;
         if (isMember) _vote.OnMember();
-        // A claim to be a member holds up the asker's vote, so a node through which nobody can join must not make it.
+        // The answer IsMember blocks the sender's vote, so only a node through which others can join may give it.
         var abstains = !isMember && (HostFormsCluster || HasLeft);
         var answer = abstains ? BootstrapReply.Refused : _vote.OnAsked(ask.From, ask.Round, Now);
         _hasPromised |= answer == BootstrapReply.Granted;
