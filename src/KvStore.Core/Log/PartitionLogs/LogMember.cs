@@ -10,6 +10,7 @@ namespace KvStore.Core.PartitionLogs;
 /// complete and has applied the previous one, so a majority has everything up to a chosen slot; (3) a promise or acceptance is on
 /// stable storage before it is reported; (4) a copy keeps the promise, and never lowers the applied slot; (5) ballots of an epoch
 /// below the partition's are rejected; (6) a member that abstains reports no vote.</para>
+/// <para><see cref="LogWriter"/> asserts (3). <c>LogHistorySpec</c> checks (1), and <c>LogMemberSpec</c> checks (5).</para>
 /// </summary>
 internal sealed class LogMember(LogState state, LogBatch? open, LogOptions options, LogOutput output)
 {
@@ -50,8 +51,13 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <summary>Rejects the ballot and returns true if it is too low.</summary>
     public bool Rejects(NodeId leader, Ballot ballot, in LogView view)
     {
+        // B promises a ballot, leaves the partition, which erases the promise, and returns. Only the epoch then keeps it from
+        // accepting a delayed proposal of a lower ballot. The recovery of another member's vote relies on this floor too.
         var floor = new Ballot(view.Epoch, 0, NodeId.None, 0);
         var promised = State.Promised > floor ? State.Promised : floor;
+
+        // B promises C's ballot and reports an empty open slot, so C proposes a new batch. If B then accepted the batch of A's
+        // lower ballot, both could be chosen for one slot.
         if (ballot >= promised) return false;
         output.Send(leader, new LogMessage.Rejected(ballot, promised));
         return true;
@@ -71,7 +77,11 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         Invariant.Check(CanAccept(accept.Slot));
         if (State.Accepted != accept.Ballot)
             _writer.Add(new LogChange.PutBatch(accept.Slot, accept.Batch), accept.Batch.Encoded.Length);
-        State = State with { Promised = accept.Ballot, Accepted = accept.Ballot, Trimmed = Trim(keepAfter) };
+        var trimmed = Trim(keepAfter);
+
+        // Accepting also promises, because the member may have missed the prepare. Otherwise a delayed proposal of a lower ballot
+        // could replace a batch that this vote has helped to choose.
+        State = State with { Promised = accept.Ballot, Accepted = accept.Ballot, Trimmed = trimmed };
         _open = accept.Batch;
         Store(leader, new LogMessage.Accepted(accept.Ballot, State.Applied));
     }
@@ -79,11 +89,23 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <summary>Applies the open slot if it holds the value that this ballot chose, as every later ballot's value does.</summary>
     public void Learn(ulong slot, Ballot chosenAt, TimeSpan now)
     {
-        if (slot != State.Applied.Slot + 1 || chosenAt.IsNone || State.Accepted < chosenAt) return;
+        // The member accepts slot 5, and a repeated commit of slot 4 arrives with the same ballot. Slot 5 may never be chosen.
+        if (slot != State.Applied.Slot + 1) return;
+
+        // The sender has fetched the slot or has restarted, so it cannot say which proposal won. This member's may have lost.
+        if (chosenAt.IsNone) return;
+
+        // B accepts A's batch, which reaches no majority. A higher ballot then chooses another batch without B. Applying the
+        // open one would give B other rows than the other members have.
+        if (State.Accepted < chosenAt) return;
+
         Invariant.Check(_open is not null, "an accepted ballot has a batch");
         Apply(_open);
         ChosenAt = chosenAt;
-        if (State.Applied.Offset - State.Previous.Offset > (ulong)Math.Min(options.BatchBytes, LogBatch.LargeBytes)) Flush();
+
+        // The batch is chosen, so its store can wait for the next vote. A large one would occupy memory for that long.
+        var batchBytes = State.Applied.Offset - State.Previous.Offset;
+        if (batchBytes > (ulong)Math.Min(options.BatchBytes, LogBatch.LargeBytes)) Flush();
         else if (_writer.HasGathered) StoreAt ??= now + options.CommitAfter;
     }
 
@@ -94,32 +116,48 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <param name="isDamaged">Whether the beginning of a copy must also replace the batches.</param>
     public bool Apply(LogMessage.Fetched fetched, byte[]? copyFrom, LogPosition keepAfter, bool isDamaged = false)
     {
-        // A source without batches has no rows, and those of a member that has lost its state may be the only ones.
+        // This member loses its state, and asks a new member that has applied nothing. The empty page of that source would
+        // delete rows that may be the only ones.
         if (fetched.SourceSlot == 0 && State.Abstains) return false;
-        var (before, endsCopy) = (RowsVersion, false);
+
+        var versionBefore = RowsVersion;
         if (fetched.Start.Slot > State.Applied.Slot)
         {
-            // Only a batch brings the agenda and the history. The reply to a fetch from before a loss of state may have none.
-            if (fetched.Page is not { From: [] } || fetched.Batches.Count == 0) return false;
+            // The member asks for the batches after slot 9, and a power failure takes it back to slot 7. The late reply begins no
+            // copy, and is no reason to give up complete rows: the member asks again.
+            if (fetched.Page is not { From: [] }) return false;
+
+            // The member asks for a copy at the source's slot, and then loses its state. The reply has no batch, and only a batch
+            // brings the agenda and the history. At that slot without them, the member would be taken for a fork.
+            if (fetched.Batches.Count == 0) return false;
+
             SkipTo(fetched.Start);
             copyFrom = [];
         }
+
+        // A late or repeated reply begins with batches that are already applied. They must not fill the next slots.
         var known = (int)Math.Min(State.Applied.Slot - fetched.Start.Slot, (ulong)fetched.Batches.Count);
         foreach (var batch in fetched.Batches.Skip(known))
         {
             _writer.Add(new LogChange.PutBatch(State.Applied.Slot + 1, batch), batch.Encoded.Length);
             Apply(batch);
         }
-        if (fetched.Page is { } page && fetched.SourceSlot == State.Applied.Slot && copyFrom is not null
-            && page.From.AsSpan().SequenceEqual(copyFrom))
+        var endsCopy = false;
+        if (UsablePage(fetched, copyFrom) is { } page)
         {
             Apply(page);
             endsCopy = State.IsComplete;
+
+            // The damaged block may also hold the state or a batch, which would be missing once the engine has dropped it.
             if (isDamaged && page.From is [] && fetched.Batches is [.., var last]) Renew(last);
         }
-        if (RowsVersion == before) return false;
-        State = State with { Trimmed = Trim(keepAfter) };
-        // A power failure must not undo the copy: the member may soon be the only one with these rows.
+        if (RowsVersion == versionBefore) return false;
+
+        var trimmed = Trim(keepAfter);
+        State = State with { Trimmed = trimmed };
+
+        // This member reports itself intact, and its source then loses its rows. If a power failure could undo the last page,
+        // the log might be left without a complete copy.
         Store(synced: endsCopy);
         if (endsCopy) _copiedBy = Stores.Issued;
         return true;
@@ -128,7 +166,10 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <summary>Stops using the rows, which are wrong, until a copy has replaced them.</summary>
     public void Distrust()
     {
-        (State, RowsVersion) = (State with { CopyFrom = [] }, RowsVersion + 1);
+        State = State with { CopyFrom = [] };
+        RowsVersion++;
+
+        // After a power failure, the member would otherwise serve the wrong rows again until the next comparison.
         Store(synced: true);
     }
 
@@ -146,7 +187,8 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// </summary>
     public void KeepDamagedRows()
     {
-        State = State with { Trimmed = Trim(State.Previous), Agenda = State.Agenda with { VerifyAt = LogAgenda.AtOnce } };
+        var trimmed = Trim(State.Previous);
+        State = State with { Trimmed = trimmed, Agenda = State.Agenda with { VerifyAt = LogAgenda.AtOnce } };
         RewriteVote();
         RenewedBy = Stores.Issued;
     }
@@ -154,8 +196,11 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <summary>Declares the rows complete, on an operator's decision. It skips a slot, so that all others take a copy.</summary>
     public void Salvage()
     {
+        Invariant.Check(!State.IsComplete, "only incomplete rows are salvaged");
         SkipTo(State.Applied with { Slot = State.Applied.Slot + 1 });
         var origin = State.History.ContinuedBy(Ballot.None with { Node = output.Self }, State.Applied.Slot);
+
+        // The agenda may not describe these rows. If it denied their outbox, reservations or floors, no call would look for them.
         var assumed = State.Agenda with { DueAt = LogAgenda.AtOnce, HasOutbox = true, HasReservations = true };
         var batch = LogBatch.Of([], assumed with { HasRestoreFloors = true }, origin: origin);
         Apply(batch);
@@ -166,7 +211,9 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <summary>Ends an abstention with the highest promise and acceptance of the other members.</summary>
     public void Adopt(Ballot promised, Ballot accepted, LogBatch? batch)
     {
-        (State, _open) = (State with { Promised = promised, Accepted = accepted, AbstainsSince = RingEpoch.None }, batch);
+        Invariant.Check(State.Abstains, "only a lost vote is replaced");
+        State = State with { Promised = promised, Accepted = accepted, AbstainsSince = RingEpoch.None };
+        _open = batch;
         RewriteVote();
     }
 
@@ -175,7 +222,11 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     {
         _writer.Add(new LogChange.WriteRows([RowWrite.Delete(RowRange.All)]));
         _writer.Add(new LogChange.DeleteBatches(State.Trimmed.Slot + 1, State.Applied.Slot + 1));
-        (State, _open, ChosenAt, StoreAt, RowsVersion) = (new LogState(since), null, Ballot.None, null, RowsVersion + 1);
+        State = new LogState(since);
+        _open = null;
+        ChosenAt = Ballot.None;
+        StoreAt = null;
+        RowsVersion++;
         _lastStored = State;
         _writer.Store(state: null);
     }
@@ -188,6 +239,23 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
 
     public void OnStored() => _writer.OnStored();
 
+    /// <summary>Returns the reply's page if it continues the copy; otherwise null.</summary>
+    private RowPage? UsablePage(LogMessage.Fetched fetched, byte[]? copyFrom)
+    {
+        if (fetched.Page is not { } page) return null;
+
+        // The source reads the page at slot 7, and this member has applied slot 8 when it arrives. The page would undo the writes
+        // of slot 8 in its range.
+        if (fetched.SourceSlot != State.Applied.Slot) return null;
+
+        // A page that is repeated after the end of the copy would make the member incomplete again.
+        if (copyFrom is null) return null;
+
+        // The copy begins again, and a later page of the previous attempt arrives. The rows before it would count as copied.
+        if (!page.From.AsSpan().SequenceEqual(copyFrom)) return null;
+        return page;
+    }
+
     private void Apply(LogBatch batch)
     {
         _writer.Add(new LogChange.WriteRows(batch.Writes), batch.Encoded.Length);
@@ -196,8 +264,15 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
             Previous = State.Applied, Applied = State.Applied.After(batch), Accepted = Ballot.None, Agenda = batch.Agenda,
             History = State.History.After(batch),
         };
-        (_open, ChosenAt, RowsVersion) = (null, Ballot.None, RowsVersion + 1);
-        if (!batch.IsVerified || !State.IsComplete) return;
+        _open = null;
+        ChosenAt = Ballot.None;
+        RowsVersion++;
+        if (!batch.IsVerified) return;
+
+        // Two members that have copied nothing yet could agree on a checksum, and outvote the only complete one.
+        if (!State.IsComplete) return;
+
+        // The checksum is computed from the disk. Without this batch it would differ from those of the other members.
         Store();
         output.Effects.Add(new LogEffect.ComputeChecksum(State.Applied.Slot));
     }
@@ -211,7 +286,8 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
             .. page.Rows.Select(row => RowWrite.Put(row.Key, row.Value)),
         ];
         _writer.Add(new LogChange.WriteRows(writes), writes.Sum(write => write.Bytes));
-        (State, RowsVersion) = (State with { CopyFrom = page.Next }, RowsVersion + 1);
+        State = State with { CopyFrom = page.Next };
+        RowsVersion++;
     }
 
     /// <summary>Replaces the stored batches, any of which may be damaged, with the last applied one and the open one.</summary>
@@ -233,6 +309,7 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <summary>Begins a copy at a later position.</summary>
     private void SkipTo(LogPosition position)
     {
+        Invariant.Check(position.Slot > State.Applied.Slot, "a copy never lowers the applied slot");
         _writer.Add(new LogChange.DeleteBatches(State.Trimmed.Slot + 1, State.Applied.Slot + 1));
         State = State with { Applied = position, Previous = position, Trimmed = position, Accepted = Ballot.None, CopyFrom = [] };
         _open = null;
@@ -241,7 +318,10 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <summary>Deletes the batches that no member needs, and returns the position of the last deleted one.</summary>
     private LogPosition Trim(LogPosition keepAfter)
     {
+        // Every copy begins with the last applied batch. Without it, this member could serve none.
         keepAfter = LogPosition.Min(keepAfter, State.Previous);
+
+        // A leader may ask for batches that are already deleted. If the position moved back, a fetch would try to read them.
         if (keepAfter.Slot <= State.Trimmed.Slot) return State.Trimmed;
         _writer.Add(new LogChange.DeleteBatches(State.Trimmed.Slot + 1, keepAfter.Slot));
         return keepAfter;
@@ -254,7 +334,8 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         Invariant.Check(State.Applied.Slot >= _lastStored.Applied.Slot, "the applied slot is never lowered");
         Invariant.Check(State.Accepted <= State.Promised);
         Invariant.Check(State.Trimmed.Slot <= State.Previous.Slot && State.Previous.Slot <= State.Applied.Slot);
-        (StoreAt, _lastStored) = (null, State);
+        StoreAt = null;
+        _lastStored = State;
         _writer.Store(State, replyTo, reply, synced);
     }
 }
