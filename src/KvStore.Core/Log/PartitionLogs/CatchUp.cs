@@ -5,6 +5,7 @@ namespace KvStore.Core.PartitionLogs;
 /// <summary>
 /// Fetches batches and rows for a member that is behind, incomplete or damaged: one request at a time, and the next one when the
 /// reply is on disk. Owned by a <see cref="PartitionLog"/>.
+/// <para>Invariant: a request begins only when the previous one has ended and has returned its budget.</para>
 /// </summary>
 internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions options, LogOutput output)
 {
@@ -56,7 +57,9 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     public bool AwaitsLastBatch => IsFetching && _target == member.State.Applied.Slot + 1;
 
     public TimeSpan? NextTick =>
-        IsFetching ? Times.Earliest(_nextAt, RedirectAt) : _heldBudget == 0 && (IsBehind || IsDamaged) ? _nextAt : null;
+        IsFetching ? Times.Earliest(_nextAt, RedirectAt) : _heldBudget == 0 && NeedsFetch ? _nextAt : null;
+
+    private bool NeedsFetch => IsBehind || IsDamaged;
 
     private TimeSpan? RedirectAt =>
         IsFetching && CopyFrom is null && _alternative.Slot > member.State.Applied.Slot && _alternative.Node != Source
@@ -65,7 +68,10 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
 
     private byte[]? CopyFrom => member.State.CopyFrom ?? (IsDamaged ? [] : null);
 
-    /// <summary>A damaged member that gets no newer batch asks for its last one again.</summary>
+    /// <summary>
+    /// A damaged member that gets no newer batch asks for its last one again. Without a batch in the reply, it could not replace
+    /// its stored ones, and would begin the copy again and again.
+    /// </summary>
     private LogMessage.Fetch Request => new(
         IsDamaged && CopyFrom is [] && _target <= member.State.Applied.Slot ? member.State.Previous : member.State.Applied,
         CopyFrom);
@@ -78,11 +84,15 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     {
         if (node == output.Self || slot <= member.State.Applied.Slot) return;
         if (!IsFetching && !IsBehind) _nextAt = TimeSpan.Zero;
+
+        // The source stays while a request is unanswered. Otherwise its reply would not end the request, which would time out.
         if (!IsFetching && slot >= _target) Source = node;
         if (node != Source) _alternative = (node, slot);
+        if (slot < _target) return;
         if (slot > _target) _atTarget.Clear();
-        if (slot >= _target && !_atTarget.Contains(node)) _atTarget.Add(node);
-        if (slot >= _target) (_target, _targetNode) = (slot, node);
+        if (!_atTarget.Contains(node)) _atTarget.Add(node);
+        _target = slot;
+        _targetNode = node;
     }
 
     public void OnDamaged() => _damagedAt = member.RenewedBy;
@@ -95,26 +105,51 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     }
 
     /// <summary>Forgets the slots that others have reported, because one of them has another history.</summary>
-    public void Restart() => (_target, _alternative, IsFetching) = (0, default, false);
+    public void Restart()
+    {
+        _target = 0;
+        _alternative = default;
+        IsFetching = false;
+    }
 
     /// <summary>Applies a reply. Returns whether the member has made progress.</summary>
     public bool OnFetched(NodeId from, LogMessage.Fetched fetched, LogPosition keepAfter, in LogView view)
     {
-        var (copyFrom, slot) = (CopyFrom, member.State.Applied.Slot);
-        // A copy would not fit into the reserve.
-        var isApplied = !(view.IsDiskFull && fetched.Page is not null) && member.Apply(fetched, copyFrom, keepAfter, IsDamaged);
+        var slotBefore = member.State.Applied.Slot;
+
+        // A copy would exhaust the reserve of a full disk, which the deletes that free space need.
+        var lacksSpace = view.IsDiskFull && fetched.Page is not null;
+        var isApplied = false;
+        if (!lacksSpace) isApplied = member.Apply(fetched, CopyFrom, keepAfter, IsDamaged);
         var hasCopied = isApplied && fetched.Page is not null && fetched.SourceSlot == member.State.Applied.Slot;
-        if (fetched.SourceSlot >= _target) (_target, _targetNode) = (fetched.SourceSlot, from);
+        if (fetched.SourceSlot >= _target)
+        {
+            _target = fetched.SourceSlot;
+            _targetNode = from;
+        }
+
+        // The late reply of a former source does not end the request at the present one, or two would be in flight on one budget.
         if (!IsFetching || from != Source) return isApplied;
         Failures = isApplied ? 0 : Failures + 1;
-        // No member has the slot: the one that reported it has lost it.
+
+        // A member reports a slot that it has applied in memory only, and restarts. No member can serve that slot until a leader
+        // finishes it again. This one would count as behind, and keep fetching.
         if (from == _targetNode && Failures > view.List.AllPrimaries.Length) _target = fetched.SourceSlot;
-        (IsFetching, _replyStore, _timeout) = (false, member.Stores.Issued, 4 * options.ResendAfter);
-        if (hasCopied || member.State.Applied.Slot > slot || !(IsBehind || IsDamaged))
-            (_nextAt, _pause, Failures) = (view.Now, options.ResendAfter, 0);
+
+        IsFetching = false;
+        _replyStore = member.Stores.Issued;
+        _timeout = 4 * options.ResendAfter;
+        var hasProgressed = hasCopied || member.State.Applied.Slot > slotBefore;
+        if (hasProgressed || !NeedsFetch)
+        {
+            _nextAt = view.Now;
+            _pause = options.ResendAfter;
+            Failures = 0;
+        }
         else
         {
-            (_nextAt, _pause) = (view.Now + _pause, options.Doubled(_pause));
+            // The source may be behind, incomplete or damaged itself, and would send the same reply every time.
+            Pause(view.Now);
             ChooseNextSource(view);
         }
         return isApplied;
@@ -122,31 +157,27 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
 
     public void Advance(in LogView view)
     {
+        // A log without batches has no rows, and no source may have a batch with which to end the damage. A member that has lost
+        // its state is also at slot 0, but has rows, which may be the only ones.
         if (IsDamaged && member.State is { Applied.Slot: 0, Abstains: false }) member.Clear();
+
         BehindSince = IsBehind ? BehindSince ?? view.Now : null;
         if (IsFetching && (view.Now >= _nextAt || !view.IsReachable(Source)))
         {
-            (IsFetching, _nextAt, _timeout) = (false, view.Now, options.Doubled(_timeout));
+            IsFetching = false;
+            _nextAt = view.Now;
+
+            // With a fixed timeout, a reply that takes longer would be requested again and again, and its copies would fill the
+            // link.
+            _timeout = options.Doubled(_timeout);
             ChooseNextSource(view);
         }
         if (view.Now >= RedirectAt) Redirect(view);
+
+        // A reply occupies memory until it is stored. If its arrival freed the budget, replies would pile up at a slow disk.
         if (!IsFetching && member.Stores.Completed >= _replyStore) Release();
-        if (_heldBudget > 0 || !(IsBehind || IsDamaged) || view.Now < _nextAt) return;
-        if (Source.IsNone || !view.IsReachable(Source)) ChooseNextSource(view);
-        if (Source.IsNone) (_nextAt, _pause) = (view.Now + _pause, options.Doubled(_pause));
-        else if (view.IsDiskFull && (member.State.Applied.Slot >= _needed || CopyFrom is not null))
-            _nextAt = view.Now + options.TakeOverAfter;
-        else if (member.IsDiskBehind(view)
-            || !budget.TryTake(view.Distances.PresumedRoundTripTo(NearestSource(view)), out _heldBudget))
-            _nextAt = view.Now + options.ResendAfter / 5;
-        else
-        {
-            if (NearestSource(view) is var nearest && nearest != Source) (_alternative, Source) = ((Source, _target), nearest);
-            _atTarget.Clear();
-            var earliest = view.Now + view.Distances.AllowanceFor(Source);
-            (IsFetching, _nextAt, _redirectAt) = (true, earliest + _timeout, earliest + options.RelayAfter);
-            output.Send(Source, Request);
-        }
+        if (_heldBudget > 0) return;
+        if (NeedsFetch && view.Now >= _nextAt) TryFetch(view);
     }
 
     /// <summary>Returns the node's budget. The driver calls it when it discards the log.</summary>
@@ -156,12 +187,62 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         _heldBudget = 0;
     }
 
+    /// <summary>Sends the next request, or sets the time of the next attempt.</summary>
+    private void TryFetch(in LogView view)
+    {
+        Invariant.Check(!IsFetching && _heldBudget == 0, "one fetch is in flight at a time");
+        if (Source.IsNone || !view.IsReachable(Source)) ChooseNextSource(view);
+        if (Source.IsNone)
+        {
+            Pause(view.Now);
+            return;
+        }
+
+        // The reserve of a full disk is only for the batches without which a leader has no majority. If the member fetched none,
+        // the open slot would block the deletes that free space. If it fetched all, or a copy, the reserve would run out.
+        var mayUseReserve = member.State.Applied.Slot < _needed && CopyFrom is null;
+        if (view.IsDiskFull && !mayUseReserve)
+        {
+            _nextAt = view.Now + options.TakeOverAfter;
+            return;
+        }
+
+        // A node that returns is behind in many logs at once. Their replies would otherwise all be in memory together.
+        var nearest = NearestSource(view);
+        var hasBudget = false;
+        if (!member.IsDiskBehind(view)) hasBudget = budget.TryTake(view.Distances.PresumedRoundTripTo(nearest), out _heldBudget);
+        if (!hasBudget)
+        {
+            _nextAt = view.Now + options.ResendAfter / 5;
+            return;
+        }
+        if (nearest != Source)
+        {
+            _alternative = (Source, _target);
+            Source = nearest;
+        }
+        _atTarget.Clear();
+        var earliest = view.Now + view.Distances.AllowanceFor(Source);
+        IsFetching = true;
+        _nextAt = earliest + _timeout;
+        _redirectAt = earliest + options.RelayAfter;
+        output.Send(Source, Request);
+    }
+
+    private void Pause(TimeSpan now)
+    {
+        _nextAt = now + _pause;
+        _pause = options.Doubled(_pause);
+    }
+
     /// <summary>Repeats the request at the alternative. A late reply of the former source is still applied.</summary>
     private void Redirect(in LogView view)
     {
         if (view.IsHealthy(_alternative.Node))
         {
-            (Source, _redirectAt, _nextAt) = (_alternative.Node, null, view.Now + _timeout);
+            Source = _alternative.Node;
+            _redirectAt = null;
+            _nextAt = view.Now + _timeout;
             output.Send(Source, Request);
         }
         _alternative = default;
@@ -170,12 +251,13 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     /// <summary>Prefers a much nearer member, except after a failure, which that member may have caused.</summary>
     private NodeId NearestSource(in LogView view)
     {
+        var hasFailed = _pause != options.ResendAfter || _timeout != 4 * options.ResendAfter;
+        if (hasFailed) return Source;
         var nearest = Source;
         foreach (var node in _atTarget)
         {
-            if (_pause == options.ResendAfter && _timeout == 4 * options.ResendAfter && view.IsHealthy(node)
-                && view.Distances.PresumedRoundTripTo(node) < view.Distances.PresumedRoundTripTo(nearest) / 2)
-                nearest = node;
+            if (!view.IsHealthy(node)) continue;
+            if (view.Distances.PresumedRoundTripTo(node) < view.Distances.PresumedRoundTripTo(nearest) / 2) nearest = node;
         }
         return nearest;
     }
