@@ -13,7 +13,8 @@ namespace KvStore.Core.PartitionLogs;
 /// and when the ring changes.
 /// <para>Owned by an actor; not thread-safe. The driver closes the log when it <see cref="IsObsolete"/>, and delivers a message
 /// only when this node's ring has reached the sender's <see cref="LogView.Epoch"/>.</para>
-/// <para>Invariant: an idle log whose members are up to date sends nothing until its next sweep.</para>
+/// <para>Invariant: an idle log whose members are up to date sends nothing until its next sweep. <c>PartitionLogSpec</c> checks
+/// this.</para>
 /// </summary>
 internal sealed class PartitionLog
 {
@@ -47,7 +48,8 @@ internal sealed class PartitionLog
     /// <param name="options">The limits and delays.</param>
     public PartitionLog(LogState state, LogBatch? open, BallotSource ballots, FetchBudget fetches, LogOptions options)
     {
-        (_output, _options) = (new LogOutput(ballots.Node), options);
+        _output = new LogOutput(ballots.Node);
+        _options = options;
         _member = new LogMember(state, open, options, _output);
         _catchUp = new CatchUp(_member, fetches, options, _output);
         _peers = new PeerProgress(_member, options, _output);
@@ -93,17 +95,23 @@ internal sealed class PartitionLog
         : State.IsComplete ? LogHealth.Intact
         : LogHealth.Copying;
 
+    /// <summary>Whether the member may vote and lead. One that is outvoted would extend a history that is given up.</summary>
     private bool TakesPart => !State.Abstains && !IsOutvoted;
+
+    /// <summary>Whether this is a follower that is up to date, so that only its vote waits for the disk.</summary>
+    private bool IsQuietFollower =>
+        !_leader.IsActive && _output.ToSelf.Count == 0 && !_follower.HasDeferred && !_catchUp.IsBehind
+        && !_catchUp.IsStoringReply && _containsAfter is null && HealthInMemory == LogHealth.Intact && TakesPart;
 
     public void OnCall(LogCall call, in LogView view)
     {
-        if (call.Function.Evaluation == Evaluation.Unconfirmed && State.IsComplete && !_catchUp.IsDamaged && TakesPart
-            && (_leader.IsLeading || !_leader.CanWin(view)
-                || (NearbyRead.Is(call) && NearbyRead.MayFollow(Followed(view), _catchUp.IsBehind, view))))
+        if (MayReadAtOnce(call, view))
         {
             _reads.Start(call, view);
             return;
         }
+
+        // If a nearby read waited here, this follower would prepare a ballot for it, and preempt the leader in another site.
         if (NearbyRead.Is(call))
         {
             _output.Reply(call, call.Failure(CommandFailure.StaleRing));
@@ -115,17 +123,30 @@ internal sealed class PartitionLog
 
     public void OnMessage(NodeId from, LogMessage message, in LogView view)
     {
+        // After a fork, the same slot numbers name different batches, so the sender's votes and commits would mix two histories.
+        // Its standings are still needed to decide which of them continues.
         if (_standings.IsForeign(from) && message is not LogMessage.Standing) return;
+
+        // A member is declared lost but keeps running, and the survivors rewind the log. It would offer them batches that were
+        // given up, for slots that they fill anew.
         if (LogQuorums.Excludes(view, from)) return;
-        // Confirming a leader changes nothing here, and neither does a confirmation after the majority's.
-        if (message is LogMessage.Confirm confirm) OnConfirm(from, confirm, view);
-        // A vote for a slot that is already chosen only shows progress, for which nothing but a move waits.
-        else if (message is LogMessage.Accepted late && late.Applied.Slot < State.Applied.Slot && !view.List.IsMoving)
-            _peers.Record(from, late.Applied, isComplete: true);
-        else if (message is not LogMessage.Confirmed || _leader.IsConfirming)
+
+        switch (message)
         {
-            Handle(from, message, view);
-            _isStepDue = true;
+            case LogMessage.Confirm confirm:
+                // Confirming a leader changes nothing here, so it needs no step.
+                OnConfirm(from, confirm, view);
+                break;
+            case LogMessage.Accepted late when late.Applied.Slot < State.Applied.Slot && !view.List.IsMoving:
+                // A vote for a slot that is already chosen only shows progress, for which nothing but a move waits.
+                _peers.Record(from, late.Applied, isComplete: true);
+                break;
+            case LogMessage.Confirmed when !_leader.IsConfirming:
+                break;
+            default:
+                Handle(from, message, view);
+                _isStepDue = true;
+                break;
         }
     }
 
@@ -133,10 +154,7 @@ internal sealed class PartitionLog
     public void OnStored(in LogView view)
     {
         _member.OnStored();
-        // At a follower that is up to date, only its vote has waited for the disk.
-        if (!_leader.IsActive && _output.ToSelf.Count == 0 && !_follower.HasDeferred && !_catchUp.IsBehind
-            && !_catchUp.IsStoringReply && _containsAfter is null && HealthInMemory == LogHealth.Intact && TakesPart)
-            return;
+        if (IsQuietFollower) return;
         if (!_catchUp.IsBehind) _follower.Resume(view);
         _isStepDue = true;
     }
@@ -149,6 +167,7 @@ internal sealed class PartitionLog
 
     public void OnEvaluated(BatchEvaluation evaluation, in LogView view)
     {
+        // The ring may have changed while the calls ran. Their batch must not be proposed with the ballot of the previous epoch.
         _leader.Check(view);
         _leader.OnEvaluated(evaluation, view);
         Step(view);
@@ -161,6 +180,8 @@ internal sealed class PartitionLog
     public void OnUnreadable(BatchEvaluation? evaluation, RowsProblem problem, in LogView view)
     {
         var wasDamaged = _catchUp.IsDamaged;
+
+        // A sole member has no source for a copy, and would count as damaged forever.
         if (problem == RowsProblem.Damaged && view.List.AllPrimaries.Length > 1) _catchUp.OnDamaged();
         _catchUp.Advance(view);
         // Calls that may not be relayed run once more, and then fail.
@@ -177,10 +198,16 @@ internal sealed class PartitionLog
     public void OnDamaged(bool acceptsRisk, in LogView view)
     {
         var members = view.List.AllPrimaries;
+
+        // The report may be repeated while the first page of the copy is being stored. It must not begin the copy again.
         if (_containsAfter is null) _catchUp.OnDamaged();
         _containsAfter ??= _member.RenewedBy;
+
+        // Keeping the rows loses those in the block, so even an operator's consent applies only if no copy can be had.
+        var hasCopyBegun = _containsAfter != _member.RenewedBy;
         var isAlone = members.Count(view.IsReachable) == 1;
-        if (acceptsRisk && _containsAfter == _member.RenewedBy && (isAlone || _catchUp.Failures >= members.Length))
+        var hasNoSource = isAlone || _catchUp.Failures >= members.Length;
+        if (acceptsRisk && !hasCopyBegun && hasNoSource)
         {
             _member.KeepDamagedRows();
             // A member that returns may still have a better copy.
@@ -223,7 +250,11 @@ internal sealed class PartitionLog
 
     public void OnTick(in LogView view) => Step(view);
 
-    public void OnAvailabilityChanged(in LogView view) => _isStepDue |= _peers.TryTakeOver(view);
+    public void OnAvailabilityChanged(in LogView view)
+    {
+        var hasTakenOver = _peers.TryTakeOver(view);
+        if (hasTakenOver) _isStepDue = true;
+    }
 
     /// <summary>Stores the batches that are applied in memory only, for a reader of the disk.</summary>
     public void Flush() => _member.Flush();
@@ -258,12 +289,26 @@ internal sealed class PartitionLog
     /// <summary>Returns what the log holds of the node's budgets, and produces no effect. No event may follow.</summary>
     public void Abandon() => _catchUp.Release();
 
+    /// <summary>Whether the call is a read that may run on the applied rows without a round.</summary>
+    private bool MayReadAtOnce(LogCall call, in LogView view)
+    {
+        if (call.Function.Evaluation != Evaluation.Unconfirmed) return false;
+
+        // Such a read may be stale, but these rows may have gaps, or belong to a history that is given up.
+        if (!State.IsComplete || _catchUp.IsDamaged || !TakesPart) return false;
+
+        // A member that reaches no majority cannot get newer rows, and the read would fail in the queue.
+        if (_leader.IsLeading || !_leader.CanWin(view)) return true;
+        return NearbyRead.Is(call) && NearbyRead.MayFollow(Followed(view), _catchUp.IsBehind, view);
+    }
+
     private void Handle(NodeId from, LogMessage message, in LogView view)
     {
         _leader.Check(view);
         switch (message)
         {
             case LogMessage.Accept accept when !TakesPart:
+                // B loses its promise of a higher ballot. Its vote would let a former leader choose a second batch for a slot.
                 _catchUp.OnAhead(from, accept.Slot - 1);
                 break;
             case LogMessage.Accept accept:
@@ -281,14 +326,11 @@ internal sealed class PartitionLog
                 _leader.OnConfirmed(from, confirmed, view.Now);
                 break;
             case LogMessage.Prepare prepare:
-                _duties.OnLeaderHeard();
-                _peers.AnnounceTo(from);
-                _standings.Show(from, view);
-                if (TakesPart && !_member.Rejects(from, prepare.Ballot, view) && !_member.IsDiskBehind(view))
-                    _member.Promise(from, prepare.Ballot);
+                OnPrepare(from, prepare, view);
                 break;
             case LogMessage.Promise promise when promise.Applied.Slot == State.Applied.Slot
                 && promise.Open?.Follows(State) == false:
+                // The sender's open batch was made for other rows. If the promise counted, every recovery could fail on it.
                 _standings.OnDifference(from, promise.Applied.Slot, view);
                 break;
             case LogMessage.Promise promise:
@@ -309,10 +351,31 @@ internal sealed class PartitionLog
     private NodeId Followed(in LogView view) =>
         State.Promised.Node is var leader && leader != _output.Self && view.List.IsPrimary(leader) ? leader : _comparedWith;
 
+    private void OnPrepare(NodeId from, LogMessage.Prepare prepare, in LogView view)
+    {
+        _duties.OnLeaderHeard();
+        _peers.AnnounceTo(from);
+
+        // A promise does not carry the history. The leader compares this standing instead, and so can notice a fork.
+        _standings.Show(from, view);
+
+        // A and B choose a batch without C, and B loses its vote. B's promise would tell C that the slot is free.
+        if (!TakesPart) return;
+        var isRejected = _member.Rejects(from, prepare.Ballot, view);
+        if (isRejected) return;
+
+        // Each promise is a store, and the leader repeats its prepare. They would pile up behind a stalled disk.
+        if (_member.IsDiskBehind(view)) return;
+        _member.Promise(from, prepare.Ballot);
+    }
+
     private void OnConfirm(NodeId from, LogMessage.Confirm confirm, in LogView view)
     {
-        if (TakesPart && !_member.Rejects(from, confirm.Ballot, view))
-            _output.Send(from, new LogMessage.Confirmed(confirm.Ballot, confirm.Round));
+        // B and C replace the leader A and acknowledge a write. B then loses its promise. If it confirmed A's ballot, A would
+        // serve a read that misses the write.
+        if (!TakesPart) return;
+        var isRejected = _member.Rejects(from, confirm.Ballot, view);
+        if (!isRejected) _output.Send(from, new LogMessage.Confirmed(confirm.Ballot, confirm.Round));
     }
 
     private void HandleRepair(NodeId from, LogMessage message, in LogView view)
@@ -321,6 +384,7 @@ internal sealed class PartitionLog
         switch (message)
         {
             case LogMessage.Commit commit:
+                // A page is usable only at the slot at which it was read, so a slot that is applied during a copy could void it.
                 if (State.IsComplete) _member.Learn(commit.Slot, commit.ChosenAt, view.Now);
                 // A batch that this member has accepted from the sender has shown that their histories are equal.
                 if (commit.ChosenAt.IsNone || commit.ChosenAt != _member.ChosenAt) _standings.Show(from, view);
@@ -333,25 +397,33 @@ internal sealed class PartitionLog
                 break;
             case LogMessage.Fetch fetch:
                 _peers.OnFetch(from, fetch, view.Now);
+                // The reply is read from the disk, and would lack a slot that this member has announced but not stored.
                 _member.Flush();
+                // The requester would give up its rows for a copy that a damaged source cannot finish.
                 _output.Effects.Add(new LogEffect.Serve(from, fetch, MayBeginCopy: !_catchUp.IsDamaged));
                 break;
             case LogMessage.Standing standing:
                 _standings.OnStanding(from, standing, view);
+                // The sender may have lost the slots that it once reported, so they must be announced to it again.
                 if (standing.State.Abstains) _peers.Forget(from);
+                // The replies of a foreign member are ignored, so this one could stay behind its slot forever.
                 if (!_standings.IsForeign(from)) _catchUp.OnAhead(from, standing.State.Applied.Slot);
                 break;
             case LogMessage.Fetched fetched when State.Contradicts(fetched):
+                // Applying these batches would mix the rows of two histories, and a copy would replace one without a checkpoint.
                 _standings.OnDifference(from, fetched.SourceSlot, view);
                 break;
             case LogMessage.Fetched fetched:
-                var hasProgressed = _catchUp.OnFetched(from, fetched, _peers.KeepAfter(State.Previous, view.Now), view);
+                var keepAfter = _peers.KeepAfter(State.Previous, view.Now);
+                var hasProgressed = _catchUp.OnFetched(from, fetched, keepAfter, view);
                 _follower.Resume(view);
                 if (hasProgressed && State.IsComplete) ReportProgress(from, view);
                 break;
             case LogMessage.Checksum checksum:
-                if (_checksums.Add(from, checksum, view.List) is not { } difference) break;
+                var difference = _checksums.Add(from, checksum, view.List);
+                if (difference is null) break;
                 _output.Effects.Add(difference);
+                // If two members that differ both distrusted their rows, neither could give the other a copy.
                 if (difference.IsOutvoted) _member.Distrust();
                 break;
             default:
@@ -391,6 +463,7 @@ internal sealed class PartitionLog
                 PassCallsOn(view);
                 continue;
             }
+            // A call is relayed in this way only once. Two members that are both behind would pass it back and forth.
             if (_leader.Calls.HasWaiting && RelayTarget(view) is { } target)
                 _leader.Calls.RelayWaiting(target, includeRelayed: false);
             _leader.Check(view);
@@ -419,11 +492,18 @@ internal sealed class PartitionLog
             _output.Effects.Add(new LogEffect.HistoriesDiffer(foreign));
             _catchUp.Restart();
             _peers.Forget(foreign);
+            // The round in flight may already have counted that member's vote.
             _leader.StepDown();
         }
         _vote.Advance(view);
         _standings.Advance(view);
-        if (!(_member.RenewedBy > _containsAfter) || _member.Stores.Completed < _member.RenewedBy) return;
+        if (_containsAfter is not { } damagedAt) return;
+
+        // If the engine dropped the block before a copy has begun, the member would take the missing rows for deleted ones.
+        if (_member.RenewedBy <= damagedAt) return;
+
+        // The same would happen after a power failure, if the store that begins the copy were not on disk yet.
+        if (_member.Stores.Completed < _member.RenewedBy) return;
         _containsAfter = null;
         _output.Effects.Add(new LogEffect.DamageContained());
     }
@@ -440,11 +520,14 @@ internal sealed class PartitionLog
     }
 
     /// <summary>Returns the member that should run this one's calls, or null if they can run here soon.</summary>
-    private NodeId? RelayTarget(in LogView view) =>
-        (_catchUp.IsDamaged || !State.IsComplete || IsSourceFaster(view))
-        && !_catchUp.Source.IsNone && view.IsReachable(_catchUp.Source)
-            ? HealthyPeer(_catchUp.Source, view)
-            : null;
+    private NodeId? RelayTarget(in LogView view)
+    {
+        // A copy can take longer than any deadline, while the other members could serve the calls.
+        var wouldCallsWait = _catchUp.IsDamaged || !State.IsComplete || IsSourceFaster(view);
+        if (!wouldCallsWait) return null;
+        if (_catchUp.Source.IsNone || !view.IsReachable(_catchUp.Source)) return null;
+        return HealthyPeer(_catchUp.Source, view);
+    }
 
     /// <summary>Returns the source, unless it is slow and another primary is not.</summary>
     private NodeId HealthyPeer(NodeId source, in LogView view)
