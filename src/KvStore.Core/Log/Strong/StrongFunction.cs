@@ -13,6 +13,7 @@ namespace KvStore.Core.Strong;
 /// expired value is deleted in the batch that first finds it so, and no client sees it afterwards; (3) a repeated request that
 /// changes nothing is recorded too, so that a delayed earlier attempt cannot contradict its reply; (4) it neither reads
 /// nor changes a key that another transaction has reserved.</para>
+/// <para><c>StrongKeySpec</c> and <c>LogHistorySpec</c> check (1) to (3).</para>
 /// </summary>
 /// <param name="bucket">The bucket.</param>
 /// <param name="names">The distinct keys.</param>
@@ -43,9 +44,15 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
 
     public virtual LogResult Run(BatchContext batch, in CallIdentity call)
     {
-        if (batch.Agenda.HasReservations && Obstruction(batch.Keys.Reservations, names) is { } blocked) return blocked;
+        // A transaction commits, and a client sees its part in another partition. A read here would miss the part that is still
+        // reserved, and a write would be overwritten by it.
+        var blocked = ObstructionIn(batch, names);
+        if (blocked is not null) return blocked.Value;
+
+        // A call that this leader has proposed before would end as unknown if it yielded, and only a repeat is started again.
         var meter = call.MayHaveRun && Meter is { IsRepeat: false } ? null : Meter;
-        if (meter?.TryBegin() == false) return LogResult.NotDone(CommandFailure.Contention);
+        var mustYield = meter?.TryBegin() == false;
+        if (mustYield) return LogResult.NotDone(CommandFailure.Contention);
         try
         {
             return Evaluate(batch, call);
@@ -59,13 +66,15 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
     private LogResult Evaluate(BatchContext batch, in CallIdentity call)
     {
         if (batch.Keys.In(bucket) is not { } stored) return LogResult.NotDone(CommandFailure.StaleRing);
-        var (wanted, readBefore) = (names, batch.BytesRead);
+        var wanted = names;
+        var readBefore = batch.BytesRead;
         for (var evaluation = 1; ; evaluation++)
         {
             var keys = new StrongKey[wanted.Count];
             for (var i = 0; i < keys.Length; i++)
             {
-                // Emptying a bucket may change its placement.
+                // The bucket is emptied with another placement after the request was routed. A write here would be acknowledged
+                // in a partition in which no later read looks for the key.
                 if (batch.Ring.PartitionOf(new BucketKey(bucket, wanted[i])) != batch.Partition)
                     return LogResult.NotDone(CommandFailure.StaleRing);
                 keys[i] = stored[wanted[i]];
@@ -73,23 +82,45 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
             }
 
             if (Postponement(batch, stored, keys) is { } postponed) return LogResult.Done(postponed);
+
+            // A leader gets an increment chosen, and fails before it replies. The sender's retry would apply it again.
             if (IsRecorded && keys[0].Replies.EarlierResult(call, EarliestVersion, batch.Rows) is { } earlier)
                 return earlier.Answer is LogAnswer.Recorded(var entry) ? earlier with { Answer = AnswerOf(entry) } : earlier;
 
-            foreach (var key in keys)
-            {
-                // The result that this transaction has reserved may build on the value.
-                if (key.Value.IsExpiredAt(batch.Time.ExpiryTime) && !stored.IsReserved(key.Name)) key.Expire(batch);
-            }
-
+            ExpireValues(batch, stored, keys);
             var changes = new StrongValue?[keys.Length];
-            if (TryDecide(batch, stored, keys, changes, evaluation) is not { } decision)
-                return LogResult.NotDone(CommandFailure.OverBudget);
+            var decided = TryDecide(batch, stored, keys, changes, evaluation);
+            if (decided is not { } decision) return LogResult.NotDone(CommandFailure.OverBudget);
+
+            // A script that has used keys which were not loaded has run without their values. Its changes are discarded.
             if (decision.MissingKeys.IsEmpty) return Commit(batch, call, keys, changes, decision);
             wanted = [.. wanted, .. decision.MissingKeys.Select(static key => key.Key)];
-            if (batch.Agenda.HasReservations && Obstruction(batch.Keys.Reservations, wanted) is { } blocked) return blocked;
+
+            // The first check has seen only the declared keys, and a transaction may have reserved one of the others.
+            var blocked = ObstructionIn(batch, wanted);
+            if (blocked is not null) return blocked.Value;
         }
     }
+
+    /// <summary>
+    /// Deletes the expired values, even for a read. If it only hid them, a later leader with a slower clock could return a value
+    /// that a client has seen missing.
+    /// </summary>
+    private static void ExpireValues(BatchContext batch, StrongBucketKeys stored, StrongKey[] keys)
+    {
+        foreach (var key in keys)
+        {
+            if (!key.Value.IsExpiredAt(batch.Time.ExpiryTime)) continue;
+
+            // A transaction reserves a change of a large object, and then reads the key in another step. The reservation has only
+            // the changed members, so its commit would lose the others if the value expired now.
+            if (stored.IsReserved(key.Name)) continue;
+            key.Expire(batch);
+        }
+    }
+
+    private LogResult? ObstructionIn(BatchContext batch, IReadOnlyList<Key> keys) =>
+        batch.Agenda.HasReservations ? Obstruction(batch.Keys.Reservations, keys) : null;
 
     /// <summary>Returns the result of a call that may not use these keys now, or null if it may.</summary>
     protected virtual LogResult? Obstruction(ReservationIndex reserved, IReadOnlyList<Key> keys)
@@ -120,17 +151,27 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
     protected ulong FloorOf(BatchContext batch, in StrongValue value) =>
         Math.Max(PartitionFloorOf(batch, value), batch.Keys.RestoreFloorOf(bucket));
 
-    /// <summary>Like <see cref="FloorOf"/>, but only for the versions that this partition may have issued.</summary>
+    /// <summary>
+    /// Like <see cref="FloorOf"/>, but only for the versions that this partition may have issued. A client reads version 5, and
+    /// the key is then deleted and forgotten, or a rewind loses that write. If the key reached version 5 again, the client's
+    /// compare-and-set would replace a value that it has never seen.
+    /// </summary>
     protected static ulong PartitionFloorOf(BatchContext batch, in StrongValue value) =>
         Math.Max(value.Version == 0 ? batch.Keys.Floor : 0, (ulong)batch.RewindFloor);
 
     private static Postponed? Postponement(BatchContext batch, StrongBucketKeys stored, StrongKey[] keys)
     {
-        if (batch.Ring.IsMigrating && stored.Imported is var cursor
-            && keys.Where(key => !key.HasRecord && !cursor.Covers(key.Name)).Select(key => key.Name).ToList() is [_, ..] missing)
-            return new Postponed.UntilImported(stored.Rows.Bucket, missing);
+        if (batch.Ring.IsMigrating)
+        {
+            // The value of a key without a record may still be in a register. The request would take the key for absent.
+            var cursor = stored.Imported;
+            var missing = keys.Where(key => !key.HasRecord && !cursor.Covers(key.Name)).Select(key => key.Name).ToList();
+            if (missing.Count > 0) return new Postponed.UntilImported(stored.Rows.Bucket, missing);
+        }
         foreach (var key in keys)
         {
+            // This node has just started, and its clock may be fast. Expiring the value could destroy a live one, and changing it
+            // could acknowledge a write that expires at once.
             if (batch.Time.Majority.IsExpiryUncertain(key.Value.ExpiresAt, batch.Time.WallMilliseconds)
                 || batch.Time.Majority.IsExpiryUncertain(key.Value.Members?.Cells))
                 return Postponed.UntilClocksAreKnown.Instance;
@@ -143,27 +184,41 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
         BatchContext batch, StrongBucketKeys stored, StrongKey[] keys, StrongValue?[] changes, int evaluation)
     {
         PageReadBudget? budget = null;
-        foreach (var key in keys) key.LargeCells?.Pages?.ReadBudget = budget ??= new PageReadBudget(BatchLimits.MaxRead);
+        foreach (var key in keys)
+        {
+            if (key.LargeCells?.Pages is not { } pages) continue;
+            budget ??= new PageReadBudget(BatchLimits.MaxRead);
+            pages.ReadBudget = budget;
+        }
         try
         {
-            var (decision, written) = (Decide(batch, keys, changes, evaluation), 0L);
+            var decision = Decide(batch, keys, changes, evaluation);
+            var written = 0L;
             for (var i = 0; i < keys.Length; i++)
             {
                 if (changes[i] is not { } change) continue;
-                if ((written += keys[i].BytesToWrite(change)) > MaxWrittenBytes) return null;
+                written += keys[i].BytesToWrite(change);
+                if (written > MaxWrittenBytes) return null;
                 changes[i] = keys[i].Detached(change);
             }
+
+            // A page could not be read, and the command has gone on without it. Its reply and its changes would be wrong.
             stored.Pages.ThrowIfFailed();
             batch.Charge(written + decision.Reply.Length);
             return decision;
         }
         catch (CellsException unread)
         {
+            // A page that is merely not cached must make the batch run again on a reader, and not count as damage.
             stored.Pages.ThrowIfFailed();
-            return unread.Problem == CellsProblem.OverBudget ? null : throw new RowsUnavailableException(RowsProblem.Damaged);
+            if (unread.Problem == CellsProblem.OverBudget) return null;
+
+            // A page is missing or malformed. If the request were only refused, no copy would ever repair the object.
+            throw new RowsUnavailableException(RowsProblem.Damaged);
         }
         finally
         {
+            // The batch reads these pages again when it writes them, where a spent budget would fail all its calls.
             foreach (var key in keys) key.LargeCells?.Pages?.ReadBudget = null;
         }
     }
@@ -175,16 +230,35 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
         for (var i = 0; i < keys.Length; i++)
         {
             if (changes[i] is not { } change) continue;
+            Invariant.Check(
+                !batch.Agenda.HasReservations || !batch.Keys.Reservations.IsReserved(bucket, keys[i].Name),
+                "only its transaction changes a reserved key");
             keys[i].Set(change.Exists ? change : new StrongValue(change.Version, Exists: false));
             isChanged = true;
         }
-        if (!isChanged && (IsRead || !(call.MayHaveRun || decision.Publishes) || !decision.IsRecordable))
-            return LogResult.Done(decision.Answer);
+        if (!isChanged && !IsRecordedUnchanged(call, decision)) return LogResult.Done(decision.Answer);
+
+        // Version 0 would say that nothing is recorded, and a failure after the proposal would be reported as not done.
         var first = keys[0];
         var version = Math.Max(first.Value.Version, 1);
+
+        // The first key may be unchanged, and only the record of a key that is set is written.
         first.Set(first.Value);
         first.Replies.Record(call, version, decision.Reply, batch);
         return LogResult.Done(decision.Answer) with { Version = version };
+    }
+
+    /// <summary>Whether a request that has changed nothing must be recorded anyway.</summary>
+    private bool IsRecordedUnchanged(in CallIdentity call, in StrongDecision decision)
+    {
+        if (IsRead || !decision.IsRecordable) return false;
+
+        // The retry of a pop finds the list empty. Another client pushes, and the delayed first attempt arrives. It would remove
+        // an element that nobody receives.
+        if (call.MayHaveRun) return true;
+
+        // A script only publishes, and its leader fails before it replies. The retry would deliver its messages again.
+        return decision.Publishes;
     }
 }
 
