@@ -13,6 +13,7 @@ namespace KvStore.Core.Membership;
 /// epoch only while it has the preceding ring and is a member of it; (4) a ring of another cluster is never accepted; (5) a ring
 /// with an unsupported cluster version is never accepted, even as a vote, so a node never passes on a ring that it decoded only
 /// in part.</para>
+/// <para><c>RingLogSpec</c> checks the invariants that span nodes or concern the rings that peers send.</para>
 /// </summary>
 internal sealed class RingLog
 {
@@ -71,6 +72,8 @@ internal sealed class RingLog
     {
         Current = ring;
         Cluster = ring?.Cluster ?? Cluster;
+
+        // The last stored vote may be for an epoch that has since been decided. Its ring would be reported for the next one.
         _vote = slot == Epoch.Next() ? vote : AcceptorState<Ring>.Empty;
     }
 
@@ -81,7 +84,15 @@ internal sealed class RingLog
     /// </summary>
     public bool Propose(Ring next, List<RingLogEffect> effects)
     {
-        if (IsProposing || Current is null || next.Cluster != Cluster || next.Epoch != Epoch.Next())
+        // A second proposal would replace the first, which may still be decided, and whose outcome would never be reported.
+        if (IsProposing)
+            return false;
+        if (Current is null || next.Cluster != Cluster)
+            return false;
+
+        // Another ring was decided while this one was being built. The round would collect promises for one epoch, and ask the
+        // voters to accept a ring of another.
+        if (next.Epoch != Epoch.Next())
             return false;
         next.ReuseOrdersOf(Current);
         _ownProposal = PartitionEpochs.Carry(Current, Identity?.RecordIn(next) ?? next);
@@ -102,17 +113,46 @@ internal sealed class RingLog
     /// <summary>Handles a message from a ring log, which may be this one.</summary>
     public void OnMessage(NodeId from, RingLogMessage message, ulong random, List<RingLogEffect> effects)
     {
-        if (IsForeign(from, message, effects) || IsUnsupportedVersion(message, effects))
+        // If a refusal were refused in turn, two clusters would exchange them forever.
+        if (message is RingLogMessage.OtherCluster)
             return;
+
+        // A cluster that was created again has the id of the old one, whose rings have higher epochs. One node of the old cluster
+        // that still runs would replace the new ring with its own.
+        if (IsRingOfEarlierCluster(message))
+            return;
+
+        // A node of another cluster has taken over a member's address. Its ring would exclude this node.
+        if (IsForeign(message))
+        {
+            effects.Add(new RingLogEffect.Send(from, new RingLogMessage.OtherCluster(Cluster)));
+            return;
+        }
+
+        // This node has decoded only a part of such a ring. If it stored that part, or proposed it again, the members could end
+        // with different rings for one epoch. If the ring is decided, this node can no longer take part in the cluster.
+        if (RingIn(message) is { } carried && carried.Level > Highest)
+        {
+            if (message is RingLogMessage.Learned)
+                effects.Add(new RingLogEffect.Outgrown(carried));
+            return;
+        }
+
         switch (message)
         {
-            case RingLogMessage.Prepare prepare when MayVote(from, prepare.Slot, effects):
+            case RingLogMessage.Prepare prepare when MayVote(prepare.Slot):
                 var promise = _vote.OnPrepare(prepare.Ballot, out var promised);
                 Vote(from, prepare.Slot, promise, promised, effects);
                 break;
-            case RingLogMessage.Accept accept when MayVote(from, accept.Ring.Epoch, effects):
+            case RingLogMessage.Prepare prepare:
+                ReconcileEpochs(from, prepare.Slot, effects);
+                break;
+            case RingLogMessage.Accept accept when MayVote(accept.Ring.Epoch):
                 var answer = _vote.OnAccept(accept.Ballot, accept.Ring, out var accepted);
                 Vote(from, accept.Ring.Epoch, answer, accepted, effects);
+                break;
+            case RingLogMessage.Accept accept:
+                ReconcileEpochs(from, accept.Ring.Epoch, effects);
                 break;
             case RingLogMessage.Answer reply when reply.Slot == Epoch.Next():
                 OnAnswer(from, reply.Reply, random, effects);
@@ -140,7 +180,10 @@ internal sealed class RingLog
     /// <summary>Handles the expiry of a requested timer.</summary>
     public void OnTimer(int number, List<RingLogEffect> effects)
     {
-        if (number != _attempt || _round is not { } round)
+        // A rival's progress restarts the pause after a lost round. If the earlier timer still fired, it would preempt the rival.
+        if (number != _attempt)
+            return;
+        if (_round is not { } round)
             return;
         if (round.Stage is RoundStage.Lost)
         {
@@ -160,64 +203,68 @@ internal sealed class RingLog
     private TimeSpan PauseAfter(PaxosRound<Ring> lost) =>
         lost.Highest.Node != _self ? RivalPause : _backoff.After(lost, _random);
 
-    private bool IsForeign(NodeId from, RingLogMessage message, List<RingLogEffect> effects)
+    private bool IsRingOfEarlierCluster(RingLogMessage message) =>
+        Current is not null && message is RingLogMessage.Learned learned
+        && Identity?.IsOfOtherCluster(Current, learned.Ring) == true;
+
+    private bool IsForeign(RingLogMessage message)
     {
-        if (message is RingLogMessage.OtherCluster)
-            return true;
-        // A cluster that was created again has the id of the old one, whose rings have higher epochs.
-        if (Current is not null && message is RingLogMessage.Learned { Ring: var offered }
-            && Identity?.IsOfOtherCluster(Current, offered) == true)
-            return true;
-        if (Cluster.IsNone || message.Cluster == Cluster || (message.Cluster.IsNone && message is RingLogMessage.Behind))
+        if (Cluster.IsNone || message.Cluster == Cluster)
             return false;
-        effects.Add(new RingLogEffect.Send(from, new RingLogMessage.OtherCluster(Cluster)));
-        return true;
+
+        // A joining node learns the cluster's id only from its first ring, so it could never ask for that ring.
+        var isFromJoiningNode = message.Cluster.IsNone && message is RingLogMessage.Behind;
+        return !isFromJoiningNode;
     }
 
-    /// <summary>
-    /// Whether the message carries a ring with an unsupported cluster version. If that ring is decided, this node can no longer
-    /// take part in the cluster.
-    /// </summary>
-    private bool IsUnsupportedVersion(RingLogMessage message, List<RingLogEffect> effects)
+    private static Ring? RingIn(RingLogMessage message) => message switch
     {
-        var ring = message switch
-        {
-            RingLogMessage.Learned learned => learned.Ring,
-            RingLogMessage.Accept accept => accept.Ring,
-            RingLogMessage.Answer { Reply: AcceptorReply<Ring>.Promised promised } => promised.Value,
-            _ => null,
-        };
-        if (ring is null || ring.Level <= Highest)
+        RingLogMessage.Learned learned => learned.Ring,
+        RingLogMessage.Accept accept => accept.Ring,
+        RingLogMessage.Answer { Reply: AcceptorReply<Ring>.Promised promised } => promised.Value,
+        _ => null,
+    };
+
+    private bool MayVote(RingEpoch slot)
+    {
+        if (Current is null)
             return false;
-        if (message is RingLogMessage.Learned)
-            effects.Add(new RingLogEffect.Outgrown(ring));
-        return true;
+
+        // A and B decide epoch 5, and B discards its vote when it learns that ring. C has missed it, and prepares epoch 5. B's
+        // promise would report no accepted ring, and B and C would decide a second one. A vote on a later epoch than the next
+        // would likewise be discarded when the ring before it arrives.
+        if (slot != Epoch.Next())
+            return false;
+        return Current.Contains(_self);
     }
 
-    /// <summary>
-    /// Whether this node may vote on the epoch now. If either side is behind, sends the message that lets it catch up.
-    /// </summary>
-    private bool MayVote(NodeId from, RingEpoch slot, List<RingLogEffect> effects)
+    /// <summary>If the proposer of an epoch or this node is behind, sends the message that lets it catch up.</summary>
+    private void ReconcileEpochs(NodeId proposer, RingEpoch slot, List<RingLogEffect> effects)
     {
         if (Current is not null && slot <= Epoch)
-            effects.Add(new RingLogEffect.Send(from, new RingLogMessage.Learned(Current)));
+            effects.Add(new RingLogEffect.Send(proposer, new RingLogMessage.Learned(Current)));
         else if (Current is null || slot != Epoch.Next())
-            effects.Add(new RingLogEffect.Send(from, new RingLogMessage.Behind(Cluster, Epoch)));
-        else
-            return Current.Contains(_self);
-        return false;
+            effects.Add(new RingLogEffect.Send(proposer, new RingLogMessage.Behind(Cluster, Epoch)));
     }
 
     private void Vote(
         NodeId from, RingEpoch slot, AcceptorReply<Ring> reply, AcceptorState<Ring> next, List<RingLogEffect> effects)
     {
+        Invariant.Check(Current is not null && slot == Epoch.Next(), "a node votes only on the epoch after its ring's");
         if (!ReferenceEquals(next, _vote))
         {
+            // The answer waits for this effect. Otherwise the node could help to decide a ring, restart without its vote, and
+            // help to decide another.
             _vote = next;
             effects.Add(new RingLogEffect.PersistVote(slot, next));
-            // The rival is making progress, so the pause starts again.
+
+            // The rival is making progress, so the pause starts again. On slow disks, proposers would otherwise preempt each
+            // other until all have timed out.
             if (from != _self && _round is { Stage: RoundStage.Lost })
-                effects.Add(new RingLogEffect.StartTimer(++_attempt, RivalPause));
+            {
+                _attempt++;
+                effects.Add(new RingLogEffect.StartTimer(_attempt, RivalPause));
+            }
         }
 
         effects.Add(new RingLogEffect.Send(from, new RingLogMessage.Answer(Cluster, slot, reply)));
@@ -226,8 +273,10 @@ internal sealed class RingLog
     private void BeginRound(List<RingLogEffect> effects)
     {
         _attempt++;
-        _highest = _round is { } last && last.Highest > _highest ? last.Highest : _highest;
-        _round = new PaxosRound<Ring>(_ballots.Next(Epoch.Next(), _highest), Voters());
+        if (_round is { } last && last.Highest > _highest)
+            _highest = last.Highest;
+        var ballot = _ballots.Next(Epoch.Next(), _highest);
+        _round = new PaxosRound<Ring>(ballot, Voters());
         RequestVotes(_round, effects);
         effects.Add(new RingLogEffect.StartTimer(_attempt, _options.RoundTimeout));
     }
@@ -249,13 +298,18 @@ internal sealed class RingLog
         _random = random;
         var before = round.Stage;
         round.OnReply(from, reply);
+
+        // Each further reply to a lost round would begin its pause again.
         if (round.Stage == before)
             return;
         switch (round.Stage)
         {
             case RoundStage.Promised:
-                // A majority without an accepted ring proves that none was decided before this proposal.
+                // Two flushes of a bucket propose equal rings. A node that has missed the first would take it for its own, and
+                // acknowledge a flush that has left the later writes. Only a majority without an accepted ring rules that out.
                 if (round.Value is null) _hasFoundEpochOpen = true;
+
+                // A majority may have accepted the reported ring, and its proposer may have published it before it failed.
                 _proposed = round.Value ?? _ownProposal!;
                 round.BeginAccept();
                 RequestVotes(round, effects);
@@ -272,7 +326,8 @@ internal sealed class RingLog
     private void Decide(Ring ring, List<RingLogEffect> effects)
     {
         // The members store the ring while this node does, because requests wait while their epochs differ.
-        var (before, learned) = (Current!, new RingLogMessage.Learned(ring));
+        var before = Current!;
+        var learned = new RingLogMessage.Learned(ring);
         foreach (var member in before.Members.Where(member => member.Id != _self))
             effects.Add(new RingLogEffect.Send(member.Id, learned));
         Learn(ring, effects);
@@ -283,8 +338,11 @@ internal sealed class RingLog
 
     private void Learn(Ring ring, List<RingLogEffect> effects)
     {
+        // A delayed ring would take the node back to former primaries. A repeated one would discard its vote on the next epoch.
         if (ring.Epoch <= Epoch)
             return;
+
+        // A joining node is sent a ring from before its admission. If it stored that ring, it would count as removed.
         if (Current is null && !ring.Contains(_self))
         {
             effects.Add(new RingLogEffect.Excluded(ring));
