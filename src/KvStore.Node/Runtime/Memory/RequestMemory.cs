@@ -1,3 +1,5 @@
+using KvStore.Core;
+
 namespace KvStore.Node.Memory;
 
 /// <summary>
@@ -10,6 +12,7 @@ namespace KvStore.Node.Memory;
 /// 3. One share at a time has the overdraft, with which it finishes a request that does not fit. It goes to the oldest request
 ///    that waits, so requests that have partly arrived never deadlock or starve.
 /// 4. The overdraft does not count against other shares. Its holder begins no further request until it has repaid it.</para>
+/// <para><c>RequestMemorySpec</c> checks the limits and the order of requests.</para>
 /// </summary>
 internal sealed class RequestMemory(long limit)
 {
@@ -69,9 +72,18 @@ internal sealed class RequestMemory(long limit)
         : (int)Math.Clamp(limit / 1024, SmallBytes, MaxFirstReplyBytes);
 
     /// <summary>The largest reply to a client's first request. The fewer are in flight, the more each may have.</summary>
-    public int FirstReplyBytes => SmallReplyBytes is var small && small > MinRequestBytes && InFlight is { } inFlight
-        ? (int)Math.Clamp(limit / 2 / Math.Max(1, inFlight()), small, MaxFirstReplyBytes)
-        : small;
+    public int FirstReplyBytes
+    {
+        get
+        {
+            var small = SmallReplyBytes;
+
+            // While the limit is exceeded, even a few large replies must wait for their reservations.
+            if (small <= MinRequestBytes) return small;
+            if (InFlight is not { } inFlight) return small;
+            return (int)Math.Clamp(limit / 2 / Math.Max(1, inFlight()), small, MaxFirstReplyBytes);
+        }
+    }
 
     /// <summary>The large batches that the logs hold, as leaders or followers. They can outlast their requests.</summary>
     public long LogBacklog => Volatile.Read(ref _logBacklog);
@@ -109,7 +121,12 @@ internal sealed class RequestMemory(long limit)
     /// <summary>Whether a reply for which nothing is reserved may be produced.</summary>
     public bool AllowsUnreserved(long bytes)
     {
-        if (bytes <= SmallBytes || Volatile.Read(ref _unsent) <= limit) return true;
+        if (bytes <= SmallBytes) return true;
+
+        // A client keeps requesting large values, and reads none of them. Its replies would fill the heap.
+        if (Volatile.Read(ref _unsent) <= limit) return true;
+
+        // The refusal shows that such a client holds up others, for which it is disconnected.
         lock (_lock) _refusals++;
         return false;
     }
@@ -122,8 +139,15 @@ internal sealed class RequestMemory(long limit)
         $"needs more than the {MaxRequestBytes} bytes of memory that this node allows one request. {outcome}. "
         + "Divide the request, or raise kv-store.limits.memory-bytes.";
 
-    private Lane LaneOf(long bytes, long input) =>
-        bytes + input <= SmallBytes ? _small : input > SmallBytes || bytes > limit / 4 ? _bulk : _large;
+    private Lane LaneOf(long bytes, long input)
+    {
+        if (bytes + input <= SmallBytes) return _small;
+
+        // Slow uploads hold their memory for as long as their clients like, and a huge request waits long for its turn. In one
+        // lane with them, requests that could run and release their memory at once would wait too.
+        if (input > SmallBytes || bytes > limit / 4) return _bulk;
+        return _large;
+    }
 
     /// <summary>The memory of one connection or request. Only one caller at a time may change its input.</summary>
     internal sealed class Share(RequestMemory all) : IDisposable
@@ -149,9 +173,15 @@ internal sealed class RequestMemory(long limit)
             {
                 lock (all._lock)
                 {
-                    var own = (_reader is null ? 0 : 1) + (_writer is null ? 0 : 1);
-                    return (_held > 4 * SmallBytes || all._overdrawn == this)
-                        && (_seenRefusals != all._refusals || all.WaiterCount > own);
+                    var holdsMuch = _held > 4 * SmallBytes || all._overdrawn == this;
+                    if (!holdsMuch) return false;
+
+                    // Some requests are refused instead of waiting. A stalled client could otherwise fail them forever.
+                    if (_seenRefusals != all._refusals) return true;
+
+                    // A slow client that delays only its own next request is not disconnected.
+                    var ownWaiters = (_reader is null ? 0 : 1) + (_writer is null ? 0 : 1);
+                    return all.WaiterCount > ownWaiters;
                 }
             }
         }
@@ -166,9 +196,13 @@ internal sealed class RequestMemory(long limit)
                 var claim = new Claim(bytes, Input: null, Continues: mayOverdraw, all.LaneOf(bytes, 0));
                 if (!MayProceed(claim))
                 {
+                    // The refusal counts against the other shares, and not against this one.
                     all._refusals++;
                     _seenRefusals++;
-                    if (!mayOverdraw || all._overdrawn is not null) return false;
+                    if (!mayOverdraw) return false;
+
+                    // Each overdraft may be several times the limit, so two could exhaust the heap.
+                    if (all._overdrawn is not null) return false;
                     Overdraw();
                 }
                 Grant(claim);
@@ -182,7 +216,14 @@ internal sealed class RequestMemory(long limit)
         {
             lock (all._lock)
             {
-                if (_input > 0 || all._overdrawn == this || all._held - all._overdraft + bytes > all._bulk.Ceiling) return false;
+                // A command that has arrived in parts must go through Take, or it would be charged beside its input.
+                if (_input > 0) return false;
+
+                // The holder's bytes count against no limit. A pipeline could add commands forever, and never repay them.
+                if (all._overdrawn == this) return false;
+
+                // This path does not queue, so it uses the lowest ceiling.
+                if (all._held - all._overdraft + bytes > all._bulk.Ceiling) return false;
                 Add(bytes);
                 return true;
             }
@@ -193,24 +234,28 @@ internal sealed class RequestMemory(long limit)
         /// <param name="input">The bytes of the requests that are still incomplete after it.</param>
         /// <param name="closed">Ends the wait. The share must then be disposed of.</param>
         public ValueTask Take(long bytes, long input, CancellationToken closed) =>
-            Ask(bytes, input, continues: Input > 0) is { } waiter ? new ValueTask(waiter.Task.WaitAsync(closed)) : default;
+            WaitFor(Ask(bytes, input, continues: Input > 0), closed);
 
         /// <summary>Like <see cref="Take"/>, for the reply that a connection sends next. Its reader may be waiting too.</summary>
         public ValueTask TakeForReply(long bytes, CancellationToken closed) =>
-            Ask(bytes, input: null, continues: true) is { } waiter ? new ValueTask(waiter.Task.WaitAsync(closed)) : default;
+            WaitFor(Ask(bytes, input: null, continues: true), closed);
 
         /// <summary>
         /// Like <see cref="Take"/>, for the share of a single request. Returns false after <see cref="MaxWait"/>.
         /// </summary>
         public async ValueTask<bool> TakeSoon(long bytes, long input, TimeProvider time)
         {
-            if (Ask(bytes, input, continues: true) is not { } waiter) return true;
+            var waiter = Ask(bytes, input, continues: true);
+            if (waiter is null) return true;
             _ = (await Task.WhenAny(waiter.Task.WaitAsync(all.MaxWait, time))).Exception;
             lock (all._lock)
             {
+                // A claim that is granted between the timeout and this lock is charged, and has already left its lane.
                 if (waiter.Task.IsCompleted) return waiter.Task.IsCompletedSuccessfully;
                 Dequeue(waiter);
                 all._refusals++;
+
+                // It may have been first in its lane, before smaller requests that fit.
                 Resume();
                 return false;
             }
@@ -256,18 +301,27 @@ internal sealed class RequestMemory(long limit)
                 if (_reader is not null) Dequeue(_reader).SetCanceled();
                 if (_writer is not null) Dequeue(_writer).SetCanceled();
                 Add(-_held);
-                (_input, _isDisposed) = (0, true);
+                _input = 0;
+                _isDisposed = true;
                 Resume();
             }
         }
+
+        private static ValueTask WaitFor(Waiter? waiter, CancellationToken closed) =>
+            waiter is null ? default : new ValueTask(waiter.Task.WaitAsync(closed));
 
         /// <summary>Returns null if the claim is granted.</summary>
         private Waiter? Ask(long bytes, long? input, bool continues)
         {
             lock (all._lock)
             {
-                // A request keeps its place from its first byte to its last.
-                if (input is not null && (!continues || _ticket == 0)) _ticket = ++all._tickets;
+                // A request keeps its place from its first byte to its last. With a new ticket for each part, it would fall
+                // behind every later request while it holds the memory of its earlier parts.
+                var beginsRequest = input is not null && (!continues || _ticket == 0);
+                if (beginsRequest) _ticket = NextTicket();
+
+                // The last claim of a large request may be small, and the small lane never gets the overdraft. Requests that
+                // together fill the limit would wait there for each other.
                 var size = continues && input == 0 ? Math.Max(bytes, _held) : bytes;
                 var claim = new Claim(bytes, input, continues, all.LaneOf(size, input ?? 0));
                 if (MayProceed(claim))
@@ -276,22 +330,43 @@ internal sealed class RequestMemory(long limit)
                     Resume();
                     return null;
                 }
-                var waiter = new Waiter(this, claim, input is null ? ++all._tickets : _ticket);
-                if (input is null) _writer = waiter;
+
+                // The share's reader may be waiting in the same lane, which holds only one waiter for each ticket.
+                var isForReply = input is null;
+                var ticket = isForReply ? NextTicket() : _ticket;
+                var waiter = new Waiter(this, claim, ticket);
+                if (isForReply) _writer = waiter;
                 else _reader = waiter;
                 claim.Lane.Waiters.Add(waiter);
+
+                // The overdraft may be free. If nothing else is running, no release would ever pass it to this request.
                 Resume();
                 return waiter.Task.IsCompleted ? null : waiter;
             }
         }
 
+        private long NextTicket() => ++all._tickets;
+
         private long MissingFor(in Claim claim) => claim.Bytes + (claim.Input ?? _input) - _input;
 
         private bool MayProceed(in Claim claim)
         {
+            // Nothing would cancel a wait that begins after the connection has ended.
+            if (_isDisposed) return true;
+
+            // Such a claim only converts or releases input. If it waited, it would keep the memory that the others wait for.
             var missing = MissingFor(claim);
-            return _isDisposed || missing <= 0 || (_held == 0 && missing <= SmallBytes)
-                || (all._overdrawn == this ? claim.Continues : all._held - all._overdraft + missing <= claim.Lane.Ceiling);
+            if (missing <= 0) return true;
+
+            // Stalled clients can hold the whole limit. Other clients, such as an operator, can still send small requests.
+            if (_held == 0 && missing <= SmallBytes) return true;
+
+            // The holder must finish its request, because nothing else repays the overdraft. If it could also begin others, a
+            // pipeline would keep the overdraft forever, and grow without limit.
+            if (all._overdrawn == this) return claim.Continues;
+
+            // If the overdraft counted, one huge request would stop all other clients until it has ended.
+            return all._held - all._overdraft + missing <= claim.Lane.Ceiling;
         }
 
         private void Grant(in Claim claim)
@@ -302,13 +377,20 @@ internal sealed class RequestMemory(long limit)
 
         private void Add(long bytes)
         {
+            // A reply arrives after its connection has ended. Its charge would never be released, or be released twice.
             if (_isDisposed) return;
             _held += bytes;
             all._held += bytes;
             if (all._overdrawn == this) all._overdraft = Math.Min(all._overdraft + Math.Max(bytes, 0), _held);
         }
 
-        private void Overdraw() => (all._overdrawn, all._overdraft) = (this, _input);
+        /// <summary>The request's input so far becomes part of the overdraft, which makes room for the others.</summary>
+        private void Overdraw()
+        {
+            Invariant.Check(all._overdrawn is null, "one share at a time has the overdraft");
+            all._overdrawn = this;
+            all._overdraft = _input;
+        }
 
         private Waiter Dequeue(Waiter waiter)
         {
@@ -323,13 +405,26 @@ internal sealed class RequestMemory(long limit)
         {
             while (true)
             {
-                if (all._overdrawn is { } holder
-                    && (holder._held <= SmallBytes || all._held <= (holder._input > 0 ? all._bulk : all._large).Ceiling))
-                    (all._overdrawn, all._overdraft) = (null, 0);
+                if (all._overdrawn is { } holder && holder.HasRepaid())
+                {
+                    all._overdrawn = null;
+                    all._overdraft = 0;
+                }
                 if (all.WaiterCount == 0) return;
-                var (large, bulk) = (FirstIn(all._large), FirstIn(all._bulk));
-                var next = IfReady(_reader) ?? IfReady(all._overdrawn?._writer) ?? IfReady(all._overdrawn?._reader)
-                    ?? IfReady(bulk) ?? IfReady(large) ?? IfReady(FirstIn(all._small));
+
+                // This share may now hold nothing, and so may take a small amount wherever it is in its lane.
+                var next = IfReady(_reader);
+
+                // The requests ahead of the holder wait for the overdraft, which it can repay only if it passes them.
+                next ??= IfReady(all._overdrawn?._writer) ?? IfReady(all._overdrawn?._reader);
+
+                // Of the others, only the first of each lane proceeds, or smaller waiters would take all the room that is freed.
+                var large = FirstIn(all._large);
+                var bulk = FirstIn(all._bulk);
+                next ??= IfReady(bulk) ?? IfReady(large) ?? IfReady(FirstIn(all._small));
+
+                // Requests that have partly arrived can fill the limit, so that none finishes and releases anything. And one that
+                // is larger than its lane's ceiling never fits.
                 if (next is null && all._overdrawn is null)
                 {
                     next = large is null || bulk?.Ticket < large.Ticket ? bulk : large;
@@ -339,6 +434,18 @@ internal sealed class RequestMemory(long limit)
                 next.Share.Grant(next.Claim);
                 next.Share.Dequeue(next).SetResult();
             }
+        }
+
+        /// <summary>Whether the holder of the overdraft can do without it.</summary>
+        private bool HasRepaid()
+        {
+            // The other shares may keep the total above the ceiling, and an idle holder would then keep the overdraft from them.
+            if (_held <= SmallBytes) return true;
+
+            // A request that is still arriving must fit its own lane. Otherwise it would lose the overdraft between two of its
+            // parts, and its input would occupy the room that is kept for complete requests.
+            var lane = _input > 0 ? all._bulk : all._large;
+            return all._held <= lane.Ceiling;
         }
 
         /// <summary>The next request of the overdraft's holder does not block its lane.</summary>
