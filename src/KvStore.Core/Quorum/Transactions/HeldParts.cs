@@ -10,6 +10,8 @@ namespace KvStore.Core.Transactions;
 /// <para>Invariants: (1) a part is held from the moment that it is computed until its end is stored; (2) the replica claims to
 /// have seen no dot of a held part, because the result would otherwise count as reaped; (3) if a committed part counts as ended,
 /// its results are merged here.</para>
+/// <para>They depend on the replica's stores and on its peers, so <c>PreparedPartSpec</c> and <c>PreparedPartModelSpec</c> check
+/// them.</para>
 /// </summary>
 internal sealed class HeldParts
 {
@@ -45,12 +47,23 @@ internal sealed class HeldParts
     {
         foreach (var entry in EntriesOf(key))
         {
-            if (!HasEnded(entry.Mark) && !written.Covers(entry.Part.FirstDot)) return true;
+            // A leader ends a part, and sends the next write of its key while that end is still being stored here.
+            if (HasEnded(entry.Mark)) continue;
+
+            // This replica has missed the end, and the write builds on the result. Refusing it would fail writes until recovery.
+            if (written.Covers(entry.Part.FirstDot)) continue;
+
+            // A new leader has missed the part, and overwrites its key. The commit would then add a result that was computed
+            // from the overwritten value, and is concurrent with the write.
+            return true;
         }
 
         return false;
     }
 
+    /// <summary>
+    /// A coordinator releases round 2, and prepares the part again in round 3. The end of round 2 must not hide that reservation.
+    /// </summary>
     public bool HasEnded(RequestId transaction, int round) =>
         _endedRounds.TryGetValue(transaction, out var last) && round <= last;
 
@@ -59,19 +72,36 @@ internal sealed class HeldParts
 
     public void OnEnded(RequestId transaction, int round)
     {
-        if (_endedRounds.TryAdd(transaction, round)) _endedOrder.Enqueue(transaction);
-        else _endedRounds[transaction] = Math.Max(_endedRounds[transaction], round);
-        if (_endedOrder.Count >= MaxEnded) _endedRounds.Remove(_endedOrder.Dequeue());
+        if (_endedRounds.TryGetValue(transaction, out var last))
+        {
+            // A release may arrive after the final end. A lower round would let a late copy reserve the keys again.
+            _endedRounds[transaction] = Math.Max(last, round);
+        }
+        else
+        {
+            _endedRounds.Add(transaction, round);
+            _endedOrder.Enqueue(transaction);
+        }
+
+        if (_endedOrder.Count < MaxEnded) return;
+        var oldest = _endedOrder.Dequeue();
+        _endedRounds.Remove(oldest);
     }
 
-    /// <summary>Called when the replica may have lost the results of the parts that it has ended.</summary>
+    /// <summary>
+    /// Called when the replica may have lost the results of the parts that it has ended. Another primary may still report such a
+    /// part instead of its result. A leader that ignored this mark would run commands on the value from before the commit.
+    /// </summary>
     public void ForgetEnds()
     {
         _endedRounds.Clear();
         _endedOrder.Clear();
     }
 
-    /// <summary>Lowers a claim to have seen events, so that it covers no reserved dot.</summary>
+    /// <summary>
+    /// Lowers a claim to have seen events, so that it covers no reserved dot. A prepares a part, and an exchange gives B its
+    /// claim to have seen all its own dots. No key has the reserved ones yet, so B would drop the committed results as reaped.
+    /// </summary>
     public VersionVector Limit(VersionVector seen)
     {
         foreach (var part in Lowest().Values) seen = part.Limit(seen);
@@ -88,8 +118,9 @@ internal sealed class HeldParts
         var parts = new List<PreparedPart>(record.Count);
         foreach (var version in record.Siblings)
         {
-            if ((Find(_entries.GetValueOrDefault(transaction), version.Dot)?.Part ?? PreparedPart.Of(version)) is { } part)
-                parts.Add(part);
+            var held = Find(_entries.GetValueOrDefault(transaction), version.Dot);
+            var part = held?.Part ?? PreparedPart.Of(version);
+            if (part is not null) parts.Add(part);
         }
 
         return parts;
@@ -114,19 +145,32 @@ internal sealed class HeldParts
     /// <summary>Records the stored state of a transaction's record, and the one that is being stored.</summary>
     public void Update(RequestId transaction, SiblingSet stored, SiblingSet storing)
     {
-        if (!_entries.TryGetValue(transaction, out var entries)) _entries[transaction] = entries = new List<Entry>(capacity: 1);
+        if (!_entries.TryGetValue(transaction, out var entries))
+        {
+            entries = new List<Entry>(capacity: 1);
+            _entries[transaction] = entries;
+        }
+
         AddNew(entries, stored);
+
+        // The part's dots are minted before it is on disk. Until then, a claim could cover them, or a write could pass its keys.
         AddNew(entries, storing);
         for (var i = entries.Count - 1; i >= 0; i--)
         {
             var entry = entries[i];
             entry.IsStored = stored.Contains(entry.Part.Version.Dot);
-            if (entry.IsStored || storing.Contains(entry.Part.Version.Dot)) continue;
+
+            // The results are stored together with the end. If the keys were free before that store has completed, a read would
+            // find neither the part nor its results.
+            if (entry.IsStored) continue;
+            if (storing.Contains(entry.Part.Version.Dot)) continue;
             entries.RemoveAt(i);
             foreach (var key in entry.Part.Keys)
             {
-                if (EntriesOf(key).Remove(entry) is { IsEmpty: false } others) _entriesOfKey[key] = others;
-                else _entriesOfKey.Remove(key);
+                // A replica that has missed the end of one part can hold another for the same key, which must stay reserved.
+                var others = EntriesOf(key).Remove(entry);
+                if (others.IsEmpty) _entriesOfKey.Remove(key);
+                else _entriesOfKey[key] = others;
             }
         }
 
@@ -163,9 +207,11 @@ internal sealed class HeldParts
     {
         foreach (var version in record.Siblings)
         {
-            if (Find(entries, version.Dot) is not null || PreparedPart.Of(version) is not { } part) continue;
-            entries.Add(new Entry(part));
-            foreach (var key in part.Keys) _entriesOfKey[key] = EntriesOf(key).Add(entries[^1]);
+            if (Find(entries, version.Dot) is not null) continue;
+            if (PreparedPart.Of(version) is not { } part) continue;
+            var entry = new Entry(part);
+            entries.Add(entry);
+            foreach (var key in part.Keys) _entriesOfKey[key] = EntriesOf(key).Add(entry);
         }
     }
 
@@ -176,6 +222,7 @@ internal sealed class HeldParts
         {
             foreach (var entry in entries)
             {
+                // A claim covers all lower counters, so one that stopped below a later part would still cover an earlier one.
                 var first = entry.Part.FirstDot;
                 if (!_lowest.TryGetValue(first.Incarnation, out var other) || first < other.FirstDot)
                     _lowest[first.Incarnation] = entry.Part;

@@ -10,6 +10,7 @@ namespace KvStore.Core.Transactions;
 /// <para>Invariants: (1) it waits for a partition only while it holds neither that nor a lower one, so transactions cannot
 /// deadlock; (2) a commit names exactly one acknowledged reservation of each part; (3) once it has proposed the commit, only the
 /// log's decision ends a reservation, and only a chosen abort is reported as not done.</para>
+/// <para><c>TransactionCoordinatorSpec</c> checks them with competing transactions and faults.</para>
 /// </summary>
 /// <param name="name">The transaction's name.</param>
 /// <param name="bucketEpoch">The creation epoch of its first bucket.</param>
@@ -68,22 +69,35 @@ internal sealed class TransactionCoordinator(
     public void Accept(TransactionCall call, TimeSpan deadline)
     {
         Invariant.Check(IsOpen && _inFlight == 0);
-        (_call, _deadline, _delay, _isContended, _pending, Outcome) = (call, deadline, call.Delay, call.IsContended, null, null);
-        (_ofCall, _replies) = (new Part[call.Parts.Length], new ReadOnlyMemory<byte>[call.Parts.Length + call.Reads.Length]);
+        _call = call;
+        _deadline = deadline;
+        _delay = call.Delay;
+        _isContended = call.IsContended;
+        _pending = null;
+        Outcome = null;
+        _ofCall = new Part[call.Parts.Length];
+        _replies = new ReadOnlyMemory<byte>[call.Parts.Length + call.Reads.Length];
         for (var i = 0; i < _ofCall.Length; i++)
         {
             var key = call.Parts[i].Key;
             var rank = 2 * partitionOf(key).Value + (IsInSecondBucket(key) ? 1 : 0);
-            if (!_parts.TryGetValue(rank, out var part)) part = _parts[rank] = new(rank, key);
-            (_ofCall[i], part.Index, part.Stamp) = (part, i, null);
+            if (!_parts.TryGetValue(rank, out var part))
+            {
+                part = new Part(rank, key);
+                _parts[rank] = part;
+            }
+
+            _ofCall[i] = part;
+            part.Index = i;
+
+            // An earlier call may have prepared other commands here. With their stamp, the commit would apply those instead.
+            part.Stamp = null;
         }
     }
 
     public void Start(TimeSpan now, List<StepRequest> requests)
     {
-        // Two parts of one partition would replace each other.
-        if (_call.Ending == CallEnding.Abort || _ofCall.Where(static (part, i) => part.Index != i).Any())
-            Finish(TransactionDecision.Abort, Conflict, now, requests);
+        if (_call.Ending == CallEnding.Abort || HasTwoPartsInOnePartition()) Abort(Conflict, now, requests);
         else Advance(waitsFirst: _isContended, now, requests);
         _delay = TimeSpan.Zero;
     }
@@ -91,11 +105,15 @@ internal sealed class TransactionCoordinator(
     public void OnResult(StepRequest request, StepResult result, TimeSpan now, List<StepRequest> requests)
     {
         Record(request.Index, result);
-        if (--_inFlight > 0) return;
+        _inFlight--;
+
+        // A prepare that is still in flight may reserve its part. An abort or a release that was sent now would leave it out.
+        if (_inFlight > 0) return;
+
         if (_phase == Phase.Finishing) Outcome = _pending;
         else if (_phase == Phase.Deciding) OnDecided(result.Decision, now, requests);
         else if (_pending is TransactionOutcome.Rejected && _call.SurvivesRejection) Outcome = _pending;
-        else if (_pending is not null) Finish(TransactionDecision.Abort, _pending, now, requests);
+        else if (_pending is not null) Abort(_pending, now, requests);
         else if (_phase == Phase.Reading) EndCall(now, requests);
         else if (_phase == Phase.Trying && HighestMissing() is { } taken) OnTaken(taken, now, requests);
         else Advance(waitsFirst: _phase == Phase.Releasing, now, requests);
@@ -118,13 +136,19 @@ internal sealed class TransactionCoordinator(
             case (Phase.Trying, StepOutcome.NotDone) when result.Failure == CommandFailure.Contention:
                 break;
             case (Phase.Trying or Phase.Waiting, StepOutcome.Prepared):
-                (_ofCall[index].MayBeHeld, _ofCall[index].Stamp, _replies[index]) = (true, result.Stamp, result.Reply);
+                _ofCall[index].MayBeHeld = true;
+                _ofCall[index].Stamp = result.Stamp;
+                _replies[index] = result.Reply;
                 break;
             case (Phase.Trying or Phase.Waiting, StepOutcome.Unknown or StepOutcome.ReplyLost):
+                // The reservation may be on one primary only. It must not be committed, because that primary may fail. But it can
+                // block other transactions, so it counts as held.
                 _ofCall[index].MayBeHeld = true;
-                if (++_ofCall[index].Repeats > MaxRepeats) _pending ??= Unavailable;
+                _ofCall[index].Repeats++;
+                if (_ofCall[index].Repeats > MaxRepeats) _pending ??= Unavailable;
                 break;
             case (Phase.Releasing, _) when result.HasRun:
+                // After any other result the part may still be held, so waiting could deadlock, and the transaction aborts.
                 _ofCall[index].MayBeHeld = false;
                 break;
             case (Phase.Reading, StepOutcome.Read):
@@ -138,15 +162,33 @@ internal sealed class TransactionCoordinator(
 
     private Part? HighestMissing() => _ofCall.Where(static part => part.Stamp is null).MaxBy(static part => part.Rank);
 
+    /// <summary>
+    /// The bucket is emptied with another placement after the caller has divided the commands. The second part of a partition
+    /// would replace the first, and the transaction would commit without it.
+    /// </summary>
+    private bool HasTwoPartsInOnePartition() => _ofCall.Where(static (part, i) => part.Index != i).Any();
+
+    /// <summary>
+    /// T holds partition 1 and waits for 2, while U holds 2 and waits for 1: neither proceeds until recovery aborts one. So only
+    /// U may wait. Nor may a transaction wait where it holds keys, because a holder of other keys there could wait for those.
+    /// </summary>
     private bool MayWaitFor(Part part) => !_parts.Values.Any(other => other.MayBeHeld && other.Rank <= part.Rank);
 
     private void Advance(bool waitsFirst, TimeSpan now, List<StepRequest> requests)
     {
         _mayTryAgain = true;
         var missing = _ofCall.Count(static part => part.Stamp is null);
-        if (missing == 0) Read(now, requests);
-        else if ((waitsFirst || missing <= (_isContended ? MaxSequential : 1)) && HighestMissing() is { } top && MayWaitFor(top))
-            Prepare(Phase.Waiting, [top], requests);
+
+        // The reads store nothing, so they run last. Otherwise another transaction could change a key that was read, and read a
+        // key that is not reserved yet, and neither of the two would come first.
+        if (missing == 0)
+        {
+            Read(now, requests);
+            return;
+        }
+
+        var prefersWaiting = waitsFirst || missing <= (_isContended ? MaxSequential : 1);
+        if (prefersWaiting && HighestMissing() is { } top && MayWaitFor(top)) Prepare(Phase.Waiting, [top], requests);
         else Prepare(Phase.Trying, _ofCall, requests);
     }
 
@@ -165,39 +207,58 @@ internal sealed class TransactionCoordinator(
         }
         else if (taken.Rank >= _lowestKept)
         {
-            Finish(TransactionDecision.Abort, Conflict, now, requests);
+            // Waiting would release a part whose reply the caller has used. Its keys could change before they are reserved again.
+            Abort(Conflict, now, requests);
         }
         else
         {
-            (_phase, _round) = (Phase.Releasing, _round + 1);
+            BeginRound(Phase.Releasing);
             foreach (var part in _ofCall.Where(part => part.MayBeHeld && part.Rank <= taken.Rank))
             {
+                // A commit with the stamp of a released reservation would apply every part but this one.
                 part.Stamp = null;
                 Send(part.Key, Step(StepKind.Finish, part.Key), part.Index, requests);
             }
         }
     }
 
+    /// <summary>
+    /// A prepare or a release may arrive after the next step on its part. Leaders ignore it because its round is lower. Otherwise
+    /// it would replace or end the reservation that the commit names, and the transaction would be applied in part.
+    /// </summary>
+    private void BeginRound(Phase phase)
+    {
+        _phase = phase;
+        _round++;
+    }
+
     private void Prepare(Phase phase, ReadOnlySpan<Part> parts, List<StepRequest> requests)
     {
-        (_phase, _round) = (phase, _round + 1);
+        BeginRound(phase);
         var kind = phase == Phase.Waiting ? StepKind.Prepare : StepKind.TryPrepare;
         foreach (var part in parts)
         {
-            if (part.Stamp is null) Send(part.Key, Step(kind, part.Key, _call.Parts[part.Index].Commands), part.Index, requests);
+            if (part.Stamp is not null) continue;
+            Invariant.Check(phase != Phase.Waiting || !part.MayBeHeld, "a transaction waits for no partition that it holds");
+            Send(part.Key, Step(kind, part.Key, _call.Parts[part.Index].Commands), part.Index, requests);
         }
     }
 
     private void Read(TimeSpan now, List<StepRequest> requests)
     {
         _phase = Phase.Reading;
-        var index = _ofCall.Length;
-        foreach (var (key, commands) in _call.Reads) Send(key, Step(StepKind.Read, key, commands), index++, requests);
+        for (var i = 0; i < _call.Reads.Length; i++)
+        {
+            var (key, commands) = _call.Reads[i];
+            Send(key, Step(StepKind.Read, key, commands), _ofCall.Length + i, requests);
+        }
+
         if (_inFlight == 0) EndCall(now, requests);
     }
 
     private void EndCall(TimeSpan now, List<StepRequest> requests)
     {
+        Invariant.Check(_inFlight == 0 && _pending is null, "a call succeeds only after all its steps have");
         if (_call.Ending == CallEnding.StayOpen)
         {
             foreach (var part in _ofCall) _lowestKept = Math.Min(_lowestKept, part.Rank);
@@ -205,12 +266,15 @@ internal sealed class TransactionCoordinator(
         }
         else if (_parts.Count == 0)
         {
-            (_phase, Outcome) = (Phase.Finishing, new TransactionOutcome.Done([.. _replies]));
+            _phase = Phase.Finishing;
+            Outcome = new TransactionOutcome.Done([.. _replies]);
         }
         else
         {
-            // Even parts that change nothing need the decision, which proves that recovery has released none of them.
-            (_phase, _deadline) = (Phase.Deciding, now + timeout);
+            // Even parts that change nothing need the decision. Recovery may have released one, and another client may have
+            // changed its keys before the next part was read. Only a chosen commit proves that this has not happened.
+            _phase = Phase.Deciding;
+            _deadline = now + timeout;
             var commit = TransactionDecision.Commit([.. _parts.Values.Select(static part => part.Stamp!.Value)]);
             Send(default, new TransactionStep(StepKind.Propose, name) { Decision = commit }, index: 0, requests);
         }
@@ -218,14 +282,30 @@ internal sealed class TransactionCoordinator(
 
     private void OnDecided(TransactionDecision? decision, TimeSpan now, List<StepRequest> requests)
     {
-        var outcome = decision?.Kind switch
+        // The log chooses the commit, and its reply is lost. If the coordinator released the parts, recovery could commit one
+        // that the release has not reached, and the transaction would be applied in part.
+        if (decision is null)
+        {
+            Outcome = new TransactionOutcome.Unknown();
+            return;
+        }
+
+        var outcome = decision.Kind switch
         {
             DecisionKind.Committed => new TransactionOutcome.Done([.. _replies]),
             DecisionKind.Aborted => Conflict,
+
+            // An earlier attempt of the proposal may have been chosen and forgotten. Starting again could apply it twice.
             _ => new TransactionOutcome.Unknown(),
         };
-        if (decision is null) Outcome = outcome;
-        else Finish(decision, outcome, now, requests);
+        Finish(decision, outcome, now, requests);
+    }
+
+    /// <summary>Releases all parts without asking the log, which cannot choose a commit that was never proposed.</summary>
+    private void Abort(TransactionOutcome outcome, TimeSpan now, List<StepRequest> requests)
+    {
+        Invariant.Check(IsOpen, "after the proposal, only the decision ends a reservation");
+        Finish(TransactionDecision.Abort, outcome, now, requests);
     }
 
     /// <summary>
@@ -234,7 +314,9 @@ internal sealed class TransactionCoordinator(
     /// </summary>
     private void Finish(TransactionDecision decision, TransactionOutcome outcome, TimeSpan now, List<StepRequest> requests)
     {
-        (_phase, _pending, _deadline) = (Phase.Finishing, outcome, now + timeout);
+        _phase = Phase.Finishing;
+        _pending = outcome;
+        _deadline = now + timeout;
         foreach (var part in _parts.Values)
         {
             if (!part.MayBeHeld) continue;
@@ -247,7 +329,9 @@ internal sealed class TransactionCoordinator(
             Send(part.Key, step, index: 0, requests);
         }
 
-        if (_inFlight == 0 || outcome is TransactionOutcome.NotDone { Reason: not CommandFailure.Contention }) Outcome = outcome;
+        // A partition may have failed the transaction by being unavailable. Its release would delay the error by another timeout.
+        var isFinalFailure = outcome is TransactionOutcome.NotDone { Reason: not CommandFailure.Contention };
+        if (_inFlight == 0 || isFinalFailure) Outcome = outcome;
     }
 
     private bool IsInSecondBucket(BucketKey key) => key.Bucket == SecondBucket?.Name;
