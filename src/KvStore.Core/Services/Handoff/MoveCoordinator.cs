@@ -13,6 +13,8 @@ namespace KvStore.Core.Handoff;
 /// primary directly or through the stream; (3) reads switch to the new primaries only after all are durably filled and a majority
 /// of the old ones has moved the strong keys; (4) replies from before an epoch that this coordinator missed are discarded,
 /// because they may belong to another change.</para>
+/// <para>These are statements about other nodes, so they are not asserted here. <c>HandoffSpec</c> checks the order of the
+/// phases, and the protocol simulator checks that a move loses no write.</para>
 /// </summary>
 internal sealed class MoveCoordinator(MoveOptions options)
 {
@@ -32,7 +34,11 @@ internal sealed class MoveCoordinator(MoveOptions options)
     public RingEpoch? Epoch => _ring?.Epoch;
 
     /// <summary>Sets the time of the next events, and the longest round trip to a member in another site.</summary>
-    public void Observe(TimeSpan now, TimeSpan roundTrip) => (_now, _window.RoundTrip) = (now, roundTrip);
+    public void Observe(TimeSpan now, TimeSpan roundTrip)
+    {
+        _now = now;
+        _window.RoundTrip = roundTrip;
+    }
 
     /// <summary>Estimates the size of a partition from the bytes that this node stores.</summary>
     public void ObserveSize(Ring ring, NodeId self, long storedBytes)
@@ -46,8 +52,7 @@ internal sealed class MoveCoordinator(MoveOptions options)
     {
         if (_ring is not null && ring.Epoch <= _ring.Epoch)
             return;
-        // Declaring a member lost changes the sources and receivers of moves that have already started.
-        if (ring.Epoch != _ring?.Epoch.Next() || !StatusesOf(ring).SequenceEqual(StatusesOf(_ring)))
+        if (!KeepsProgress(ring))
         {
             _moving.Clear();
             _window.Reset();
@@ -108,18 +113,41 @@ internal sealed class MoveCoordinator(MoveOptions options)
         ProposeNext(isLive, effects, isTick: true);
     }
 
+    /// <summary>Whether the replies that have been collected also hold for a newer ring.</summary>
+    private bool KeepsProgress(Ring ring)
+    {
+        if (_ring is null)
+            return false;
+
+        // A partition is reported as filled. While another node coordinates, that change is canceled, and the next one brings
+        // the partition into the same phase with another receiver. The old report would switch reads to an empty primary.
+        if (ring.Epoch != _ring.Epoch.Next())
+            return false;
+
+        // A source or a receiver fails, and is declared lost. The fills that were planned with it would never end.
+        return StatusesOf(ring).SequenceEqual(StatusesOf(_ring));
+    }
+
     private static IEnumerable<RingMemberStatus> StatusesOf(Ring ring) => ring.Members.Select(member => member.Status);
 
     private void Track(Ring ring, PartitionId partition, int filling)
     {
         var phase = ring.PhaseOf(partition);
         if (phase is MovePhase.None or MovePhase.Waiting)
+        {
             _moving.Remove(partition);
-        else if (!_moving.TryGetValue(partition, out var known) || known.Phase != phase)
-            _moving[partition] = new PartitionProgress(PartitionMove.Of(ring, partition)!, phase, ring.Epoch, ring.IsLost)
-            {
-                Began = (_now, filling),
-            };
+            return;
+        }
+
+        // Other partitions advance in epoch after epoch. If each restarted this one's fences and fills, a long fill would starve.
+        if (_moving.TryGetValue(partition, out var known) && known.Phase == phase)
+            return;
+
+        // A fence of the previous phase still admits the requests of that phase, so each phase starts without any replies.
+        _moving[partition] = new PartitionProgress(PartitionMove.Of(ring, partition)!, phase, ring.Epoch, ring.IsLost)
+        {
+            Began = (_now, filling),
+        };
     }
 
     private static void SendRequests(PartitionProgress progress, Func<NodeId, bool> isLive, List<MoveEffect> effects)
@@ -127,7 +155,13 @@ internal sealed class MoveCoordinator(MoveOptions options)
         var partition = progress.Move.Partition;
         foreach (var primary in progress.Primaries.Where(primary => isLive(primary) && !progress.HasFenced(primary)))
             effects.Add(new MoveEffect.AskFence(primary, partition, progress.Epoch));
-        if (progress.Phase != MovePhase.WriteBothReadOld || !progress.IsFenced(isLive))
+        if (progress.Phase != MovePhase.WriteBothReadOld)
+            return;
+
+        // A source takes its snapshot. It then acknowledges a write that was routed by the previous ring, to the old primaries
+        // only. That write would reach the new primary neither directly nor through the stream.
+        var mayFill = progress.IsFenced(isLive);
+        if (!mayFill)
             return;
         foreach (var fill in progress.Move.Fills.Where(fill => !progress.IsFilled(fill.Receiver)))
             effects.Add(new MoveEffect.AskFill(partition, progress.Epoch, fill));
@@ -141,16 +175,39 @@ internal sealed class MoveCoordinator(MoveOptions options)
     /// </summary>
     private void ProposeNext(Func<NodeId, bool> isLive, List<MoveEffect> effects, bool isTick = false)
     {
-        if (_ring is null || !_ring.IsChanging || _proposed)
+        if (_ring is null || !_ring.IsChanging)
             return;
-        if (!isTick && !_moving.Values.All(progress => progress.Phase == MovePhase.Done || MayAdvance(progress, isLive)))
+        if (_proposed)
             return;
+        var isDue = isTick || _moving.Values.All(progress => progress.Phase == MovePhase.Done || MayAdvance(progress, isLive));
+        if (!isDue)
+            return;
+
         var steps = Steps(isLive);
-        var settles = MayEnd && RingSteps.CanSettle(_ring) && _moving.Values.All(progress => progress.IsFenced(isLive));
-        if (steps.Count == 0 && !settles)
-            return;
+        if (steps.Count > 0)
+            Propose(RingSteps.Advance(_ring, steps), effects);
+        else if (MaySettle(_ring, isLive))
+            Propose(RingSteps.Settle(_ring), effects);
+    }
+
+    private void Propose(Ring next, List<MoveEffect> effects)
+    {
         _proposed = true;
-        effects.Add(new MoveEffect.Propose(steps.Count > 0 ? RingSteps.Advance(_ring, steps) : RingSteps.Settle(_ring)));
+        effects.Add(new MoveEffect.Propose(next));
+    }
+
+    /// <summary>Whether the change may end. The departing members then stop.</summary>
+    private bool MaySettle(Ring ring, Func<NodeId, bool> isLive)
+    {
+        // A leaving member has acknowledged a write as a fallback, and still has its hint. No move transfers that copy.
+        if (!MayEnd)
+            return false;
+        if (!RingSteps.CanSettle(ring))
+            return false;
+
+        // A write that was routed in the second phase still needs a quorum of the old primaries. It could fail if they stopped
+        // before it has drained.
+        return _moving.Values.All(progress => progress.IsFenced(isLive));
     }
 
     /// <summary>
@@ -175,10 +232,15 @@ internal sealed class MoveCoordinator(MoveOptions options)
 
     private static bool MayAdvance(PartitionProgress progress, Func<NodeId, bool> isLive)
     {
+        // A node still routes by the phase before this one. If a quorum of the old primaries served it, its requests and those of
+        // the next phase could miss each other: it writes only to the old primaries while others read the new ones, or it reads
+        // the old primaries while others write only to the new ones.
         if (!progress.IsFenced(isLive))
             return false;
         return progress.Phase switch
         {
+            // A write from before the move is only on the old primaries. A read of the new ones could miss it until they are
+            // filled or, for a strong key, which is not streamed, until the old primaries have handed it over.
             MovePhase.WriteBothReadOld => progress.IsFilled() && progress.IsStrongDataMoved(),
             MovePhase.WriteBothReadNew => true,
             _ => false,
