@@ -20,45 +20,81 @@ internal static class MembershipGuards
     public static string? Shrinks(Ring ring, IReadOnlyList<RingMember> staying)
     {
         var before = ring.Members.Where(member => member.Status is RingMemberStatus.Valid or RingMemberStatus.Removing).ToList();
+
+        // One of three nodes is down for a long time, and is removed. Every key would then have two copies, although no operator
+        // has agreed to that. A cluster that already has fewer than N nodes may still replace one.
         if (staying.Count < Math.Min(ring.Replicas, before.Count))
             return $"fewer than {ring.Replicas} nodes would remain. Start a new node.";
+
+        // A site is cut off, and its nodes are removed as if their disks were lost. With two sites left, the next outage of
+        // either would stop all writes.
         if (ring.HasSites && before.Find(member => member.Stays && staying.All(other => other.Rack != member.Rack)) is { } last)
             return $"site '{last.Rack}' would have no node. Start a new node there. Only an operator can give up a site.";
-        return Racks(staying) < Math.Min(ring.Replicas, Racks(before))
-            ? "the copies would be in fewer racks. Start a new node in the same rack."
-            : null;
+
+        // The last node of one of three racks is removed, so two copies of each key share a rack. The failure of that rack would
+        // then take both copies of some acknowledged writes.
+        if (Racks(staying) < Math.Min(ring.Replicas, Racks(before)))
+            return "the copies would be in fewer racks. Start a new node in the same rack.";
+        return null;
 
         static int Racks(IEnumerable<RingMember> members) => members.DistinctBy(member => member.Rack).Count();
     }
 
-    public static string? ForbidsLeaving(RingPlan plan, Func<NodeId, bool> isReachable) =>
-        plan.Base.IsMigrating || !VersionGate.IsOpen(plan.Base) ? "the cluster is being upgraded."
-        : plan.Base.Members.FirstOrDefault(member => !isReachable(member.Id)) is { } missing
-            ? $"node {missing.Id.Short()} is unreachable. Start it."
-        : Shrinks(plan.Base, [.. plan.Next.Members.Where(member => member.Stays)]);
+    public static string? ForbidsLeaving(RingPlan plan, Func<NodeId, bool> isReachable)
+    {
+        // The migration of strong keys assumes that no partition moves.
+        if (plan.Base.IsMigrating)
+            return "the cluster is being upgraded.";
+
+        // The cluster serves no request until its version has risen, which it could not do before this change has ended.
+        if (!VersionGate.IsOpen(plan.Base))
+            return "the cluster is being upgraded.";
+
+        // A move waits for its sources and receivers. The change could stall, and would block other changes meanwhile.
+        if (plan.Base.Members.FirstOrDefault(member => !isReachable(member.Id)) is { } missing)
+            return $"node {missing.Id.Short()} is unreachable. Start it.";
+        return Shrinks(plan.Base, [.. plan.Next.Members.Where(member => member.Stays)]);
+    }
 
     /// <summary>So many nodes rarely fail for good, and their copies could overwhelm the rest.</summary>
     public static string? IsOutage(MembershipFacts facts)
     {
+        // Empty nodes are joining when the outage begins. If they counted, it could look like less than a third.
         var members = facts.Ring.Members.Where(member => member.Status != RingMemberStatus.Joining).ToList();
-        return 3 * members.Count(member => facts.DescriptionOf(member.Id) is null) > members.Count
-            ? "more than a third of the nodes are missing. Start them, or run kv remove."
-            : null;
+        var missing = members.Count(member => facts.DescriptionOf(member.Id) is null);
+        if (3 * missing > members.Count)
+            return "more than a third of the nodes are missing. Start them, or run kv remove.";
+        return null;
     }
 
     /// <summary>A plan assumes that a majority has every acknowledged write.</summary>
-    public static string? HasWeakWrites(Ring ring, IEnumerable<NodeId> lost) =>
-        ring.Buckets.Definitions.FirstOrDefault(one => !one.IsStrong && one.Quorum.W <= Math.Max(1, one.Quorum.N / 2)) is { } weak
-        && lost.Any(node => ring.Partitions.Any(one => ring.PreferenceList(one, ring.Replicas).Primaries.Contains(node)))
-            ? $"bucket '{weak.Name}' has W = {weak.Quorum.W}, so the other nodes may lack acknowledged writes. "
-                + "Start the missing node, or run kv replace or kv remove."
-            : null;
+    public static string? HasWeakWrites(Ring ring, IEnumerable<NodeId> lost)
+    {
+        // With W = 1, a primary acknowledges a write, and goes down before another one has stored it. Its return would restore
+        // the write, and its removal discards it.
+        var weak = ring.Buckets.Definitions
+            .FirstOrDefault(one => !one.IsStrong && one.Quorum.W <= Math.Max(1, one.Quorum.N / 2));
+        if (weak is null)
+            return null;
+
+        // A joining node fails before it serves a partition. It takes no write with it, and its change waits until it is removed.
+        var losesPrimary =
+            lost.Any(node => ring.Partitions.Any(one => ring.PreferenceList(one, ring.Replicas).Primaries.Contains(node)));
+        if (!losesPrimary)
+            return null;
+        return $"bucket '{weak.Name}' has W = {weak.Quorum.W}, so the other nodes may lack acknowledged writes. "
+            + "Start the missing node, or run kv replace or kv remove.";
+    }
 
     /// <summary>The missing members may be running behind a network partition, with writes that no other node has.</summary>
-    public static string? HasMissingQuorum(MembershipFacts facts, IReadOnlyCollection<NodeId> lost) =>
-        MissingQuorum.Find(facts.Ring, node => facts.DescriptionOf(node) is null, lost) is { } quorum
-            ? $"{quorum.Description}. Start or reconnect a missing node, or run kv remove or kv replace with --accept-risk."
-            : null;
+    public static string? HasMissingQuorum(MembershipFacts facts, IReadOnlyCollection<NodeId> lost)
+    {
+        // A and B are cut off, and acknowledge a write, one of them as a fallback. The other nodes remove A, and later B. Each
+        // removal alone leaves a majority of the primaries, but together they discard the write.
+        if (MissingQuorum.Find(facts.Ring, node => facts.DescriptionOf(node) is null, lost) is { } quorum)
+            return $"{quorum.Description}. Start or reconnect a missing node, or run kv remove or kv replace with --accept-risk.";
+        return null;
+    }
 
     /// <summary>
     /// The second copy of a lost member's write may be a hint. A fill reads only primaries, so it would leave that write with one
@@ -70,8 +106,15 @@ internal static class MembershipGuards
         if (facts.Ring.IsChanging) return null;
         foreach (var holder in facts.Ring.Members.Select(member => member.Id))
         {
+            // An unreachable holder may have hints too. HasMissingQuorum covers the writes that it shares with a lost member.
             if (facts.DescriptionOf(holder) is not { } description) continue;
+
+            // A holder stores a hint during an outage, and its link reconnects before its next heartbeat arrives. Its description
+            // is still the one from before the outage, which lists no hints.
             if (facts.HasJustReturned(holder)) return $"node {holder.Short()} has just returned, and may have hints to deliver.";
+
+            // Primary A and a fallback for primary B acknowledge a write, and A is lost. A fill from B before the delivery would
+            // miss the write. Hints for a lost member do not count, because it will never take them.
             if (description.HintsFor.FirstOrDefault(node => !lost.Contains(node)) is { IsNone: false } target)
                 return $"node {holder.Short()} has hints to deliver to node {target.Short()}. See kv hints.";
         }
@@ -83,10 +126,16 @@ internal static class MembershipGuards
     {
         foreach (var move in plan.Moves)
         {
+            // A successor is no member yet and has no description, so it would always count as unreachable.
             foreach (var node in move.Old.Union(move.New).Where(node => facts.Ring.Contains(node) && !plan.Next.IsLost(node)))
             {
+                // A and B have a write, and both are down. If A were given up and B never returned, the write would be gone,
+                // although the return of A would have restored it. The move could also wait for B without end.
                 if (facts.DescriptionOf(node) is not { Copies: var copies })
                     return $"node {node.Short()} is unreachable too. Start it.";
+
+                // A and B have a write, and B loses it to a damaged block while A is down. The sources of the fill would all lack
+                // the write, and the removal of A would discard its last copy.
                 if (CopyReport.Has(copies.Keys | copies.Logs, move.Partition))
                     return $"the copies on node {node.Short()} are not intact. "
                         + "Start the missing node, or run kv replace or kv remove.";
@@ -100,6 +149,9 @@ internal static class MembershipGuards
         foreach (var (node, bytes) in Gains(facts, plan))
         {
             if (facts.DescriptionOf(node)?.Disk is not { } disk) return $"node {node.Short()} has not reported its free space.";
+
+            // A lost member's partitions are spread over the others, and fill a disk. That node then refuses writes, and the
+            // change stalls, so the failure of one node would cause that of a second.
             if (Overfills(disk, bytes))
                 return $"the disk of node {node.Short()} would be more than {MaxDiskPercent}% full. Start a new node.";
         }
@@ -133,7 +185,9 @@ internal static class MembershipGuards
     public static string? LacksSpace(MembershipFacts facts, Applicant applicant, int partitions)
     {
         if (!facts.Ring.IsAutomatic) return null;
-        // During an upgrade, a seed of an earlier release drops the report when it relays the request.
+
+        // During an upgrade, a seed of an earlier release drops the report when it relays the request. If the report were
+        // required then, no node could join or replace a lost one through that seed.
         if (applicant.Disk is not { } disk)
             return facts.Ring.Level >= ClusterVersion.V6 ? "it has not reported its free space." : null;
         var sources = facts.Ring.Members.Where(member => member.Status == RingMemberStatus.Valid);

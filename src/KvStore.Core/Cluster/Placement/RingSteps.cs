@@ -17,6 +17,8 @@ internal static class RingSteps
         var phases = ring.Phases.ToBuilder();
         foreach (var (partition, phase) in to)
         {
+            // Nodes learn of a ring at different times, and only the quorums of neighboring phases overlap. If a phase were
+            // skipped, one node could write only to the primaries that another one does not read.
             Invariant.Check(phases[partition.Value] != MovePhase.None && phase == phases[partition.Value] + 1);
             phases[partition.Value] = phase;
         }
@@ -36,6 +38,8 @@ internal static class RingSteps
     public static Ring Settle(Ring ring)
     {
         Invariant.Check(CanSettle(ring));
+        // A member is declared lost after the change has made it a next owner. It must stay until a further change has moved its
+        // partitions, or they would have an owner that is no member.
         var continues = ring.NextOwners.Any(ring.IsLost);
         var members = ring.Members
             .Where(member => member.Stays || ring.NextOwners.Contains(member.Id))
@@ -43,6 +47,8 @@ internal static class RingSteps
                 ? member with { Status = RingMemberStatus.Valid }
                 : member);
         var settled = ring.With(ring.Epoch.Next(), [.. members], ring.NextOwners);
+
+        // Without moves, the lost member would keep its partitions, and the change would be settled again in every epoch.
         return settled.IsChanging ? RingPlanner.Rebalance(settled) : settled;
     }
 
@@ -52,10 +58,14 @@ internal static class RingSteps
     /// </summary>
     public static Ring WithSuccessors(Ring planned, IEnumerable<RingMember> successors)
     {
+        // No removal follows this change, so the successors would become valid members that own nothing.
+        if (!planned.NextOwners.Any(planned.IsLost))
+            return planned;
         var members = planned.Members.AddRange(successors.Select(member => member with { Status = RingMemberStatus.Joining }));
-        return planned.NextOwners.Any(planned.IsLost) && members.Length <= Ring.MaxMembers
-            ? planned.With(planned.Epoch, [.. members.OrderBy(one => one.Id)], planned.Owners, planned.NextOwners, planned.Phases)
-            : planned;
+        if (members.Length > Ring.MaxMembers)
+            return planned;
+        return planned.With(
+            planned.Epoch, [.. members.OrderBy(one => one.Id)], planned.Owners, planned.NextOwners, planned.Phases);
     }
 
     /// <summary>
@@ -65,11 +75,18 @@ internal static class RingSteps
     public static RingRefusal? Cancel(Ring ring, out Ring? cancelled)
     {
         cancelled = null;
+
+        // After a partition is done, its writes reach only the new primaries, so the old ones lack them. One phase earlier, a
+        // node that has not learned of the cancellation still reads the new primaries, and would miss the writes that then reach
+        // only the old ones.
         if (ring.Phases.Any(phase => phase is MovePhase.WriteBothReadNew or MovePhase.Done))
             return RingRefusal.TooLateToCancel;
-        // The lost members of a rewound log must never vote again.
+
+        // A majority of a log's members is declared lost, and the survivor chooses new batches for their last slots. If they
+        // became valid again and returned, they would be a majority with other batches in those slots.
         if (LostMembers.LogsWithoutMajority(ring).Any(partition => ring.Rewinds.Of(partition) is not null))
             return RingRefusal.TooLateToCancel;
+
         var members = ring.Members
             .Where(
                 member => member.Status is RingMemberStatus.Valid or RingMemberStatus.Leaving || ring.Owners.Contains(member.Id))
@@ -87,9 +104,7 @@ internal static class RingSteps
     public static BucketRefusal? ChangeBucket(Ring ring, BucketChange change, out Ring? next, DatabaseSet vacant = default)
     {
         next = null;
-        var deletesStreamedKeys = change is BucketChange.Empty
-            || (change is BucketChange.Drop drop && ring.Buckets.Find(drop.Name) is not { IsStrong: true });
-        if (ring.IsChanging && (deletesStreamedKeys || !ring.Buckets.UnsettledBy(change).IsEmpty))
+        if (ring.IsChanging && ConflictsWithMoves(ring, change))
             return new BucketRefusal(
                 BucketProblem.Moving, "Partitions are moving. Nothing was changed. Wait until the ring change is done.");
         if (change.Name == TableBucket.Name && ring.Level < ClusterVersion.V4)
@@ -99,48 +114,92 @@ internal static class RingSteps
             return new BucketRefusal(
                 BucketProblem.Invalid,
                 "Another policy needs cluster version 6. Nothing was changed. Update all nodes, or start a cluster with it.");
-        if (change is BucketChange.Create { Placement: null } create && ring.Level >= ClusterVersion.Commands
-            && !ring.Buckets.IsImplicit(create.Name))
-            change = create with { Placement = KeyPlacement.Tag };
-        // The store's own buckets use no fallbacks, and accept only their fixed definitions.
-        var isProtectedByDefault =
-            ring.Level >= ClusterVersion.V6 && !change.Name.IsReserved && !ring.Buckets.IsImplicit(change.Name);
-        if (change is BucketChange.Create { SplitBrainProtection: null } unspecified && isProtectedByDefault)
-            change = unspecified with { SplitBrainProtection = true };
-        if (ring.Buckets.Apply(change, ring.Epoch.Next(), ring.Replicas, vacant, out var buckets) is { } refusal)
+
+        change = WithDefaults(ring, change);
+        var refusal = ring.Buckets.Apply(change, ring.Epoch.Next(), ring.Replicas, vacant, out var buckets);
+        if (refusal is not null)
             return refusal;
+
+        // A member of an earlier release does not know the new property. It would place, accept or evict the bucket's keys by
+        // other rules than its peers.
         if (buckets!.Level > ring.Level)
-            return new BucketRefusal(
-                BucketProblem.Invalid,
-                buckets.Level switch
-                {
-                    ClusterVersion.V6 when buckets.Find(change.Name) is { EvictBy: not EvictionOrder.Lru } =>
-                        "This order of eviction needs cluster version 6. Nothing was changed. Update all nodes; see kv status.",
-                    ClusterVersion.V6 =>
-                        "Split-brain protection needs cluster version 6. Nothing was changed. Update all nodes; see kv status.",
-                    ClusterVersion.V5 =>
-                        "Size limits need cluster version 5. Nothing was changed. Update all nodes; see kv status.",
-                    _ => "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.",
-                });
+            return new BucketRefusal(BucketProblem.Invalid, VersionProblem(buckets, change.Name));
+
+        // With one copy, the bucket could not keep the promise that an acknowledged write survives the loss of a site.
         if (ring.HasSites && buckets.Find(change.Name) is { } changed && SiteRules.ProblemOf(ring, changed) is { } problem)
             return new BucketRefusal(BucketProblem.Invalid, $"{problem} Nothing was changed.");
+
+        // At cluster version 4, the last strong bucket is dropped while a node is down, and partitions then move without their
+        // logs. That node still has its log. The new epoch voids it, so that it does not count as a copy of the new one.
         var isFirstStrong = ring.Level >= ClusterVersion.V4 && buckets.HasStrong && ring.LogsSince is null;
         next = ring.Next(
             buckets: buckets,
             strongEpochs: isFirstStrong ? ring.StrongEpochs with { FirstBucket = ring.Epoch.Next(), Rewinds = null } : null);
-        // A smaller N can turn a new order of the primaries into a move. A move that has begun needs no fill of an empty bucket.
-        if (ring.IsChanging && PartitionMove.PrefixLengths(next).Any()) next = RingPlanner.WithMissingMoves(next);
+
+        // A change only reorders a partition's primaries from A, B, C to B, A, C, so it has planned no move. A bucket with N = 1
+        // is created, and A stores a key. Without a move, B would serve that bucket after the change, and lack the key. A move
+        // that has begun needs no further fill, because all writes of the new bucket reach the new primaries.
+        if (ring.IsChanging && PartitionMove.PrefixLengths(next).Any())
+            next = RingPlanner.WithMissingMoves(next);
         return null;
     }
+
+    /// <summary>Whether a bucket change may delete keys that a stream carries.</summary>
+    private static bool ConflictsWithMoves(Ring ring, BucketChange change)
+    {
+        // A source reads a key, the bucket is emptied, and the receiver stores the key under the new epoch. The key is back.
+        if (change is BucketChange.Empty)
+            return true;
+
+        // Likewise, the key would appear in the next bucket of that name. Strong keys are not streamed.
+        if (change is BucketChange.Drop drop && ring.Buckets.Find(drop.Name) is not { IsStrong: true })
+            return true;
+
+        // A database that gets another policy, N or placement is emptied too.
+        return !ring.Buckets.UnsettledBy(change).IsEmpty;
+    }
+
+    /// <summary>Gives a new bucket the properties that its creator has left open, as far as the cluster version allows.</summary>
+    private static BucketChange WithDefaults(Ring ring, BucketChange change)
+    {
+        if (change is not BucketChange.Create create)
+            return change;
+
+        // A database exists before it is created explicitly, and keeps its properties. Another placement would hide its keys.
+        if (ring.Buckets.IsImplicit(create.Name))
+            return change;
+        if (create.Placement is null && ring.Level >= ClusterVersion.Commands)
+            create = create with { Placement = KeyPlacement.Tag };
+
+        // The store's own buckets use no fallbacks, and accept only their fixed definitions.
+        var isProtectedByDefault = ring.Level >= ClusterVersion.V6 && !create.Name.IsReserved;
+        if (create.SplitBrainProtection is null && isProtectedByDefault)
+            create = create with { SplitBrainProtection = true };
+        return create;
+    }
+
+    private static string VersionProblem(BucketCatalogue buckets, BucketName changed) => buckets.Level switch
+    {
+        ClusterVersion.V6 when buckets.Find(changed) is { EvictBy: not EvictionOrder.Lru } =>
+            "This order of eviction needs cluster version 6. Nothing was changed. Update all nodes; see kv status.",
+        ClusterVersion.V6 =>
+            "Split-brain protection needs cluster version 6. Nothing was changed. Update all nodes; see kv status.",
+        ClusterVersion.V5 => "Size limits need cluster version 5. Nothing was changed. Update all nodes; see kv status.",
+        _ => "Buckets are placed by key until all nodes have been updated. Nothing was changed. See kv status.",
+    };
 
     /// <summary>Returns the ring with changed accounts in <paramref name="next"/>, or the reason for a refusal.</summary>
     internal static AccountRefusal? ChangeAccounts(Ring ring, AccountChange change, out Ring? next)
     {
         next = null;
+
+        // A member of an earlier release does not know accounts, so its ports would ignore them.
         if (ring.Level < ClusterVersion.V4)
             return new AccountRefusal(
                 AccountProblem.Conflict, "Accounts need cluster version 4. Upgrade all nodes first; see kv status.");
         if (ring.Accounts.Apply(change, out var accounts) is { } refusal) return refusal;
+
+        // The ring of this version cannot store these rules, so the account would have other rights than the admin gave it.
         if (ring.Level < ClusterVersion.V5 && accounts.Accounts.Any(account => account.NeedsVersion5))
             return new AccountRefusal(
                 AccountProblem.Conflict,
@@ -148,7 +207,9 @@ internal static class RingSteps
                 + "Upgrade all nodes first; see kv status.");
         if (ring.Level < ClusterVersion.V5 && accounts.Limits != AnonymousLimits.None)
         {
-            // This version cannot store the limits. A disabled default needs none, unless enabling it must not open it.
+            // An admin removes a client's credential. This version cannot store the limit that excludes the client from then on,
+            // so it could connect as 'default' without a login. A disabled 'default' admits no client and needs no limit, unless
+            // it must still require a login when it is enabled again.
             if (accounts.Default.IsEnabled || accounts.Limits.NeedsLogin)
                 return new AccountRefusal(
                     AccountProblem.Conflict,
@@ -166,10 +227,16 @@ internal static class RingSteps
     /// </summary>
     public static string? ChangeSites(Ring ring, ImmutableArray<string> sites, out Ring? next)
     {
-        var problem = SiteRules.ProblemOf(ring, sites)
-            ?? (ring is { IsChanging: true, HasSites: false } ? "Partitions are moving. Wait until that is done." : null);
-        next = problem is null ? ring.Next().WithSites(sites) : null;
-        return problem;
+        next = null;
+        if (SiteRules.ProblemOf(ring, sites) is { } problem)
+            return problem;
+
+        // A fill that was planned without sites moves one of a write's two copies into the site of the other. The ring would
+        // promise two sites for a write that the move leaves in one.
+        if (ring.IsChanging && !ring.HasSites)
+            return "Partitions are moving. Wait until that is done.";
+        next = ring.Next().WithSites(sites);
+        return null;
     }
 
     /// <summary>Changes a member's address. Ownership and any change in progress are unaffected.</summary>
@@ -188,17 +255,30 @@ internal static class RingSteps
     /// <param name="highestOf">Returns the highest cluster version that a member supports; 0 if unknown.</param>
     public static Ring? Raise(Ring ring, Func<NodeId, int> highestOf)
     {
-        var clusterVersion = !ring.IsChanging ? ring.Members.Min(member => highestOf(member.Id))
-            : ring.Members.All(member => ring.IsLost(member.Id) || highestOf(member.Id) >= ClusterVersion.Objects)
-                ? ClusterVersion.Objects
-            : ring.Level;
+        var clusterVersion = AllowedVersion(ring, highestOf);
+
+        // A member is unreachable or was downgraded. A lower version would admit a release that cannot read what is stored.
         if (clusterVersion <= ring.Level)
             return null;
+
+        // The logs begin empty. Unless the ring records the migration, they would report the keys in registers as missing.
         var migrates = ring.Level < ClusterVersion.V4 && clusterVersion >= ClusterVersion.V4 && ring.Buckets.HasStrong;
         var epochs = migrates ? ring.StrongEpochs with { Migration = ring.Epoch.Next() } : ring.StrongEpochs;
-        // A node may still have the logs of dropped buckets, which have not moved with their partitions.
+
+        // A node may still have the logs of dropped buckets, which have not moved with their partitions. The new epoch voids
+        // them, so that they do not count as copies of the logs that begin now.
         if (ring.LogsSince is null && clusterVersion >= ClusterVersion.V5 && !migrates)
             epochs = epochs with { FirstBucket = ring.Epoch.Next() };
         return ring.Next(level: clusterVersion, strongEpochs: epochs);
+    }
+
+    private static int AllowedVersion(Ring ring, Func<NodeId, int> highestOf)
+    {
+        if (!ring.IsChanging)
+            return ring.Members.Min(member => highestOf(member.Id));
+
+        // A lost member announces no version again, so it would hold the others back until its removal has ended.
+        var isSupported = ring.Members.All(member => ring.IsLost(member.Id) || highestOf(member.Id) >= ClusterVersion.Objects);
+        return isSupported ? ClusterVersion.Objects : ring.Level;
     }
 }
