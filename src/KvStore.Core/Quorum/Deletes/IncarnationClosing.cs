@@ -11,7 +11,8 @@ namespace KvStore.Core.Deletes;
 /// vouches for those dots does not matter. Its owner repeats the current step. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) an incarnation is closed only if it can mint no further dot; (2) and only if each of its writes that
 /// can still reach a replica is stored or superseded on this one. A replica would otherwise drop that write as reaped, together
-/// with the versions that it supersedes.</para>
+/// with the versions that it supersedes. The second invariant spans all nodes, so only its local part is asserted.
+/// <c>ClosingSimulationSpec</c> checks the rest.</para>
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="partition">The partition.</param>
@@ -73,9 +74,13 @@ internal sealed class IncarnationClosing(NodeId self, PartitionId partition, Tim
     {
         var members = ring.Members.Select(member => member.Id).ToImmutableArray();
         var primaries = ring.PreferenceList(partition, ring.Replicas).Primaries;
-        // A stream can move a write from a member that has not replied to one that has.
-        var mayClose = ring.Level >= ClusterVersion.V6 && !ring.IsChanging && primaries.Contains(self);
+        var mayClose = MayClose(ring, primaries);
+
+        // A node joins and becomes a primary between two passes. A round with the earlier nodes would neither ask it nor compare
+        // with it, and would take its incarnation for that of a removed node.
         var hasSameNodes = members.SequenceEqual(_members) && primaries.SequenceEqual(_primaries);
+
+        // The set only shrinks during a round. The members that have replied did not search for any other incarnation.
         _closing.IntersectWith(uncovered);
         if (!mayClose || !hasSameNodes || _closing.Count == 0)
             Enter(Step.Idle, []);
@@ -93,14 +98,19 @@ internal sealed class IncarnationClosing(NodeId self, PartitionId partition, Tim
                 _closing.UnionWith(uncovered);
                 Enter(Step.AskPrimaries, _primaries);
                 break;
+            // A read gets a write from a fallback, which then drops its copy and confirms. The read can still repair a primary
+            // with that write, and does so under the newest epoch, so the epoch must end after the read.
             case Step.AwaitReads when now >= _readsEndAt:
                 _epochToEnd = ring.Epoch;
                 Enter(Step.AwaitEpoch, []);
                 break;
+            // A removed node's write is still in a link's queue. Replicas accept it until the partition's own epoch has risen, so
+            // an epoch that affects only other partitions would let it arrive after the exchanges.
             case Step.AwaitEpoch when ring.EpochOf(partition) > _epochToEnd:
                 Enter(Step.AskAll, _members);
                 break;
-            // The partition may have moved away and back between two passes.
+            // The partition moves away and back between two passes. The nodes are the same again, but a member that has confirmed
+            // was a primary meanwhile, and has copies that no exchange reads.
             case >= Step.AskAll when isNewEpoch:
                 Enter(Step.AskAll, _members);
                 break;
@@ -112,11 +122,23 @@ internal sealed class IncarnationClosing(NodeId self, PartitionId partition, Tim
     /// <summary>Handles a member's confirmation. <paramref name="current"/> is its incarnation, if it has one.</summary>
     public void OnConfirmed(int turn, NodeId member, Incarnation? current, TimeSpan now, List<CloseEffect> effects)
     {
-        if (turn != Turn || _step == Step.Compare || !_awaited.Remove(member))
+        // A fallback confirms in the old epoch, and then stores a write that was in flight. If its delayed reply counted for the
+        // question of the new epoch, that copy would go unnoticed.
+        if (turn != Turn)
             return;
+        if (_step == Step.Compare)
+            return;
+        var wasAwaited = _awaited.Remove(member);
+        if (!wasAwaited)
+            return;
+
+        // Only the first incarnation is kept, so that a later reply reveals a change.
         if (current is { } incarnation)
             _current.TryAdd(member, incarnation);
-        // The primary may have lost a write whose other copies were dropped or passed over because it had it.
+
+        // A fallback delivers a write to this primary and drops its copy, or the primary passes it to a peer whose exchange is
+        // over. The primary then loses the write before its own exchange, so this replica would not have seen it. Each loss of
+        // data ends the primary's incarnation.
         var mayHaveLostData = _primaries.Contains(member) && (current is null || current != _current[member]);
         if (mayHaveLostData)
         {
@@ -124,6 +146,8 @@ internal sealed class IncarnationClosing(NodeId self, PartitionId partition, Tim
             return;
         }
 
+        // The member may still mint dots in these. Once the watermarks covered all their counters, this replica would acknowledge
+        // each new write, and drop it as reaped.
         _closing.RemoveWhere(one => one.Node == member && !HasEnded(one));
         if (_closing.Count == 0)
             Enter(Step.Idle, []);
@@ -134,10 +158,30 @@ internal sealed class IncarnationClosing(NodeId self, PartitionId partition, Tim
     /// <summary>Handles a completed exchange that this replica began in the given turn.</summary>
     public void OnExchanged(int turn, NodeId peer, TimeSpan now, List<CloseEffect> effects)
     {
-        if (turn != Turn || _step != Step.Compare)
+        // An exchange begins, and a fallback then delivers a write to the peer, drops its copy and confirms. That exchange can
+        // end without the write.
+        if (turn != Turn)
             return;
-        if (_awaited.Remove(peer))
+
+        // In any other step, the peer is awaited for its confirmation, which an exchange does not give.
+        if (_step != Step.Compare)
+            return;
+        var wasAwaited = _awaited.Remove(peer);
+        if (wasAwaited)
             Advance(now, effects);
+    }
+
+    private bool MayClose(Ring ring, ImmutableArray<NodeId> primaries)
+    {
+        // A member of an earlier release does not know the question.
+        if (ring.Level < ClusterVersion.V6)
+            return false;
+
+        // A stream moves a write from a member that has not replied to one that has. Both would confirm, and neither reply
+        // would account for the write.
+        if (ring.IsChanging)
+            return false;
+        return primaries.Contains(self);
     }
 
     /// <summary>A node never returns to the ring under its id, and numbers its incarnations in ascending order.</summary>
@@ -148,6 +192,8 @@ internal sealed class IncarnationClosing(NodeId self, PartitionId partition, Tim
     /// <summary>Takes the next step if this one is complete, and skips those in which there is no node to wait for.</summary>
     private void Advance(TimeSpan now, List<CloseEffect> effects)
     {
+        // An unreachable member has the only copy of a write, and delivers it after the closing. The write would be dropped as
+        // reaped, so no majority can stand in for that member.
         if (_awaited.Count > 0)
             return;
         switch (_step)
@@ -178,6 +224,8 @@ internal sealed class IncarnationClosing(NodeId self, PartitionId partition, Tim
         Invariant.Check(_closing.All(HasEnded), "an incarnation that may still mint dots is never closed");
         Invariant.Check(_epoch > _epochToEnd, "the messages that were in flight are fenced before an incarnation is closed");
         var origins = VersionVector.FromSorted([.. _closing.Select(static incarnation => new Dot(incarnation, ulong.MaxValue))]);
+
+        // The replica checks the epoch and its own incarnation again, because it may have lost data since it has confirmed.
         effects.Add(new CloseEffect.Adopt(_epoch, _current[self], origins));
         Enter(Step.Idle, []);
     }

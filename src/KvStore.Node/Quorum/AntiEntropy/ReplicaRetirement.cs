@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using KvStore.Core;
 using KvStore.Core.Calls;
 using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
@@ -17,7 +18,8 @@ namespace KvStore.Node.AntiEntropy;
 /// the tombstones that name the fallback could never be reaped. This class performs the effects of <see cref="RetireRound"/>, and
 /// responds to the rounds of other nodes. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) one round runs at a time, with one state in flight; (2) a drop waits until a round has succeeded. Drops
-/// beyond <see cref="MaxWaiting"/>, and those lost in a restart, are left to <c>CleanupActor</c>.</para>
+/// beyond <see cref="MaxWaiting"/>, and those lost in a restart, are left to <c>CleanupActor</c>. The replica enforces the
+/// second invariant when the drop runs.</para>
 /// </summary>
 internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings settings)
 {
@@ -32,17 +34,25 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     private bool _isPushing;
 
     /// <summary>
+    /// Whether dots were minted here that no primary has adopted. A drop clears the origins, so no replica would vouch for those
+    /// dots afterwards. A primary needs no round, because it ignores drops and takes part in exchanges.
+    /// </summary>
+    private bool NeedsRound => !host.Replica.IsRetired && host.Replica.Role != ReplicaRole.Primary;
+
+    /// <summary>
     /// Drops a copy at once if there is nothing to retire. Otherwise notifies <paramref name="hints"/> after the retirement, and
     /// that actor requests the drop again unless it has a new hint for the key by then.
     /// </summary>
     public void Drop(ReplicaMessages.DropCopy drop, IActorRef hints)
     {
-        if (host.Replica.IsRetired || host.Replica.Role == ReplicaRole.Primary) DropNow(drop, hints);
-        else if (_waiting.Count < MaxWaiting)
+        if (!NeedsRound)
         {
-            _waiting[drop.Key] = (drop, hints);
-            StartRound();
+            DropNow(drop, hints);
+            return;
         }
+        if (_waiting.Count >= MaxWaiting) return;
+        _waiting[drop.Key] = (drop, hints);
+        StartRound();
     }
 
     /// <summary>
@@ -59,10 +69,18 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     /// <summary>Adopts a fallback's dots, after the fallback has sent all states that this replica lacked.</summary>
     public void OnAdopt(ReplicaProtocol.AdoptOrigins adopt, IActorRef requester)
     {
-        if (host.Replica.TryAdopt(adopt.Epoch, adopt.PrimaryIncarnation, adopt.Origins, host.Effects))
-            host.WhenStored(() => requester.Tell(new ReplicaProtocol.OriginsAdopted(host.Self, host.Partition)));
-        else
+        // This primary stores the fallback's states, loses them, and then gets the request. With those dots under its
+        // watermarks, it would drop their other copies as reaped. The loss has ended the incarnation that the request names.
+        var isAdopted = host.Replica.TryAdopt(adopt.Epoch, adopt.PrimaryIncarnation, adopt.Origins, host.Effects);
+        if (!isAdopted)
+        {
             Refuse(requester);
+            return;
+        }
+
+        // The fallback forgets its origins after the reply. If this primary had not stored them and crashed, no replica would
+        // vouch for those dots.
+        host.WhenStored(() => requester.Tell(new ReplicaProtocol.OriginsAdopted(host.Self, host.Partition)));
     }
 
     private void Refuse(IActorRef requester) =>
@@ -71,20 +89,35 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     /// <summary>Starts a round if drops are waiting, or releases them if there is nothing left to retire.</summary>
     private void StartRound()
     {
-        if (_round is not null || _waiting.Count == 0) return;
-        if (host.Replica.IsRetired || host.Replica.Role == ReplicaRole.Primary)
+        if (_round is not null) return;
+        if (_waiting.Count == 0) return;
+        if (!NeedsRound)
         {
             ReportRetired();
             return;
         }
+
+        // A dot is minted, and its write is not stored yet. It is not among the origins, so a round could not hand it over.
         var origins = host.Replica.ToRetire;
-        var primaries = host.OtherPrimaries.Where(host.IsLinked).ToList();
-        if (origins.IsEmpty || primaries.Count == 0)
+        if (origins.IsEmpty)
         {
-            RetryLater(); // a write is still in flight, or no primary is connected
+            RetryLater();
             return;
         }
-        _round = new RetireRound(host.Replica.Fence, primaries[_rounds++ % primaries.Count], origins);
+        var primaries = host.OtherPrimaries.Where(host.IsLinked).ToList();
+        if (primaries.Count == 0)
+        {
+            RetryLater();
+            return;
+        }
+
+        // An incomplete primary refuses every round, so each round asks the next primary.
+        var primary = primaries[_rounds % primaries.Count];
+        _rounds++;
+        Invariant.Check(!_isPushing && _pushes.Count == 0, "no state of an earlier retirement round is left to send");
+        _round = new RetireRound(host.Replica.Fence, primary, origins);
+
+        // A request or its reply is lost. Without the timer, this round would keep every later one from starting.
         host.StartTimer(this, settings.Timeout, () => Run(round => round.OnFailed));
         Run(round => round.Start);
     }
@@ -95,6 +128,9 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     {
         var drops = _waiting.Values.ToArray();
         _waiting.Clear();
+
+        // While a drop waits, the same state is stored here for another primary. Its hash is unchanged, so only the hint actor
+        // knows that the copy is needed again.
         foreach (var (drop, hints) in drops) hints.Tell(new HintActor.CopyRetired(drop));
     }
 
@@ -162,11 +198,16 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     /// </summary>
     private void PushNext(RetireRound round)
     {
-        if (_isPushing || !_pushes.TryDequeue(out var push)) return;
+        if (_isPushing) return;
+        if (!_pushes.TryDequeue(out var push)) return;
         _isPushing = true;
         var call = host.Call(answer =>
         {
+            // The round has timed out during the read. Its state would be in flight beside that of the next round.
             if (_round != round) return;
+
+            // If a key that is gone or unreadable were skipped, the primary would adopt a dot whose write it has not received,
+            // and would drop the other copies of that write as reaped.
             if (answer is not ReplicaEffect.Answered { Answer: { Kind: ReadReplyKind.Found } read })
             {
                 Run(_ => round.OnFailed);
@@ -195,10 +236,13 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
 
     private void End(bool isRetired)
     {
-        (_round, _isPushing) = (null, false);
+        _round = null;
+        _isPushing = false;
         _pushes.Clear();
         host.ClearPendingRequests();
         host.StopTimer(this);
+
+        // A dot that was minted during the round is not covered by it, so the drops may need another one.
         if (isRetired) StartRound();
         else RetryLater();
     }
