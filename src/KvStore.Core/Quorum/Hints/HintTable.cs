@@ -13,7 +13,7 @@ namespace KvStore.Core.Hints;
 /// dirty for the primary; (3) a counted copy is never discarded: if its primary does not return in time, it is delivered to
 /// another primary, which acknowledges the intended recipient; (4) a copy is dropped only with the last hint for its key; (5)
 /// memory, bytes and deliveries in flight are bounded; (6) generations are unique, so a late reply cannot remove a newer
-/// hint.</para>
+/// hint. <c>HintTableSpec</c> and the protocol simulator check what cannot be asserted here: (2), (5) and (6).</para>
 /// </summary>
 /// <param name="options">The limits.</param>
 /// <param name="firstGeneration">Must exceed every generation of an earlier table in this process whose replies may still
@@ -64,14 +64,21 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         {
             Bytes += bytes - known.Value.Bytes;
             known.Value.Bytes = bytes;
+
+            // A quorum has counted the copy, and an uncounted write joins its hint. The hint must not become one that expires.
             known.Value.Counts |= counts;
             _copies[id.Key] = (_copies[id.Key].Hints, _copies[id.Key].Counted || counts);
+
+            // A delivery has read the previous state. Its reply would remove the hint, and this write would not be delivered.
             known.Value.Generation = ++_lastGeneration;
             return true;
         }
 
-        if (_entries.Count >= options.MaxHints || Bytes + bytes > options.MaxBytes)
+        var isFull = _entries.Count >= options.MaxHints || Bytes + bytes > options.MaxBytes;
+        if (isFull)
         {
+            // The write succeeds without the primary and without a hint. Unless the partition is marked, the primary would lack
+            // it until the next periodic exchange.
             if (!counts)
                 effects.Add(new HintEffect.MarkDirty(id.Primary, id.Partition));
             return false;
@@ -90,10 +97,13 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     {
         if (_entries.TryGetValue(id, out var known))
         {
+            // The hint is recorded, a delivery reads the key, and only then is the copy stored. That delivery lacks the write.
             known.Value.Generation = ++_lastGeneration;
             return false;
         }
 
+        // Such a delivery has already removed the hint. The copy is being acknowledged, so it is too late to refuse it, and
+        // without a hint it would be deleted as a leftover.
         Insert(new HintEntry(id, now, counts: true) { Bytes = bytes });
         return true;
     }
@@ -120,6 +130,8 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         Expire(now, effects);
         foreach (var (target, quota) in _granted.ToList())
             OnGranted(target, quota.Hints, quota.Bytes, ring, isReachable, effects);
+
+        // A quota that cannot be used now would still be taken from the share of the other senders.
         if (_windows.IsFull)
             return;
         foreach (var (target, hints) in Deliverable(ring, isReachable))
@@ -139,9 +151,17 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
             return;
         }
         _granted.Remove(target);
-        if (!_quotaRequested.Remove(target) || !Deliverable(ring, isReachable).TryGetValue(target, out var waiting))
+        var wasRequested = _quotaRequested.Remove(target);
+        if (!wasRequested)
             return;
-        var (sent, room) = (0, _windows.RoomFor(target));
+
+        // The ring may have changed since the request, so the targets are chosen again. The node that grants may be no primary
+        // any more.
+        if (!Deliverable(ring, isReachable).TryGetValue(target, out var waiting))
+            return;
+
+        var sent = 0;
+        var room = _windows.RoomFor(target);
         foreach (var hint in waiting.Take(hints))
         {
             if (sent == room)
@@ -149,14 +169,10 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
             if (bytes < hint.Bytes)
                 continue;
             bytes -= hint.Bytes;
-            hint.InFlightTo = target;
-            _windows.OnSent(target);
             sent++;
-            var isOnBehalf = target != hint.Id.Primary;
-            // The target may be in the site of the write's only other copy.
-            hint.IsFirstOfTwo = isOnBehalf && hint.Counts && ring.HasSites && !hint.HasFirstOfTwo(ring);
-            effects.Add(new HintEffect.Deliver(target, hint.Id, hint.Generation, isOnBehalf));
+            Send(hint, target, ring, effects);
         }
+
         // The next quota travels together with this round, which saves a round trip.
         if (sent > 0 && _windows.IsDistant(target) && Deliverable(ring, isReachable).TryGetValue(target, out var next))
             RequestQuota(target, next, effects);
@@ -167,12 +183,21 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     {
         if (!_entries.TryGetValue(id, out var node))
             return;
-        if (node.Value is { IsFirstOfTwo: true, InFlightTo.IsNone: false } first)
-            first.FirstOfTwo = (first.InFlightTo, generation);
-        EndDelivery(node.Value);
-        if (node.Value.Generation != generation || node.Value.IsFirstOfTwo)
+        var hint = node.Value;
+        if (hint.IsFirstOfTwo && !hint.InFlightTo.IsNone)
+            hint.FirstOfTwo = (hint.InFlightTo, generation);
+        EndDelivery(hint);
+
+        // The key was written after this delivery had read it, or the reply belongs to an earlier hint for the key. Either way,
+        // the target lacks a write that the hint covers.
+        if (hint.Generation != generation)
             return;
-        End(node.Value, effects);
+
+        // This copy was the write's second site, and the target may share a site with the other copy. If this one were dropped
+        // now, the loss of that site would lose the write.
+        if (hint.IsFirstOfTwo)
+            return;
+        End(hint, effects);
     }
 
     /// <summary>Records that a delivery failed or timed out. It will be retried.</summary>
@@ -188,9 +213,29 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     private void RequestQuota(NodeId target, List<HintEntry> hints, List<HintEffect> effects)
     {
         var count = Math.Min(_windows.RoomFor(target), hints.Count);
-        if (count > 0 && _quotaRequested.Add(target))
-            effects.Add(new HintEffect.RequestQuota(
-                target, count, hints.Take(count).Sum(hint => (long)hint.Bytes), hints[0].Bytes));
+        if (count == 0)
+            return;
+        var isOnlyRequest = _quotaRequested.Add(target);
+        if (!isOnlyRequest)
+            return;
+
+        // The request names the size of the oldest hint. Otherwise each grant could be smaller, and that hint would never go.
+        effects.Add(new HintEffect.RequestQuota(target, count, hints.Take(count).Sum(hint => (long)hint.Bytes), hints[0].Bytes));
+    }
+
+    private void Send(HintEntry hint, NodeId target, Ring ring, List<HintEffect> effects)
+    {
+        Invariant.Check(hint.InFlightTo.IsNone, "a hint has at most one delivery in flight");
+        hint.InFlightTo = target;
+        _windows.OnSent(target);
+
+        // The intended primary will never get this hint. Unless the target is told to compare with it, that primary would lack
+        // the write until the next periodic exchange.
+        var isOnBehalf = target != hint.Id.Primary;
+
+        // The target may be in the site of the write's only other copy.
+        hint.IsFirstOfTwo = isOnBehalf && hint.Counts && ring.HasSites && !hint.HasFirstOfTwo(ring);
+        effects.Add(new HintEffect.Deliver(target, hint.Id, hint.Generation, isOnBehalf));
     }
 
     /// <summary>
@@ -203,16 +248,25 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         var found = new SortedDictionary<NodeId, List<HintEntry>>();
         foreach (var (_, hints) in _byPrimary)
         {
-            var (taken, bytes) = (0, 0L);
+            var taken = 0;
+            var bytes = 0L;
             foreach (var hint in hints)
             {
-                var target = hint.InFlightTo.IsNone ? TargetOf(hint, ring, isReachable) : NodeId.None;
+                // A second delivery would take a second place in the window, and only one of them would be released.
+                if (!hint.InFlightTo.IsNone)
+                    continue;
+                var target = TargetOf(hint, ring, isReachable);
                 if (target.IsNone)
                     continue;
-                if (!_windows.Fits(target, ++taken, bytes += hint.Bytes))
+                taken++;
+                bytes += hint.Bytes;
+                if (!_windows.Fits(target, taken, bytes))
                     break;
                 if (!found.TryGetValue(target, out var list))
-                    found.Add(target, list = []);
+                {
+                    list = [];
+                    found.Add(target, list);
+                }
                 list.Add(hint);
             }
         }
@@ -224,21 +278,36 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     {
         var list = ring.PreferenceList(hint.Id.Partition, ring.Replicas);
         var isPrimary = list.IsPrimary(hint.Id.Primary);
-        // A departing primary may have streamed its data already, and a new one may yet be canceled.
-        if (hint.Counts && list.IsMoving && !(list.NewPrimaries.Contains(hint.Id.Primary) && isReachable(hint.Id.Primary)))
-            return NodeId.None;
+        if (hint.Counts && list.IsMoving)
+        {
+            // A departing primary has streamed its data, takes the copy, and is deleted with it. Or a new primary takes the copy
+            // on behalf of an old one, and the change is canceled. Either way, the write loses a copy that its quorum counted.
+            var isForNewPrimary = list.NewPrimaries.Contains(hint.Id.Primary);
+            if (!isForNewPrimary || !isReachable(hint.Id.Primary))
+                return NodeId.None;
+        }
+
         if (isPrimary && isReachable(hint.Id.Primary))
             return hint.Id.Primary;
+
+        // Another primary may have the write's other copy. A delivery to it would merge the two copies into one, so the hint
+        // waits for its own primary as long as the window allows.
         if (isPrimary && !hint.IsOverdue)
             return NodeId.None;
+
         var isSecond = ring.HasSites && hint.HasFirstOfTwo(ring);
         foreach (var node in list.AllPrimaries)
         {
-            // A lost member may be running again, but no move reads its copy.
+            // A lost member may be running again, but no move reads its copy, so the write would leave the ring with it.
             if (ring.IsLost(node))
                 continue;
-            if (isReachable(node) && (!isSecond || list.AreApart(node, hint.FirstOfTwo.Node)))
-                return node;
+            if (!isReachable(node))
+                continue;
+
+            // Both deliveries would go to one site, and the copy in this node's site would then be dropped.
+            if (isSecond && !list.AreApart(node, hint.FirstOfTwo.Node))
+                continue;
+            return node;
         }
 
         return NodeId.None;
@@ -253,8 +322,13 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
             {
                 if (now - hint.Since < options.Window)
                     break;
+
+                // Two fallbacks acknowledge a write, and its primaries stay away for longer than the window. If counted hints
+                // expired, both copies would be deleted.
                 var isDropped = !hint.Counts && hint.InFlightTo.IsNone;
-                // A hint that was in flight at its first mark may have gained a write since the exchange.
+
+                // A hint is in flight when it becomes overdue, and the exchange for that mark completes. The hint then gains a
+                // write, so dropping it must mark the partition again.
                 if (!hint.IsOverdue || isDropped)
                     Dirty(hint, effects);
                 hint.IsOverdue = true;
@@ -264,7 +338,10 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         }
 
         foreach (var hint in ended)
+        {
+            Invariant.Check(!hint.Counts, "a counted hint never expires");
             End(hint, effects);
+        }
     }
 
     private static void Dirty(HintEntry hint, List<HintEffect> effects) =>
@@ -274,8 +351,13 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     {
         hint.Generation = ++_lastGeneration;
         if (!_byPrimary.TryGetValue(hint.Id.Primary, out var hints))
-            _byPrimary.Add(hint.Id.Primary, hints = new LinkedList<HintEntry>());
-        _entries.Add(hint.Id, hints.AddLast(hint));
+        {
+            hints = new LinkedList<HintEntry>();
+            _byPrimary.Add(hint.Id.Primary, hints);
+        }
+
+        var isNew = _entries.TryAdd(hint.Id, hints.AddLast(hint));
+        Invariant.Check(isNew, "there is one hint for each primary and key");
         var (others, counted) = _copies.GetValueOrDefault(hint.Id.Key);
         _copies[hint.Id.Key] = (others + 1, counted || hint.Counts);
         Bytes += hint.Bytes;
@@ -298,7 +380,9 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         hints.Remove(node!);
         if (hints.Count == 0)
             _byPrimary.Remove(hint.Id.Primary);
-        effects.Add(new HintEffect.Remove(hint.Id, ReleaseCopy(hint.Id.Key)));
+        var dropsCopy = ReleaseCopy(hint.Id.Key);
+        Invariant.Check(_copies.Count <= _entries.Count, "a copy is released with the last hint for its key");
+        effects.Add(new HintEffect.Remove(hint.Id, dropsCopy));
     }
 
     /// <summary>
@@ -308,6 +392,9 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     private bool ReleaseCopy(BucketKey key)
     {
         var (hints, counted) = _copies[key];
+
+        // One copy is kept for primaries A and B, and A returns first. If its delivery dropped the copy, the delivery to B would
+        // find nothing, and count as done.
         if (hints > 1)
         {
             _copies[key] = (hints - 1, counted);
