@@ -26,7 +26,8 @@ internal enum SegmentEnd
 /// case:
 /// 1. A later valid record states that these bytes were durable before it was written.
 /// 2. Flipping one bit would make the record valid (<see cref="SingleBitDamage"/>), and it is not an end record.</para>
-/// <para>Otherwise they are taken for a torn tail, and are dropped.</para>
+/// <para>Otherwise they are taken for a torn tail, and are dropped. Any bytes may be on the disk, so nothing is asserted.
+/// <c>SegmentReaderSpec</c>, <c>LastRecordSpec</c> and <c>BitFlipSpec</c> check the classification.</para>
 /// </summary>
 internal ref struct SegmentReader
 {
@@ -50,6 +51,8 @@ internal ref struct SegmentReader
         _path = path;
         _marker = CommitLogFormat.Marker(number);
         Offset = CommitLogFormat.HeaderSize;
+
+        // The header may be unwritten, or destroyed after a sync. Only the records behind it can tell which.
         if (!HeaderIsOurs())
             Stop(0);
     }
@@ -74,7 +77,11 @@ internal ref struct SegmentReader
         if (_stopped)
             return false;
         if (!IsRecord((int)Offset, out int length, out uint durable))
-            return Stop((int)Offset);
+        {
+            Stop((int)Offset);
+            return false;
+        }
+
         EarlierAreDurable |= durable > 0;
         ReadOnlySpan<byte> payload = _segment.Slice((int)Offset + CommitLogFormat.RecordHeaderSize, length);
         if (length == CommitLogFormat.EndLength)
@@ -102,11 +109,14 @@ internal ref struct SegmentReader
         uint stored = BinaryPrimitives.ReadUInt32LittleEndian(header[28..]);
         if (Crc32C.Mask(Crc32C.Of(header[..28])) != stored)
         {
+            // A bit of the header flips before any record has vouched for a sync. If the segment counted as never written,
+            // recovery would delete it with its acknowledged writes.
             if (SingleBitDamage.Explains(header[..28], 0, stored))
                 throw new CorruptionException(_path, 0, "the segment's header fails its checksum by one bit");
             return false;
         }
 
+        // A valid checksum rules out a torn write. If the segment of another format counted as empty, recovery would delete it.
         if (!header.StartsWith(CommitLogFormat.Magic))
             throw new UnsupportedFormatException(_path, "it is not a commit log segment of this engine");
         uint version = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
@@ -114,8 +124,14 @@ internal ref struct SegmentReader
             throw new UnsupportedFormatException(
                 _path, $"its commit log format is {version}, and this release reads {CommitLogFormat.Version}");
         ulong named = BinaryPrimitives.ReadUInt64LittleEndian(header[16..]);
+
+        // Recycling gives a file a higher number, never a lower one. This segment was renamed or copied from elsewhere, and its
+        // writes would be deleted unread.
         if (named > _number.Value)
             throw new CorruptionException(_path, 16, $"the header names segment {named}");
+
+        // A segment is renamed for recycling, and the power fails before its new header is on the disk. Its old records are in
+        // tables.
         return named == _number.Value;
     }
 
@@ -125,6 +141,9 @@ internal ref struct SegmentReader
         if (!HasRoom(at, out length, out durable))
             return false;
         ReadOnlySpan<byte> covered = _segment.Slice(at + 4, CommitLogFormat.RecordHeaderSize - 4 + length);
+
+        // The checksum covers the segment's number and the offset. Otherwise a record that is left in a recycled file, or one
+        // within a client's value, could be replayed as a write.
         return CommitLogFormat.Checksum(covered, _number, at) == StoredChecksum(at);
     }
 
@@ -140,11 +159,12 @@ internal ref struct SegmentReader
         _source?.ReadTo(at + CommitLogFormat.RecordHeaderSize);
         ReadOnlySpan<byte> header = _segment.Slice(at, CommitLogFormat.RecordHeaderSize);
         uint stated = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
-        if (BinaryPrimitives.ReadUInt32LittleEndian(header[4..]) != _marker
-            || stated > (uint)(_segment.Length - at - CommitLogFormat.RecordHeaderSize))
-        {
+        if (BinaryPrimitives.ReadUInt32LittleEndian(header[4..]) != _marker)
             return false;
-        }
+
+        // A crash leaves the header of a record, but not the growth of the file. No checksum has confirmed this length yet.
+        if (stated > (uint)(_segment.Length - at - CommitLogFormat.RecordHeaderSize))
+            return false;
 
         length = (int)stated;
         _source?.ReadTo(at + CommitLogFormat.RecordHeaderSize + length);
@@ -153,7 +173,7 @@ internal ref struct SegmentReader
     }
 
     /// <summary>Stops reading and classifies the bytes at <paramref name="at"/>, which are not a valid record.</summary>
-    private bool Stop(int at)
+    private void Stop(int at)
     {
         _stopped = true;
         Offset = at;
@@ -168,16 +188,23 @@ internal ref struct SegmentReader
                 break;
             int record = from + found - 4;
             from += found + 1;
-            if (record <= at || !IsRecordAfter(at, record, ref checksums, out uint durable))
+            if (record <= at)
                 continue;
+            if (!IsRecordAfter(at, record, ref checksums, out uint durable))
+                continue;
+
+            // This record is not replayed, but it still proves that a gap before this segment is damage.
             EarlierAreDurable |= durable > 0;
+
+            // A record is synced and acknowledged, and the disk damages it later. As a torn tail, it would be dropped with all
+            // that follows. A valid later record alone proves nothing, because unsynced pages reach the disk in any order.
+            // The value 1 refers only to earlier segments, so it does not vouch for the header at offset 0.
             if (durable > Math.Max(at, 1))
                 throw new CorruptionException(_path, at, "a record is unreadable, but a later one marks it as durable");
         }
 
         if (at >= CommitLogFormat.HeaderSize && at + CommitLogFormat.RecordHeaderSize <= _segment.Length)
             End = JudgeTail(at);
-        return false;
     }
 
     /// <summary>
@@ -198,6 +225,9 @@ internal ref struct SegmentReader
         ReadOnlySpan<byte> header = _segment.Slice(at, CommitLogFormat.RecordHeaderSize);
         uint marker = BinaryPrimitives.ReadUInt32LittleEndian(header[4..]);
         int markerBits = BitOperations.PopCount(marker ^ _marker);
+
+        // Zeros or the old data of a recycled file follow the last record. If they counted as torn, every crash would report a
+        // loss. One wrong bit may be damage to a record's marker, which the checksum reveals below.
         if (markerBits > 1)
             return SegmentEnd.Clean;
 
@@ -205,14 +235,20 @@ internal ref struct SegmentReader
         uint stated = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
         int room = _segment.Length - at - CommitLogFormat.RecordHeaderSize;
         uint seed = CommitLogFormat.Seed(_number, at);
+
         // End records are exempt. One torn after its length differs from the intended record by one bit, in "durable", and it
         // holds no data that could be lost.
-        if (stated <= (uint)room && stated != CommitLogFormat.EndLength
-            && SingleBitDamage.IsOnlyExplanation(_segment.Slice(at, CommitLogFormat.RecordHeaderSize + (int)stated), at, seed))
+        bool mayBeBatch = stated <= (uint)room && stated != CommitLogFormat.EndLength;
+        if (mayBeBatch)
         {
-            throw new CorruptionException(_path, at, "a record fails its checksum by one bit");
+            // The last record is synced and acknowledged, the process crashes before another one vouches for it, and a bit
+            // flips. As a torn tail, that write would be dropped.
+            ReadOnlySpan<byte> record = _segment.Slice(at, CommitLogFormat.RecordHeaderSize + (int)stated);
+            if (SingleBitDamage.IsOnlyExplanation(record, at, seed))
+                throw new CorruptionException(_path, at, "a record fails its checksum by one bit");
         }
 
+        // If the flipped bit is in the length, the check above has covered the wrong bytes, so each possible length is tried.
         Span<byte> repaired = stackalloc byte[CommitLogFormat.RecordHeaderSize - 4];
         for (int bit = 0; markerBits == 0 && bit < 32; bit++)
         {

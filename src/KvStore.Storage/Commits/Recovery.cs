@@ -13,6 +13,9 @@ namespace KvStore.Storage.Commits;
 /// 1. Nothing is changed until everything has been read and validated.
 /// 2. The recovered writes are an in-order prefix of all writes, including every write acknowledged as durable.
 /// 3. When recovery returns, everything that it found is durable. A crash during recovery does not change the result.</para>
+/// <para>The invariants depend on what the disk returns, so they are not asserted. <c>CrashPointSpec</c> checks them for a crash
+/// after each change to a file, also during recovery. <c>FaultSpec</c> fails each call, and <c>BitFlipSpec</c> damages each
+/// file.</para>
 /// </summary>
 internal sealed class Recovery(StoreContext context) : IDisposable
 {
@@ -41,7 +44,10 @@ internal sealed class Recovery(StoreContext context) : IDisposable
     /// <summary>Splits the memtables into those to flush and the one that takes further writes.</summary>
     internal (List<MemTable> Full, MemTable Active) Divide(FileNumber newLog)
     {
-        if (_memtables.Count > 0 && !HasManySegments && _memtables[^1].UsedBytes < context.Options.MemtableBytes / 2)
+        // Each start adds a segment, and only a flush retires any. A store that is opened for a few writes at a time would
+        // collect them until its memtable is full, and read them all at each start.
+        bool continuesLast = _memtables.Count > 0 && !HasManySegments;
+        if (continuesLast && _memtables[^1].UsedBytes < context.Options.MemtableBytes / 2)
             return (_memtables[..^1], _memtables[^1]);
         return ([.. _memtables], new MemTable(context.Arenas, newLog, context.Options.MemtableBytes));
     }
@@ -56,12 +62,17 @@ internal sealed class Recovery(StoreContext context) : IDisposable
         else
             state = NewStore(names);
         CheckTables(state);
+
+        // A new store may find the reader files of a deleted one, whose positions mean nothing in its log.
         if (current is not null)
             context.Retention.LoadReaders(names);
         LastSequence = state.LastSequence;
         List<LogScan> logs = ReadLogs(names, state);
         if (state.IsTorn)
             CheckNoFlushIsLost(names, state, current!.Value);
+
+        // The tail is reported before it is removed. If the opening failed in between, the next one would find a clean end, and
+        // the owner would never learn that writes may be missing.
         if (logs.Find(log => log.Dropped || log.Ending == SegmentEnd.Torn) is { } torn)
         {
             string path = context.PathOf(FileNames.CommitLog(torn.Number));
@@ -70,6 +81,9 @@ internal sealed class Recovery(StoreContext context) : IDisposable
 
         Catalog = new TableCatalog(context, state);
         SealLogs(logs, rewrite: names.Contains(FileNames.Unsynced));
+
+        // The manifest knows only the numbers that were in use at its last edit. If that of a later segment were allocated
+        // again, a new segment would overwrite recovered writes, or be replayed before them.
         foreach (string name in names)
         {
             if (FileNames.TryParse(name, out _, out FileNumber used))
@@ -77,8 +91,12 @@ internal sealed class Recovery(StoreContext context) : IDisposable
         }
 
         context.Retention.Recover(names, state.Tables);
+
+        // The old manifest is among the orphans. If it were deleted first, a crash would leave CURRENT naming a missing file.
         Catalog.BeginManifest();
         DeleteOrphans(names, state);
+
+        // The marker goes last. After a crash before the rewritten log is synced, the next recovery must rewrite it again.
         if (names.Contains(FileNames.Unsynced))
             context.Files.Delete(context.PathOf(FileNames.Unsynced));
     }
@@ -94,6 +112,7 @@ internal sealed class Recovery(StoreContext context) : IDisposable
 
     private ManifestState NewStore(IReadOnlyList<string> names)
     {
+        // CURRENT is lost. If the directory counted as a new store, all its tables would be deleted as orphans.
         string? stray = names.FirstOrDefault(name => FileNames.TryParse(name, out StoreFileKind kind, out _)
             && kind is StoreFileKind.CommitLog or StoreFileKind.Table);
         if (stray is not null)
@@ -106,6 +125,8 @@ internal sealed class Recovery(StoreContext context) : IDisposable
 
     private void CheckTables(ManifestState state)
     {
+        // A directory is copied incompletely. Without this check the store would open and accept writes, and the loss would show
+        // only when a read or a compaction needs that table.
         foreach (TableInfo table in state.Tables.All)
         {
             string path = context.PathOf(FileNames.Table(table.Number));
@@ -124,12 +145,18 @@ internal sealed class Recovery(StoreContext context) : IDisposable
     /// </summary>
     private void CheckNoFlushIsLost(IReadOnlyList<string> names, ManifestState state, FileNumber manifest)
     {
+        // A crash between writing a table and syncing its edit also leaves an unlisted table. The flush has not retired its
+        // segments then, so nothing is lost.
         if (names.Contains(FileNames.CommitLog(state.FirstLog)))
             return;
+
+        // A flush completes, its segments are deleted, and its edit is damaged later. If the edit counted as torn, the table
+        // would be deleted as an orphan, with the only copy of acknowledged writes.
         foreach (string name in names.Except(state.Tables.All.Select(table => FileNames.Table(table.Number))))
         {
-            if (FileNames.TryParse(name, out StoreFileKind kind, out FileNumber number) && kind == StoreFileKind.Table
-                && LargestSequenceOf(name, number) > LastSequence)
+            if (!FileNames.TryParse(name, out StoreFileKind kind, out FileNumber number) || kind != StoreFileKind.Table)
+                continue;
+            if (LargestSequenceOf(name, number) > LastSequence)
                 throw new CorruptionException(
                     context.PathOf(FileNames.Manifest(manifest)), 0, $"its last edit, which adds {name}, is unreadable");
         }
@@ -154,20 +181,25 @@ internal sealed class Recovery(StoreContext context) : IDisposable
         var numbers = new List<FileNumber>();
         foreach (string name in names)
         {
-            if (FileNames.TryParse(name, out StoreFileKind kind, out FileNumber number)
-                && kind == StoreFileKind.CommitLog && number.Value >= state.FirstLog.Value)
-            {
+            if (!FileNames.TryParse(name, out StoreFileKind kind, out FileNumber number) || kind != StoreFileKind.CommitLog)
+                continue;
+
+            // Earlier segments are in tables, and some of them may be deleted already. The holes would look like lost writes.
+            if (number.Value >= state.FirstLog.Value)
                 numbers.Add(number);
-            }
         }
 
         var scans = new List<LogScan>();
         LogScan? gap = null;
         foreach (FileNumber number in numbers.OrderBy(number => number.Value))
         {
-            LogScan scan = ReadLog(number, gap is not null);
+            LogScan scan = ReadLog(number, drop: gap is not null);
             scans.Add(scan);
-            gap ??= scan.Dropped ? scan : null;
+            if (gap is null && scan.Dropped)
+                gap = scan;
+
+            // A segment is synced, and is later deleted or damaged. No power failure explains that gap, and dropping what follows
+            // it would silently discard acknowledged writes.
             if (gap is not null && scan.EarlierAreDurable)
             {
                 throw new CorruptionException(context.PathOf(FileNames.CommitLog(gap.Number)), CommitLogFormat.HeaderSize,
@@ -187,34 +219,54 @@ internal sealed class Recovery(StoreContext context) : IDisposable
         string path = context.PathOf(FileNames.CommitLog(number));
         using SegmentBytes bytes = SegmentBytes.Open(context.Files, path);
         var reader = new SegmentReader(bytes, number, path);
-        bool any = false;
-        for (long at = reader.Offset;
-            reader.TryRead(out SequenceNumber first, out int count, out ReadOnlySpan<byte> operations);
-            at = reader.Offset)
+        bool isNeeded = false;
+        while (true)
         {
+            long at = reader.Offset;
+            if (!reader.TryRead(out SequenceNumber first, out int count, out ReadOnlySpan<byte> operations))
+                break;
+
             bool follows = _next is { } next ? first == next : first <= LastSequence + 1;
-            if (!follows && any)
-                throw new CorruptionException(path, at, $"its writes continue at {first}, but {LastSequence + 1} was expected");
-            drop |= !follows;
+            if (!follows)
+            {
+                // A crash cuts a segment short, but leaves no gap between two of its valid records. Dropping the segment now
+                // would also delete batches that have been replayed.
+                if (isNeeded)
+                    throw new CorruptionException(
+                        path, at, $"its writes continue at {first}, but {LastSequence + 1} was expected");
+
+                // The power fails when this segment has reached the disk, and the end of the previous one has not. Replaying it
+                // would recover writes without those that preceded them.
+                drop = true;
+            }
+
+            // The rest is still read, because one of its records may state that the missing writes were durable.
             if (drop)
                 continue;
             _next = first + (ulong)count;
+
             // A reader of the log also needs the batches that are in tables.
-            any |= context.Retention.HasReaders;
+            if (context.Retention.HasReaders)
+                isNeeded = true;
+
+            // After an earlier recovery, a memtable ended within this segment, and was flushed. Replaying its batches would
+            // store their entries twice. An empty batch, which only vouches for a sync, is skipped here too.
             if (_next <= LastSequence + 1)
                 continue;
             Apply(bytes.Span, first, count, operations, number, path, at);
-            any = true;
+            isNeeded = true;
         }
 
         Load(bytes.Span);
-        return new LogScan(number, reader.Offset, reader.End, any, reader.EarlierAreDurable) { Dropped = drop };
+        return new LogScan(number, reader.Offset, reader.End, isNeeded, reader.EarlierAreDurable) { Dropped = drop };
     }
 
     private void Apply(
         ReadOnlySpan<byte> segment, SequenceNumber first, int count, ReadOnlySpan<byte> operations, FileNumber log, string path,
         long at)
     {
+        // A memtable begins only between two batches. If one half of a batch were flushed without the other, the next recovery
+        // could neither skip that batch nor replay it.
         if (_memtables.Count == 0 || _memtables[^1].UsedBytes + _load.Bytes >= context.Options.MemtableBytes)
         {
             Load(segment);
@@ -262,22 +314,32 @@ internal sealed class Recovery(StoreContext context) : IDisposable
             deleted = true;
         }
 
+        // New writes reuse the sequence numbers of a dropped segment. If a power failure brought it back, the next recovery would
+        // find a gap in front of durable writes, and refuse to open.
         if (deleted)
             context.Files.SyncDirectory(context.Directory);
+
         foreach (LogScan log in logs.Where(log => !log.Dropped && log.HasBatches))
         {
             _keptLogs.Add(log.Number);
             string path = context.PathOf(FileNames.CommitLog(log.Number));
             using IWritableFile file = context.Files.OpenWrite(path);
+
+            // A sync fails, and the kernel marks the pages as written. This recovery reads them from the page cache, and its own
+            // sync succeeds without writing them. They would count as durable, and be gone after a power failure.
             if (rewrite)
                 Rewrite(path, file, log.End);
             using var segment = new SegmentWriter(file, log.Number, log.End);
+
+            // Otherwise each later start would find the same torn tail, and report a loss again.
             if (log.Ending != SegmentEnd.Finished)
             {
                 segment.Trim();
                 segment.AppendEnd();
             }
 
+            // The process crashed, so even a finished segment may be only in the page cache. Its writes now become visible, and
+            // the next segment states that they are durable. A power failure must not take them back.
             segment.Sync();
         }
     }
@@ -307,12 +369,22 @@ internal sealed class Recovery(StoreContext context) : IDisposable
             {
                 StoreFileKind.Table => !live.Contains(number),
                 StoreFileKind.Manifest => number != Catalog.ManifestNumber,
-                StoreFileKind.CommitLog =>
-                    number.Value < state.FirstLog.Value && !context.Retention.TryKeep(number, state.LastSequence),
+                StoreFileKind.CommitLog => number.Value < state.FirstLog.Value,
                 StoreFileKind.Temporary => true,
                 _ => false,
             };
-            if (orphan && context.Files.Exists(context.PathOf(name)))
+            if (!orphan)
+                continue;
+            if (kind == StoreFileKind.CommitLog)
+            {
+                // A segment is flushed before a backup has read it, and the store restarts. Deleting it would leave a gap in
+                // that backup.
+                bool isKept = context.Retention.TryKeep(number, state.LastSequence);
+                if (isKept)
+                    continue;
+            }
+
+            if (context.Files.Exists(context.PathOf(name)))
                 context.Files.Delete(context.PathOf(name));
         }
     }
