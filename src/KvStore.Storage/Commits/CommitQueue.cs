@@ -14,7 +14,8 @@ namespace KvStore.Storage.Commits;
 ///    A batch is not visible while it or an earlier one has an open <see cref="DeferredInsertion"/>.
 /// 2. A write is visible to reads (<see cref="Visible"/>) only when it and all earlier writes are as durable as their writers
 ///    requested. A read therefore never returns data that a power failure could lose, unless its writer accepted that.
-/// 3. After one failed append or sync, no further write is acknowledged (<see cref="StoreHealth"/>).</para>
+/// 3. After one failed append or sync, no further write is acknowledged (<see cref="StoreHealth"/>). Another thread can
+///    fail the store at any moment, so this is not asserted. <c>FaultSpec</c> checks it.</para>
 /// </summary>
 internal sealed class CommitQueue(
     StoreContext context, LogSegments log, StoreViews views, WriteAdmission admission, SequenceNumber last)
@@ -70,7 +71,8 @@ internal sealed class CommitQueue(
 
     private WriteResult WriteOnce(ValueKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in WriteOptions options)
     {
-        if (admission.Delay(key.Length + value.Length, options) is { Status: not WriteStatus.Done } held)
+        WriteResult held = admission.Delay(key.Length + value.Length, options);
+        if (held.Status != WriteStatus.Done)
             return held;
         SequenceNumber sequence;
         lock (context.Gate)
@@ -99,7 +101,8 @@ internal sealed class CommitQueue(
 
     internal WriteResult Write(WriteBatch batch, in WriteOptions options)
     {
-        if (admission.Delay(batch.Bytes, options) is { Status: not WriteStatus.Done } held)
+        WriteResult held = admission.Delay(batch.Bytes, options);
+        if (held.Status != WriteStatus.Done)
             return held;
         WriteResult result;
         lock (context.Gate)
@@ -123,7 +126,8 @@ internal sealed class CommitQueue(
     {
         isComplete = false;
         options = options with { NeverWait = true };
-        if (admission.Delay(batch.Bytes, options) is { Status: not WriteStatus.Done } held)
+        WriteResult held = admission.Delay(batch.Bytes, options);
+        if (held.Status != WriteStatus.Done)
             return held;
         WriteResult result;
         lock (context.Gate)
@@ -131,6 +135,9 @@ internal sealed class CommitQueue(
             result = LogBatch(batch, options);
             if (!result.IsDone)
                 return result;
+
+            // An earlier write is visible, and its callback has not returned yet. If this one completed inline, its owner would
+            // see the two in the wrong order.
             isComplete = mayComplete && _visible >= result.Sequence.Value && _completions.IsIdle;
             if (isComplete)
                 return result;
@@ -154,11 +161,11 @@ internal sealed class CommitQueue(
         SequenceNumber last;
         lock (context.Gate)
         {
+            // The sync in progress may have begun before the caller's write was logged, so it does not count.
             while (Syncing)
                 context.Scheduler.Wait(context.Gate, Timeout.InfiniteTimeSpan);
             last = _last;
-            if (context.Health.Failure is null && !context.Closing
-                && (olderOnly ? log.OlderNeedSync : _durable < _last || log.OlderNeedSync))
+            if (NeedsRound(olderOnly))
                 RunRound(olderOnly);
         }
 
@@ -168,11 +175,15 @@ internal sealed class CommitQueue(
     /// <summary>Closes the log cleanly and makes all of it durable. No write may be in progress or follow.</summary>
     internal void Close()
     {
+        // A logged batch has a part that its author has not inserted. It would not become visible, and its callback would report
+        // a failure for a write that the next start recovers.
         FinishInsertions(SequenceNumber.Max);
         lock (context.Gate)
         {
             while (Syncing)
                 context.Scheduler.Wait(context.Gate, Timeout.InfiniteTimeSpan);
+
+            // After a failed append or sync, the log may lack records. An end record would mark it as closed cleanly.
             if (context.Health.Failure is null)
             {
                 TryAppendEnd();
@@ -200,6 +211,23 @@ internal sealed class CommitQueue(
                 QueueJob();
             context.Scheduler.Wake(context.Gate);
         }
+    }
+
+    /// <summary>Whether <see cref="Sync"/> must run a round. REQUIRES: the gate is held.</summary>
+    private bool NeedsRound(bool olderOnly)
+    {
+        // The kernel reports a lost page once. A second sync would succeed, although the data is not on the disk.
+        if (context.Health.Failure is not null)
+            return false;
+
+        // The last round belongs to Close, after which the segments are disposed.
+        if (context.Closing)
+            return false;
+
+        // A full segment gets its end record after its last write, so it can need a sync although every write is durable.
+        if (log.OlderNeedSync)
+            return true;
+        return !olderOnly && _durable < _last;
     }
 
     private void TryAppendEnd()
@@ -253,13 +281,30 @@ internal sealed class CommitQueue(
     {
         if (e is DiskFullException { Operation: not "ftruncate" })
             return admission.RefuseForSpace();
-        StoreFailedException failure = context.Health.Fail("the commit log could not be written", e);
+
+        // The record is in the log, and adding it to the memtable fails. If the store continued, the next write would be logged
+        // under the same sequence number, and recovery would reject the segment.
+        throw Fail("the commit log could not be written", e);
+    }
+
+    /// <summary>Stops the store, and returns the exception to throw. REQUIRES: the gate is held.</summary>
+    private StoreFailedException Fail(string detail, Exception cause)
+    {
+        StoreFailedException failure = context.Health.Fail(detail, cause);
         NotifyWaitersIfFailed();
-        throw failure;
+        return failure;
+    }
+
+    /// <summary>Stops the store before it acts on a state that only a bug can cause. REQUIRES: the gate is held.</summary>
+    private void Check(bool holds, string invariant)
+    {
+        if (!holds)
+            throw Fail("an invariant of the write path is broken", new InvalidOperationException(invariant));
     }
 
     private void Logged(SequenceNumber sequence, int bytes, in WriteOptions options)
     {
+        Check(sequence > _last, "Sequence numbers rise in the order of the log.");
         context.Counters.Writes += (long)(sequence.Value - _last.Value);
         context.Counters.WrittenBytes += bytes;
         _last = sequence;
@@ -267,6 +312,9 @@ internal sealed class CommitQueue(
             _mustSync = sequence;
         else if (!_syncsLater && context.Options.Durability == Durability.Interval)
             SyncLater();
+
+        // A write waits for its sync, and a later one needs none. Reads see a prefix of the writes, so showing the later one
+        // would also show the earlier, which a power failure can still take back.
         if (_mustSync <= _durable)
             Publish(sequence.Value);
     }
@@ -275,6 +323,9 @@ internal sealed class CommitQueue(
     private void Publish(ulong safe)
     {
         _safe = Math.Max(_safe, safe);
+        Check(_mustSync <= _durable || _safe < _mustSync.Value, "A write that requested a sync is not visible before it.");
+
+        // A sync ends before an author has inserted its part. A read would see the rest of that batch without the part.
         Volatile.Write(ref _visible, Math.Min(_safe, _insertions.CompleteThrough));
     }
 
@@ -294,6 +345,8 @@ internal sealed class CommitQueue(
         lock (context.Gate)
         {
             _insertions.RemoveEnded();
+
+            // An insertion has failed, and has been removed like the others. Its batch would become visible with entries missing.
             if (context.Health.Failure is not null)
                 return;
             Publish(_safe);
@@ -309,6 +362,7 @@ internal sealed class CommitQueue(
         _syncsLater = true;
         context.Scheduler.After(context.Options.SyncInterval, JobLane.Commit, () =>
         {
+            // Cleared before the sync. A write that is logged during it is not covered, and must schedule the next one.
             lock (context.Gate)
                 _syncsLater = false;
             Sync();
@@ -318,6 +372,7 @@ internal sealed class CommitQueue(
     /// <summary>Waits until a write is visible, running a sync if none is in progress. Called outside the gate.</summary>
     private void AwaitVisible(SequenceNumber sequence)
     {
+        // The author of this or an earlier batch is busy or has failed. No round inserts its part, so the loop would never end.
         if (_insertions.CompleteThrough < sequence.Value)
             FinishInsertions(sequence);
         while (Volatile.Read(ref _visible) < sequence.Value)
@@ -326,6 +381,8 @@ internal sealed class CommitQueue(
             {
                 if (_visible >= sequence.Value)
                     return;
+
+                // The sync that covered this write has failed. No later one may acknowledge it.
                 context.Health.ThrowIfFailed();
                 if (!Syncing)
                 {
@@ -343,7 +400,11 @@ internal sealed class CommitQueue(
     /// <summary>Runs one sync for everything logged so far. REQUIRES: the gate is held; it is released during the sync.</summary>
     private void RunRound(bool olderOnly)
     {
+        // The kernel reports a lost page to only one of two concurrent syncs, and the other would acknowledge its writes.
+        Check(!Syncing, "One sync runs at a time.");
         Syncing = true;
+
+        // Read before the gate is released. A write that is logged during the sync may not be covered by it.
         SequenceNumber upTo = _last;
         SegmentWriter[] segments = log.ToSync(olderOnly);
         Exception? failure = null;
@@ -367,12 +428,19 @@ internal sealed class CommitQueue(
         if (failure is not null)
         {
             context.Health.Fail("the commit log could not be synced", failure);
+
+            // The kernel has marked the lost pages as written. Without the marker, the next start would read them from the page
+            // cache, and take them for durable.
             context.NoteUnsynced();
         }
 
         if (context.Health.Failure is null)
             RoundDone(segments, olderOnly ? _durable : upTo);
+
+        // Also after a success, this wakes the threads that wait for the end of the sync, and schedules the due callbacks.
         NotifyWaitersIfFailed();
+
+        // A write was submitted during this sync, and is not covered by it. It must not depend on a later write for its own.
         if (_completions.AnyWaiting)
             QueueJob();
         CallWriters();
@@ -401,7 +469,11 @@ internal sealed class CommitQueue(
         log.Synced(segments);
         _durable = upTo > _durable ? upTo : _durable;
         Volatile.Write(ref _synced, _durable.Value);
-        Publish((_mustSync <= _durable ? _last : _durable).Value);
+
+        // Writes were logged during the sync. If none of them requested one, no further round may follow, so they are shown now.
+        // Otherwise they wait for the next round.
+        SequenceNumber safe = _mustSync <= _durable ? _last : _durable;
+        Publish(safe.Value);
         _completions.Reached(_visible);
     }
 
@@ -420,9 +492,12 @@ internal sealed class CommitQueue(
         SequenceNumber last;
         lock (context.Gate)
         {
+            // Cleared before the work. A write that is submitted from now on may not be covered, and must queue another job.
             _jobQueued = false;
             _completions.Reached(_visible);
-            (waits, sync, last) = (_completions.AnyWaiting, _mustSync > _durable, _last);
+            waits = _completions.AnyWaiting;
+            sync = _mustSync > _durable;
+            last = _last;
         }
 
         _completions.CallDue();
