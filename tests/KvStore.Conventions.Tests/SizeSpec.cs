@@ -2,14 +2,19 @@ using System.Text.RegularExpressions;
 
 namespace KvStore.Conventions;
 
-/// <summary>Files, types and methods stay small enough to be read at one sitting.</summary>
+/// <summary>
+/// Files, types and methods stay small enough to be read at one sitting. <see cref="CodeSize"/> defines what counts.
+/// </summary>
 public sealed partial class SizeSpec
 {
-    private const int MaxFileLines = 600;
-    private const int MaxTypeLines = 600;
-    private const int MaxMethodLines = 70;
-    private const int MaxMedianFileLines = 120;
+    private const int MaxFileStatements = 450;
+    private const int MaxTypeStatements = 450;
+    private const int MaxMethodStatements = 90;
+    private const int MaxMedianFileStatements = 55;
     private const int MaxColumns = 130;
+
+    /// <summary>Lower it when you unpack some, and never raise it.</summary>
+    private const int MaxTupleAssignments = 1514;
 
     /// <summary>A shipped facade: its many small methods are public API, so they cannot move to other types.</summary>
     private const string ExemptType = "KvStore.Client.KvClient";
@@ -18,33 +23,69 @@ public sealed partial class SizeSpec
         Repository.FilesUnder("src", ".cs").Concat(Repository.FilesUnder("tests", ".cs"));
 
     [Fact]
-    public void No_file_is_longer_than_600_lines() =>
+    public void No_file_has_too_many_statements() =>
         Repository.AssertNone(
-            from file in Sources
-            let lines = Repository.Lines(file).Length
-            where lines > MaxFileLines
-            select $"{file}: {lines} lines",
-            "A file that long holds more than one thing:");
+            from file in CodeSize.All
+            where file.Statements > MaxFileStatements
+            orderby file.Statements descending
+            select $"{file.Path}: {file.Statements} statements",
+            $"A file with more than {MaxFileStatements} statements holds more than one thing:");
 
-    /// <summary>Only a partial type can exceed the limit for files. All lines of the files that declare it count.</summary>
+    /// <summary>All parts of a partial type count together.</summary>
     [Fact]
-    public void No_type_of_src_is_longer_than_600_lines() =>
+    public void No_type_of_src_has_too_many_statements() =>
         Repository.AssertNone(
-            from file in Repository.FilesUnder("src", ".cs")
-            let text = Repository.Text(file)
-            from name in PartialType().Matches(text).Select(match => match.Groups[1].Value).Distinct()
-            group Repository.Lines(file).Length by $"{Namespace().Match(text).Groups[1].Value}.{name}" into type
-            where type.Key != ExemptType && type.Sum() > MaxTypeLines
-            select $"{type.Key}: {type.Sum()} lines in {type.Count()} files",
-            "A type that long has more than one responsibility:");
+            from file in CodeSize.OfSrc
+            from part in file.Types
+            group part.Statements by part.Name into type
+            where type.Key != ExemptType && type.Sum() > MaxTypeStatements
+            orderby type.Sum() descending
+            select $"{type.Key}: {type.Sum()} statements in {type.Count()} files",
+            $"A type with more than {MaxTypeStatements} statements has more than one responsibility:");
 
     [Fact]
-    public void The_median_file_of_src_is_at_most_120_lines()
+    public void No_method_has_too_many_statements() =>
+        Repository.AssertNone(
+            from file in CodeSize.All
+            from method in file.Methods
+            where method.Statements > MaxMethodStatements
+            orderby method.Statements descending
+            select $"{file.Path}:{method.Line}: {method.Statements} statements",
+            $"A method with more than {MaxMethodStatements} statements does more than one thing:");
+
+    [Fact]
+    public void The_median_file_of_src_is_small()
     {
-        var lengths = Repository.FilesUnder("src", ".cs").Select(f => Repository.Lines(f).Length).Order().ToList();
-        var median = lengths.Count == 0 ? 0 : lengths[lengths.Count / 2];
+        var sizes = CodeSize.OfSrc.Select(file => file.Statements).Order().ToList();
+        var median = sizes[sizes.Count / 2];
         Assert.True(
-            median <= MaxMedianFileLines, $"The median file under src has {median} lines; {MaxMedianFileLines} is the aim.");
+            median <= MaxMedianFileStatements,
+            $"The median file under src has {median} statements; the limit is {MaxMedianFileStatements}.");
+    }
+
+    [Fact]
+    public void The_number_of_tuple_assignments_in_src_does_not_grow()
+    {
+        var count = CodeSize.OfSrc.Sum(file => file.TupleAssignments);
+        Assert.True(
+            count <= MaxTupleAssignments,
+            $"src has {count} assignments such as (a, b) = (x, y); the limit is {MaxTupleAssignments}. "
+            + "Assign one value in each statement.");
+    }
+
+    [Theory]
+    [InlineData("void M() { /* why */ a = x; b = y; }", 3, 0)]
+    [InlineData("void M() { (a, b) = (x, y); }", 3, 1)]
+    [InlineData("void M() { var (a, b) = (x, y); }", 3, 1)]
+    [InlineData("void M() { (a, b) = (b, a); }", 2, 0)]
+    [InlineData("void M() { (a, b) = F(); }", 2, 0)]
+    [InlineData("void M() { pair = (x, y); }", 2, 0)]
+    [InlineData("int M() => x switch { 1 => 2, 3 => 4, _ => F(y => y > 0 ? 5 : 6) };", 6, 0)]
+    public void Sizes_count_what_a_method_does_and_not_how_it_is_written(string method, int statements, int tupleAssignments)
+    {
+        var size = new CodeSize("C.cs", "class C { " + method + " }");
+        Assert.Equal(statements, Assert.Single(size.Methods).Statements);
+        Assert.Equal(tupleAssignments, size.TupleAssignments);
     }
 
     [Fact]
@@ -57,15 +98,6 @@ public sealed partial class SizeSpec
             select $"{file}:{line.Index + 1}: {line.Item.Length} columns",
             $"Lines end by column {MaxColumns}:");
 
-    [Fact]
-    public void No_method_is_longer_than_70_lines() =>
-        Repository.AssertNone(
-            from file in Sources
-            from method in Methods(Repository.Lines(file))
-            where method.Lines > MaxMethodLines
-            select $"{file}:{method.Start + 1}: {method.Lines} lines",
-            "A method that long does more than one thing:");
-
     /// <summary>A line break would change the content of a multi-line string.</summary>
     private static IEnumerable<(int Index, string Item)> OutsideRawStrings(string[] lines)
     {
@@ -77,39 +109,6 @@ public sealed partial class SizeSpec
         }
     }
 
-    /// <summary>
-    /// Bodies of members, found by layout: a lone '{' whose header is no type, up to the '}' of the same indent.
-    /// </summary>
-    private static IEnumerable<(int Start, int Lines)> Methods(string[] lines)
-    {
-        for (var i = 1; i < lines.Length; i++)
-        {
-            if (lines[i].Trim() != "{") continue;
-            var indent = lines[i].Length - 1;
-            if (indent is not (4 or 8) || TypeHeader().IsMatch(Header(lines, i, indent))) continue;
-            var end = i + 1;
-            while (end < lines.Length && !(lines[end].StartsWith(new string(' ', indent) + "}", StringComparison.Ordinal))) end++;
-            yield return (i, end - i + 1);
-            i = end;
-        }
-    }
-
-    private static string Header(string[] lines, int brace, int indent)
-    {
-        var start = brace - 1;
-        while (start > 0 && lines[start].Length > indent && lines[start][indent] == ' ') start--;
-        return string.Join(' ', lines[start..brace]);
-    }
-
-    [GeneratedRegex(@"\bpartial (?:record )?(?:class|struct|record|interface) (\w+)")]
-    private static partial Regex PartialType();
-
-    [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
-    private static partial Regex Namespace();
-
     [GeneratedRegex("\"{3,}")]
     private static partial Regex RawStringDelimiter();
-
-    [GeneratedRegex(@"\b(class|struct|record|interface|enum|namespace)\b")]
-    private static partial Regex TypeHeader();
 }
