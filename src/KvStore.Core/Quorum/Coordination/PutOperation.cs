@@ -20,6 +20,8 @@ namespace KvStore.Core.Coordination;
 /// is the fallback for at most one primary; (5) events after Finish, such as late replies, are ignored; (6) with sites, Done
 /// requires copies in two of them (<see cref="FallbackChoice"/>); (7) while a majority of the primaries is reachable, Done
 /// requires that majority, or W primaries if W is lower.</para>
+/// <para>Invariants 2, 6 and 7 concern the copies on other nodes. <c>PutOperationSpec</c> and <c>SiteWriteSpec</c> check them.
+/// In the comments, A coordinates, B and C are the other primaries, and D is a fallback.</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), sections 4.5 and 4.6.</para>
 /// </summary>
 internal sealed class PutOperation
@@ -55,9 +57,14 @@ internal sealed class PutOperation
         TimeSpan hedgeAfter)
     {
         Invariant.Check(preferenceList.IsPrimary(self) || preferenceList.Fallbacks.Contains(self));
-        (_self, _preferenceList, _quorum, _isReachable, _deadline, _hedgeAfter) =
-            (self, preferenceList, quorum, isReachable, deadline, hedgeAfter);
-        (_oldQuorum, _newQuorum) = (quorum, quorum);
+        _self = self;
+        _preferenceList = preferenceList;
+        _quorum = quorum;
+        _isReachable = isReachable;
+        _deadline = deadline;
+        _hedgeAfter = hedgeAfter;
+        _oldQuorum = quorum;
+        _newQuorum = quorum;
         BuildSlots();
     }
 
@@ -106,6 +113,7 @@ internal sealed class PutOperation
     /// <summary>Asks the local replica to assign the dot, or replies immediately if the quorum cannot be met.</summary>
     public void Start(List<PutEffect> effects)
     {
+        // A write that is minted and then misses its quorum has an unknown outcome. Before that, it is safe to retry.
         if (!CanStart())
         {
             Reply(RequestResult.NotDone, PutReason.QuorumImpossible, Refusal.None, effects);
@@ -121,11 +129,17 @@ internal sealed class PutOperation
     public void Resume(in WriteCount count, Dot? dot, SiblingSet? set, TimeSpan sinceMinted, List<PutEffect> effects)
     {
         effects.Add(new PutEffect.StartTimer(_deadline));
-        (_minting, _dot, _set, _replied) = (true, dot, set, count.HasReplied);
+        _minting = true;
+        _dot = dot;
+        _set = set;
+        _replied = count.HasReplied;
         if (set is null)
             return;
         if (Hedges)
             effects.Add(new PutEffect.StartHedgeTimer(_hedgeAfter - sinceMinted));
+
+        // The first acknowledgment has accepted the proposal. A and B have acknowledged, and C then fails: if the proposal still
+        // counted as open, C would get neither a fallback nor a hint.
         if (count.Acks > 0)
             _proposal = null;
         foreach (var slot in _slots)
@@ -145,7 +159,10 @@ internal sealed class PutOperation
     {
         if (_finished || _set is not null)
             return;
-        (_dot, _set) = (dot, set);
+        _dot = dot;
+        _set = set;
+
+        // A majority has not confirmed the term. A primary that has missed the next election would still store the write.
         if (isOutdated)
         {
             _proposal!.Withdraw(effects);
@@ -166,6 +183,9 @@ internal sealed class PutOperation
             return;
         foreach (var slot in _slots)
             slot.OnAck(from, durable);
+
+        // Any acknowledgment ends the proposal, even a withdrawn one, because a node has stored the write. A local one means that
+        // the replica had nothing to hold back, or that another write of the key got their shared proposal accepted.
         if (_proposal is not null)
             Accept(effects);
         else
@@ -180,6 +200,8 @@ internal sealed class PutOperation
     {
         if (_finished)
             return;
+
+        // Only the local replica knows whether a proposal was stored, so its refusal decides the outcome.
         if (_proposal is { } proposal && from == _self)
         {
             FinishWithoutLocalStore(proposal, refusal, effects);
@@ -187,20 +209,20 @@ internal sealed class PutOperation
         }
 
         _proposal?.OnRefused(from, refusal);
+
+        // The replica is healthy, and gets the write again under the newer ring. Marking it as failed would exclude it there.
         if (refusal == Refusal.StaleEpoch)
         {
-            _minting &= from != _self;
-            if (epoch > _preferenceList.Epoch && epoch > _awaitedEpoch)
-                effects.Add(new PutEffect.RefreshRing(_awaitedEpoch = epoch));
-            if (_proposal is not null)
-                CheckQuorum(effects);
+            OnStaleEpoch(from, epoch, effects);
             return;
         }
 
         if (from == _self && _set is null)
         {
-            var result = refusal is Refusal.OutcomeUnknown or Refusal.HandedOff ? RequestResult.Unknown : RequestResult.NotDone;
-            Reply(result, PutReason.Refused, refusal, effects);
+            // Storage has failed with the write in flight, or this node has stored an earlier attempt as a fallback. After "not
+            // done", the client would see a write that it was told had no effect.
+            var mayBeStored = refusal is Refusal.OutcomeUnknown or Refusal.HandedOff;
+            Reply(mayBeStored ? RequestResult.Unknown : RequestResult.NotDone, PutReason.Refused, refusal, effects);
             Finish(effects);
             return;
         }
@@ -208,7 +230,10 @@ internal sealed class PutOperation
         var primary = _slots.Find(slot => slot.Primary == from);
         if (refusal == Refusal.ConditionFailed && primary is { PrimaryPending: true })
         {
-            (primary.PrimaryPending, primary.FailedCondition) = (false, true);
+            primary.PrimaryPending = false;
+            primary.FailedCondition = true;
+
+            // Once B has accepted the write, C gets it as an ordinary merge. Until then, C would only refuse it again.
             if (_proposal is null)
                 Replicate(primary, effects);
             CheckQuorum(effects);
@@ -217,7 +242,11 @@ internal sealed class PutOperation
 
         _failed.Add(from);
         _lastRefusal = refusal;
-        primary?.PrimaryRefused |= refusal != Refusal.Unreachable;
+
+        // B is down and C is busy. If C counted as unreachable, A and D would complete the write, and a later read of B and C
+        // would miss it.
+        if (primary is not null && refusal != Refusal.Unreachable)
+            primary.PrimaryRefused = true;
         foreach (var slot in _slots)
             Fail(slot, from, effects);
         CheckQuorum(effects);
@@ -247,6 +276,7 @@ internal sealed class PutOperation
         BuildSlots();
         if (_set is null)
         {
+            // Only a refused mint is repeated. One in flight may still succeed, and a batch would then run its commands twice.
             if (!_minting)
                 Mint(effects);
             return;
@@ -280,14 +310,20 @@ internal sealed class PutOperation
         var wasProposed = _proposal is not null;
         if (wasProposed)
             ReviewProposal(_proposal!, effects);
-        if (_proposal is not null || _finished || !_quorum.Sloppy)
+
+        // Fallbacks know no terms. If one got an open proposal, its hint would deliver the write of a deposed leader.
+        if (_proposal is not null)
+            return;
+        if (_finished || !_quorum.Sloppy)
             return;
         foreach (var slot in _slots)
         {
             // The local replica needs no fallback: it has not acknowledged only because the proposal was accepted just now.
             if (wasProposed && slot.Primary == _self)
                 continue;
-            if (!slot.Filled && slot.Fallback is null && NextFallback(slot) is { } node)
+            if (slot.Filled || slot.Fallback is not null)
+                continue;
+            if (NextFallback(slot) is { } node)
                 SendToFallback(slot, node, effects);
         }
 
@@ -304,11 +340,12 @@ internal sealed class PutOperation
             return;
         Reply(RequestResult.Unknown, PutReason.Timeout, Refusal.None, effects);
         if (_set is not null)
-            _proposal?.Withdraw(effects);
-        foreach (var slot in _slots)
         {
-            if (!slot.Filled && !slot.Hinted && _set is not null && _proposal is null)
-                effects.Add(new PutEffect.MarkDirty(slot.Primary));
+            // An open proposal locks its key, and the partition's later writes wait behind it.
+            if (_proposal is not null)
+                _proposal.Withdraw(effects);
+            else
+                MarkMissingCopies(effects);
         }
 
         Finish(effects);
@@ -319,16 +356,44 @@ internal sealed class PutOperation
     /// <summary>Short, because the failure detector takes most of a request's timeout to give up on a silent node.</summary>
     private TimeSpan RecheckAfter => _hedgeAfter / 5;
 
+    private void OnStaleEpoch(NodeId from, RingEpoch epoch, List<PutEffect> effects)
+    {
+        if (from == _self)
+            _minting = false;
+        if (epoch > _preferenceList.Epoch && epoch > _awaitedEpoch)
+        {
+            _awaitedEpoch = epoch;
+            effects.Add(new PutEffect.RefreshRing(epoch));
+        }
+
+        // A proposal defers the newer ring, so it cannot succeed once B and C have both refused the epoch. Withdrawing it now
+        // frees its key, and lets the origin retry.
+        if (_proposal is not null)
+            CheckQuorum(effects);
+    }
+
+    /// <summary>A primary without the write or a hint would otherwise stay stale until the next periodic exchange.</summary>
+    private void MarkMissingCopies(List<PutEffect> effects)
+    {
+        foreach (var slot in _slots)
+        {
+            if (!slot.Filled && !slot.Hinted)
+                effects.Add(new PutEffect.MarkDirty(slot.Primary));
+        }
+    }
+
     private void BuildSlots()
     {
         _slots.Clear();
-        (_oldQuorum, _newQuorum) =
-            (_quorum.Among(_preferenceList.OldPrimaries.Length), _quorum.Among(_preferenceList.NewPrimaries.Length));
+        _oldQuorum = _quorum.Among(_preferenceList.OldPrimaries.Length);
+        _newQuorum = _quorum.Among(_preferenceList.NewPrimaries.Length);
         _selfFallbackFor = null;
         foreach (var primary in _preferenceList.AllPrimaries)
             _slots.Add(new WriteSlot(primary));
         if (_preferenceList.IsPrimary(_self))
             return;
+
+        // A coordinator that is no primary keeps its own copy as a fallback, for an unreachable primary if there is one.
         var replaced = _slots.Where(slot => _preferenceList.MayReplace(_self, slot.Primary))
             .MinBy(slot => _isReachable(slot.Primary))!;
         replaced.Fallback = _self;
@@ -336,8 +401,16 @@ internal sealed class PutOperation
     }
 
     /// <summary>Whether enough primaries or fallbacks are reachable to meet the quorum.</summary>
-    private bool CanStart() => _preferenceList.HasNodesFor(_quorum, _self, _isReachable)
-        && (OnlyReads || !_preferenceList.HasSites || _preferenceList.HasSitesFor(_quorum, CanReach));
+    private bool CanStart()
+    {
+        if (!_preferenceList.HasNodesFor(_quorum, _self, _isReachable))
+            return false;
+        if (OnlyReads || !_preferenceList.HasSites)
+            return true;
+
+        // A site that is cut off may have W nodes. It would store writes that it can never acknowledge.
+        return _preferenceList.HasSitesFor(_quorum, CanReach);
+    }
 
     private bool CanReach(NodeId node) => node == _self || _isReachable(node);
 
@@ -356,6 +429,8 @@ internal sealed class PutOperation
         }
 
         slot.FailedCondition = false;
+
+        // The mint stores this node's copy, so it needs no message.
         if (slot.Fallback == _self && !slot.FallbackAcked)
             slot.FallbackPending = true;
         if (_isReachable(slot.Primary) && !_failed.Contains(slot.Primary))
@@ -376,6 +451,8 @@ internal sealed class PutOperation
         var nextPreferenceList = _proposal!.NextPreferenceList;
         _proposal = null;
         effects.Add(new PutEffect.SendVerdict(ProposalVerdict.Accepted));
+
+        // A primary that has refused the condition or failed during the proposal would otherwise never be sent the write.
         foreach (var slot in _slots)
         {
             if (slot.FailedCondition)
@@ -405,29 +482,70 @@ internal sealed class PutOperation
 
     /// <summary>
     /// Whether a proposed plain write may be stored although no other primary has it. This keeps a sloppy quorum writable on the
-    /// minority side of a network partition. The origin must be healthy as seen from this node; otherwise it may already have
-    /// retried the write at a new leader. So may the client, after its deadline.
+    /// minority side of a network partition.
     /// </summary>
-    private bool MayStoreWithFallbacks(ProposalRound proposal) =>
-        _quorum.Sloppy && !PrimariesFirst && proposal is { IsOutdated: false, IsWithdrawn: false }
-        && (Origin == _self || (_isReachable(Origin) && !IsSlow(Origin))) && !MayBeResent()
-        && !ReachesRequiredPrimaries
-        && _preferenceList.Fallbacks.Any(node => _isReachable(node) && !IsSlow(node))
-        && _preferenceList.HasSitesFor(
-            _quorum, node => node == _self || (_isReachable(node) && !IsSlow(node) && !_failed.Contains(node)));
+    private bool MayStoreWithFallbacks(ProposalRound proposal)
+    {
+        if (!_quorum.Sloppy)
+            return false;
+
+        // A stores an INCR with D alone. B and C have no reply to it, which proves to the next leader that it has had no effect,
+        // so its repetition is applied too.
+        if (PrimariesFirst)
+            return false;
+
+        // A primary has reported a newer term or ring, or a reservation. Fallbacks check no term and hold no reservation, so the
+        // write would bypass that refusal.
+        if (proposal.IsOutdated)
+            return false;
+
+        // The local replica has already been told to discard the write.
+        if (proposal.IsWithdrawn)
+            return false;
+
+        // The origin loses A and repeats the write at B, where another client deletes it. If A and D stored the first attempt,
+        // their hints would bring the value back.
+        var isOriginOnThisSide = Origin == _self || IsHealthy(Origin);
+        if (!isOriginOnThisSide)
+            return false;
+
+        // After its deadline, the client itself may have repeated the write on the other side.
+        if (MayBeResent())
+            return false;
+
+        // B and C are only slow, or have refused. Reads and overwrites that reach both would miss the write.
+        if (ReachesRequiredPrimaries)
+            return false;
+
+        // Without a healthy fallback, or without the sites that the quorum needs, the write would be stored and then fail.
+        if (!_preferenceList.Fallbacks.Any(IsHealthy))
+            return false;
+        return _preferenceList.HasSitesFor(_quorum, node => node == _self || (IsHealthy(node) && !_failed.Contains(node)));
+    }
+
+    private bool IsHealthy(NodeId node) => _isReachable(node) && !IsSlow(node);
 
     /// <summary>Finishes because the local replica has refused the write, or has discarded the proposal.</summary>
     private void FinishWithoutLocalStore(ProposalRound proposal, Refusal refusal, List<PutEffect> effects)
     {
         if (refusal is Refusal.OutcomeUnknown or Refusal.HandedOff)
+        {
+            // B has stored the write, but its acknowledgment is lost. After "not done", the origin would retry without a search
+            // for this attempt, and apply the write twice. "Unreachable" makes it repeat the write in a higher term.
             Reply(RequestResult.Unknown, PutReason.Refused, Refusal.Unreachable, effects);
+        }
         else
+        {
+            // The local replica refuses every rejected proposal alike. The origin needs the reason of the other primaries.
             Reply(RequestResult.NotDone, PutReason.Refused, _set is null ? refusal : proposal.Refusal, effects);
+        }
+
         Finish(effects);
     }
 
     private void ReplacePrimary(WriteSlot slot, List<PutEffect> effects)
     {
+        // C is down, so D would get the write. B then refuses the term, and the result is "not done", but D delivers it later.
         if (_proposal is not null)
             return;
         if (_quorum.Sloppy && NextFallback(slot) is { } node)
@@ -444,6 +562,10 @@ internal sealed class PutOperation
     private void SendToFallback(WriteSlot slot, NodeId node, List<PutEffect> effects)
     {
         Invariant.Check(_proposal is null, "fallbacks get only an accepted write");
+
+        // One acknowledgment would fill two slots, so that a single copy counted twice toward W.
+        foreach (var other in _slots)
+            Invariant.Check(other.Fallback != node, "a node is the fallback for at most one primary");
         slot.Fallback = node;
         slot.FallbackPending = true;
         effects.Add(new PutEffect.Send(node, _preferenceList.Epoch, _set!, slot.Primary));
@@ -475,12 +597,15 @@ internal sealed class PutOperation
     /// </summary>
     private void GiveUpAfterMove(List<PutEffect> effects)
     {
-        Reply(_set is null ? RequestResult.NotDone : RequestResult.Unknown, PutReason.Refused, Refusal.StaleEpoch, effects);
+        var result = _set is null ? RequestResult.NotDone : RequestResult.Unknown;
+        Reply(result, PutReason.Refused, Refusal.StaleEpoch, effects);
         Finish(effects);
     }
 
     private void CheckQuorum(List<PutEffect> effects)
     {
+        // An open proposal has no outcome yet. Even if all other primaries have refused it, the local replica may store it for
+        // another write that shares it.
         if (_proposal is { } proposal)
         {
             if (proposal.Awaited.Count == 0)
@@ -491,17 +616,34 @@ internal sealed class PutOperation
             return;
         }
 
-        if (!_replied && MeetsQuorum(static (put, slot) => put.IsFilled(slot), static quorum => quorum.W)
-            && MeetsQuorum(static (_, slot) => slot.PrimaryAcked, static quorum => quorum.PW)
-            && MeetsQuorum(static (put, slot) => slot.Durable && put.IsFilled(slot), static quorum => quorum.DW)
-            && SpansSites(orPending: false))
+        if (!_replied && IsDone())
             Reply(RequestResult.Done, PutReason.None, Refusal.None, effects);
         else if (!_replied && !StillPossible())
             Reply(RequestResult.Unknown, PutReason.QuorumImpossible, _lastRefusal, effects);
         if (_replied)
             StopWaitingForSlow(IsOverdue, effects);
-        if (_slots.TrueForAll(static slot => !slot.Pending) && _awaitedEpoch <= _preferenceList.Epoch)
+
+        // C may fail after A and B have met the quorum. If the operation had finished, C would get no fallback or hint.
+        if (_slots.Exists(static slot => slot.Pending))
+            return;
+        if (!AwaitsRing)
             Finish(effects);
+    }
+
+    /// <summary>Whether a replica has reported a newer ring, whose primaries may yet need the write.</summary>
+    private bool AwaitsRing => _awaitedEpoch > _preferenceList.Epoch;
+
+    private bool IsDone()
+    {
+        if (!MeetsQuorum(static (put, slot) => put.IsFilled(slot), static quorum => quorum.W))
+            return false;
+        if (!MeetsQuorum(static (_, slot) => slot.PrimaryAcked, static quorum => quorum.PW))
+            return false;
+        if (!MeetsQuorum(static (put, slot) => slot.Durable && put.IsFilled(slot), static quorum => quorum.DW))
+            return false;
+
+        // A and B are in one site, and acknowledge first. If that site is then lost, so is the write.
+        return SpansSites(orPending: false);
     }
 
     /// <summary>
@@ -511,19 +653,29 @@ internal sealed class PutOperation
     {
         foreach (var slot in _slots)
         {
-            if (!slot.PrimaryPending || slot.Primary == _self || !IsSlow(slot.Primary) || !isSelected(slot.Primary))
+            if (!slot.PrimaryPending || slot.Primary == _self)
+                continue;
+            if (!IsSlow(slot.Primary) || !isSelected(slot.Primary))
                 continue;
             _failed.Add(slot.Primary);
             Fail(slot, slot.Primary, effects);
         }
     }
 
-    private bool StillPossible() =>
-        _awaitedEpoch > _preferenceList.Epoch
-        || (SpansSites(orPending: true) && MeetsQuorum(static (put, slot) => put.MayBeFilled(slot), static quorum => quorum.W)
-            && MeetsQuorum(static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending, static quorum => quorum.PW)
-            && MeetsQuorum(
-                static (put, slot) => slot.Durable || (put.MayBeFilled(slot) && slot.Pending), static quorum => quorum.DW));
+    /// <summary>Whether the quorum is met if all pending nodes acknowledge. If not, waiting only delays the client.</summary>
+    private bool StillPossible()
+    {
+        if (AwaitsRing)
+            return true;
+        if (!SpansSites(orPending: true))
+            return false;
+        if (!MeetsQuorum(static (put, slot) => put.MayBeFilled(slot), static quorum => quorum.W))
+            return false;
+        if (!MeetsQuorum(static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending, static quorum => quorum.PW))
+            return false;
+        return MeetsQuorum(
+            static (put, slot) => slot.Durable || (put.MayBeFilled(slot) && slot.Pending), static quorum => quorum.DW);
+    }
 
     /// <summary>
     /// Whether a slot counts toward W. A write without a sloppy quorum counts only primaries, although a fallback coordinator
@@ -536,9 +688,22 @@ internal sealed class PutOperation
     private bool SpansSites(bool orPending) =>
         !_preferenceList.HasSites || WriteSlot.SpanSites(_slots, _preferenceList, _quorum, orPending);
 
-    /// <summary>A fallback may not replace a slow or busy majority, because later reads of that would miss the write.</summary>
-    private bool CountsFallbacks =>
-        _quorum.Sloppy && (MeetsQuorum(static (_, slot) => slot.PrimaryAcked, RequiredPrimaries) || !ReachesRequiredPrimaries);
+    private bool CountsFallbacks
+    {
+        get
+        {
+            if (!_quorum.Sloppy)
+                return false;
+
+            // The required primaries have the write, so fallbacks only supply the rest of a larger W.
+            if (MeetsQuorum(static (_, slot) => slot.PrimaryAcked, RequiredPrimaries))
+                return true;
+
+            // B and C are slow, so the hedge sends the write to D. If A and D completed it, a read of B and C would miss an
+            // acknowledged write although no node was unreachable.
+            return !ReachesRequiredPrimaries;
+        }
+    }
 
     private bool ReachesRequiredPrimaries => MeetsQuorum(
         static (put, slot) => slot.HasPrimaryReplied || (slot.PrimaryPending && put.CanReach(slot.Primary)), RequiredPrimaries);
@@ -550,7 +715,14 @@ internal sealed class PutOperation
     private bool MeetsQuorum(Func<PutOperation, WriteSlot, bool> counts, Func<Quorum, int> needed)
     {
         var (old, @new) = CountPerSet(counts);
-        return old >= needed(_oldQuorum) && (!_preferenceList.IsMoving || @new >= needed(_newQuorum));
+        if (old < needed(_oldQuorum))
+            return false;
+        if (!_preferenceList.IsMoving)
+            return true;
+
+        // D replaces C, and has already been sent its copy of the key. If A and C completed the write, a read of B and D after
+        // the move would miss it.
+        return @new >= needed(_newQuorum);
     }
 
     private int MinAcrossSets(Func<PutOperation, WriteSlot, bool> counts)
@@ -562,13 +734,16 @@ internal sealed class PutOperation
     /// <summary>Counts the matching slots among the old and the new primaries. Static predicates avoid allocations.</summary>
     private (int Old, int New) CountPerSet(Func<PutOperation, WriteSlot, bool> counts)
     {
-        var (old, @new) = (0, 0);
+        var old = 0;
+        var @new = 0;
         foreach (var slot in _slots)
         {
             if (!counts(this, slot))
                 continue;
-            old += _preferenceList.OldPrimaries.Contains(slot.Primary) ? 1 : 0;
-            @new += _preferenceList.IsMoving && _preferenceList.NewPrimaries.Contains(slot.Primary) ? 1 : 0;
+            if (_preferenceList.OldPrimaries.Contains(slot.Primary))
+                old++;
+            if (_preferenceList.IsMoving && _preferenceList.NewPrimaries.Contains(slot.Primary))
+                @new++;
         }
 
         return (old, @new);
@@ -576,8 +751,10 @@ internal sealed class PutOperation
 
     private void Reply(RequestResult result, PutReason reason, Refusal refusal, List<PutEffect> effects)
     {
+        // Replication continues after the reply. A later timeout must not report an acknowledged write as unknown.
         if (_replied)
             return;
+        Invariant.Check(!_finished, "a finished write has no further effect");
         Invariant.Check(result != RequestResult.Done || _proposal is null, "only an accepted write is done");
         Invariant.Check(result != RequestResult.NotDone || _set is null || _proposal is not null, "not done means not stored");
         _replied = true;
@@ -586,6 +763,7 @@ internal sealed class PutOperation
 
     private void Finish(List<PutEffect> effects)
     {
+        Invariant.Check(!_finished, "a write finishes once");
         _finished = true;
         effects.Add(PutEffect.Finish.Instance);
     }

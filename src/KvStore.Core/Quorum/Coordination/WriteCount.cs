@@ -25,10 +25,12 @@ internal enum WriteSteps : byte
 /// <summary>
 /// The quorum of a write that is sent to all primaries, and that each acknowledges in time. On any other event, the write
 /// continues with <see cref="PutOperation.Resume"/>. A mutable field of the write's driver.
-/// <para>Invariant: until then, the steps are the effects that a <see cref="PutOperation"/> would have.</para>
+/// <para>Invariant: until then, the steps are the effects that a <see cref="PutOperation"/> would have. <c>WriteCountSpec</c>
+/// compares the two.</para>
 /// </summary>
 internal struct WriteCount(PreferenceList list, Quorum quorum, bool hasTerm)
 {
+    // One number serves for W, PW and DW, because only primaries are counted, and only durable copies if DW is set.
     private readonly byte _needed = (byte)Math.Min(list.Primaries.Length, Math.Max(quorum.W, Math.Max(quorum.PW, quorum.DW)));
     private readonly bool _needsDurable = quorum.DW > 0;
 
@@ -36,39 +38,71 @@ internal struct WriteCount(PreferenceList list, Quorum quorum, bool hasTerm)
     private byte _acked;
     private byte _durable;
 
+    /// <summary>Whether the quorum is met. Copies in one site do not suffice: the write would be lost with that site.</summary>
     public readonly bool HasReplied => Acks >= _needed && list.Spans(list.Primaries, list.Primaries, _acked);
 
     public readonly int Acks => BitOperations.PopCount(_acked);
 
     public readonly OperationTally Tally => new(Acks, Fallbacks: 0, BitOperations.PopCount(_durable), Hints: 0, Failed: 0);
 
-    /// <summary>
-    /// Whether this node's writes can be counted while all primaries are healthy. More than three would need a term check.
-    /// </summary>
-    public static bool Supports(PreferenceList list, NodeId self) =>
-        !list.IsMoving && list.Primaries.Length <= 3 && list.IsPrimary(self);
+    /// <summary>Whether this node's writes can be counted while all primaries are healthy.</summary>
+    public static bool Supports(PreferenceList list, NodeId self)
+    {
+        // Only the primaries that serve reads are counted. The other set would miss the write, and so would its later reads.
+        if (list.IsMoving)
+            return false;
+
+        // The first acknowledgment accepts a proposal. Among five primaries, it could come from one that has missed an election,
+        // and a deposed leader would store its write.
+        if (list.Primaries.Length > 3)
+            return false;
+
+        // A fallback's own copy needs a hint, and counts for another node.
+        return list.IsPrimary(self);
+    }
 
     /// <summary>Counts an acknowledgment of the minted write.</summary>
     public WriteSteps OnAck(NodeId from, bool durable)
     {
+        Invariant.Check(!list.IsMoving && list.Primaries.Length <= 3, "a counted write has one set of at most three primaries");
         var bit = BitOf(from);
-        if (bit == 0 || (_acked & bit) != 0 || (_needsDurable && !durable))
+        if (bit == 0)
             return WriteSteps.HandOver;
+
+        // A duplicate of the first acknowledgment would send the verdict again.
+        if ((_acked & bit) != 0)
+            return WriteSteps.HandOver;
+
+        // This copy would count toward DW, although a power failure can still lose it.
+        if (_needsDurable && !durable)
+            return WriteSteps.HandOver;
+
         var hadReplied = HasReplied;
         _acked |= bit;
         if (durable)
             _durable |= bit;
+
         var acks = Acks;
-        return (acks == 1 && hasTerm ? WriteSteps.Accept : WriteSteps.None)
-            | (!hadReplied && HasReplied ? WriteSteps.Reply : WriteSteps.None)
-            | (acks == list.Primaries.Length ? WriteSteps.Finish : WriteSteps.None);
+        var steps = WriteSteps.None;
+
+        // The local replica holds a proposal back until this verdict. Without it, the write would never be stored here.
+        if (acks == 1 && hasTerm)
+            steps |= WriteSteps.Accept;
+        if (!hadReplied && HasReplied)
+            steps |= WriteSteps.Reply;
+
+        // The last primary may still fail after the reply, and then needs a fallback or a hint.
+        if (acks == list.Primaries.Length)
+            steps |= WriteSteps.Finish;
+        return steps;
     }
 
     /// <summary>Gives a primary's slot the state that the counted events would have left.</summary>
     public readonly void CopyTo(WriteSlot slot)
     {
         var bit = BitOf(slot.Primary);
-        (slot.PrimaryAcked, slot.Durable) = ((_acked & bit) != 0, (_durable & bit) != 0);
+        slot.PrimaryAcked = (_acked & bit) != 0;
+        slot.Durable = (_durable & bit) != 0;
         slot.PrimaryPending = !slot.PrimaryAcked;
     }
 
