@@ -19,6 +19,8 @@ namespace KvStore.Core.Coordination;
 /// number of primaries (<see cref="Quorum.Among"/>); (3) an unreadable record is never reported as "not found"; (4) a monotonic
 /// read replies only when N-R+1 primaries hold its result, in both the old and the new set while the partition moves; (5) events
 /// after Finish are ignored.</para>
+/// <para>Invariants 3 and 4 depend on what other nodes hold. <c>GetOperationSpec</c> and <c>GrowingRingSpec</c> check them. In
+/// the comments, A, B and C are the primaries, and D is a fallback or a joining node.</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), sections 4.5 and 5. Monotonic reads follow Cassandra's blocking read
 /// repair.</para>
 /// </summary>
@@ -58,9 +60,13 @@ internal sealed class GetOperation
     /// <param name="options">The deadline, hedging and monotonicity.</param>
     public GetOperation(PreferenceList preferenceList, Quorum quorum, Func<NodeId, bool> isReachable, ReadOptions options)
     {
-        (_preferenceList, _quorum, _needed, _isReachable, _options) =
-            (preferenceList, quorum, quorum.Among(preferenceList.Primaries.Length), isReachable, options);
-        (_states, _answers) = (new(_needed.R), new(_needed.R));
+        _preferenceList = preferenceList;
+        _quorum = quorum;
+        _needed = quorum.Among(preferenceList.Primaries.Length);
+        _isReachable = isReachable;
+        _options = options;
+        _states = new(_needed.R);
+        _answers = new(_needed.R);
     }
 
     /// <summary>The counts of the replies so far.</summary>
@@ -82,6 +88,8 @@ internal sealed class GetOperation
         effects.Add(new GetEffect.StartTimer(_options.Deadline));
         var beforeReads = effects.Count;
         ReadFromMore(effects);
+
+        // The delay depends on the nodes that were just chosen, but the timer starts before they are asked.
         if (_options.HedgeAfter > TimeSpan.Zero)
             effects.Insert(beforeReads, new GetEffect.StartHedgeTimer(_options.HedgeAfter + Allowance()));
         CheckQuorum(effects);
@@ -90,12 +98,21 @@ internal sealed class GetOperation
     /// <summary>A replica answered.</summary>
     public void OnAnswer(NodeId from, ReadReply answer, List<GetEffect> effects)
     {
-        if (_finished || StateOf(from) is State.Idle or State.Answered)
+        if (_finished)
+            return;
+
+        // A duplicate would count one replica twice toward R. A late reply of a former primary would count as a fallback's.
+        if (StateOf(from) is State.Idle or State.Answered)
             return;
         Set(from, answer.Kind == ReadReplyKind.Unreadable ? State.Failed : State.Answered);
         _answers.Add((from, answer));
+
+        // A and B are confirmed to hold a monotonic read's result. If C's newer state were merged into it now, the read would
+        // return what only C has, and the next read of A and B an older state.
         if (Uses(answer) && !_confirming)
             _merged = SiblingSet.Sync(_merged, answer.Set);
+
+        // The first queries were just enough for the quorum, and this reply may not count.
         if (!IsAuthoritative(from, answer))
             ReadFromAll(effects);
         CheckQuorum(effects);
@@ -106,18 +123,29 @@ internal sealed class GetOperation
     {
         if (_finished)
             return;
+
+        // The node stays awaited. If it counted as failed, it would not be asked again under the newer ring, and a ring change
+        // would make the reads in flight miss their quorum.
         if (refusal == Refusal.StaleEpoch)
         {
             if (epoch > _preferenceList.Epoch && epoch > _awaitedEpoch)
-                effects.Add(new GetEffect.RefreshRing(_awaitedEpoch = epoch));
+            {
+                _awaitedEpoch = epoch;
+                effects.Add(new GetEffect.RefreshRing(epoch));
+            }
+
             return;
         }
 
-        if (_repairing.Remove(from))
+        // A monotonic read would otherwise repeat a refused repair with every round trip, until its deadline.
+        var wasRepairing = _repairing.Remove(from);
+        if (wasRepairing)
             _unrepaired.Add(from);
         if (StateOf(from) == State.Asked)
         {
             Set(from, State.Failed);
+
+            // B and C have acknowledged a write. B is down, and C is busy. If C counted as lost, A and D would reply without it.
             if (refusal is not (Refusal.Unreachable or Refusal.Unreadable))
                 _busy.Add(from);
         }
@@ -129,7 +157,12 @@ internal sealed class GetOperation
     /// <summary>A replica has merged what it was sent, and holds at least that.</summary>
     public void OnRepaired(NodeId from, List<GetEffect> effects)
     {
-        if (_finished || !_repairing.Remove(from))
+        if (_finished)
+            return;
+
+        // A node that was sent several states acknowledges each, and does not hold the result after the first.
+        var wasAwaited = _repairing.Remove(from);
+        if (!wasAwaited)
             return;
         _upToDate.Add(from);
         CheckQuorum(effects);
@@ -142,11 +175,16 @@ internal sealed class GetOperation
             return;
         _maxPrimaries = Math.Max(_maxPrimaries, _preferenceList.Primaries.Length);
         var needed = _quorum.Among(preferenceList.Primaries.Length);
-        // A reply may predate data that its primary received from a departed one. So R may shrink only if the read still overlaps
-        // every write of the previous ring.
-        if (needed.R >= _needed.R || needed.R + _quorum.W > _maxPrimaries)
+
+        // With R = 3 and W = 1, only C has a write. A and B reply without it; C then hands its data to them, and leaves. Their
+        // replies would meet the smaller R. So R shrinks only if the read still overlaps every write of the previous rings.
+        var overlapsEarlierWrites = needed.R + _quorum.W > _maxPrimaries;
+        if (needed.R >= _needed.R || overlapsEarlierWrites)
             _needed = needed;
         _preferenceList = preferenceList;
+
+        // The queries and repairs in flight carry the old epoch and may be refused, so they are sent again. A former primary's
+        // reply would take the place of its successor, which would never be asked.
         _states.RemoveAll(known => known.State == State.Asked || !preferenceList.Primaries.Contains(known.Node));
         _answers.RemoveAll(known => !preferenceList.Primaries.Contains(known.Node));
         _repairing.Clear();
@@ -184,8 +222,10 @@ internal sealed class GetOperation
             return;
         if (!_replied)
         {
-            var enough = CountsProvisionalReplies() && !_options.Monotonic && IsSloppyQuorumMet(primariesOutstanding: 0);
-            Reply(enough ? GetResult.Done : GetResult.Timeout, effects);
+            // A sloppy read now does without the silent primaries. A monotonic read may not: too few primaries are known to hold
+            // its result, so the next read could return an older state.
+            var isDone = CountsProvisionalReplies() && !_options.Monotonic && IsSloppyQuorumMet(primariesOutstanding: 0);
+            Reply(isDone ? GetResult.Done : GetResult.Timeout, effects);
         }
 
         RepairStale(effects);
@@ -215,7 +255,10 @@ internal sealed class GetOperation
         var longest = TimeSpan.Zero;
         foreach (var (node, state) in _states)
         {
-            if (state == State.Asked && _options.Distances.AllowanceFor(node) is var time && time > longest)
+            if (state != State.Asked)
+                continue;
+            var time = _options.Distances.AllowanceFor(node);
+            if (time > longest)
                 longest = time;
         }
 
@@ -234,9 +277,9 @@ internal sealed class GetOperation
     /// </summary>
     private void ReadFromMore(List<GetEffect> effects)
     {
-        var initial = Math.Max(
-            Math.Max(_options.InitialFanout, _options.Monotonic ? CopiesNeeded(_preferenceList.Primaries) : 0),
-            Math.Max(_needed.R, _needed.PR));
+        var toConfirm = _options.Monotonic ? CopiesNeeded(_preferenceList.Primaries) : 0;
+        var forQuorum = Math.Max(_needed.R, _needed.PR);
+        var initial = Math.Max(_options.InitialFanout, Math.Max(toConfirm, forQuorum));
         var fanout = _readsAll ? _preferenceList.Primaries.Length : Math.Min(_preferenceList.Primaries.Length, initial);
         while (_states.Count - CountOf(State.Failed) < fanout && NextTarget() is { } next)
             SendRead(next, effects);
@@ -244,12 +287,18 @@ internal sealed class GetOperation
 
     private NodeId? NextTarget()
     {
-        if (_states.Count == 0 && _options.Nearest is { } nearest && _preferenceList.Primaries.Contains(nearest)
-            && _isReachable(nearest)
-            && !_options.IsSlow(nearest))
+        if (_states.Count == 0 && _options.Nearest is { } nearest && IsHealthyPrimary(nearest))
             return nearest;
-        return FirstIdle(_preferenceList.Primaries) ?? (_quorum.Sloppy ? FirstIdle(_preferenceList.Fallbacks) : null);
+
+        // Even a slow primary precedes every fallback. A primary that is not asked would count as unreachable, and fallbacks
+        // would replace a majority that has an acknowledged write.
+        if (FirstIdle(_preferenceList.Primaries) is { } primary)
+            return primary;
+        return _quorum.Sloppy ? FirstIdle(_preferenceList.Fallbacks) : null;
     }
+
+    private bool IsHealthyPrimary(NodeId node) =>
+        _preferenceList.Primaries.Contains(node) && _isReachable(node) && !_options.IsSlow(node);
 
     /// <summary>Returns the nearest reachable node that has not been queried, a slow one only if there is no other.</summary>
     private NodeId? FirstIdle(ImmutableArray<NodeId> nodes)
@@ -325,17 +374,26 @@ internal sealed class GetOperation
             return;
         }
 
-        if (IsQuorumMet(PrimariesOutstanding()) && (!_options.Monotonic || Confirmed(effects)))
+        var isDone = IsQuorumMet(PrimariesOutstanding());
+
+        // A write has reached only A. This read returns it from A and B, and the next one, from B and C, would not.
+        if (isDone && _options.Monotonic)
+            isDone = Confirmed(effects);
+
+        if (isDone)
         {
             Reply(GetResult.Done, effects);
             FinishReadRepair(effects);
         }
-        else if (CountOf(State.Asked) == 0 && _repairing.Count == 0 && _awaitedEpoch <= _preferenceList.Epoch)
+        else if (!AwaitsAnything)
         {
             Reply(GetResult.QuorumImpossible, effects);
             FinishReadRepair(effects);
         }
     }
+
+    /// <summary>Whether a reply, a repair or a newer ring may still complete the read.</summary>
+    private bool AwaitsAnything => CountOf(State.Asked) > 0 || _repairing.Count > 0 || _awaitedEpoch > _preferenceList.Epoch;
 
     private bool IsQuorumMet(int primariesOutstanding)
     {
@@ -344,30 +402,44 @@ internal sealed class GetOperation
             return false;
         if (answered >= _needed.R)
             return true;
-        return CountsProvisionalReplies()
-            && (answered + FallbacksWithData() >= _needed.R || IsSloppyQuorumMet(primariesOutstanding));
+        if (!CountsProvisionalReplies())
+            return false;
+        if (answered + FallbacksWithData() >= _needed.R)
+            return true;
+        return IsSloppyQuorumMet(primariesOutstanding);
     }
 
-    /// <summary>
-    /// Whether fallbacks and incomplete primaries count toward R. They may not replace a slow or busy primary that a majority
-    /// needs, because it may be the only reachable one with an acknowledged write.
-    /// </summary>
+    /// <summary>Whether fallbacks and incomplete primaries count toward R.</summary>
     private bool CountsProvisionalReplies()
     {
         if (!_quorum.Sloppy)
             return false;
         var required = Math.Min(_needed.R, _needed.Majority);
         var answered = PrimariesAnswered();
+
+        // The required primaries have replied, so the others only supply the rest of a larger R.
+        if (answered >= required)
+            return true;
+
+        // B and C have acknowledged a write. B is down, and C is slow or busy. If A and D completed the read, it would miss the
+        // write although a majority is reachable.
         var reachable = answered + PrimariesOutstanding() + _busy.CountAmong(_preferenceList.Primaries);
-        return answered >= required || reachable < required;
+        return reachable < required;
     }
 
-    /// <summary>
-    /// Whether R is met with empty fallback replies, which count only if no primary is pending and at least one has replied.
-    /// </summary>
-    private bool IsSloppyQuorumMet(int primariesOutstanding) =>
-        primariesOutstanding == 0 && PrimariesAnswered() >= Math.Max(1, _needed.PR)
-        && PrimariesAnswered() + FallbacksAnswered() >= _needed.R;
+    /// <summary>Whether R is met if the empty replies of fallbacks and incomplete primaries count too.</summary>
+    private bool IsSloppyQuorumMet(int primariesOutstanding)
+    {
+        // With R = 3 and W = 1, only C has a write, and is about to reply. D's empty reply would complete the read without it.
+        if (primariesOutstanding > 0)
+            return false;
+
+        // All primaries are down, and two fallbacks have no copy. They would report every key as absent.
+        var answered = PrimariesAnswered();
+        if (answered < Math.Max(1, _needed.PR))
+            return false;
+        return answered + FallbacksAnswered() >= _needed.R;
+    }
 
     private int PrimariesAnswered()
     {
@@ -386,18 +458,35 @@ internal sealed class GetOperation
         var count = 0;
         foreach (var (node, answer) in _answers)
         {
-            if (!IsAuthoritative(node, answer) && answer.Kind != ReadReplyKind.Unreadable
-                && (!withData || answer.Kind == ReadReplyKind.Found))
+            if (IsAuthoritative(node, answer))
+                continue;
+
+            // A has missed a write, and B's copy of it is damaged. Counting B would turn the damage into "not found".
+            if (answer.Kind == ReadReplyKind.Unreadable)
+                continue;
+            if (!withData || answer.Kind == ReadReplyKind.Found)
                 count++;
         }
 
         return count;
     }
 
-    private bool IsAuthoritative(NodeId node, ReadReply answer) =>
-        !answer.Provisional && _preferenceList.Primaries.Contains(node)
-        && answer.Kind is ReadReplyKind.Found or ReadReplyKind.NotFound;
+    private bool IsAuthoritative(NodeId node, ReadReply answer)
+    {
+        // B and C have acknowledged a write, and B has since lost its data. A and B would be a quorum without that write.
+        if (answer.Provisional)
+            return false;
 
+        // Quorums overlap only among the primaries that serve reads.
+        if (!_preferenceList.Primaries.Contains(node))
+            return false;
+        return answer.Kind is ReadReplyKind.Found or ReadReplyKind.NotFound;
+    }
+
+    /// <summary>
+    /// Whether a reply is merged into the result. A strict read ignores provisional states: a former fallback may still hold a
+    /// value that the complete primaries have deleted and reaped.
+    /// </summary>
     private bool Uses(ReadReply answer) => answer.Kind == ReadReplyKind.Found && (_quorum.Sloppy || !answer.Provisional);
 
     /// <summary>Whether enough primaries hold the result for every later read of R to see it. Starts repairs if not.</summary>
@@ -410,7 +499,13 @@ internal sealed class GetOperation
                 _upToDate.Add(node);
         }
 
-        if (_merged.IsEmpty || (IsReplicatedTo(_preferenceList.OldPrimaries) && IsReplicatedTo(_preferenceList.NewPrimaries)))
+        // No state is older than the empty one.
+        if (_merged.IsEmpty)
+            return true;
+
+        // D replaces B, and was sent its copy before this state existed. If only A and B held the result, a later read of the new
+        // primaries C and D would return an older state.
+        if (IsReplicatedTo(_preferenceList.OldPrimaries) && IsReplicatedTo(_preferenceList.NewPrimaries))
             return true;
         ReadFromAll(effects);
         RepairStale(effects);
@@ -426,8 +521,9 @@ internal sealed class GetOperation
     {
         foreach (var node in _preferenceList.AllPrimaries)
         {
-            if (!_preferenceList.Primaries.Contains(node) && !_upToDate.Contains(node) && !_unrepaired.Contains(node)
-                && _isReachable(node))
+            if (_preferenceList.Primaries.Contains(node))
+                continue;
+            if (!IsRepairOver(node) && _isReachable(node))
                 Repair(node, effects);
         }
     }
@@ -435,6 +531,7 @@ internal sealed class GetOperation
     /// <summary>Runs after the reply: once all queried nodes have responded, repairs the stale primaries and finishes.</summary>
     private void FinishReadRepair(List<GetEffect> effects)
     {
+        // If two replicas differ, the one that was not asked may be stale too.
         for (var i = 0; !_readsAll && i < _answers.Count; i++)
         {
             if (IsStale(_answers[i]))
@@ -460,6 +557,9 @@ internal sealed class GetOperation
     {
         if (_repairing.Contains(node))
             return;
+
+        // A and B have concurrent changes of a large object. No node has the cells of their merged digest, so a replica that was
+        // sent it could never fetch them.
         var missing = _merged.Cells.IsLarge ? StatesMissingAt(node) : [_merged];
         if (missing.Length == 1)
             _repairing.Add(node);
@@ -478,24 +578,49 @@ internal sealed class GetOperation
     {
         var own = _answers.Find(known => known.Node == node).Answer?.Set ?? SiblingSet.Empty;
         SiblingSet[] missing = [.. States.Where(state => !own.Dominates(state))];
-        return Array.Find(missing, state => own.Context.Join(state.Context).Covers(_merged.Context)) is { } enough ? [enough]
-            : missing.Length > 1 ? missing
-            : [];
+        var sufficient = Array.Find(missing, state => own.Context.Join(state.Context).Covers(_merged.Context));
+        if (sufficient is not null)
+            return [sufficient];
+
+        // A single state would be awaited, and its acknowledgment would count as if the node held the whole result.
+        return missing.Length > 1 ? missing : [];
     }
 
-    private bool IsStale((NodeId Node, ReadReply Answer) known) =>
-        !_merged.IsEmpty && _preferenceList.Primaries.Contains(known.Node) && !_upToDate.Contains(known.Node)
-        && !_unrepaired.Contains(known.Node)
-        && (known.Answer.Kind == ReadReplyKind.Unreadable || !known.Answer.Set.Dominates(_merged));
+    private bool IsStale((NodeId Node, ReadReply Answer) known)
+    {
+        if (_merged.IsEmpty)
+            return false;
+
+        // A fallback keeps a copy only until its primary has it, so a repair would be wasted there.
+        if (!_preferenceList.Primaries.Contains(known.Node))
+            return false;
+        if (IsRepairOver(known.Node))
+            return false;
+        return known.Answer.Kind == ReadReplyKind.Unreadable || !known.Answer.Set.Dominates(_merged);
+    }
+
+    /// <summary>Whether a node holds the result, or has had a repair that will not be acknowledged.</summary>
+    private bool IsRepairOver(NodeId node) => _upToDate.Contains(node) || _unrepaired.Contains(node);
 
     private void Reply(GetResult result, List<GetEffect> effects)
     {
+        Invariant.Check(!_replied, "a read replies once");
+        var tally = Tally;
+        var isDone = result == GetResult.Done;
+        if (isDone)
+        {
+            Invariant.Check(tally.Primaries >= _needed.PR, "a read is done only with PR primaries");
+            Invariant.Check(tally.Primaries + tally.Fallbacks >= _needed.R, "a read is done only with R replies");
+            Invariant.Check(!_options.Monotonic || _confirming, "a monotonic read fixes its result before it replies");
+        }
+
         _replied = true;
-        effects.Add(new GetEffect.Reply(new GetOutcome(result, result == GetResult.Done ? _merged : SiblingSet.Empty, Tally)));
+        effects.Add(new GetEffect.Reply(new GetOutcome(result, isDone ? _merged : SiblingSet.Empty, tally)));
     }
 
     private void Finish(List<GetEffect> effects)
     {
+        Invariant.Check(_replied && !_finished, "a read finishes once, after its reply");
         _finished = true;
         effects.Add(GetEffect.Finish.Instance);
     }

@@ -12,6 +12,8 @@ namespace KvStore.Core.Coordination;
 /// healthy primaries as its quorum needs, and they return the same bytes or differ only by a write in progress. Any other
 /// read continues in a <see cref="GetOperation"/>, which takes over <see cref="AskedOf"/> and <see cref="AgreeingOf"/>. Not
 /// thread-safe.
+/// <para>Invariant: a read is agreed only when every primary that it has asked has replied with its result, or with a state that
+/// the result supersedes. <c>ReadRoundSpec</c> checks this, and compares the round with a <see cref="GetOperation"/>.</para>
 /// </summary>
 /// <param name="self">The coordinating node, which is asked first if it is a primary.</param>
 /// <param name="capacity">The expected number of reads.</param>
@@ -44,7 +46,9 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
     public bool TryAdd(PreferenceList preferenceList, Quorum quorum, Func<NodeId, bool> isHealthy)
     {
         var primaries = preferenceList.Primaries;
-        var (healthy, local, shared) = (0u, 0u, 0u);
+        var healthy = 0u;
+        var local = 0u;
+        var shared = 0u;
         for (var i = 0; i < primaries.Length; i++)
         {
             if (!isHealthy(primaries[i])) continue;
@@ -52,13 +56,16 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
             if (primaries[i] == self) local = 1u << i;
             else if (ReadsAt(primaries[i]) is not null) shared |= 1u << i;
         }
+
+        // A read is agreed once all nodes that it has asked agree. With fewer than its quorum, it could miss a write.
         var needed = Math.Min(primaries.Length, Math.Max(quorum.R, quorum.PR));
         if (BitOperations.PopCount(healthy) < needed) return false;
 
         // Preferring the peers that other reads already ask saves messages.
         var asked = Distances.IsEmpty ? Fill(Fill(local, shared, needed), healthy, needed) : local;
         while (BitOperations.PopCount(asked) < needed) asked |= (uint)Distances.Nearest(primaries, healthy & ~asked);
-        _skipped = (preferenceList.HasSites ? LeaderAmong(preferenceList, healthy) : Fill(0, healthy, size: 1)) & ~asked;
+        var leader = preferenceList.HasSites ? LeaderAmong(preferenceList, healthy) : Fill(0, healthy, size: 1);
+        _skipped = leader & ~asked;
         for (var rest = asked; rest != 0; rest &= rest - 1)
         {
             var node = primaries[BitOperations.TrailingZeroCount(rest)];
@@ -83,6 +90,8 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
     public bool OnReplied(int number, NodeId from)
     {
         ref var read = ref At(number);
+
+        // A peer replies to some reads of a message, and its link then breaks. That refusal concerns only the remaining reads.
         var awaited = read.BitOf(from) & read.Asked & ~read.Replied;
         read.Replied |= awaited;
         return awaited != 0;
@@ -92,11 +101,20 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
     public Progress OnState(int number, NodeId from, ReadOnlyMemory<byte> stored, bool isChanging = false)
     {
         ref var read = ref At(number);
-        if (read.Agreeing == 0) read.State = stored;
-        else if (!read.State.Span.SequenceEqual(stored.Span) && !TakeNewer(ref read, from, stored, isChanging))
-            return Progress.Differs;
+        var bit = read.BitOf(from);
+        Invariant.Check((bit & read.Asked) != 0, "only a primary that was asked is counted");
+        if (read.Agreeing == 0)
+        {
+            read.State = stored;
+        }
+        else if (!read.State.Span.SequenceEqual(stored.Span))
+        {
+            // The first replica may have missed an acknowledged write that this one has.
+            var isResolved = TakeNewer(ref read, bit, stored, isChanging);
+            if (!isResolved) return Progress.Differs;
+        }
         read.HasIdleReplica |= !isChanging;
-        read.Agreeing |= read.BitOf(from);
+        read.Agreeing |= bit;
         return read.Agreeing == read.Asked ? Progress.Agreed : Progress.Waiting;
     }
 
@@ -118,20 +136,34 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
     public void OnEnded(int number) => At(number).State = default;
 
     /// <summary>Returns null for a damaged record.</summary>
-    public static SiblingSet? Decode(ReadOnlyMemory<byte> stored) =>
-        stored.IsEmpty ? SiblingSet.Empty : SiblingSetCodec.TryRead(stored, out var state) ? state : null;
+    public static SiblingSet? Decode(ReadOnlyMemory<byte> stored)
+    {
+        if (stored.IsEmpty) return SiblingSet.Empty;
+        return SiblingSetCodec.TryRead(stored, out var state) ? state : null;
+    }
 
     /// <summary>
     /// Resolves a difference in the last reply, if only replicas that are writing the key are behind. That is normal for a hot
     /// key, and a repair would only repeat the write. If a replica stays behind, a later read repairs it.
     /// </summary>
-    private static bool TakeNewer(ref Read read, NodeId from, ReadOnlyMemory<byte> stored, bool isChanging)
+    private static bool TakeNewer(ref Read read, uint bit, ReadOnlyMemory<byte> stored, bool isChanging)
     {
-        if ((read.Agreeing | read.BitOf(from)) != read.Asked || (read.HasIdleReplica && !isChanging)
-            || Decode(read.State) is not { } earlier || Decode(stored) is not { } last)
-            return false;
+        // If a further reply differed, the GetOperation would take over the newer state as the reply of the replica that is
+        // behind, and would not repair it.
+        var isLastReply = (read.Agreeing | bit) == read.Asked;
+        if (!isLastReply) return false;
+
+        // Of two idle replicas that differ, one needs a repair, so there is no need to decode their states.
+        if (read.HasIdleReplica && !isChanging) return false;
+        if (Decode(read.State) is not { } earlier) return false;
+        if (Decode(stored) is not { } last) return false;
+
+        // A replica that is behind and idle has missed the write. Without a repair, it would stay behind after every read.
         if (earlier.Dominates(last)) return isChanging;
-        if (read.HasIdleReplica || !last.Dominates(earlier)) return false;
+        if (read.HasIdleReplica) return false;
+
+        // The states are concurrent. Either one alone may lack an acknowledged write.
+        if (!last.Dominates(earlier)) return false;
         read.State = stored;
         return true;
     }
@@ -140,7 +172,8 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
     {
         foreach (var node in list.ServingCandidates)
         {
-            if ((healthy & (1u << list.Primaries.IndexOf(node))) is not 0 and var bit) return bit;
+            var bit = 1u << list.Primaries.IndexOf(node);
+            if ((healthy & bit) != 0) return bit;
         }
 
         return 0;
