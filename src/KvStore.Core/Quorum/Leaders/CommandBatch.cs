@@ -19,6 +19,8 @@ namespace KvStore.Core.Leaders;
 /// (2) each command sees the result of the previous one; (3) no reply is sent before its change is acknowledged; (4) a
 /// command's changes apply atomically; (5) if a command has used keys that the batch lacks, all calls are postponed and nothing
 /// changes.</para>
+/// <para>Invariants 1 to 4 also depend on other nodes and on the driver. <c>CommandBatchSpec</c>, <c>EarlierAttemptsSpec</c>,
+/// <c>MultiKeyBatchSpec</c> and the simulator's <c>commands</c> scenarios check them.</para>
 /// </summary>
 internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefinition bucket, IReadOnlyList<BatchCall> calls)
 {
@@ -118,19 +120,39 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// </summary>
     public void RequireRead()
     {
-        (IsConditional, _hasNoEffect, States, _replies) = (false, false, [], []);
+        Invariant.Check(IsConditional, "only a batch that has skipped its read runs again");
+        IsConditional = false;
+        _hasNoEffect = false;
+        States = [];
+        _replies = [];
         foreach (var key in Keys) key.NeedsQuorumRead = true;
-        foreach (var call in Calls) (call.Result, call.Failure, call.Answer) = (RequestResult.Unknown, default, default);
+
+        // These results may come from a stale copy, and must not reach a client.
+        foreach (var call in Calls)
+        {
+            call.Result = RequestResult.Unknown;
+            call.Failure = default;
+            call.Answer = default;
+        }
     }
 
     /// <summary>Runs the commands on the replica's stored states, which are given in the order of <see cref="Keys"/>.</summary>
     internal void Run(ReadOnlySpan<SiblingSet> stored, ReplyCache replyCache, ReplicaTime time, ReservedKeys? reserved = null)
     {
         for (var i = 0; i < Keys.Length; i++)
-            (Keys[i].Content, Keys[i].Cells, Keys[i].ReadClock, Keys[i].IsChanged) =
-                (KeyContent.Of(stored[i], Keys[i].PolicyIn(Bucket), time.ExpiryTime), stored[i].Cells, stored[i].Context, false);
-        (_readBudget, _reservations, IsVoid, _run) = (null, ReservationCheck.Of(this, reserved), false, (replyCache, time.Now));
-        foreach (var key in Keys) key.Cells.Pages?.ReadBudget = _readBudget ??= new PageReadBudget(BatchLimits.MaxRead);
+        {
+            var key = Keys[i];
+
+            // The majority's time decides what has expired. By a fast local clock, HSET would drop the fields of a live hash.
+            key.Content = KeyContent.Of(stored[i], key.PolicyIn(Bucket), time.ExpiryTime);
+            key.Cells = stored[i].Cells;
+            key.ReadClock = stored[i].Context;
+            key.IsChanged = false;
+        }
+        _reservations = ReservationCheck.Of(this, reserved);
+        _run = (replyCache, time.Now);
+        IsVoid = false;
+        LimitPageReads();
         try
         {
             RunCalls(replyCache, time);
@@ -138,7 +160,20 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         }
         finally
         {
+            // The pages outlive the batch. Its spent budget would make later merges and reads of these objects fail.
             foreach (var key in Keys) key.Cells.Pages?.ReadBudget = null;
+        }
+    }
+
+    /// <summary>Gives all large objects of the batch one budget for the pages that they read.</summary>
+    private void LimitPageReads()
+    {
+        _readBudget = null;
+        foreach (var key in Keys)
+        {
+            if (key.Cells.Pages is not { } pages) continue;
+            _readBudget ??= new PageReadBudget(BatchLimits.MaxRead);
+            pages.ReadBudget = _readBudget;
         }
     }
 
@@ -154,8 +189,10 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
 
     private void RunCalls(ReplyCache replyCache, ReplicaTime time)
     {
-        (_replies, _before, _after, _writtenBytes) =
-            (new CachedReply[Calls.Count], new KeyContent[Keys.Length], new KeyContent?[Keys.Length], 0);
+        _replies = new CachedReply[Calls.Count];
+        _before = new KeyContent[Keys.Length];
+        _after = new KeyContent?[Keys.Length];
+        _writtenBytes = 0;
         Publishes = false;
         var ran = 0;
         for (var i = 0; i < Calls.Count; i++)
@@ -163,12 +200,29 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             var call = Calls[i];
             call.Postponement = null;
             replyCache.Settle(call.Request.Session, call.Settled);
-            if (call.Function.OnlyReads || Part is not null) TryRun(call, time);
-            else if (call.IsRepeat && !MayRunAgain(call, replyCache, time.Now))
+
+            // A read, like a step of a prepared part, may run any number of times, so it needs no cached reply.
+            if (call.Function.OnlyReads || Part is not null)
+            {
+                TryRun(call, time);
+                continue;
+            }
+
+            // An INCR is stored, and its reply is lost. Running its retry would add to the counter twice.
+            if (call.IsRepeat && !MayRunAgain(call, replyCache, time.Now))
+            {
                 ReplyFromCache(call, replyCache, _replies.AsSpan(0, ran), time.Now);
-            else if (TryRun(call, time)) _replies[ran++] = new CachedReply(call.Request, ReplyCache.Cacheable(ToCache(call)));
+                continue;
+            }
+
+            var hasRun = TryRun(call, time);
+            if (!hasRun) continue;
+            _replies[ran] = new CachedReply(call.Request, ReplyCache.Cacheable(ToCache(call)));
+            ran++;
         }
         if (ran < _replies.Length) Array.Resize(ref _replies, ran);
+
+        // A script has taken an undeclared key for absent. Its changes are wrong, and the later calls have seen them.
         if (IsVoid) Discard();
     }
 
@@ -178,17 +232,27 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// </summary>
     private void Discard()
     {
-        (_replies, Publishes) = ([], false);
-        foreach (var key in Keys) (key.IsChanged, key.NeedsRepair, key.IsUsedByWrite) = (false, false, false);
+        _replies = [];
+        Publishes = false;
+        foreach (var key in Keys)
+        {
+            key.IsChanged = false;
+            key.NeedsRepair = false;
+            key.IsUsedByWrite = false;
+        }
         foreach (var call in Calls) Postpone(call, [], []);
     }
 
     private void Postpone(BatchCall call, ImmutableArray<BucketKey> missing, List<BucketKey> guards)
     {
-        var (keys, own) = (NamesOf(call), call.KeyIndexes.Length - call.GuardCount);
+        var names = NamesOf(call);
+        var own = call.KeyIndexes.Length - call.GuardCount;
         if (!missing.IsEmpty) call.DeclaredCount ??= own;
-        var allGuards = keys.Skip(own).Concat(guards).Except(missing).ToList();
-        call.Postponement ??= new Postponement([.. keys.Take(own), .. missing, .. allGuards], allGuards.Count);
+        var allGuards = names.Skip(own).Concat(guards).Except(missing).ToList();
+
+        // Discard postpones every call once more. If that replaced the keys that a call has asked for, it would miss them in
+        // each batch, and never finish.
+        call.Postponement ??= new Postponement([.. names.Take(own), .. missing, .. allGuards], allGuards.Count);
     }
 
     /// <summary>Collects the states to replicate, once the replica has minted the dots.</summary>
@@ -197,13 +261,18 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         var states = ImmutableArray.CreateBuilder<KeyState>(Keys.Length);
         for (var i = 0; i < Keys.Length; i++)
         {
-            if (Keys[i].IsChanged || Keys[i].NeedsRepair || TrySpread(Keys[i], stored[i]))
-                states.Add(new KeyState(Keys[i].Name, stored[i]));
+            var key = Keys[i];
+            var isReplicated = key.IsChanged || key.NeedsRepair;
+            if (!isReplicated) isReplicated = TrySpread(key, stored[i]);
+            if (isReplicated) states.Add(new KeyState(key.Name, stored[i]));
         }
-        // A reply reaches the other primaries only with a state.
+
+        // A reply reaches the other primaries only with a state. Without it, the next leader would run a script that only
+        // publishes again, and subscribers would get its messages twice.
         if (Publishes && states.Count == 0) states.Add(new KeyState(Keys[0].Name, stored[0]));
         States = states.DrainToImmutable();
         _hasNoEffect = !Publishes && !Keys.Any(static key => key.IsChanged || key.NeedsRepair);
+        Invariant.Check(!IsVoid || (_hasNoEffect && _replies.Length == 0), "a void batch changes nothing and caches no reply");
     }
 
     /// <summary>
@@ -219,11 +288,19 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// </summary>
     public void OnAcknowledged()
     {
+        // A pop finds nothing here, and its reply is lost. The next leader runs it again and removes an element. If this reply
+        // outlived its term, a further retry could return nil, and the element would be lost.
         if (_hasNoEffect && Mandate is not { IsRevoked: true })
             _run.Cache.RememberWithoutEffect(ImmutableCollectionsMarshal.AsImmutableArray(_replies), _run.At, Mandate?.Term);
-        for (var (i, next) = (0, 0); HasSites && next < States.Length; i++)
+        if (!HasSites) return;
+
+        // The states are in the order of their keys.
+        var next = 0;
+        for (var i = 0; next < States.Length; i++)
         {
-            if (Keys[i].Name == States[next].Key) Keys[i].InTwoSites = States[next++].Set.Context;
+            if (Keys[i].Name != States[next].Key) continue;
+            Keys[i].InTwoSites = States[next].Set.Context;
+            next++;
         }
     }
 
@@ -242,8 +319,11 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
         var bytes = 0L;
         for (var i = 0; i < Keys.Length; i++) bytes += BytesToSpread(Keys[i], stored[i]);
         if (bytes == 0 || _writtenBytes + bytes <= BatchLimits.MaxWrittenBytes) return;
+
+        // A key that did not fit would stay in one site, although a command that relies on it was acknowledged.
         var unchanged = Keys.RemoveAll(static key => key.IsChanged || !key.IsUsedByWrite);
-        (IsVoid, _writtenBytes) = (true, 0);
+        IsVoid = true;
+        _writtenBytes = 0;
         Discard();
         foreach (var key in unchanged) key.IsUsedByWrite = true;
     }
@@ -252,53 +332,84 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     private bool TrySpread(BatchKey key, SiblingSet state)
     {
         var bytes = BytesToSpread(key, state);
-        if (bytes == 0 || (_writtenBytes > 0 && _writtenBytes + bytes > BatchLimits.MaxWrittenBytes)) return false;
+        if (bytes == 0) return false;
+
+        // The first key is sent whatever its size. The commands on a key above the limit would otherwise be postponed forever.
+        if (_writtenBytes > 0 && _writtenBytes + bytes > BatchLimits.MaxWrittenBytes) return false;
         _writtenBytes += bytes;
         return true;
     }
 
     private bool TryRun(BatchCall call, ReplicaTime time)
     {
+        // A transaction has reserved one of the keys, and may have committed in another partition. A command that ran now would
+        // see it only in part, or change the value from which its result was computed.
         if (_reservations?.Delays(call) is { } guards)
         {
-            if (guards.Count > 0 || call.Function.Role is not (ReservationRole.Tries or ReservationRole.Settles))
-                Postpone(call, [], guards);
-            else (call.Result, call.Failure) = (RequestResult.NotDone, CommandFailure.Contention);
+            // A step that only tries may hold other partitions. If it waited here, two transactions could wait for each other.
+            // It is postponed only to read the records, which may show that the reservation has ended.
+            var mayWait = guards.Count > 0 || call.Function.Role is not (ReservationRole.Tries or ReservationRole.Settles);
+            if (mayWait) Postpone(call, [], guards);
+            else Refuse(call, CommandFailure.Contention);
             return false;
         }
 
         var indexes = call.KeyIndexes;
-        for (var i = 0; i < indexes.Length; i++) (_before[i], _after[i]) = (Keys[indexes[i]].Content, null);
-        if (Execute(call, time) is not { } answer) return false;
+        for (var i = 0; i < indexes.Length; i++)
+        {
+            _before[i] = Keys[indexes[i]].Content;
+            _after[i] = null;
+        }
+        var result = Execute(call, time);
+        if (result is not { } answer) return false;
         if (call.Function.MissingKeys is { IsEmpty: false } missing)
         {
             IsVoid = true;
             Postpone(call, missing, []);
         }
 
-        if (!TryReserveBytes(call)) return false;
+        // No key has changed yet, so a command that does not fit is refused as a whole, and never applied in part.
+        var fits = TryReserveBytes(call);
+        if (!fits) return false;
         for (var i = 0; i < indexes.Length; i++)
         {
             var key = Keys[indexes[i]];
             key.NeedsRepair |= call.Function.ReplicatesUnchangedKeys;
             key.IsUsedByWrite |= HasSites && !call.Function.OnlyReads && Part is not { Finishes: true };
-            if (_after[i] is not { } changed) continue;
-            var expiresAt = !changed.Exists ? 0
-                : changed.Restored is null && !key.IsRecord ? Bucket.ExpiryOf(changed.ExpiresAt, time.WallMilliseconds)
-                : changed.ExpiresAt;
-            key.Content =
-                changed with
-                {
-                    ExpiresAt = expiresAt,
-                    ChangeToken = key.Content.ChangeToken + 1,
-                    RestoreMark = changed.MarkAfter(key.Content),
-                };
-            key.IsChanged = true;
-            _reservations?.OnChanged(key);
+            if (_after[i] is { } changed) Change(key, in changed, time);
         }
         Publishes |= call.Function.Publishes;
-        (call.Result, call.Answer) = (RequestResult.Done, answer);
+        call.Result = RequestResult.Done;
+        call.Answer = answer;
         return true;
+    }
+
+    /// <summary>Gives a key the content that a command has computed, which the next command sees.</summary>
+    private void Change(BatchKey key, in KeyContent changed, ReplicaTime time)
+    {
+        var expiresAt = changed.Exists ? changed.ExpiresAt : 0;
+
+        // With the bucket's default time to live, a restored key would differ from its backup, and a transaction's record could
+        // expire before the transaction has ended.
+        if (changed.Exists && changed.Restored is null && !key.IsRecord)
+            expiresAt = Bucket.ExpiryOf(changed.ExpiresAt, time.WallMilliseconds);
+        key.Content = changed with
+        {
+            ExpiresAt = expiresAt,
+
+            // A client watches the key. Another client's change and then its EXEC join this batch. With the old token, the EXEC
+            // would not notice the change.
+            ChangeToken = key.Content.ChangeToken + 1,
+            RestoreMark = changed.MarkAfter(key.Content),
+        };
+        key.IsChanged = true;
+        _reservations?.OnChanged(key);
+    }
+
+    private static void Refuse(BatchCall call, CommandFailure failure)
+    {
+        call.Result = RequestResult.NotDone;
+        call.Failure = failure;
     }
 
     /// <summary>
@@ -307,20 +418,21 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     /// </summary>
     private ReadOnlyMemory<byte>? Execute(BatchCall call, ReplicaTime time)
     {
-        if (call.Meter?.TryBegin() == false)
+        var mayBegin = call.Meter?.TryBegin() ?? true;
+        if (!mayBegin)
         {
-            (call.Result, call.Failure) = (RequestResult.NotDone, CommandFailure.Contention);
+            Refuse(call, CommandFailure.Contention);
             return default(ReadOnlyMemory<byte>?);
         }
-        var (hasFullReadBudget, keys) = (_readBudget?.Left == BatchLimits.MaxRead, call.KeyIndexes.Length - call.GuardCount);
+        var hasFullReadBudget = _readBudget?.Left == BatchLimits.MaxRead;
+        var own = call.KeyIndexes.Length - call.GuardCount;
         try
         {
-            return call.Function.Run(_before.AsSpan(0, keys), _after.AsSpan(0, keys), time);
+            return call.Function.Run(_before.AsSpan(0, own), _after.AsSpan(0, own), time);
         }
         catch (CellsException unread) when (unread.Problem == CellsProblem.OverBudget)
         {
-            (call.Result, call.Failure) =
-                (RequestResult.NotDone, hasFullReadBudget ? CommandFailure.OverBudget : CommandFailure.Unreachable);
+            Refuse(call, hasFullReadBudget ? CommandFailure.OverBudget : CommandFailure.Unreachable);
             return default(ReadOnlyMemory<byte>?);
         }
         finally
@@ -343,33 +455,62 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
             own += key.BytesOf(changed);
             if (key.IsChanged) replaced += key.BytesOf(key.Content);
         }
-        var fits = _writtenBytes - replaced + own <= BatchLimits.MaxWrittenBytes;
-        if (fits) _writtenBytes += own - replaced;
-        else
-            (call.Result, call.Failure) =
-                (RequestResult.NotDone,
-                    own - replaced > BatchLimits.MaxWrittenBytes ? CommandFailure.OverBudget : CommandFailure.Unreachable);
-        return fits;
+        var added = own - replaced;
+        if (_writtenBytes + added > BatchLimits.MaxWrittenBytes)
+        {
+            Refuse(call, added > BatchLimits.MaxWrittenBytes ? CommandFailure.OverBudget : CommandFailure.Unreachable);
+            return false;
+        }
+        _writtenBytes += added;
+        return true;
     }
 
-    /// <summary>
-    /// Whether a retried command is proved to have had no effect, and so may run. The proof holds only before the start deadline:
-    /// after it, the sender may have reported the request as finished, which evicts its cached reply.
-    /// </summary>
-    private bool MayRunAgain(BatchCall call, ReplyCache replyCache, TimeSpan now) =>
-        call.EarlierAttempts is not null && now < call.StartBy && !replyCache.TryFind(call.Request, out _)
-        && call.KeyIndexes.All(index => Keys[index].NeverApplied.Contains(call.Request));
+    /// <summary>Whether a retried command is proved to have had no effect, and so may run.</summary>
+    private bool MayRunAgain(BatchCall call, ReplyCache replyCache, TimeSpan now)
+    {
+        // No higher term separates this retry from its first attempt, which may still be on its way and run afterwards.
+        if (call.EarlierAttempts is null) return false;
+
+        // After the start deadline, the sender may have reported the request as finished, which evicts its cached reply. A
+        // missing reply then proves nothing.
+        if (now >= call.StartBy) return false;
+
+        // The proof dates from the read. This replica may have stored an earlier attempt since, or may not have been a witness.
+        if (replyCache.TryFind(call.Request, out _)) return false;
+
+        // The old leader and one other primary have stored the command, and that primary has restarted and lost the reply. No
+        // reply is found, yet the command has taken effect. Only witnesses that have lost nothing rule that out.
+        return call.KeyIndexes.All(index => Keys[index].NeverApplied.Contains(call.Request));
+    }
 
     private void ReplyFromCache(BatchCall call, ReplyCache replyCache, ReadOnlySpan<CachedReply> ofBatch, TimeSpan now)
     {
-        var isCacheReliable = !NamesOf(call).Any(key => call.MayBeInConflict(replyCache.RecentConflicts.AgeOf(key, now), now));
-        var isCached = TryFind(ofBatch, call.Request, out var cached)
-            || (isCacheReliable && (replyCache.TryFind(call.Request, out cached) || TryFindPeerReply(call, out cached))
-                && !IsContradicted(call, cached));
+        // An attempt that has run in this batch is not in the cache yet.
+        var isCached = TryFind(ofBatch, call.Request, out var cached) || TryFindReliableReply(call, replyCache, now, out cached);
+
+        // A reply that has lost the names of its undeclared keys is of no use, because they could not be replicated.
         if (isCached && ReplyWithKeys.Decode(cached) is var (undeclared, reply))
+        {
             ReplyWith(call, undeclared, reply);
-        else
-            (call.Result, call.Failure) = (RequestResult.Unknown, CommandFailure.Forgotten);
+            return;
+        }
+        call.Result = RequestResult.Unknown;
+        call.Failure = CommandFailure.Forgotten;
+    }
+
+    private bool TryFindReliableReply(BatchCall call, ReplyCache replyCache, TimeSpan now, out ReadOnlyMemory<byte> reply)
+    {
+        reply = default;
+
+        // A failed leader's INCR has reached one primary. The next leader has missed it, and has returned the same number for
+        // another INCR. The cached reply would return that number a second time.
+        var mayBeInConflict = NamesOf(call).Any(key => call.MayBeInConflict(replyCache.RecentConflicts.AgeOf(key, now), now));
+        if (mayBeInConflict) return false;
+        var isFound = replyCache.TryFind(call.Request, out reply) || TryFindPeerReply(call, out reply);
+        if (!isFound) return false;
+
+        // One attempt of a pop has found nothing, and a later one has removed an element. The first reply would lose it.
+        return !IsContradicted(call, reply);
     }
 
     /// <summary>Two replies exist if an attempt without effect has lost its reply, and the command has run again.</summary>
@@ -378,15 +519,23 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
 
     private void ReplyWith(BatchCall call, Key[] undeclared, ReadOnlyMemory<byte> reply)
     {
-        if (undeclared.Length > 0
-            && undeclared.Select(key => new BucketKey(Bucket.Name, key)).Except(NamesOf(call)).ToList() is [_, ..] unread)
+        // A script has changed a declared and an undeclared key, on one primary only. If its retry replicated just the declared
+        // key and was acknowledged, the loss of that primary would leave half of the script.
+        if (undeclared.Length > 0)
         {
-            Postpone(call, [], unread);
-            return;
+            var unread = undeclared.Select(key => new BucketKey(Bucket.Name, key)).Except(NamesOf(call)).ToList();
+            if (unread.Count > 0)
+            {
+                Postpone(call, [], unread);
+                return;
+            }
         }
 
-        (call.Result, call.Answer) = (RequestResult.Done, reply);
-        // The earlier attempt may not have reached W replicas.
+        call.Result = RequestResult.Done;
+        call.Answer = reply;
+
+        // The earlier attempt may have reached only one replica. Unless W have it before this reply, the loss of that replica
+        // would lose an acknowledged change.
         foreach (var key in Keys) key.NeedsRepair = true;
     }
 
