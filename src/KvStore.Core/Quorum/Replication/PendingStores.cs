@@ -13,12 +13,16 @@ namespace KvStore.Core.Replication;
 /// <para>
 /// Invariants: (1) the tickets and store effects of minted writes are in the order of their dots; (2) a new state becomes visible
 /// to reads, and its calls are acknowledged, only when its store has completed; (3) the hash tree changes with the store effect.
+/// Only a scan can check the last one: every run of the protocol simulator compares the tree with the data.
 /// </para>
 /// </summary>
 internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int smallObjectBytes)
 {
     private readonly Dictionary<StoreTicket, PendingKey> _stores = [];
     private long _lastTicket;
+
+    /// <summary>The last ticket that went to storage among those that must keep their order.</summary>
+    private long _lastOrderedTicket;
 
     /// <summary>Whether a key was found damaged after it was loaded, so that the tree may or may not contain it.</summary>
     private bool _isTreeUncertain;
@@ -35,6 +39,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     /// <summary>Stores the next state of a key, which completes its calls in flight.</summary>
     public void Store(PendingKey pending, SiblingSet next, ulong mintedBefore, List<ReplicaEffect> effects)
     {
+        Invariant.Check(pending.Storing is null, "a key has at most one store in flight");
         pending.Storing = next;
         Issue(pending, mintedBefore, effects);
     }
@@ -47,8 +52,16 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         ReplicaCall call, SiblingSet[] next, ulong mintedBefore, ReplicaTime time, List<ReplicaEffect> effects)
     {
         var keys = call.Keys!;
+        foreach (var key in keys)
+            Invariant.Check(key.Storing is null, "a call on several keys runs only when all are free");
+
+        // A fallback stores even an unchanged key, because the store records its hint. The copy would otherwise count toward the
+        // quorum, and might never be delivered to that primary.
         int[] changed = [.. Enumerable.Range(0, keys.Length)
             .Where(i => call.FallbackFor is not null || !ReferenceEquals(next[i], keys[i].StoredState))];
+
+        // A script that only publishes must be proposed too. A deposed leader would otherwise deliver its messages, and the new
+        // leader would deliver them again.
         if (changed.Length == 0 && call.ProposesMessages)
             changed = [0];
         var last = keys[changed.LastOrDefault()];
@@ -71,7 +84,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         while (Proposals.TakeAccepted() is { } accepted)
         {
             Invariant.Check(_stores.ContainsKey(accepted.Ticket), "a discarded proposal is never stored");
-            Write(accepted.Ticket, accepted.Key, effects);
+            WriteInOrder(accepted.Ticket, accepted.Key, effects);
         }
     }
 
@@ -82,16 +95,23 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         var pending = proposal.Key;
         PendingKey[] keys = [.. pending.StoredWith, pending];
         _stores.Remove(proposal.Ticket);
+
+        // The origins stop below the dots of every store in flight. They would never pass this one, and no later tombstone of the
+        // incarnation would be reaped. If the dots may exist elsewhere, the incarnation has already ended.
         state.Incarnation.OnStored(proposal.Ticket);
-        (pending.IsMintReported, pending.StoredWith) = (false, []);
+        pending.IsMintReported = false;
+        pending.StoredWith = [];
         foreach (var key in keys)
         {
             key.Storing = null;
             TrackReservations(key);
         }
 
+        // A primary has stored the write, and its acknowledgment is lost. After an ordinary refusal, the origin would retry it as
+        // a first attempt, and both would take effect.
+        var refusal = proposal.MayHaveSpread ? Refusal.OutcomeUnknown : Refusal.NotReady;
         foreach (var call in pending.InFlight)
-            queues.Refuse(call, proposal.MayHaveSpread ? Refusal.OutcomeUnknown : Refusal.NotReady, effects);
+            queues.Refuse(call, refusal, effects);
         pending.InFlight.Clear();
         return keys;
     }
@@ -99,6 +119,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     /// <summary>Completes the calls in flight at a key without a store, because they changed nothing.</summary>
     public void AcknowledgeUnchanged(PendingKey pending, ReplicaTime time, List<ReplicaEffect> effects)
     {
+        Invariant.Check(pending.Storing is null, "no call is acknowledged ahead of its key's store");
         foreach (var call in pending.InFlight)
         {
             if (call.Kind == CallKind.Coordinate)
@@ -109,12 +130,15 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         pending.InFlight.Clear();
         if (pending.Waiting.Count == 0)
             queues.Remove(pending);
+
+        // These may have been the last calls of an older epoch. No store follows to confirm the fence, and a move would wait.
         state.Fence.Confirm(effects);
     }
 
     /// <summary>A store is in the log, and will be as durable as configured unless the node dies first.</summary>
     public void OnLogged(StoreTicket ticket, List<ReplicaEffect> effects)
     {
+        // A proposal was announced when it was issued, and its coordinators have already replicated it.
         if (_stores.TryGetValue(ticket, out var pending) && !pending.IsMintReported)
             Announce(pending, proposal: null, effects);
     }
@@ -122,16 +146,27 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     /// <summary>Acknowledges the calls of a durable store. Returns the keys that it frees; null for an unknown ticket.</summary>
     public (PendingKey Last, PendingKey[] Others)? Complete(StoreTicket ticket, ReplicaTime time, List<ReplicaEffect> effects)
     {
+        // The deletion of an unreadable record has no calls, and those of a lost store were refused.
         if (!_stores.Remove(ticket, out var pending))
             return null;
+        var stored = pending.Storing;
+        Invariant.Check(stored is not null, "a key holds its new state until the store completes");
+
+        // OnLogged is optional. A coordinator that was not told the dot would ignore the acknowledgment, and time out.
         if (!pending.IsMintReported)
             Announce(pending, proposal: null, effects);
         state.Incarnation.OnStored(ticket);
-        var (stored, others) = (pending.Storing!, pending.StoredWith);
-        (pending.StoredState, pending.Storing, pending.IsMintReported, pending.StoredWith) = (stored, null, false, []);
+
+        // Only now do reads see the state. Any earlier, they could return a value that a crash or a verdict then discards.
+        var others = pending.StoredWith;
+        pending.StoredState = stored;
+        pending.Storing = null;
+        pending.IsMintReported = false;
+        pending.StoredWith = [];
         foreach (var other in others)
         {
-            (other.StoredState, other.Storing) = (other.Storing, null);
+            other.StoredState = other.Storing;
+            other.Storing = null;
             TrackReservations(other);
         }
 
@@ -150,11 +185,18 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     /// <remarks>No primary has these keys, so they were reaped.</remarks>
     public void DeleteUnreadable(List<ReplicaEffect> effects)
     {
-        foreach (var key in state.ClearAllDamage().Where(key => queues.Find(key) is null).Order())
-            effects.Add(new ReplicaEffect.Store(new StoreTicket(++_lastTicket), key, SiblingSet.Empty, [])
+        var unreadable = state.ClearAllDamage();
+        foreach (var key in unreadable.Order())
+        {
+            // A merge may be restoring the key. The deletion would follow its store in the log, and erase an acknowledged write.
+            if (queues.Find(key) is not null)
+                continue;
+            var ticket = NextTicket();
+            effects.Add(new ReplicaEffect.Store(ticket, key, SiblingSet.Empty, [])
             {
                 Pages = PageBatch.DeletingBeyond(CellMap.None),
             });
+        }
     }
 
     /// <summary>Forgets the stores in flight, whose outcome is unknown.</summary>
@@ -170,17 +212,36 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     /// </summary>
     private void Issue(PendingKey pending, ulong mintedBefore, List<ReplicaEffect> effects)
     {
-        var ticket = new StoreTicket(++_lastTicket);
+        var ticket = NextTicket();
         _stores.Add(ticket, pending);
         state.Incarnation.OnIssued(ticket, mintedBefore);
+
+        // A reservation counts from now on, because other nodes may get it before it is stored here. A plain write that ran
+        // meanwhile would change a reserved key.
         TrackReservations(pending);
         foreach (var other in pending.StoredWith)
             TrackReservations(other);
-        var hasEffect = state.Incarnation.LastMinted > mintedBefore || pending.InFlight is [{ ProposesMessages: true }];
-        var isProposal = hasEffect && pending.InFlight is [{ IsProposal: true }, ..];
-        if (!(hasEffect || MayOvertakePart(pending)) || (!isProposal && Proposals.IsEmpty))
+
+        var hasMinted = state.Incarnation.LastMinted > mintedBefore;
+        var hasEffect = hasMinted || pending.InFlight is [{ ProposesMessages: true }];
+
+        // A merge mints nothing, so it need not wait. A deposed leader's undecided proposal would otherwise delay its
+        // acknowledgments of the new leader's writes to other keys.
+        if (!hasEffect && !MayOvertakePart(pending))
         {
             Write(ticket, pending, effects);
+            return;
+        }
+
+        // A proposal waits for its verdict. If a deposed leader stored a write that the others refuse, anti-entropy would spread
+        // it, beside the repetition at the new leader.
+        var isProposal = hasEffect && pending.InFlight is [{ IsProposal: true }, ..];
+
+        // Any other write waits behind the proposals. Dot 5 is proposed, and another primary stores it. If dot 6 were logged
+        // first and this node crashed, it would count 5 as seen, and discard that write as a late copy of a reaped key.
+        if (!isProposal && Proposals.IsEmpty)
+        {
+            WriteInOrder(ticket, pending, effects);
             return;
         }
 
@@ -194,9 +255,22 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
             Announce(pending, proposal, effects);
     }
 
-    /// <summary>Whether a merge may bring the result of a part whose own store, or one of lower dots, is held back.</summary>
-    private bool MayOvertakePart(PendingKey last) =>
-        !Proposals.IsEmpty && !state.Reserved.Parts.IsEmpty && (IsPreparing(last) || Array.Exists(last.StoredWith, IsPreparing));
+    private StoreTicket NextTicket()
+    {
+        _lastTicket++;
+        return new StoreTicket(_lastTicket);
+    }
+
+    /// <summary>
+    /// Whether a merge may bring the result of a part whose own store, or one of lower dots, is held back. That result has dots
+    /// of this replica, which would reach the log before the lower ones.
+    /// </summary>
+    private bool MayOvertakePart(PendingKey last)
+    {
+        if (Proposals.IsEmpty || state.Reserved.Parts.IsEmpty)
+            return false;
+        return IsPreparing(last) || Array.Exists(last.StoredWith, IsPreparing);
+    }
 
     private bool IsPreparing(PendingKey key) => state.Reserved.Parts.IsPreparing(key.Key);
 
@@ -216,28 +290,44 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         }
     }
 
+    private void WriteInOrder(StoreTicket ticket, PendingKey last, List<ReplicaEffect> effects)
+    {
+        Invariant.Check(ticket.Value > _lastOrderedTicket, "minted writes reach storage in the order of their dots");
+        _lastOrderedTicket = ticket.Value;
+        Write(ticket, last, effects);
+    }
+
     private void Write(StoreTicket ticket, PendingKey last, List<ReplicaEffect> effects)
     {
+        // The tree grows before the batch. If it grew between two keys, its scan would not see the first one's store, whose
+        // update has gone to the old tree.
         state.Tree.Grow(state.Role, effects);
         _isTreeUncertain = false;
         var fallbackFor = last.FallbackFor;
+
+        // The keys form one storage batch. A crash between them would otherwise leave half of a command.
         foreach (var other in last.StoredWith)
             effects.Add(StoreOf(ticket, other, fallbackFor) with { HasMoreInBatch = true });
         effects.Add(StoreOf(ticket, last, fallbackFor));
+
+        // A key is loaded and then found damaged, so the next scan skips it. This store has subtracted its old hash all the same,
+        // and the tree would never match those of the other primaries.
         if (_isTreeUncertain)
             state.Tree.Rebuild(state.Role, effects);
     }
 
     private ReplicaEffect.Store StoreOf(StoreTicket ticket, PendingKey pending, IReadOnlyList<NodeId> fallbackFor)
     {
-        var (before, next) = (state.ClearDamage(pending.Key) ? null : pending.StoredState, pending.Storing!);
-        var pages = ToStoredForm(pending, ref next, wasDamaged: before is null);
+        var wasDamaged = state.ClearDamage(pending.Key);
+        var held = pending.StoredState!;
+        var next = pending.Storing!;
+        var pages = ToStoredForm(pending, ref next, wasDamaged);
         pending.Storing = next;
-        state.Tree.Update(pending.Key, pending.StoredState!.Hash, next.Hash);
-        _isTreeUncertain |= before is null && !pending.StoredState.IsEmpty;
+        state.Tree.Update(pending.Key, held.Hash, next.Hash);
+        _isTreeUncertain |= wasDamaged && !held.IsEmpty;
         return new ReplicaEffect.Store(ticket, pending.Key, next, fallbackFor)
         {
-            Before = before,
+            Before = wasDamaged ? null : held,
             Pages = pages,
             AwaitsLogged = !pending.IsMintReported && pending.InFlight.Exists(call => call.Kind == CallKind.Coordinate),
         };
@@ -246,9 +336,15 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     /// <summary>Converts a state to the form stored in its record, and returns the resulting page changes, or null.</summary>
     private PageBatch? ToStoredForm(PendingKey pending, ref SiblingSet next, bool wasDamaged)
     {
-        var (stored, cells) = (pending.StoredState!.Cells, next.Cells);
-        if (Pages is null || !(wasDamaged || stored.IsLarge || cells.IsLarge || cells.Bytes > smallObjectBytes))
+        if (Pages is null)
             return null;
+        var stored = pending.StoredState!.Cells;
+        var cells = next.Cells;
+        var mayChangePages = wasDamaged || stored.IsLarge || cells.IsLarge || cells.Bytes > smallObjectBytes;
+        if (!mayChangePages)
+            return null;
+
+        // An unreadable record does not tell which pages it had. Unless all others are deleted, they stay on disk forever.
         var pages = wasDamaged ? PageBatch.DeletingBeyond(cells) : new PageBatch();
         pages.EndsStaging |= pending.Fetch is { HasStagedPages: true };
         next = Open(pending.Key, next.With(pages.ToStoredForm(stored, cells, smallObjectBytes, Pages.Holder)));
@@ -257,7 +353,10 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
 
     private void Acknowledge(ReplicaCall call, SiblingSet stored, ReplicaTime time, List<ReplicaEffect> effects)
     {
-        if ((call.Batch?.Answers ?? call.Replies) is { IsEmpty: false } replies)
+        // A reply is cached only now. Any earlier, a retry could be answered as done although the change is then discarded. Any
+        // later, this replica could acknowledge a command, and then report to a new leader that it has never run.
+        var replies = call.Batch?.Answers ?? call.Replies;
+        if (!replies.IsEmpty)
             state.Replies.Remember(replies, time.Now);
         var differs = call.Set is { } sent && !stored.StateEquals(sent);
         queues.End(call, new ReplicaEffect.Stored(call.Id, differs ? stored : null), effects);

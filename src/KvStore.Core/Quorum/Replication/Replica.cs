@@ -25,6 +25,8 @@ namespace KvStore.Core.Replication;
 /// outcome is unknown, and mints no dot until the new one is durable; (4) a call is acknowledged only after the store that
 /// contains it, and reads do not see that store earlier; (5) only a complete primary replies "not found"; (6) the tree
 /// reflects the states that are stored or being stored.</para>
+/// <para><see cref="PendingStores"/> asserts invariants 1, 2 and 4. The protocol simulator checks 3 and 6 under crashes and
+/// damage; see <c>SimulationSpec</c>.</para>
 /// <para>Based on Riak KV's vnode. Incarnations prevent a replica that has lost data from minting a dot that it has used before,
 /// which other replicas would discard as already seen (see Riak KV issues kv679 and #1643).</para>
 /// </summary>
@@ -51,7 +53,8 @@ internal sealed class Replica
         RetryMemory? retries = null)
     {
         retries ??= new RetryMemory();
-        (Partition, _stoppedCleanly) = (partition, stoppedCleanly);
+        Partition = partition;
+        _stoppedCleanly = stoppedCleanly;
         _state = new ReplicaState(meta, tree, options.LeaseBlock, retries.Replies);
         _retired = new RetiredEvents(_state);
         _writes = new ClientWrites(options, retries.Requests);
@@ -147,8 +150,11 @@ internal sealed class Replica
         List<ReplicaEffect> effects)
     {
         var pending = _queues.NewCall(call, CallKind.Coordinate, epoch);
-        (pending.Write, pending.FallbackFor, pending.Term) = (write, fallbackFor, write.Term);
-        if (AdmitTerm(pending, effects))
+        pending.Write = write;
+        pending.FallbackFor = fallbackFor;
+        pending.Term = write.Term;
+        var isTermAdmitted = AdmitTerm(pending, effects);
+        if (isTermAdmitted)
             _scheduler.Submit(key, pending, time, effects);
     }
 
@@ -159,12 +165,21 @@ internal sealed class Replica
     public void OnBatch(CallId call, RingEpoch epoch, CommandBatch batch, ReplicaTime time, List<ReplicaEffect> effects)
     {
         var pending = _queues.NewCall(call, CallKind.Coordinate, epoch);
-        (pending.Batch, pending.Term) = (batch, batch.Mandate?.Term ?? Term.None);
-        if (!AdmitTerm(pending, effects))
+        pending.Batch = batch;
+        pending.Term = batch.Mandate?.Term ?? Term.None;
+        var isTermAdmitted = AdmitTerm(pending, effects);
+        if (!isTermAdmitted)
             return;
         if (batch.Keys is [var only])
+        {
             _scheduler.Submit(only.Name, pending, time, effects);
-        else if (_queues.Admit(call, epoch, effects))
+            return;
+        }
+
+        // Unlike Submit, EnqueueMultiKey does not check the epoch. A batch of an older one would be acknowledged after a move has
+        // copied its keys, and the new primary would lack it.
+        var isEpochAdmitted = _queues.Admit(call, epoch, effects);
+        if (isEpochAdmitted)
             _scheduler.EnqueueMultiKey(batch.Keys.Select(static key => key.Name), pending, time, effects);
     }
 
@@ -174,11 +189,17 @@ internal sealed class Replica
         List<ReplicaEffect> effects, Replicated? from = null)
     {
         var merge = _queues.NewCall(call, CallKind.Merge, epoch);
-        (merge.Set, merge.FallbackFor) = (set, fallbackFor);
+        merge.Set = set;
+        merge.FallbackFor = fallbackFor;
         merge.Term = from?.Term ?? Term.None;
         if (from is { } leader)
-            (merge.Replies, merge.ReadClocks) = (leader.Replies, leader.ReadClocks);
-        if (AdmitTerm(merge, effects))
+        {
+            merge.Replies = leader.Replies;
+            merge.ReadClocks = leader.ReadClocks;
+        }
+
+        var isTermAdmitted = AdmitTerm(merge, effects);
+        if (isTermAdmitted)
             _scheduler.Submit(key, merge, time, effects);
     }
 
@@ -191,7 +212,13 @@ internal sealed class Replica
         {
             States = states, FallbackFor = fallbackFor, Replies = from.Replies, Term = from.Term, ReadClocks = from.ReadClocks,
         };
-        if (AdmitTerm(merge, effects) && _queues.Admit(call, epoch, effects))
+        var isTermAdmitted = AdmitTerm(merge, effects);
+        if (!isTermAdmitted)
+            return;
+
+        // As for a batch, a change of an older epoch must not be acknowledged behind the fence.
+        var isEpochAdmitted = _queues.Admit(call, epoch, effects);
+        if (isEpochAdmitted)
             _scheduler.EnqueueMultiKey(states.Select(static state => state.Key), merge, time, effects);
     }
 
@@ -209,12 +236,18 @@ internal sealed class Replica
 
     /// <summary>Whether a read at this epoch can bypass the queue, as most can.</summary>
     /// <remarks>The driver then only passes the stored state to <see cref="ReadReplyOf"/>.</remarks>
-    public bool CanReadDirectly(RingEpoch epoch, BucketKey key) =>
-        _queues.RefusalAt(epoch) == Refusal.None && !HasCalls(key);
+    public bool CanReadDirectly(RingEpoch epoch, BucketKey key)
+    {
+        // A coordinator with an old ring would count this replica toward a quorum that no longer overlaps the writes.
+        if (_queues.RefusalAt(epoch) != Refusal.None)
+            return false;
+
+        // Storage may already show a state whose store has not completed, and which a crash can still lose.
+        return !HasCalls(key);
+    }
 
     /// <summary>Whether the key's record, or its absence, is the whole reply to a read, unless it is a large object.</summary>
-    public bool CanReplyWithBytes(RingEpoch epoch, BucketKey key) =>
-        Meta.IsCompletePrimary && CanReadDirectly(epoch, key) && Reserved.RecordsOf(key).IsEmpty;
+    public bool CanReplyWithBytes(RingEpoch epoch, BucketKey key) => CanReadDirectly(epoch, key) && IsRecordWholeReply(key);
 
     /// <summary>Like <see cref="CanReplyWithBytes"/> for a key that is being written, whose record is in memory.</summary>
     public bool TryReadChanging(RingEpoch epoch, BucketKey key, out ReadOnlyMemory<byte> stored)
@@ -223,21 +256,54 @@ internal sealed class Replica
         if (_queues.Find(key) is not { StoredState: { } held, Storing: not null })
             return false;
         stored = held.Encoded.Bytes;
-        return (held.IsEmpty || !stored.IsEmpty) && Meta.IsCompletePrimary && _queues.RefusalAt(epoch) == Refusal.None
-            && Reserved.RecordsOf(key).IsEmpty;
+
+        // Not every state keeps its encoding. The coordinator would take the empty bytes for "not found".
+        if (stored.IsEmpty && !held.IsEmpty)
+            return false;
+        return _queues.RefusalAt(epoch) == Refusal.None && IsRecordWholeReply(key);
+    }
+
+    /// <summary>Whether a reply needs none of the marks that stored bytes cannot carry.</summary>
+    private bool IsRecordWholeReply(BucketKey key)
+    {
+        // Bytes count as a complete primary's reply. One that has lost an acknowledged write would help to outvote it.
+        if (!Meta.IsCompletePrimary)
+            return false;
+
+        // The reader must wait for the transaction. It may have seen the commit in another partition, and would now read the
+        // value from before it.
+        return Reserved.RecordsOf(key).IsEmpty;
     }
 
     /// <summary>Returns this replica's reply to a read.</summary>
-    public ReadReply ReadReplyOf(BucketKey key, SiblingSet held) => _state.ReplyTo(key, held);
+    public ReadReply ReadReplyOf(BucketKey key, SiblingSet held)
+    {
+        var reply = _state.ReplyTo(key, held);
+        Invariant.Check(reply.Kind != ReadReplyKind.NotFound || Meta.IsCompletePrimary, "only a complete primary denies a key");
+        return reply;
+    }
 
     /// <summary>Returns the dot of a recent write that the stored state contains or has superseded, or null.</summary>
-    public Dot? DotOf(RequestId request, SiblingSet held) =>
-        _writes.RememberedDot(request) is { } dot && (held.Context.Covers(dot) || Meta.Watermarks.Covers(dot)) ? dot : null;
+    public Dot? DotOf(RequestId request, SiblingSet held)
+    {
+        if (_writes.RememberedDot(request) is not { } dot)
+            return null;
 
-    /// <summary>Whether it knows of a write that the stored state lacks, for example because its store has only begun.</summary>
-    public bool IsInDoubt(RequestId request, SiblingSet held) =>
-        _writes.RememberedDot(request) is not null && DotOf(request, held) is null
-        && SiblingView.FindRequest(held, request) is null;
+        // An id is remembered before its write is stored. The leader replicates this state in place of the write, so it would
+        // acknowledge a write that the state lacks. Below the watermarks, the write was superseded and reaped.
+        return held.Context.Covers(dot) || Meta.Watermarks.Covers(dot) ? dot : null;
+    }
+
+    /// <summary>
+    /// Whether it knows of a write that the stored state lacks, for example because its store has only begun. A reply without the
+    /// dot would prove to the leader that there is no such write, and the repetition would get a second dot.
+    /// </summary>
+    public bool IsInDoubt(RequestId request, SiblingSet held)
+    {
+        if (_writes.RememberedDot(request) is null)
+            return false;
+        return DotOf(request, held) is null && SiblingView.FindRequest(held, request) is null;
+    }
 
     /// <summary>
     /// Returns the time for which it has forgotten no plain write that it led or accepted. The reply cache records the events
@@ -250,18 +316,32 @@ internal sealed class Replica
     public void OnRead(CallId call, RingEpoch epoch, BucketKey key, ReplicaTime time, List<ReplicaEffect> effects)
     {
         if (_queues.Find(key)?.StoredState is not { } held)
+        {
             _scheduler.Submit(key, new ReplicaCall(call, CallKind.Read, epoch), time, effects);
-        else if (_queues.Admit(call, epoch, effects))
-            effects.Add(new ReplicaEffect.Answered(call, _state.ReplyTo(key, held)));
+            return;
+        }
+
+        // The read neither waits for the key's write in flight nor sees it. That write may be a proposal, which can stay
+        // undecided for seconds and then be discarded.
+        var isEpochAdmitted = _queues.Admit(call, epoch, effects);
+        if (isEpochAdmitted)
+            effects.Add(new ReplicaEffect.Answered(call, ReadReplyOf(key, held)));
     }
 
     /// <summary>
     /// Returns the reason to refuse a key listing at this epoch, if any. Like "not found", a listing may come only from a
     /// complete primary.
     /// </summary>
-    public Refusal RefusesListing(RingEpoch epoch) => epoch < Fence ? Refusal.StaleEpoch
-        : epoch > Fence || !Meta.IsCompletePrimary ? Refusal.NotReady
-        : Refusal.None;
+    public Refusal RefusesListing(RingEpoch epoch)
+    {
+        if (epoch < Fence)
+            return Refusal.StaleEpoch;
+
+        // The replica does not know its role in a newer ring, and may still hold keys of a bucket that has been emptied there.
+        if (epoch > Fence)
+            return Refusal.NotReady;
+        return Meta.IsCompletePrimary ? Refusal.None : Refusal.NotReady;
+    }
 
     /// <summary>
     /// Drops a fallback's copy if it is still the state that was delivered, and ends the incarnation, because a later write's
@@ -299,6 +379,8 @@ internal sealed class Replica
     public void OnPromise(CallId call, Term term, List<ReplicaEffect> effects)
     {
         _state.Promise(term, effects);
+
+        // While the disk hangs, no promise becomes durable, and candidates keep repeating their requests.
         if (_state.Terms.IsFull)
             effects.Add(new ReplicaEffect.Refused(call, Refusal.Busy, Fence));
         else
@@ -320,6 +402,8 @@ internal sealed class Replica
     {
         foreach (var proposal in _stores.Proposals.Overdue(time.Now))
         {
+            // A coordinator that has failed sends no verdict, so the key and all later writes would wait forever. It may have
+            // sent the write first, so the proposal counts as unanswered, and not as rejected.
             proposal.Undecided = 1;
             OnVerdict(proposal, ProposalVerdict.Unanswered, time, effects);
         }
@@ -328,7 +412,12 @@ internal sealed class Replica
     /// <summary>Refuses a call of a superseded term, and returns false. A higher term is promised implicitly.</summary>
     private bool AdmitTerm(ReplicaCall call, List<ReplicaEffect> effects)
     {
+        // This replica has missed the election. Unless it promises now, it would store the new leader's write, and then still
+        // accept one of the deposed leader.
         _state.Promise(call.Term, effects);
+
+        // The new leader has found no trace of an attempt here, and has run it again. If this replica now accepted the old
+        // leader's delayed write, the request would take effect twice.
         if (!_state.Terms.Refuses(call.Term))
             return true;
         effects.Add(new ReplicaEffect.Refused(call.Id, Refusal.StaleTerm, Fence));
@@ -361,9 +450,16 @@ internal sealed class Replica
     public void OnStorageLost(ReplicaMeta meta, List<ReplicaEffect> effects)
     {
         _queues.RefuseAll(effects);
+
+        // A late verdict would otherwise store a proposal whose calls have ended.
         _stores.Clear();
+
+        // The retry of a write that was lost would count as a duplicate, and never be applied.
         _writes.ClearRecentRequests();
         _state.OnStorageLost(meta, effects);
+
+        // A lost write may exist on other nodes. A later dot of the same incarnation would cover it, and they would discard it.
+        Invariant.Check(CurrentIncarnation is null, "an incarnation ends when the outcome of a store is unknown");
     }
 
     /// <summary>
@@ -437,9 +533,18 @@ internal sealed class Replica
     public void OnExchangeCompleted(
         NodeId peer, SeenClaim byPeer, IEnumerable<NodeId> otherPrimaries, List<ReplicaEffect> effects)
     {
-        if (Role != ReplicaRole.Primary || (Meta.IsWhole && Meta.Watermarks.Covers(byPeer.Origins)))
+        // A fallback drops keys that are still live, so it cannot claim to have seen a range of dots.
+        if (Role != ReplicaRole.Primary)
             return;
-        if (_state.RecordExchange(peer, byPeer, otherPrimaries))
+
+        // An incomplete replica must record even an exchange that raises no watermark, or it would never become complete.
+        if (Meta.IsWhole && Meta.Watermarks.Covers(byPeer.Origins))
+            return;
+
+        // No other primary has replaced the records that are still unreadable. Each scan would find them again, and make the
+        // replica incomplete again.
+        var hasBecomeComplete = _state.RecordExchange(peer, byPeer, otherPrimaries);
+        if (hasBecomeComplete)
             _stores.DeleteUnreadable(effects);
         _state.Save(effects);
     }
@@ -470,12 +575,17 @@ internal sealed class Replica
     }
 
     /// <summary>Whether merging a streamed state into an absent key would store it unchanged, and no call is running.</summary>
+    /// <remarks>
+    /// Ingestion skips the merge. A call that has loaded a key as absent would then overwrite the ingested state, and a state
+    /// below the watermarks or origins could bring back a reaped key.
+    /// </remarks>
     public bool MayIngest => Role == ReplicaRole.Primary && PendingCalls == 0 && Meta.Watermarks.IsEmpty && Origins.IsEmpty;
 
     /// <summary>Storage has added keys that were absent. <paramref name="latest"/> has their latest timestamp.</summary>
     public void OnIngested(
         IReadOnlyList<(Token Token, ulong Hash)> hashes, SiblingSet latest, ReplicaTime time, List<ReplicaEffect> effects)
     {
+        Invariant.Check(PendingCalls == 0, "no read-merge-write is in flight while keys are ingested");
         _writes.Observe(SiblingSet.Empty, latest, time);
         _state.Tree.AddAll(hashes);
         _state.Tree.Grow(Role, effects);
