@@ -10,6 +10,8 @@ namespace KvStore.Core.Replication;
 /// <summary>
 /// Applies client writes to the state of a key: decides which versions they supersede, assigns timestamps, enforces limits and
 /// deduplicates retries. Owned by one <see cref="Replica"/>; not thread-safe.
+/// <para>Invariant: a request that is stored or remembered gets no second dot. <c>ReplicaSpec</c> checks this for one replica,
+/// and <c>TermSimulationSpec</c> across leaders.</para>
 /// </summary>
 internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests)
 {
@@ -28,11 +30,19 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     /// <summary>Records the request ids of both states of a merge, and observes the incoming timestamps.</summary>
     public void Observe(SiblingSet held, SiblingSet arriving, ReplicaTime time)
     {
+        // After a restart, a request id exists only in its stored version. If this merge supersedes that version and the id is
+        // not remembered, a retry is applied again.
         _recent.Remember(held, arriving, time.Now);
         DiscardWrongTimestamp(time);
-        if (SiblingView.Latest(arriving) is { Timestamp: var stamp } && stamp > _clock.Last
-            && _clock.Observe(stamp, time.WallMilliseconds))
-            _fastest.Observe(stamp, time.Now);
+        if (SiblingView.Latest(arriving) is not { } latest)
+            return;
+        if (latest.Timestamp <= _clock.Last)
+            return;
+
+        // A timestamp that is too far ahead is rejected. Following that clock would carry its error into this node's writes.
+        var isAdopted = _clock.Observe(latest.Timestamp, time.WallMilliseconds);
+        if (isAdopted)
+            _fastest.Observe(latest.Timestamp, time.Now);
     }
 
     public Dot? RememberedDot(RequestId request) => _recent.TryFind(request, out var dot) ? dot : null;
@@ -51,8 +61,14 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     {
         foreach (var call in proposal.Key.InFlight)
         {
-            if (call.Write is { } write && call.Result.Incarnation == proposal.Incarnation
-                && call.Result.Counter > proposal.MintedBefore)
+            if (call.Write is not { } write)
+                continue;
+
+            // A retry may share the proposal, with the dot of its stored first attempt. If that id were forgotten too, a further
+            // retry could be applied again.
+            var isMintedByProposal =
+                call.Result.Incarnation == proposal.Incarnation && call.Result.Counter > proposal.MintedBefore;
+            if (isMintedByProposal)
                 _recent.Remove(write.Request);
         }
     }
@@ -67,12 +83,27 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         if (write.Restored is { Part: null } restored)
             return Restore(restored, held, incarnation, time, out dot, out after);
         after = held;
+
+        // The search has found an earlier attempt at another primary, where a later write may have superseded it. This replica
+        // would not recognize the request by any version.
         if (write.EarlierDot is { } reported)
             _recent.Add(write.Request, reported, time.Now);
+
+        // A SET is stored, its reply is lost, and another client deletes the key. With a new dot, the retry would undo that.
         if (IsRepeated(write.Request, held, out dot))
-            return held.Context.Covers(dot) || seen.Covers(dot) ? Refusal.None : Refusal.HandedOff;
+        {
+            // A fallback has delivered its copy and dropped it. Acknowledging the retry would count a copy that does not exist.
+            var isReflectedHere = held.Context.Covers(dot) || seen.Covers(dot);
+            return isReflectedHere ? Refusal.None : Refusal.HandedOff;
+        }
+
+        // This node was paused with the write in its queue. The client has since written a newer value through another node,
+        // which this write would replace.
         if (time.Now > write.StartBy)
             return Refusal.Expired;
+
+        // This replica was down, and lacks an acknowledged value. Unless the overwrite supersedes what the other primaries have
+        // reported, a delete becomes that value's sibling, and the value returns.
         if (write.VersionsRead is { } read)
         {
             // The read lacks values and members, so none of its versions may remain in the new state.
@@ -80,18 +111,36 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
             held = SiblingSet.Sync(held, read, seen);
         }
 
-        if ((write.RefusesObjects || write.Mode != WriteMode.Overwrite)
-            && ObjectView.HeadOf(held)?.IsDeadAt(time.ExpiryTime) == false)
+        // A put with a context is meant to replace strings. On a hash, it would delete all fields, even those that its client has
+        // never seen.
+        var refusesObjects = write.RefusesObjects || write.Mode != WriteMode.Overwrite;
+        if (refusesObjects && ObjectView.HeadOf(held)?.IsDeadAt(time.ExpiryTime) == false)
+        {
+            // Until the other primaries' clocks are known, the object may in fact have expired, so the refusal is not final.
             return time.IsExpiryUncertain(held) ? Refusal.NotReady : Refusal.WrongType;
+        }
+
+        // A counter beyond the durable lease would be issued again after a restart, and the other replicas would discard the
+        // second write as already seen.
+        var hasDot = incarnation.TryMint(out dot);
+        if (!hasDot)
+            return Refusal.NotReady;
+
         // An incremented key needs a second dot: for the sibling that sums its increments, or to keep its value beside a
         // concurrent write.
         Dot second = default;
-        if (!incarnation.TryMint(out dot)
-            || ((write.History.Added is not null || !held.IsPlain) && !incarnation.TryMint(out second)))
-            return Refusal.NotReady;
+        if (write.History.Added is not null || !held.IsPlain)
+        {
+            var hasSecondDot = incarnation.TryMint(out second);
+            if (!hasSecondDot)
+                return Refusal.NotReady;
+        }
+
         var refusal = Mint(write, dot, second, held, time, out after);
         if (refusal != Refusal.None)
             return refusal;
+
+        // The superseded versions take their request ids with them. Their retries would otherwise replace this write.
         _recent.Remember(held, after, time.Now);
         return Refusal.None;
     }
@@ -103,22 +152,31 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     private Refusal Restore(
         RestoredKey key, SiblingSet held, ReplicaIncarnation incarnation, ReplicaTime time, out Dot dot, out SiblingSet after)
     {
-        (dot, after) = (default, held);
+        dot = default;
+        after = held;
         _recent.Remember(held, time.Now);
         DiscardWrongTimestamp(time);
         _clock.Observe(CausalContext.LatestOf(held), time.WallMilliseconds);
         for (var i = 0; i < key.Values.Length; i++)
         {
-            if (!incarnation.TryMint(out dot))
+            var hasDot = incarnation.TryMint(out dot);
+            if (!hasDot)
                 return Refusal.NotReady;
             var (bytes, expiresAt) = key.Values[i];
-            after = ObjectWrites.Replace(
-                after, held.Context, Sibling.OfValue(dot, bytes).With(key.RequestOf(i), NextStamp(time), expiresAt));
+            var stamp = NextStamp(time);
+            var version = Sibling.OfValue(dot, bytes).With(key.RequestOf(i), stamp, expiresAt);
+
+            // Each value supersedes only what was held before. With the clock of the growing state, only the last would remain.
+            after = ObjectWrites.Replace(after, held.Context, version);
         }
 
         return Refusal.None;
     }
 
+    /// <summary>
+    /// Follows the fastest clock of the partition's writers. A failed leader whose clock was ahead may have left a version that
+    /// this node has not seen. When that version spreads, it would otherwise hide the writes made since.
+    /// </summary>
     private HybridTimestamp NextStamp(ReplicaTime time) =>
         _clock.Next(Math.Max(time.WallMilliseconds, _fastest.MillisecondsAt(time.Now)));
 
@@ -143,9 +201,15 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     {
         after = held;
         var context = write.Context.Seen;
+
+        // This node's data was rolled back, and a client has kept a context from before. In the key's clock, it would cover dots
+        // that are yet to be minted, and the writes that get them would count as already superseded.
         if (ClaimsOwnFuture(context, dot))
             return Refusal.ContextFromFuture;
         DiscardWrongTimestamp(time);
+
+        // The previous writer's clock was ahead. With an earlier timestamp, this write would lose to a version that it follows,
+        // wherever the two remain siblings.
         _clock.Observe(CausalContext.LatestOf(held), time.WallMilliseconds);
         _clock.Observe(write.Context.Latest, time.WallMilliseconds);
         var stamp = NextStamp(time);
@@ -157,6 +221,8 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
 
         if (write is { IsDelete: false, History.IsReplaced: false })
         {
+            // Only the expiry has changed, so the value keeps its dot. As a new version, it would survive a concurrent update or
+            // delete that has seen it.
             if (write.History.Added is null)
             {
                 after = Touches.Apply(held, held.Context.With(dot), write.ExpiresAt, stamp, time.ExpiryTime);
@@ -167,6 +233,7 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
                 held = Touches.Apply(held, held.Context, write.ExpiresAt, stamp, time.ExpiryTime);
         }
 
+        // Any other write supersedes only what its client has seen. It would otherwise discard a concurrent write unseen.
         if (write.IsOverwrite)
             context = context.Join(held.Context);
         var version = new Sibling(dot, write.IsDelete ? default : write.Value, write.IsDelete)
@@ -188,10 +255,15 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
     {
         if (after.Count == 1 && after.IsPlain && after.Siblings[0].Value.Length <= written)
             return Refusal.None;
+
+        // Merges ignore the limits, so a key can exceed them after a network partition. If writes that do not grow it were
+        // refused too, a client could not reduce it step by step.
         if (after.HeadCount > options.MaxSiblings && after.HeadCount > held.HeadCount)
             return Refusal.TooManySiblings;
-        var isLarger = after.ValueBytes() > held.ValueBytes();
-        return isLarger && after.ValueBytes() > Math.Max(options.MaxObjectBytes, written) ? Refusal.TooLarge : Refusal.None;
+        var addsBytes = after.ValueBytes() > held.ValueBytes();
+        if (addsBytes && after.ValueBytes() > Math.Max(options.MaxObjectBytes, written))
+            return Refusal.TooLarge;
+        return Refusal.None;
     }
 
     /// <summary>
