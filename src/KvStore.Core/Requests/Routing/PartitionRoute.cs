@@ -15,6 +15,7 @@ namespace KvStore.Core.Routing;
 /// repetition would have an unknown outcome, because the primaries have just changed, is abandoned only at an unreachable
 /// node; (5) where fallbacks could accept it, no call runs without a term until no election has been possible for
 /// <see cref="ReconnectGrace"/>.</para>
+/// <para><see cref="RoutedCall.BeginAttempt"/> asserts invariants 1 and 2, and <c>PartitionRouteSpec</c> checks all five.</para>
 /// </summary>
 internal sealed class PartitionRoute
 {
@@ -91,20 +92,19 @@ internal sealed class PartitionRoute
     {
         if (_sent.Count + _waiting.Count < MaxStalledCalls) return false;
         DropEnded(now);
-        var oldest = _sent.TryPeek(out var head) ? head.Call : _waiting.Count > 0 ? _waiting.Peek() : null;
-        if (!(oldest?.ArrivedAt < time)) return false;
-        // One call that waits for a reserved key keeps all the ended ones behind it in the queue.
-        for (var left = _countedAt == now ? 0 : _sent.Count; left > 0; left--)
-        {
-            if (_sent.Dequeue() is var next && next.Call.IsOpen(next.Attempt)) _sent.Enqueue(next);
-        }
+        if (OldestCall() is not { } oldest || oldest.ArrivedAt >= time) return false;
+
+        // One call that waits for a reserved key keeps all the ended ones behind it in the queue. If they counted, a partition
+        // that answers promptly would refuse its calls.
+        if (_countedAt != now) DropAllEnded();
         _countedAt = now;
         return _sent.Count + _waiting.Count >= MaxStalledCalls;
     }
 
     public void OnCall(RoutedCall call, in PartitionView view, List<RouteEffect> effects)
     {
-        // An idle route does not notice that the candidates have reconnected to each other.
+        // An idle route does not notice that the candidates have reconnected to each other. With the expired grace of that
+        // outage, the next brief reconnect would at once let a call run without a term.
         if (view.Now >= _activeUntil && Preferred(view) is not null) _graceUntil = null;
         _activeUntil = view.Now + ActiveFor;
         if (IsUsable(view)) Send(call, effects);
@@ -116,13 +116,22 @@ internal sealed class PartitionRoute
     public void OnAttemptFailed(
         RoutedCall call, AttemptFailure failure, in PartitionView view, List<RouteEffect> effects, bool isInMove = false)
     {
-        var retries = isInMove && failure == AttemptFailure.Unavailable ? RetriesInMove : Retries;
         if (failure == AttemptFailure.Interrupted) call.OnInterrupted();
-        if (failure is AttemptFailure.NotLeader or AttemptFailure.Interrupted) AbandonTerm(call.Term);
-        else call.NotBefore = view.Now + retries.PauseAfter(++call.Refusals);
-        if (call.Deadline <= view.Now || (failure == AttemptFailure.Busy && call.Refusals >= MaxBusyAttempts)
-            || (call.MayHaveRun && !call.AllowsConcurrentAttempts))
-            effects.Add(new RouteEffect.Fail(call));
+
+        // An interrupted attempt may still be on its way. In the same term, it could run after the repetition has found no trace
+        // of it, and the request would be applied twice. A deposed leader would only refuse the call again.
+        if (failure is AttemptFailure.NotLeader or AttemptFailure.Interrupted)
+        {
+            AbandonTerm(call.Term);
+        }
+        else
+        {
+            var retries = isInMove && failure == AttemptFailure.Unavailable ? RetriesInMove : Retries;
+            call.Refusals++;
+            call.NotBefore = view.Now + retries.PauseAfter(call.Refusals);
+        }
+
+        if (!MayRetry(call, failure, view.Now)) effects.Add(new RouteEffect.Fail(call));
         else if (IsUsable(view) && call.NotBefore <= view.Now) Send(call, effects);
         else _waiting.Enqueue(call);
         Advance(view, effects, releaseWaiting: false);
@@ -132,22 +141,18 @@ internal sealed class PartitionRoute
     public void OnLookupResult(
         NodeId candidate, NodeId via, ElectionResult result, in PartitionView view, List<RouteEffect> effects)
     {
-        var term = result.Term;
         if (result.Status == Candidacy.Declined)
         {
-            if (view.Now >= _declinedUntil.GetValueOrDefault(candidate)) LookUpSoon();
-            _declinedUntil[candidate] = view.Now + DeclinedFor;
-            if (candidate == _term.Leader) AbandonTerm(_term);
+            OnDeclined(candidate, view.Now);
         }
         else if (result.Status == Candidacy.Outvoted)
         {
             // Only the preferred candidate's reply leads to further lookups, so that they cannot form a cycle.
             if (candidate == Preferred(view)) OnOutvoted(candidate, result, view, effects);
         }
-        else if (term >= _minTerm && (term != _term || view.IsHealthy(via) || !view.IsReachable(_via)))
+        else
         {
-            (_term, _minTerm, _via) = (term, term, via);
-            RescueStuck(view);
+            OnLeads(result.Term, via, view);
         }
         Advance(view, effects, releaseWaiting: true);
     }
@@ -181,13 +186,59 @@ internal sealed class PartitionRoute
 
     private bool IsUsable(in PartitionView view) => _term >= _minTerm && view.IsReachable(_via);
 
+    private static bool MayRetry(RoutedCall call, AttemptFailure failure, TimeSpan now)
+    {
+        // The client has stopped waiting, and may have written a newer value, which this call would overwrite.
+        if (call.Deadline <= now) return false;
+
+        // A full disk keeps refusing. The client should learn that reason, and not wait for its timeout.
+        if (failure == AttemptFailure.Busy && call.Refusals >= MaxBusyAttempts) return false;
+
+        // A strong key remembers only its last few writes. A delayed attempt that arrived after the repetition, and after enough
+        // other writes, would be applied again.
+        return !call.MayHaveRun || call.AllowsConcurrentAttempts;
+    }
+
+    private void OnDeclined(NodeId candidate, TimeSpan now)
+    {
+        // The next candidate is asked at once. Further replies to earlier lookups do not reset the interval again.
+        var isAlreadySkipped = now < _declinedUntil.GetValueOrDefault(candidate);
+        if (!isAlreadySkipped) LookUpSoon();
+
+        // This node finds the candidate healthy, and would otherwise keep asking it, although another one can win.
+        _declinedUntil[candidate] = now + DeclinedFor;
+
+        // The leader has lost its majority or its partition, and would refuse every call.
+        if (candidate == _term.Leader) AbandonTerm(_term);
+    }
+
+    private void OnLeads(Term term, NodeId via, in PartitionView view)
+    {
+        // A delayed result names a term that was abandoned or replaced. An interrupted call would be repeated in the very term in
+        // which its first attempt can still run.
+        if (term < _minTerm) return;
+
+        // A late result arrives over the bad link that a relay has replaced. The calls would return to that link.
+        var isWorseHop = term == _term && !view.IsHealthy(via) && view.IsReachable(_via);
+        if (isWorseHop) return;
+        _term = term;
+        _minTerm = term;
+        _via = via;
+        RescueStuck(view);
+    }
+
     /// <summary>Looks up the incumbent after a failed election, through a relay if this node finds it unhealthy.</summary>
     private void OnOutvoted(NodeId candidate, ElectionResult result, in PartitionView view, List<RouteEffect> effects)
     {
         var leader = result.Term.Leader;
-        var hop = view.IsHealthy(leader) ? leader : view.IsReachable(result.Relay) ? result.Relay : candidate;
-        if (result.Term != _term || hop != _via || !IsUsable(view)) effects.Add(new RouteEffect.Lookup(leader, hop, _minTerm));
+        var hop = leader;
+        if (!view.IsHealthy(leader)) hop = view.IsReachable(result.Relay) ? result.Relay : candidate;
+
+        // The voters know only that the term was promised. Its leader may never have won it, or may have restarted since.
+        var isPresentRoute = result.Term == _term && hop == _via && IsUsable(view);
+        if (!isPresentRoute) effects.Add(new RouteEffect.Lookup(leader, hop, _minTerm));
         if (view.IsHealthy(leader) || result.Relay != leader) return;
+
         // No voter finds the leader healthy, so the candidate lost because a voter suspects it too. Another primary may win.
         foreach (var node in view.PreferenceList.AllPrimaries)
         {
@@ -197,6 +248,7 @@ internal sealed class PartitionRoute
 
     private void Send(RoutedCall call, List<RouteEffect> effects)
     {
+        Invariant.Check(_term >= _minTerm, "no attempt is sent in an abandoned term");
         call.BeginAttempt(_term, _via);
         _sent.Enqueue((call, call.Attempts));
         effects.Add(new RouteEffect.Send(call));
@@ -205,33 +257,59 @@ internal sealed class PartitionRoute
     /// <summary>Stops using a term and all lower ones.</summary>
     private void AbandonTerm(Term term)
     {
+        // A late failure of an old attempt would lower the bound, and make an abandoned term usable again.
         if (term < _minTerm) return;
         _minTerm = term.Above();
         LookUpSoon();
     }
 
-    private void LookUpSoon() => (_lookups, _nextLookup) = (0, TimeSpan.Zero);
+    private void LookUpSoon()
+    {
+        _lookups = 0;
+        _nextLookup = TimeSpan.Zero;
+    }
 
     /// <summary>
     /// Abandons the attempts that went to an unhealthy node, or through a relay to one, if the route has changed since.
     /// </summary>
     private void RescueStuck(in PartitionView view)
     {
+        // Without another route, abandoning an attempt would only give up a reply that may still come.
         if (!IsUsable(view)) return;
         foreach (var (call, attempt) in _sent)
         {
-            var isStuck = (call.Via != _via && !IsWorthWaiting(call, call.Via, view))
-                || (call.Term.Leader != _term.Leader && !IsWorthWaiting(call, call.Term.Leader, view));
-            if (!isStuck || !call.AllowsConcurrentAttempts || call.Deadline <= view.Now || !call.TryEndAttempt(attempt)) continue;
+            if (!IsStuck(call, view)) continue;
+
+            // Such a call is not repeated, so its only chance of a known outcome is this attempt.
+            if (!call.AllowsConcurrentAttempts || call.Deadline <= view.Now) continue;
+
+            // The reply may have reached the client just now, on another thread. The call would then be answered twice.
+            var wasOpen = call.TryEndAttempt(attempt);
+            if (!wasOpen) continue;
+
+            // The attempt may still run. Even if only the relay has changed, the repetition needs a higher term.
             call.OnInterrupted();
             AbandonTerm(call.Term);
             _waiting.Enqueue(call);
         }
     }
 
-    /// <summary>A new node is often slow when it first leads, which is right after the primaries change.</summary>
-    private bool IsWorthWaiting(RoutedCall call, NodeId node, in PartitionView view) =>
-        view.IsHealthy(node) || (view.IsReachable(node) && call.ArrivedAt < _provableFrom && call.NeedsProof);
+    /// <summary>Whether the last attempt depends on a node that the route no longer uses, and that is not worth a wait.</summary>
+    private bool IsStuck(RoutedCall call, in PartitionView view)
+    {
+        if (call.Via != _via && !IsWorthWaiting(call, call.Via, view)) return true;
+        return call.Term.Leader != _term.Leader && !IsWorthWaiting(call, call.Term.Leader, view);
+    }
+
+    private bool IsWorthWaiting(RoutedCall call, NodeId node, in PartitionView view)
+    {
+        if (view.IsHealthy(node)) return true;
+        if (!view.IsReachable(node)) return false;
+
+        // A node joins, and is slow when it first leads. The new primaries cannot prove that a call from that time had no effect,
+        // so its repetition would return an unknown outcome although no node has failed.
+        return call.ArrivedAt < _provableFrom && call.NeedsProof;
+    }
 
     /// <summary>A reconnect takes a round trip each for TCP, TLS, the preamble and the handshake.</summary>
     private static TimeSpan GraceOf(in PartitionView view) => view.PreferenceList.Fallbacks.IsEmpty
@@ -243,26 +321,58 @@ internal sealed class PartitionRoute
         while (_sent.TryPeek(out var head) && (!head.Call.IsOpen(head.Attempt) || head.Call.Deadline <= now)) _sent.Dequeue();
     }
 
+    /// <summary>Also removes the ended attempts that are not at the head.</summary>
+    private void DropAllEnded()
+    {
+        for (var left = _sent.Count; left > 0; left--)
+        {
+            var next = _sent.Dequeue();
+            if (next.Call.IsOpen(next.Attempt)) _sent.Enqueue(next);
+        }
+    }
+
+    private RoutedCall? OldestCall()
+    {
+        if (_sent.TryPeek(out var head)) return head.Call;
+        return _waiting.Count > 0 ? _waiting.Peek() : null;
+    }
+
     private void Advance(in PartitionView view, List<RouteEffect> effects, bool releaseWaiting)
     {
         DropEnded(view.Now);
         var preferred = Preferred(view);
+
+        // Only a usable route ends the grace here. Each tick makes the candidates that have declined eligible again. If that
+        // restarted the grace, it would never end, and a side without a majority would serve no call.
         if (preferred is null) _graceUntil ??= view.Now + GraceOf(view);
         else if (_graceUntil is not null && IsUsable(view)) _graceUntil = null;
+
+        // One primary is down, and the link between the other two reconnects. Without the grace, both would lead with fallbacks,
+        // and two increments could return the same number.
         var mayElect = preferred is not null || view.Now < _graceUntil;
         if (releaseWaiting || !mayElect) ReleaseWaiting(mayElect, view, effects);
+
         var isSettled = IsUsable(view) && _via == preferred && _term.Leader == preferred;
-        var hasCalls = _sent.Count + _waiting.Count > 0;
-        var needsLookup = !isSettled && preferred is not null
-            && (hasCalls || (view.Now < _activeUntil && !view.IsHealthy(_via)));
         if (isSettled) LookUpSoon();
-        if (needsLookup && view.Now >= _nextLookup && (hasCalls || view.Now >= _nextIdleLookup))
-        {
-            _nextLookup = view.Now + IntervalAfter(++_lookups) + view.Distances.AllowanceFor(preferred!.Value);
-            _nextIdleLookup = view.Now + MaxLookupInterval;
-            effects.Add(new RouteEffect.Lookup(preferred.Value, preferred.Value, _minTerm));
-        }
+
+        var hasCalls = _sent.Count + _waiting.Count > 0;
+        var needsLookup = !isSettled && preferred is not null && (hasCalls || IsActiveAndUnhealthy(view));
+        var isLookupDue = view.Now >= _nextLookup && (hasCalls || view.Now >= _nextIdleLookup);
+        if (needsLookup && isLookupDue) LookUp(preferred!.Value, view, effects);
+
+        // A lookup or its result may be lost, and an election has no timer. Only the ticks repeat it.
         NeedsTick = needsLookup || _waiting.Count > 0;
+    }
+
+    /// <summary>Whether the route had a recent call, and the next one would go to an unhealthy node.</summary>
+    private bool IsActiveAndUnhealthy(in PartitionView view) => view.Now < _activeUntil && !view.IsHealthy(_via);
+
+    private void LookUp(NodeId candidate, in PartitionView view, List<RouteEffect> effects)
+    {
+        _lookups++;
+        _nextLookup = view.Now + IntervalAfter(_lookups) + view.Distances.AllowanceFor(candidate);
+        _nextIdleLookup = view.Now + MaxLookupInterval;
+        effects.Add(new RouteEffect.Lookup(candidate, candidate, _minTerm));
     }
 
     /// <summary>
@@ -277,10 +387,13 @@ internal sealed class PartitionRoute
 
     private void ReleaseWaiting(bool mayElect, in PartitionView view, List<RouteEffect> effects)
     {
+        Invariant.Check(mayElect || _graceUntil <= view.Now, "no call runs without a term before the grace has ended");
         var isUsable = IsUsable(view);
         for (var left = _waiting.Count; left > 0; left--)
         {
             var call = _waiting.Dequeue();
+
+            // After its deadline, a call could overwrite what its client has written since.
             if (call.Deadline <= view.Now) effects.Add(new RouteEffect.Fail(call));
             else if (!mayElect) effects.Add(new RouteEffect.NoLeader(call));
             else if (isUsable && call.NotBefore <= view.Now) Send(call, effects);
@@ -300,6 +413,8 @@ internal sealed class PartitionRoute
         {
             if (!view.IsReachable(node) || view.Now < _declinedUntil.GetValueOrDefault(node)) continue;
             if (!view.IsSlow(node)) return node;
+
+            // In an overloaded cluster, replacing one slow leader by another would only add elections and repetitions.
             if (slow is null || node == _term.Leader) slow = node;
         }
         return slow;
