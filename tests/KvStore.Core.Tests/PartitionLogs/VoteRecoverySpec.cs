@@ -116,4 +116,23 @@ public sealed class VoteRecoverySpec : LogScenario
         Assert.Equal(12, Add(A, 2));
         Assert.Equal((1, false), (World.Ring.Rewinds.Count, A.Log!.State.Agenda.HasOutbox));
     }
+
+    /// <summary>Two members still vote, but the salvaged rows may lack batches whose outbox entries other logs have.</summary>
+    [Fact]
+    public void Salvaging_incomplete_rows_is_recorded_as_a_rewind()
+    {
+        Settle(A, 2, times: 5);
+        World.ChecksRows = false;
+        foreach (var member in World.Members)
+        {
+            member.Crash(keepsAll: true);
+            member.Reset(member.Disk.With(new LogEffect.Store([], member.Disk.State! with { CopyFrom = [] }, Synced: true)));
+        }
+        foreach (var member in World.Members) member.Start();
+        B.LoseVote(keepsState: true);
+        World.Run(30);
+        B.Do((log, view) => log.OnVerify(acceptsRisk: true, view));
+        AssertHeals();
+        Assert.Equal(1, World.Ring.Rewinds.Count);
+    }
 }

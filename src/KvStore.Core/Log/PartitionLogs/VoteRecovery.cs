@@ -82,8 +82,16 @@ internal sealed class VoteRecovery(LogMember member, Standings standings, LogOut
         // If no member has applied a batch, none can offer a copy, and this one would abstain forever. But after a rewind that
         // only this member survived, the others are empty because they are new, and clearing would delete the only rows.
         var logHasNoRows = votersOverlapEveryMajority && member.State.Applied.Slot == 0 && SurvivedAloneAt(view) is null;
+        var mustSalvage = !logHasNoRows && !member.State.IsComplete && isForced && HasBestRows(heard);
         if (logHasNoRows) member.Clear();
-        else if (!member.State.IsComplete && isForced && HasBestRows(heard)) member.Salvage();
+        if (mustSalvage)
+        {
+            // A and B choose a batch, all three members become incomplete, and B loses its vote. Salvaging skips the slot that
+            // is still open on A, so it gives up that batch although A and C vote.
+            var isRewindRecorded = standings.RequireRewind(member.State.AbstainsSince, view);
+            if (!isRewindRecorded) return;
+            member.Salvage();
+        }
 
         // The source of the copy may still fail. An operator can then salvage these rows only if the member still abstains.
         if (!member.State.IsComplete) return;
