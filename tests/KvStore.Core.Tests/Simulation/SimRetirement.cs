@@ -68,7 +68,7 @@ internal sealed class SimRetirement(SimNode node)
                 break;
             case RetireEffect.ListKeys:
                 var keys = node.Disk.States.Where(entry => round.Needs(entry.Value)).Select(entry => entry.Key).ToArray();
-                Run(round, then => round.OnListed(keys, then));
+                Run(round, then => round.OnListed(keys, node.Replica!.Origins, then));
                 break;
             case RetireEffect.Push push:
                 var state = node.Disk.States.GetValueOrDefault(push.Key);

@@ -2,9 +2,7 @@ using Akka.Actor;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
-using KvStore.Core.Objects;
 using KvStore.Core.Replication;
 using KvStore.Core.Transactions;
 using KvStore.Node.AntiEntropy;
@@ -19,7 +17,7 @@ namespace KvStore.Node.Tests.AntiEntropy;
 /// <summary>Work started in a replica completes even if the replica or storage restarts.</summary>
 public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alone))
 {
-    private static readonly PartitionId Partition = new(7);
+    private static readonly PartitionId Partition = RecordingReplicaHost.OnlyPartition;
     private static readonly TimeSpan Soon = HangGuard.Timeout;
 
     [Fact]
@@ -48,7 +46,7 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
     [Fact]
     public void A_round_that_waits_for_a_listing_ends_when_storage_starts_again_and_the_next_asks_for_it_again()
     {
-        var host = new Host();
+        var host = new RecordingReplicaHost();
         var reaping = new ReplicaReaping(host, NodeSettings.Read(Sys.Settings.Config).AntiEntropy);
         reaping.Begin(new ReplicaReaping.Start(Partition, TestActor));
         Assert.Equal(1, host.Listings);
@@ -67,7 +65,7 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
     [Fact]
     public void An_exchange_opens_only_once_the_peer_has_stored_the_prepared_parts()
     {
-        var (host, peer) = (new Host(), new NodeId(1, 1));
+        var (host, peer) = (new RecordingReplicaHost(), new NodeId(1, 1));
         var step = new TransactionStep(StepKind.Prepare, new TransactionName(new RequestId(1, 1), StartedAt: 0, Partition));
         var value = PreparedPart.Encode(step, firstCounter: 1, [new(new(BucketName.Default, Key.Of("k")), SiblingSet.Empty)]);
         var version = Sibling.OfValue(new Dot(new Incarnation(peer, 1), 1), value);
@@ -83,7 +81,8 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
     [Fact]
     public void A_paced_reply_that_takes_many_reads_is_sent_before_its_peer_times_out()
     {
-        var (host, settings) = (new Host { Pace = new(Sys.Scheduler) }, NodeSettings.Read(Sys.Settings.Config).AntiEntropy);
+        var host = new RecordingReplicaHost { Pace = new(Sys.Scheduler) };
+        var settings = NodeSettings.Read(Sys.Settings.Config).AntiEntropy;
         var (exchanges, peer, waited) = (new ReplicaExchanges(host, settings), new NodeId(1, 1), TimeSpan.Zero);
         BucketKey[] keys = [.. Enumerable.Range(0, 2048).Select(i => new BucketKey(BucketName.Default, Key.Of($"{i}")))];
         var open = new ExchangeMessage.Open(host.Replica.ConfirmedFence, 1, 0, host.Replica.SeenClaim) { Step = 1 };
@@ -100,74 +99,5 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
 
         Assert.IsType<ExchangeMessage.Pulled>(Assert.IsType<ReplicaProtocol.ExchangeStep>(host.Sent[^1]).Step);
         Assert.InRange(waited, BackgroundPace.MaxDelay, settings.Timeout / 2);
-    }
-
-    /// <summary>Records the listing requests, calls, timers and messages, and returns nothing.</summary>
-    private sealed class Host : IReplicaHost
-    {
-        public int Listings { get; private set; }
-
-        public List<IWireMessage> Sent { get; } = [];
-
-        public Action<object>? OnReply { get; private set; }
-
-        public NodeId Self => new(1, 2);
-
-        public PartitionId Partition => InterruptedExchangeSpec.Partition;
-
-        public ReplicaTime Now => new(TimeSpan.FromMinutes(1), 60_000);
-
-        public IReadOnlyList<NodeId> OtherPrimaries => [];
-
-        public IEnumerable<NodeId> SurvivingPeers => [];
-
-        public Queue<Action<ReplicaEffect>> Calls { get; } = [];
-
-        public (TimeSpan After, Action Action) LastTimer { get; private set; }
-
-        public BackgroundPace Pace { get; init; } = null!;
-
-        public Replica Replica { get; } =
-            new(InterruptedExchangeSpec.Partition, ReplicaMeta.New, stoppedCleanly: true, new HashTree(1), new ReplicaOptions());
-
-        public List<ReplicaEffect> Effects { get; } = [];
-
-        public void List(ListingFilter wanted, Action<IReadOnlyList<KeyHash>> done) => throw new NotSupportedException();
-
-        public void MayHold(ListingFilter filter, Action<bool> done) => throw new NotSupportedException();
-
-        public void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done) => Listings++;
-
-        public void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null) => throw new NotSupportedException();
-
-        public void RemoveDue(DueKey entry) => throw new NotSupportedException();
-
-        public ulong NewNumber() => 1;
-
-        public CallId Call(Action<ReplicaEffect> done)
-        {
-            Calls.Enqueue(done);
-            return CallId.None;
-        }
-
-        public void Send(NodeId node, IWireMessage message) => Sent.Add(message);
-
-        public void Ask(NodeId node, IWireMessage message, Action<object> done)
-        {
-            Sent.Add(message);
-            OnReply = done;
-        }
-
-        public void ClearPendingRequests() => throw new NotSupportedException();
-
-        public bool IsLinked(NodeId node) => false;
-
-        public void WhenStored(Action done) => throw new NotSupportedException();
-
-        public void Publish(object fact) => throw new NotSupportedException();
-
-        public void StartTimer(object timer, TimeSpan after, Action action) => LastTimer = (after, action);
-
-        public void StopTimer(object timer) => throw new NotSupportedException();
     }
 }

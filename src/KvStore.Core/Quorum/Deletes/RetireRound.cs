@@ -7,11 +7,11 @@ namespace KvStore.Core.Deletes;
 /// Retires a fallback's incarnations before it drops its first copy. The fallback transfers everything that they minted to one
 /// complete primary, which includes those events in its seen claim from then on. Otherwise no primary could claim to have seen
 /// all events of the fallback, and a tombstone that refers to one could never be reaped.
-/// <para>Driven by the hint actor, one round per partition at a time; not thread-safe.</para>
-/// <para>Invariants: (1) the origins were read before the keys were listed, and no copy has been dropped since they were minted;
-/// (2) the primary adopts only what it stored under the incarnation that it reported at the start, since any data loss ends that
-/// incarnation; (3) a failed round changes nothing, and dropping afterwards only prevents reaping those tombstones; (4) a round
-/// covers what was stored when it started, so the caller checks for newer events before it drops a copy
+/// <para>Driven by the fallback's replica, one round per partition at a time; not thread-safe.</para>
+/// <para>Invariants: (1) the origins were read before the keys were listed, and no copy has been dropped or lost since they were
+/// minted; (2) the primary adopts only what it stored under the incarnation that it reported at the start, since any data loss
+/// ends that incarnation; (3) a failed round changes nothing, and dropping afterwards only prevents reaping those tombstones;
+/// (4) a round covers what was stored when it started, so the caller checks for newer events before it drops a copy
 /// (Replica.IsRetired).</para>
 /// </summary>
 /// <param name="epoch">The epoch of the ring in which the target is a primary.</param>
@@ -57,10 +57,22 @@ internal sealed class RetireRound(RingEpoch epoch, NodeId primary, VersionVector
     }
 
     /// <summary>Pushes the keys that satisfy <see cref="Needs"/>.</summary>
-    public void OnListed(IEnumerable<BucketKey> keys, List<RetireEffect> effects)
+    /// <param name="keys">The listed keys.</param>
+    /// <param name="held">The fallback's origins after the listing, which any loss of data clears.</param>
+    /// <param name="effects">Receives the effects.</param>
+    public void OnListed(IEnumerable<BucketKey> keys, VersionVector held, List<RetireEffect> effects)
     {
         if (_ended)
             return;
+
+        // Two fallbacks acknowledge a write, and the listing omits this one's copy because it is unreadable. If the primary
+        // adopted the write's dot, it would drop the other fallback's copy as reaped.
+        if (!held.Covers(origins))
+        {
+            End(isRetired: false, effects);
+            return;
+        }
+
         _waiting.UnionWith(keys);
         foreach (var key in _waiting.Order())
             effects.Add(new RetireEffect.Push(primary, epoch, key));

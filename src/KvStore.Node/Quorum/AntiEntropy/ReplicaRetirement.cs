@@ -116,11 +116,15 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
         _rounds++;
         Invariant.Check(!_isPushing && _pushes.Count == 0, "no state of an earlier retirement round is left to send");
         _round = new RetireRound(host.Replica.Fence, primary, origins);
-
-        // A request or its reply is lost. Without the timer, this round would keep every later one from starting.
-        host.StartTimer(this, settings.Timeout, () => Run(round => round.OnFailed));
+        RestartTimeout();
         Run(round => round.Start);
     }
+
+    /// <summary>
+    /// Without a timeout, a round whose request or reply is lost would keep every later one from starting. It covers one step,
+    /// because a round that sends many states would otherwise time out at every attempt.
+    /// </summary>
+    private void RestartTimeout() => host.StartTimer(this, settings.Timeout, () => Run(round => round.OnFailed));
 
     private void RetryLater() => host.StartTimer(_retry, settings.RetryAfter, StartRound);
 
@@ -138,7 +142,7 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
     {
         var call = host.Call(_ =>
         {
-            if (host.Replica.IsRetired) return;
+            if (!NeedsRound) return;
             // A dot was minted before the drop ran, so the copy remains. If it does not, the retry has nothing to drop.
             _waiting[drop.Key] = (drop, hints);
             RetryLater();
@@ -166,8 +170,8 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
                 });
                 break;
             case RetireEffect.ListKeys:
-                host.List(ListingFilter.Where(round.Needs), entries =>
-                    RunIf(round, followUps => round.OnListed(entries.Select(entry => entry.Key), followUps)));
+                host.List(ListingFilter.Where(round.Needs), entries => RunIf(
+                    round, followUps => round.OnListed(entries.Select(entry => entry.Key), host.Replica.Origins, followUps)));
                 break;
             case RetireEffect.Push push:
                 _pushes.Enqueue(push);
@@ -218,6 +222,7 @@ internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings s
             Ask(round, push.Primary, store, (stored, followUps) =>
             {
                 _isPushing = false;
+                RestartTimeout();
                 if (stored is ReplicaProtocol.ReplicaStored) round.OnStored(push.Key, followUps);
                 else round.OnFailed(followUps);
                 PushNext(round);

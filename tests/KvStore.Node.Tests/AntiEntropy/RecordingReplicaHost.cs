@@ -1,0 +1,89 @@
+using KvStore.Core.AntiEntropy;
+using KvStore.Core.Clocks;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Replication;
+using KvStore.Node.AntiEntropy;
+using KvStore.Node.Disk;
+using KvStore.Wire;
+
+namespace KvStore.Node.Tests.AntiEntropy;
+
+/// <summary>Records the listing requests, calls, timers and messages. The test supplies their results.</summary>
+internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IReplicaHost
+{
+    public static readonly PartitionId OnlyPartition = new(7);
+
+    public int Listings { get; private set; }
+
+    public List<IWireMessage> Sent { get; } = [];
+
+    public Action<object>? OnReply { get; private set; }
+
+    public Action<IReadOnlyList<KeyHash>>? OnListed { get; private set; }
+
+    public NodeId Self => new(1, 2);
+
+    public PartitionId Partition => OnlyPartition;
+
+    public ReplicaTime Now => new(TimeSpan.FromMinutes(1), 60_000);
+
+    public IReadOnlyList<NodeId> OtherPrimaries { get; init; } = [];
+
+    public IEnumerable<NodeId> SurvivingPeers => [];
+
+    public Queue<Action<ReplicaEffect>> Calls { get; } = [];
+
+    public (TimeSpan After, Action Action) LastTimer { get; private set; }
+
+    public int TimersStarted { get; private set; }
+
+    public BackgroundPace Pace { get; init; } = null!;
+
+    public Replica Replica { get; } =
+        new(OnlyPartition, meta ?? ReplicaMeta.New, stoppedCleanly: true, new HashTree(1), new ReplicaOptions());
+
+    public List<ReplicaEffect> Effects { get; } = [];
+
+    public void List(ListingFilter wanted, Action<IReadOnlyList<KeyHash>> done) => OnListed = done;
+
+    public void MayHold(ListingFilter filter, Action<bool> done) => throw new NotSupportedException();
+
+    public void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done) => Listings++;
+
+    public void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null) => throw new NotSupportedException();
+
+    public void RemoveDue(DueKey entry) => throw new NotSupportedException();
+
+    public ulong NewNumber() => 1;
+
+    public CallId Call(Action<ReplicaEffect> done)
+    {
+        Calls.Enqueue(done);
+        return CallId.None;
+    }
+
+    public void Send(NodeId node, IWireMessage message) => Sent.Add(message);
+
+    public void Ask(NodeId node, IWireMessage message, Action<object> done)
+    {
+        Sent.Add(message);
+        OnReply = done;
+    }
+
+    public void ClearPendingRequests() => OnReply = null;
+
+    public bool IsLinked(NodeId node) => OtherPrimaries.Contains(node);
+
+    public void WhenStored(Action done) => throw new NotSupportedException();
+
+    public void Publish(object fact) => throw new NotSupportedException();
+
+    public void StartTimer(object timer, TimeSpan after, Action action)
+    {
+        LastTimer = (after, action);
+        TimersStarted++;
+    }
+
+    public void StopTimer(object timer) => LastTimer = default;
+}
