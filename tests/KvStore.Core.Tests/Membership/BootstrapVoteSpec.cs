@@ -148,6 +148,23 @@ public sealed class BootstrapVoteSpec
         Assert.Equal(BootstrapReply.Granted, voter.OnAsked(Ids[0], 1, lastHeard + BootstrapVote.MaxSilence));
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_voter_stops_waiting_for_a_candidate_only_if_that_has_no_connection(bool isConnected, bool votesAgain)
+    {
+        var voter = new BootstrapVote(Ids[2], Started, isFirstStart: true);
+        voter.OnAsked(Ids[0], 1, Started);
+        voter.OnConnections(Started, _ => isConnected);
+        voter.OnConnections(Later, _ => isConnected);
+        Assert.Equal(BootstrapReply.Refused, voter.OnAsked(Ids[1], 1, Later));
+
+        var now = Started + BootstrapVote.MaxDisconnection;
+        voter.OnConnections(now, _ => isConnected);
+
+        Assert.Equal(votesAgain, voter.OnAsked(Ids[1], 1, now) == BootstrapReply.Granted);
+    }
+
     [Fact]
     public void A_majority_forms_no_cluster_if_another_node_is_in_one()
     {

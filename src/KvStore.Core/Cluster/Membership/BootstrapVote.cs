@@ -13,7 +13,8 @@ namespace KvStore.Core.Membership;
 /// that forms a cluster holds valid promises from a majority, including its own; (4) a repeated request does not extend a
 /// promise, so the votes of a split election are eventually released; (5) a node neither stands nor gives a new promise
 /// while a peer may be in a cluster, because a join can take longer than any promise; (6) a candidate forms no cluster before all
-/// reachable members have answered. The last two disregard a peer after <see cref="MaxSilence"/>.</para>
+/// reachable members have answered. The last two disregard a peer after <see cref="MaxSilence"/>, or after
+/// <see cref="MaxDisconnection"/>.</para>
 /// </summary>
 /// <param name="self">The node that votes.</param>
 /// <param name="started">The monotonic time at which it started.</param>
@@ -29,6 +30,9 @@ internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstS
     /// <summary>The time after which a peer that does not answer no longer holds up the vote.</summary>
     public static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(1);
 
+    /// <summary>The same for a peer without a connection. A slow node keeps its connections, and a dead one does not.</summary>
+    public static readonly TimeSpan MaxDisconnection = TimeSpan.FromSeconds(8);
+
     /// <summary>A request with this round or a higher one asks only whether the node is in a cluster.</summary>
     public const uint FirstInquiry = 1u << 31;
 
@@ -37,6 +41,7 @@ internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstS
 
     /// <summary>The peers that are in a cluster, or may have formed one with this node's vote, with an expiry.</summary>
     private readonly Dictionary<NodeId, TimeSpan> _possibleMembers = [];
+    private readonly Dictionary<NodeId, TimeSpan> _disconnectedSince = [];
     private List<NodeId> _reachable = [];
     private NodeId _promisedTo;
     private TimeSpan _promisedUntil = isFirstStart ? started : started + PromiseDuration;
@@ -48,6 +53,23 @@ internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstS
 
     /// <summary>Ends the vote because this node has joined a cluster.</summary>
     public void OnMember() => _isDecided = true;
+
+    /// <summary>Stops waiting for the peers that seem to have died. Call periodically, before <see cref="OnTick"/>.</summary>
+    public void OnConnections(TimeSpan now, Func<NodeId, bool> isConnected)
+    {
+        foreach (var peer in _possibleMembers.Keys.ToList())
+        {
+            if (isConnected(peer))
+            {
+                _disconnectedSince.Remove(peer);
+                continue;
+            }
+
+            _disconnectedSince.TryAdd(peer, now);
+            if (now - _disconnectedSince[peer] >= MaxDisconnection)
+                _possibleMembers.Remove(peer);
+        }
+    }
 
     /// <summary>Starts or continues a candidacy. Call periodically while this node is not in a cluster.</summary>
     /// <param name="now">The monotonic clock.</param>
@@ -81,6 +103,7 @@ internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstS
     {
         if (_isDecided)
             return BootstrapReply.IsMember;
+        _disconnectedSince.Remove(from);
         if (round >= FirstInquiry || IsPromisedToOther(from, now))
             return BootstrapReply.Refused;
         if (_promisedTo == from && now < _promisedUntil)
@@ -100,6 +123,7 @@ internal sealed class BootstrapVote(NodeId self, TimeSpan started, bool isFirstS
     {
         if (_isDecided)
             return;
+        _disconnectedSince.Remove(from);
         if (answer == BootstrapReply.IsMember)
         {
             _possibleMembers[from] = now + MaxSilence;

@@ -6,6 +6,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
+using KvStore.Node.Settings;
 using KvStore.Wire;
 
 namespace KvStore.Node.Membership;
@@ -14,18 +15,19 @@ namespace KvStore.Node.Membership;
 /// /user/kv/seat: joins this node to the Akka cluster, which is used for client discovery and the partition timers but not for
 /// data placement. It joins through the ring's members, and forms a new cluster only if a majority of them are in none and grant
 /// it their vote (<see cref="BootstrapVote"/>). It does nothing if the application configures seed nodes or joins by itself.
-/// As a member, it watches for a second cluster. Parent: the node supervisor. The vote survives a restart, because promises are
-/// binding.
+/// As a member, it watches for a second cluster, and makes room for restarted nodes (<see cref="RejoinWatch"/>). Parent: the node
+/// supervisor. The vote survives a restart, because promises are binding.
 /// </summary>
 internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan TickEvery = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan CheckSplitEvery = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CheckMembersEvery = TimeSpan.FromSeconds(5);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ClusterContext _node;
     private readonly Cluster _cluster;
     private readonly BootstrapVote _vote;
+    private readonly RejoinWatch _rejoins = new(!ConfigurationFiles.IsStandalone(Context.System.Settings.Config));
     private readonly List<BootstrapEffect> _effects = [];
     private bool _hasPromised;
 
@@ -36,7 +38,11 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
         Receive<CurrentRing.RingChanged>(_ => Join());
         Receive<NodeProtocol.BootstrapRequest>(OnAsked);
         Receive<NodeProtocol.BootstrapResponse>(OnAnswered);
-        Receive<CheckSplit>(_ => OnCheckSplit());
+        Receive<CheckMembers>(_ =>
+        {
+            CheckSplit();
+            AdmitRestartedNodes();
+        });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -92,12 +98,13 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
         {
             _vote.OnMember();
             Timers.CancelAll();
-            Timers.StartPeriodicTimer(CheckSplit.Instance, CheckSplit.Instance, CheckSplitEvery);
+            Timers.StartPeriodicTimer(CheckMembers.Instance, CheckMembers.Instance, CheckMembersEvery);
             return;
         }
         // If this node's promise completed the majority, the cluster now exists. Join without waiting for Akka.NET's own retry.
         if (_hasPromised) Join();
         _hasPromised = false;
+        _vote.OnConnections(Now, _node.Peers.IsLinked);
         Do(() => _vote.OnTick(Now, Ring, IsReachable, _effects));
     }
 
@@ -118,7 +125,7 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
         else Do(() => _vote.OnAnswered(answered.From, answered.Round, answered.Answer, Now, Ring, _effects));
     }
 
-    private void OnCheckSplit()
+    private void CheckSplit()
     {
         var present = _cluster.State.Members.Select(member => $"{member.Address.Host}:{member.Address.Port}")
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
@@ -133,6 +140,28 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
                 string.Join(", ", _node.Split.Outsiders));
         foreach (var peer in absent) Perform(new BootstrapEffect.RequestVote(peer, BootstrapVote.FirstInquiry));
     }
+
+    private void AdmitRestartedNodes()
+    {
+        if (_cluster.DowningProvider is not (RingDowning or EmbeddedDowning { UsesSplitBrainResolver: false })) return;
+        var state = _cluster.State;
+        // Akka.NET downs the old member of a node when that asks to join again.
+        var waiting = NodesOf(state.Members.Where(member => member.Status == MemberStatus.Down)).Count(IsReachable);
+        var blockers = state.Members.Where(state.Unreachable.Contains)
+            .Where(member => member.Status is not (MemberStatus.Down or MemberStatus.Exiting))
+            .Where(member => _node.Peers.NodeAt(member.Address) is not null).ToList();
+        if (!_rejoins.ShouldDown(Now, Ring, waiting, [.. NodesOf(blockers)], _node.Reachability.Absent)) return;
+        foreach (var member in blockers)
+        {
+            _log.Warning(
+                "{Address} does not answer, and keeps restarted nodes out of the Akka cluster. It was removed from that cluster, "
+                + "and joins it again at its next start. The ring and the data are not affected", member.Address);
+            _cluster.Down(member.Address);
+        }
+    }
+
+    private IEnumerable<NodeId> NodesOf(IEnumerable<Member> members) =>
+        members.Select(member => _node.Peers.NodeAt(member.Address)).OfType<NodeId>();
 
     private bool IsReachable(NodeId node) => _node.Peers.IsLinked(node) && _node.Reachability.IsReachable(node);
 
@@ -159,9 +188,9 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
         }
     }
 
-    private sealed class CheckSplit : ILocalMessage
+    private sealed class CheckMembers : ILocalMessage
     {
-        public static readonly CheckSplit Instance = new();
+        public static readonly CheckMembers Instance = new();
     }
 
     private sealed class Tick : ILocalMessage

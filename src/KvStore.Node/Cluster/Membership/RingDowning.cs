@@ -8,7 +8,8 @@ namespace KvStore.Node.Membership;
 /// <summary>
 /// A node's downing provider. It downs a member of the Akka cluster only if its node was removed from the ring or has restarted
 /// at another address. A minority therefore keeps serving, as do all nodes while one is dead. Akka.NET itself replaces a node
-/// that restarts at the same address. Configured by <c>akka.cluster.downing-provider-class</c>.
+/// that restarts at the same address, with the help of <see cref="RejoinWatch"/> if another one is dead. Configured by
+/// <c>akka.cluster.downing-provider-class</c>.
 /// </summary>
 internal sealed class RingDowning : IDowningProvider
 {
