@@ -39,8 +39,9 @@ internal static class NodeOpening
                     + "Set it to the id that this node has in kv-store.cluster.members"]);
         // A founder's directory may be empty only when the cluster is new.
         var mayBeEmpty = startup.Init || settings.Cluster.Members.Count == 0;
+        var spaceWait = new SpaceWait(system, settings.Storage.Directory) { Announce = startup.Announce };
         await RetryUntilSpace(
-            system, new SpaceWait(system, settings.Storage.Directory), "open its data",
+            system, spaceWait, "open its data",
             () => FormerData.Open(system, settings, startup, () => OpenData(disk, settings, startup, mayBeEmpty)));
         var data = disk.Data;
         settings = settings.Of(data.Identity.Node);
@@ -59,7 +60,7 @@ internal static class NodeOpening
         }
         progress.Enter(StartSteps.Ring);
         if (first is not null)
-            await RetryUntilSpace(system, disk.SpaceWait, "record its cluster", () => data.Join(
+            await RetryUntilSpace(system, spaceWait, "record its cluster", () => data.Join(
                 first.Cluster, InitialMetaOf(settings, first, startup.Init), isListed ? null : WireCodec.EncodeRing(first)));
 
         network.Introduce(data.Identity.Cluster, settings.Id, startup.JoinsByItself);

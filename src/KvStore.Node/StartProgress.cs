@@ -13,14 +13,17 @@ internal sealed class StartProgress : IDisposable
 {
     private readonly ILoggingAdapter _log;
     private readonly LocalNode _local;
+    private readonly Action<string>? _announce;
     private readonly ICancelable _timer;
     private volatile Func<string> _step = () => StartSteps.Data;
     private volatile string? _logged;
 
     /// <param name="system">The node's actor system.</param>
-    /// <param name="interval">The time between the checks for a new step.</param>
-    public StartProgress(ActorSystem system, TimeSpan interval)
+    /// <param name="startup">The options of the start.</param>
+    public StartProgress(ActorSystem system, NodeStartup startup)
     {
+        var interval = startup.ProgressInterval;
+        _announce = startup.Announce;
         _log = Logging.GetLogger(system, typeof(KvNode));
         _local = LocalNode.Of(system);
         _local.StartStep = () => _step();
@@ -49,6 +52,7 @@ internal sealed class StartProgress : IDisposable
         var step = _step();
         if (step == _logged) return;
         _logged = step;
-        _log.Info(StartSteps.StillStarting + "{Step}", step);
+        if (_log.IsInfoEnabled) _log.Info(StartSteps.StillStarting + "{Step}", step);
+        else _announce?.Invoke(StartSteps.StillStarting + step);
     }
 }

@@ -64,7 +64,11 @@ internal static class Program
                 NativeHeap.LimitRetention();
             }
             node = node.Under(FolderOf(arguments.ConfigFile));
-            var startup = new NodeStartup(NodeId.Read(RandomNumberGenerator.GetBytes(NodeId.Size))) { Init = arguments.Init };
+            var startup = new NodeStartup(NodeId.Read(RandomNumberGenerator.GetBytes(NodeId.Size)))
+            {
+                Init = arguments.Init,
+                Announce = Console.Error.WriteLine,
+            };
             if (arguments.Recover) return await RecoverMode.Run(configuration, node, startup, arguments);
             ListenerPorts.EnsureFree(listeners);
             if (tls is not null) keys?.Write(tls);

@@ -62,6 +62,14 @@ public sealed class StartWaitSpec : IDisposable
     }
 
     [Fact]
+    public void The_tail_of_a_log_keeps_the_reason_of_a_refusal()
+    {
+        Log([.. Enumerable.Repeat("[ERROR] other", 5), "KvStore.Server: Replace it.", .. Enumerable.Repeat("[INFO] noise", 50)]);
+
+        Assert.Contains("KvStore.Server: Replace it.", new StartLog(_log).Tail(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_last_words_of_a_node_count_until_it_has_started_again()
     {
         Log("KvStore.Server: Replace it.");

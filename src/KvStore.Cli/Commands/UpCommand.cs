@@ -200,10 +200,8 @@ internal static class UpCommand
         var reasons = await Task.WhenAll(started.Where(node => node.IsAdmitted)
             .Select(node => NodeProcess.WhyWaitingForVersion(node, directory.KeysOf(cluster), cancelled)));
         if (Array.Find(reasons, reason => reason is not null) is not { } why) return null;
-        var logs = started.Where(node => !NodeProcess.IsRunning(node))
-            .Select(node => $"\nNode {node.Index} has stopped. Its log:\n{NodeProcess.LogTail(directory, node)}");
         return $"the cluster serves no requests yet. {why} The waiting nodes keep running; {Installation.Kv} down stops them."
-            + string.Concat(logs);
+            + NodeProcess.LogsOfStopped(directory, started);
     }
 
     /// <summary>
@@ -226,6 +224,12 @@ internal static class UpCommand
             catch (CliException problem) when (NodeProcess.HasEndedInOrder(node))
             {
                 ended.Add((node, problem));
+            }
+            catch (CliException problem)
+            {
+                // The cause may be another node's refusal to start.
+                var others = NodeProcess.LogsOfStopped(directory, started.Where(other => other.Id != node.Id));
+                throw new CliException(problem.ExitCode, problem.Message + others);
             }
         }
         if (ended.Count == 0 && !cluster.IsFounded) return cluster;
@@ -272,8 +276,9 @@ internal static class UpCommand
         if (stopped.FirstOrDefault(node => !NodeProcess.HasEndedInOrder(node)) is not { } failed) return;
         throw new CliException(
             ExitCode.Failed,
-            $"node {failed.Index} has stopped. Its log:\n{NodeProcess.LogTail(directory, failed)}\n"
-            + $"The other nodes keep running; {Installation.Kv} status shows their state.");
+            $"node {failed.Index} has stopped. Its log:\n{NodeProcess.LogTail(directory, failed)}"
+            + NodeProcess.LogsOfStopped(directory, stopped.Where(node => node.Id != failed.Id))
+            + $"\nThe other nodes keep running; {Installation.Kv} status shows their state.");
     }
 
     private static void Print(ClusterLayout cluster, string scheme, bool json)

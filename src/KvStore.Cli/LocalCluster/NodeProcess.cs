@@ -84,8 +84,8 @@ internal static class NodeProcess
             if (reason is StartupCheck.Alone or StartupCheck.Joining or StartupCheck.CatchingUp) return;
             if (wait.IsOver(waited.Elapsed, reason))
                 throw new CliException(ExitCode.Failed,
-                    $"node {node.Index} was not ready in {StartWait.Limit.TotalSeconds} s and was stopped. Its log:\n"
-                    + $"{LogTail(directory, node)}");
+                    $"node {node.Index} was not ready in {StartWait.Limit.TotalSeconds} s and was stopped. "
+                    + $"{reason.Trim()} Its log:\n{LogTail(directory, node)}".TrimStart());
             await Task.Delay(50, cancelled);
         }
     }
@@ -169,6 +169,11 @@ internal static class NodeProcess
     }
 
     public static string LogTail(ClusterDirectory directory, LocalNode node) => LogOf(directory, node).Tail();
+
+    /// <summary>Returns the logs of those nodes that have stopped, each after a line break.</summary>
+    public static string LogsOfStopped(ClusterDirectory directory, IEnumerable<LocalNode> nodes) => string.Concat(
+        nodes.Where(node => !IsRunning(node))
+            .Select(node => $"\nNode {node.Index} has stopped. Its log:\n{LogTail(directory, node)}"));
 
     /// <summary>Returns the log since this command has started the node, or else all of it.</summary>
     public static StartLog LogOf(ClusterDirectory directory, LocalNode node) =>

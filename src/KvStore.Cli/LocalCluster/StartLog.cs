@@ -19,18 +19,18 @@ internal sealed class StartLog(string file, long offset = 0)
     /// <summary>Returns the log of a start that is about to begin.</summary>
     public static StartLog FromEndOf(string file) => new(file, File.Exists(file) ? new FileInfo(file).Length : 0);
 
-    /// <summary>Returns the last lines, after the first errors that they have pushed out.</summary>
+    /// <summary>Returns the last lines, after the first errors and the last words that they have pushed out.</summary>
     public string Tail()
     {
         var lines = Lines().ToList();
         if (lines.Count == 0) return "(no log)";
         var errors = lines.SkipLast(TailLines).Where(line => line.StartsWith("[ERROR]", StringComparison.Ordinal));
-        return string.Join('\n', errors.Take(EarlierErrors).Concat(lines.TakeLast(TailLines)));
+        var lastWords = lines.SkipLast(TailLines).Where(IsFarewell).TakeLast(1);
+        return string.Join('\n', errors.Take(EarlierErrors).Concat(lastWords).Concat(lines.TakeLast(TailLines)));
     }
 
     /// <summary>Returns why a node has stopped, with what to do, or null if it has not said so.</summary>
-    public string? WhyStopped() => Lines().TakeLast(FarewellLines)
-        .LastOrDefault(line => line.StartsWith(Farewell, StringComparison.Ordinal))?[Farewell.Length..];
+    public string? WhyStopped() => Lines().TakeLast(FarewellLines).LastOrDefault(IsFarewell)?[Farewell.Length..];
 
     /// <summary>Returns the last of the <see cref="StartSteps"/> that the node has named, or null.</summary>
     public string? LastStep()
@@ -41,6 +41,8 @@ internal sealed class StartLog(string file, long offset = 0)
 
     /// <summary>Returns the number of warnings that the disk is full. They are a minute apart.</summary>
     public int CountSpaceWarnings() => Lines().Count(line => line.Contains(StartSteps.WaitsForSpace, StringComparison.Ordinal));
+
+    private static bool IsFarewell(string line) => line.StartsWith(Farewell, StringComparison.Ordinal);
 
     private IEnumerable<string> Lines()
     {

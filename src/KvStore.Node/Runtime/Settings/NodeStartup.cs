@@ -56,4 +56,7 @@ public sealed record NodeStartup(NodeId FreshId)
 
     /// <summary>How often a starting node logs its step, if that has changed. Tests lower it.</summary>
     internal TimeSpan ProgressInterval { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Receives the messages about a slow start that the log level hides. kv needs them to end its wait.</summary>
+    internal Action<string>? Announce { get; init; }
 }

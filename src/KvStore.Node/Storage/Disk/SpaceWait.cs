@@ -18,6 +18,9 @@ internal sealed class SpaceWait(ActorSystem system, string directory)
     private readonly Lock _gate = new();
     private TimeSpan? _warnedAt;
 
+    /// <summary>Receives the warning if the log level hides it.</summary>
+    public Action<string>? Announce { get; init; }
+
     /// <summary>Runs a step once. If it lacks space, warns and returns false.</summary>
     public bool Try(string purpose, Action step)
     {
@@ -43,7 +46,9 @@ internal sealed class SpaceWait(ActorSystem system, string directory)
             if (now - _warnedAt < WarnEvery) return;
             _warnedAt = now;
         }
-        Logging.GetLogger(system, typeof(SpaceWait)).Warning(
+        var log = Logging.GetLogger(system, typeof(SpaceWait));
+        if (!log.IsWarningEnabled) Announce?.Invoke($"{StartSteps.WaitsForSpace} to {purpose}");
+        log.Warning(
             StartSteps.WaitsForSpace + " to {Purpose}. Free space on the disk of {Directory}, but delete none of the node's "
             + "files. The node then continues by itself", purpose, directory);
     }
