@@ -30,12 +30,12 @@ public sealed class DataSafetySpec
     }
 
     [Fact]
-    public void Full_disks_are_named_beside_their_intact_copies()
+    public void The_copies_on_full_disks_are_not_intact()
     {
         NodeId[] full = [Rings.Node(1), Rings.Node(2)];
         var safety = DataSafety.Of(Ring, node => full.Contains(node) ? new CopyReport(0, 0, CopyFaults.DiskFull) : default);
 
-        Assert.StartsWith("The data is degraded. Intact copies: 3 of 3", safety.Summary, StringComparison.Ordinal);
+        Assert.StartsWith("The data is at risk. Intact copies: 1 of 3", safety.Summary, StringComparison.Ordinal);
         Assert.Contains("2 disks are full", safety.Summary, StringComparison.Ordinal);
     }
 

@@ -1,4 +1,3 @@
-using System.Numerics;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -44,12 +43,12 @@ internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList
         $"The data is {Label.Replace('_', ' ')}. Intact copies: " + string.Join("; ", Copies.Select(one => one.Describe())) + "."
         + FullDisksWarning;
 
-    /// <summary>A copy on a full disk is intact, so the counts alone would not show that it falls behind.</summary>
+    /// <summary>The counts alone would suggest that the copies on full disks are lost.</summary>
     private string FullDisksWarning => Problems.Count(problem => problem.Kind == DiskFull) switch
     {
         0 => "",
-        1 => " One disk is full, so its copies miss new writes.",
-        var count => $" {count} disks are full, so their copies miss new writes, and writes may be refused.",
+        1 => " One disk is full, so its copies miss new writes and do not count.",
+        var count => $" {count} disks are full, so their copies miss new writes and do not count. Writes may be refused.",
     };
 
     /// <param name="ring">The ring.</param>
@@ -74,13 +73,14 @@ internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList
         var counts = (
             from partition in ring.Partitions
             let primaries = ring.PreferenceList(partition, copies).Primaries
-            let intact = primaries.Count(node => reports[node] is { } report && !CopyReport.Has(SetIn(report), partition))
+            let intact = primaries.Count(node => reports[node] is { } report && IsIntact(report, partition))
             select (Wanted: primaries.Length, Intact: intact)).ToList();
         return new CopyCount(
             isStrong, counts.Min(one => one.Wanted), counts.Min(one => one.Intact), counts.Count(one => one.Intact < one.Wanted),
             counts.Count(one => one.Intact <= one.Wanted / 2));
 
-        BigInteger SetIn(CopyReport report) => isStrong ? report.Logs : report.Keys;
+        bool IsIntact(CopyReport report, PartitionId partition) =>
+            !report.Faults.HasFlag(CopyFaults.DiskFull) && !CopyReport.Has(isStrong ? report.Logs : report.Keys, partition);
     }
 
     private static string RemedyOfLoss(Ring ring, NodeId node, HashSet<NodeId> down, MissingQuorum? quorum) =>

@@ -18,7 +18,11 @@ internal static class NodeSafety
     {
         if (node.Ring.Value is not { IsAutomatic: true } ring) return false;
         var now = node.Disk.ActorSystem.Scheduler.MonotonicClock;
-        return DataSafety.Of(ring, member => Counts(member) ? ReportOf(node, member) : null).Level != SafetyLevel.AtRisk;
+        return DataSafety.Of(ring, member => Counts(member) ? AsSource(member) : null).Level != SafetyLevel.AtRisk;
+
+        // The spared member's copies can also be rebuilt from a full disk.
+        CopyReport? AsSource(NodeId member) =>
+            ReportOf(node, member) is { } report ? report with { Faults = report.Faults & ~CopyFaults.DiskFull } : null;
 
         // If all nodes were restored from snapshots, those that have just connected may be about to stop too.
         bool Counts(NodeId member) =>
