@@ -37,7 +37,7 @@ public sealed class PreparedPartSpec
     {
         PrepareOnTwo(Increment);
         _a.Restart(isClean);
-        var (first, claim) = (Assert.Single(_a.Replica.Reserved.Parts.CheckOverdue()).FirstDot, _a.Replica.SeenClaim);
+        var (first, claim) = (Assert.Single(_a.Replica.Reserved.Parts.CheckOverdue()).Part.FirstDot, _a.Replica.SeenClaim);
         Assert.False(_a.Replica.Seen.Covers(first) || claim.Origins.Covers(first) || claim.Watermarks.Covers(first));
         Assert.False(_a.Replica.OnSeenRequest(PartReplica.Epoch, [])!.Value.Seen.Covers(first));
     }

@@ -178,14 +178,18 @@ internal sealed class HeldParts
         _lowest.Clear();
     }
 
-    /// <summary>Returns the parts whose coordinators seem to have failed. Call it about once a second.</summary>
-    public List<PreparedPart> CheckOverdue()
+    /// <summary>
+    /// Returns the parts whose coordinators may have failed, and whether one that runs may need more time. Call it about once a
+    /// second.
+    /// </summary>
+    public List<(PreparedPart Part, bool MayNeedLonger)> CheckOverdue()
     {
-        var overdue = new List<PreparedPart>();
+        var overdue = new List<(PreparedPart, bool)>();
         foreach (var entry in _entries.Values.SelectMany(static entries => entries))
         {
             entry.Checks++;
-            if (entry.Checks >= PartRecovery.ChecksBefore(entry.Part.Keys.Length)) overdue.Add(entry.Part);
+            var mayNeedLonger = entry.Checks < PartRecovery.ChecksBefore(entry.Part.Keys.Length);
+            if (entry.Checks >= PartRecovery.MinChecks) overdue.Add((entry.Part, mayNeedLonger));
         }
 
         return overdue;

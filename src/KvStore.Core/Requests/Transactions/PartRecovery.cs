@@ -12,17 +12,20 @@ namespace KvStore.Core.Transactions;
 /// <param name="timeout">The time allowed for each step.</param>
 internal sealed class PartRecovery(TransactionName name, BucketKey key, TimeSpan timeout) : IStepSequence
 {
+    /// <summary>The checks after which any part is overdue if its coordinator's node is down or has restarted.</summary>
+    public const int MinChecks = 3;
+
     /// <summary>The most checks after which a part is overdue.</summary>
     public const int MaxChecks = 15;
 
-    private const int MinChecks = 3, KeysPerCheck = 32;
+    private const int KeysPerCheck = 32;
 
     /// <summary>The chosen decision; null until it is known.</summary>
     public TransactionDecision? Decision { get; private set; }
 
     /// <summary>
-    /// Returns the number of checks, a second apart, after which a part is overdue. One with many keys may belong to a script
-    /// with as many in every partition, whose other parts take seconds to prepare.
+    /// Returns the number of checks, a second apart, after which a part is overdue although its coordinator's node runs. One with
+    /// many keys may belong to a script with as many in every partition, whose other parts take seconds to prepare.
     /// </summary>
     public static int ChecksBefore(int keys) => Math.Min(MinChecks + (keys / KeysPerCheck), MaxChecks);
 

@@ -120,6 +120,9 @@ internal sealed class PeerAddress(NodeId node, Address address, CurrentHealth? h
     /// <summary>The id of the peer's data set, or null if this node has neither met the peer nor heard of it.</summary>
     internal ulong? DataSet => StartRecord is { } record && PeerStartRecord.TryRead(record, out var last) ? last.DataSet : null;
 
+    /// <summary>The number of the peer's start at its last handshake, or null if there has been none.</summary>
+    internal uint? Start => StartRecord is { } record && PeerStartRecord.TryRead(record, out var last) ? last.Start : null;
+
     /// <summary>The send time of the link's oldest unanswered request, or null. Only the link's actor sets it.</summary>
     internal TimeSpan? OldestRequestAt
     {

@@ -39,8 +39,9 @@ internal sealed class ReservationWatch(PartitionTimers timers, Action<object> pu
         foreach (var held in check.Found)
         {
             var checks = _checksByStamp[held.Stamp] = before.GetValueOrDefault(held.Stamp) + 1;
-            var isOverdue = checks >= PartRecovery.ChecksBefore(held.KeyHashes.Length);
-            if (isOverdue && held.IsValidIn(ring)) publish(new OverduePart(held.Transaction, held.Key));
+            if (checks < PartRecovery.MinChecks || !held.IsValidIn(ring)) continue;
+            var mayNeedLonger = checks < PartRecovery.ChecksBefore(held.KeyHashes.Length);
+            publish(new OverduePart(held.Transaction, held.Key) { MayNeedLonger = mayNeedLonger });
         }
     }
 

@@ -21,8 +21,8 @@ internal sealed class ReplicaReservations(IReplicaHost host, ReplicaContext cont
         foreach (var overdue in host.Replica.Reserved.CheckOverdue(held => held.IsValidIn(buckets.Find(held.Bucket))))
             host.Publish(new TransactionsActor.Overdue(overdue));
         if (host.Replica.Role != ReplicaRole.Primary) return;
-        foreach (var part in Parts.CheckOverdue().Where(IsValid))
-            host.Publish(new OverduePart(part.Name, part.Keys[0]) { Holder = self });
+        foreach (var (part, mayNeedLonger) in Parts.CheckOverdue().Where(held => IsValid(held.Part)))
+            host.Publish(new OverduePart(part.Name, part.Keys[0]) { Holder = self, MayNeedLonger = mayNeedLonger });
         foreach (var part in Parts.All.Where(held => !IsValid(held)).ToList()) End(part, TransactionDecision.Abort);
     }
 

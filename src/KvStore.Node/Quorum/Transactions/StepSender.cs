@@ -20,17 +20,20 @@ internal sealed class StepSender(Alarms alarms, Func<IActorRef> coordinator, IAc
     private readonly Dictionary<long, Sent> _sent = [];
     private readonly SessionNumbers _numbers = new();
 
-    public void Send(StepRequest request, Action<StepResult> done, int replyLimit = 0) =>
-        Send(request.Key, request.Step.Encode(), request.Delay, request.Deadline, replyLimit, reply => done(
-            reply is ClientProtocol.CommandDone command
-                ? StepResult.Of(command.Result, command.Failure, command.Answer)
-                : new StepResult(StepOutcome.NotDone, Failure: CommandFailure.TooFewPrimaries)));
+    public void Send(StepRequest request, Action<StepResult> done, int replyLimit = 0, bool isInspection = false) => Send(
+        request.Key, request.Step.Encode(), request.Delay, request.Deadline, replyLimit, reply => done(ResultOf(reply)),
+        isInspection);
 
     public void Send(
-        BucketKey key, ReadOnlyMemory<byte> request, TimeSpan delay, TimeSpan deadline, int replyLimit, Action<IWireMessage> done)
+        BucketKey key, ReadOnlyMemory<byte> request, TimeSpan delay, TimeSpan deadline, int replyLimit, Action<IWireMessage> done,
+        bool isInspection = false)
     {
         var number = _numbers.Begin();
-        var command = new ClientProtocol.RunCommand(new(session, number), key, request, default) { ReplyLimit = replyLimit };
+        var command = new ClientProtocol.RunCommand(new(session, number), key, request, default)
+        {
+            ReplyLimit = replyLimit,
+            IsInspection = isInspection,
+        };
         var sent = _sent[(long)number] = new Sent(command, deadline, new TaggedRef(self, (long)number), done);
         if (alarms.Now + delay < deadline) AttemptAfter(sent, delay);
         else End(sent);
@@ -47,6 +50,10 @@ internal sealed class StepSender(Alarms alarms, Func<IActorRef> coordinator, IAc
     {
         foreach (var sent in _sent.Values) alarms.Cancel(sent.Alarm);
     }
+
+    private static StepResult ResultOf(IWireMessage reply) => reply is ClientProtocol.CommandDone command
+        ? StepResult.Of(command.Result, command.Failure, command.Answer)
+        : new StepResult(StepOutcome.NotDone, Failure: CommandFailure.TooFewPrimaries);
 
     private void AttemptAfter(Sent sent, TimeSpan pause)
     {

@@ -39,7 +39,7 @@ internal sealed class TransactionsActor : ReceiveActor
     private readonly RequestContext _context;
     private readonly Func<IActorRef> _coordinator;
     private readonly int _limit, _number;
-    private readonly ulong _session;
+    private readonly ulong _start, _session;
     private readonly StepSender _steps;
     private readonly HashSet<OverduePart> _overdue = [];
     private readonly DecisionSender _decisions;
@@ -53,7 +53,8 @@ internal sealed class TransactionsActor : ReceiveActor
     public TransactionsActor(RequestContext context, Func<IActorRef> coordinator, ulong start, int limit, int number)
     {
         (_context, _coordinator, _limit, _number) = (context, coordinator, limit, number);
-        _session = SessionOf(context.Self, start, number, Now);
+        _start = start;
+        _session = CoordinatorMark.Apply(SessionOf(context.Self, start, number, Now), context.Self, start);
         _steps = new StepSender(context.Alarms, coordinator, Self, _session);
         _decisions = new DecisionSender(context, _steps);
         _routes = new CommitRoutes(context.Self, context.Reaches, context.IsSlow);
@@ -164,7 +165,7 @@ internal sealed class TransactionsActor : ReceiveActor
                 && Now + RestartAfter < deadline)
                 Begin(run, call with { Delay = RestartAfter }, client, deadline);
             else Reply(client, outcome, transaction.IsOpen ? transaction : null);
-        }, run.ReplyLimitOf);
+        }, run);
     }
 
     private void OnAwaitRelease(AwaitRelease delayed)
@@ -186,8 +187,14 @@ internal sealed class TransactionsActor : ReceiveActor
         });
     }
 
+    private bool IsCoordinatorRunning(TransactionName name) => _context.Ring.Members.Any(member =>
+        _context.IsReachable(member.Id) && StartOf(member.Id) is { } start && CoordinatorMark.IsOn(name, member.Id, start));
+
+    private ulong? StartOf(NodeId node) => node == _context.Self ? _start : _context.Peers.Find(node)?.Start;
+
     private void OnOverdue(OverduePart part)
     {
+        if (part.MayNeedLonger && IsCoordinatorRunning(part.Transaction)) return;
         if (!_overdue.Add(part)) return;
         var recovery = new PartRecovery(part.Transaction, part.Key, _context.Timeouts.Request);
         Drive(recovery, hasEnded =>
@@ -202,7 +209,7 @@ internal sealed class TransactionsActor : ReceiveActor
     /// <summary>
     /// Runs a sequence to its end. After each result, calls <paramref name="progressed"/> with whether it has ended.
     /// </summary>
-    private void Drive(IStepSequence sequence, Action<bool> progressed, Func<BucketKey, int>? replyLimitOf = null)
+    private void Drive(IStepSequence sequence, Action<bool> progressed, Run? run = null)
     {
         var (first, inFlight) = (new List<StepRequest>(), 0);
         sequence.Start(Now, first);
@@ -216,9 +223,11 @@ internal sealed class TransactionsActor : ReceiveActor
             foreach (var request in requests)
             {
                 if (request.Step.Kind == StepKind.Propose) _decisions.Send(request, result => OnResult(request, result));
-                else _steps.Send(request, result => OnResult(request, result), replyLimitOf?.Invoke(request.Key) ?? 0);
+                else _steps.Send(request, result => OnResult(request, result), LimitOf(request), run is { IsInspection: true });
             }
         }
+
+        int LimitOf(StepRequest request) => run?.ReplyLimitOf?.Invoke(request.Key) ?? 0;
 
         void OnResult(StepRequest request, StepResult result)
         {
@@ -247,6 +256,9 @@ internal sealed class TransactionsActor : ReceiveActor
 
         /// <summary>Returns the largest reply of the part with a key. If null, there is no limit.</summary>
         public Func<BucketKey, int>? ReplyLimitOf { get; init; }
+
+        /// <inheritdoc cref="ClientProtocol.RunCommand.IsInspection"/>
+        public bool IsInspection { get; init; }
     }
 
     /// <param name="Outcome">Null if the node was too busy to begin.</param>

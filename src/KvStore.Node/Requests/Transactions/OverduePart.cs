@@ -15,6 +15,9 @@ internal sealed record OverduePart(TransactionName Transaction, BucketKey Key) :
 {
     /// <summary>If set, it receives a <see cref="PartDecided"/> after the leader has replied or failed to.</summary>
     public IActorRef? Holder { get; init; }
+
+    /// <summary>Whether it has so many keys that it is overdue only if its coordinator's node is down or has restarted.</summary>
+    public bool MayNeedLonger { get; init; }
 }
 
 /// <summary>The chosen decision of an overdue part.</summary>
