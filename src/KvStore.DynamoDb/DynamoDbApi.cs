@@ -64,6 +64,32 @@ internal sealed class DynamoDbApi(
         var started = time.GetTimestamp();
         var operation = _byTarget.GetValueOrDefault(context.Request.Headers["X-Amz-Target"].ToString());
         using var share = memory.Open();
+        var name = operation?.Name ?? "unknown";
+        ReplyBody body;
+        string? error;
+        try
+        {
+            (body, error) = await Answer(context, operation, share);
+        }
+        catch (Exception)
+        {
+            if (context.RequestAborted.IsCancellationRequested) metrics.Outcomes?.CountAbandoned(time.GetElapsedTime(started));
+            else metrics.Answered(name, time.GetElapsedTime(started), nameof(ErrorType.InternalServerError));
+            throw;
+        }
+        metrics.Answered(name, time.GetElapsedTime(started), error);
+        if (body.Rest is { Count: > 0 } rest) await Send(context, rest, share);
+        else
+        {
+            share.Dispose();
+            await context.Response.BodyWriter.FlushAsync();
+        }
+    }
+
+    /// <summary>Runs a request, and begins its reply. Returns the body, and the name of its error if it has one.</summary>
+    private async ValueTask<(ReplyBody Body, string? Error)> Answer(
+        HttpContext context, Operation? operation, RequestMemory.Share share)
+    {
         var charges = new CallMemory(share, time);
         var isRead = operation?.Role == Role.Read;
         Reply reply;
@@ -82,13 +108,7 @@ internal sealed class DynamoDbApi(
         var body = Encode(ref reply, charges, isRead);
         body.CompressFor(context);
         ReplyWriter.Write(context.Response, reply.Error?.Status ?? StatusCodes.Status200OK, body);
-        metrics.Answered(operation?.Name ?? "unknown", time.GetElapsedTime(started), reply.Error?.Name);
-        if (body.Rest is { Count: > 0 } rest) await Send(context, rest, share);
-        else
-        {
-            share.Dispose();
-            await context.Response.BodyWriter.FlushAsync();
-        }
+        return (body, reply.Error?.Name);
     }
 
     /// <summary>Replaces the reply with an error if the node has no memory for it.</summary>

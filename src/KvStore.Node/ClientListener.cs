@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Client.Connection;
 using KvStore.Node.Actors;
+using KvStore.Node.Calls;
 using KvStore.Node.Clients;
 using KvStore.Node.Clocks;
 using KvStore.Node.Coordinator;
@@ -36,14 +37,16 @@ internal static class ClientListener
         var connections = SystemRuntime.Of(system).Connections;
         var batcher = RequestBatcher.For(system, coordinators);
         var failures = PortFailures.Get(system);
-        var requests = NewQueue();
-        var admission = node.Clients = new ClientAdmission(node.Accounts, batcher, NewQueue);
+        var ports = node.Requests.Ports;
+        var admission = node.Clients = new ClientAdmission(node.Accounts, batcher, NewQueue, ports);
+        ExpireUnanswered(system, ports);
         var clock = NodeClock.Get(system);
         LocalNode.Of(system).Clock = () => clock.Now;
-        LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, SendLocally, node.Settings.Shards));
+        ServeOwnClient(system, node, NewQueue());
         if (connections is null && !system.Settings.HasCluster) return;
         var stopped = coordinator.WatchAsync();
-        var service = new ClusterClientService(coordinator, cluster, admission, new TextRequests(system));
+        var text = new TextRequests(system) { Denials = ports.ClientKeys };
+        var service = new ClusterClientService(coordinator, cluster, admission, text);
         if (system.Settings.HasCluster) Receptionist.Offer(system, service, stopped);
         if (connections is null) return;
         var log = Logging.GetLogger(system, typeof(ClientListener));
@@ -55,22 +58,7 @@ internal static class ClientListener
         Answer(Connector.ForAssociations, connection => new ApplicationClient(connection, admission, service).Run(system));
         SocketTransport.Of(system)?.Tls?.AdmitsApplications = true;
 
-        ClientOutcomes NewQueue() => new(new ClientQueue(batcher, node.Admission, failures.Queue), node.Requests.Ports);
-
-        void SendLocally(IWireMessage request, TimeSpan? startBy, IActorRef client)
-        {
-            // A copy, because the request refers to the application's buffers, which the node would keep.
-            var bytes = WireCodec.EncodeNumbered(request);
-            request = WireCodec.DecodeNumbered(bytes);
-            var now = system.Scheduler.MonotonicClock;
-            if (startBy is not { } deadline) requests.Tell(request, client);
-            else if (now < deadline) requests.Tell(ClientDeadline.Apply(request, deadline, now), client);
-            else
-            {
-                ClientOutcomes.TallyOf(node.Requests.Ports, request).Count(hasFailed: true);
-                client.Tell(new ClientConnectionProtocol.Expired(WireCodec.RequestOf(bytes), now));
-            }
-        }
+        ClientQueue NewQueue() => new(batcher, node.Admission, failures.Queue);
 
         // The transport outlives an embedded node. Closing the connection makes the client turn to another node without waiting
         // for a timeout.
@@ -92,14 +80,45 @@ internal static class ClientListener
             await using var revocation =
                 guard.Login.Revoked.Register(() => Retire(connection, GuardedCoordinator.Revoked, system.Scheduler));
             connection.Channel.OnDrain = () => Retire(connection, "The node's certificate has been renewed.", system.Scheduler);
+            var counted = new ClientOutcomes(guard, ports);
             var client = new ClientConnection(
-                connection, guard, accepts, system.Scheduler, () => node.HealthForClients, node.RequestMemory, log)
+                connection, counted, accepts, system.Scheduler, () => node.HealthForClients, node.RequestMemory, log)
             {
-                Requests = node.Requests.Ports,
+                Requests = ports,
             };
             await client.Read();
         }
     }
+
+    private static void ServeOwnClient(ActorSystem system, NodeContext node, ClientQueue queue)
+    {
+        var ports = node.Requests.Ports;
+        var requests = new ClientOutcomes(queue, ports);
+        LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, SendLocally, node.Settings.Shards));
+
+        void SendLocally(IWireMessage request, TimeSpan? startBy, IActorRef client)
+        {
+            // A copy, because the request refers to the application's buffers, which the node would keep.
+            var bytes = WireCodec.EncodeNumbered(request);
+            request = WireCodec.DecodeNumbered(bytes);
+            var now = system.Scheduler.MonotonicClock;
+            if (startBy is not { } deadline) requests.Tell(request, client);
+            else if (now < deadline) requests.Tell(ClientDeadline.Apply(request, deadline, now), client);
+            else
+            {
+                ClientOutcomes.TallyOf(ports, request).Count(hasFailed: true);
+                client.Tell(new ClientConnectionProtocol.Expired(WireCodec.RequestOf(bytes), now));
+            }
+        }
+    }
+
+    /// <summary>A request whose actor has failed gets no reply. It has failed once the longest timeout has passed.</summary>
+    private static void ExpireUnanswered(ActorSystem system, PortRequests ports) =>
+        system.Scheduler.Advanced.ScheduleRepeatedly(WireLimits.MaxBudget, WireLimits.MaxBudget, () =>
+        {
+            ports.ClientKeys.ExpireUnanswered();
+            ports.ClientJournals.ExpireUnanswered();
+        });
 
     /// <summary>Tells the client to reconnect first, so that a new password or certificate fails no request.</summary>
     private static void Retire(DirectConnection connection, string reason, IScheduler time)

@@ -1,7 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Client;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Node.Calls;
 using KvStore.Node.Clients;
 using KvStore.Node.Memory;
 using KvStore.Transport;
@@ -17,6 +20,7 @@ public sealed class ClientConnectionFailureSpec() : ActorSpec(KvClient.Configura
 
     private readonly TaskCompletionSource<Exception> _reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly RequestMemory _memory = new(Room);
+    private readonly PortRequests _requests = new();
 
     [Fact]
     public async Task A_bug_in_reading_a_request_closes_the_connection_and_is_reported()
@@ -37,13 +41,48 @@ public sealed class ClientConnectionFailureSpec() : ActorSpec(KvClient.Configura
         await AssertClosed(client);
     }
 
+    [Fact]
+    public async Task A_read_whose_reply_finds_no_memory_counts_as_failed()
+    {
+        await SendRequest(accepts: _ => true);
+        var get = ExpectMsg<ClientProtocol.Get>();
+        using var others = _memory.Open();
+        Assert.True(others.TryTake(Room));
+        others.TryTake(Room);
+        var dot = new Dot(Incarnation.Of(new NodeId(1, 1), 1, 1), 1);
+        var state = SiblingSet.Of(VersionVector.Of(dot), [Sibling.OfValue(dot, new byte[Room / 2])]);
+
+        LastSender.Tell(new ClientProtocol.GetDone(get.Request, GetResult.Done, state, default));
+
+        Assert.Equal(1, _requests.ClientKeys.Failed);
+        Assert.Equal(0, _requests.ClientKeys.Done);
+    }
+
+    [Fact]
+    public async Task An_unanswered_request_counts_as_failed_once()
+    {
+        var tally = _requests.ClientKeys;
+        await SendRequest(accepts: _ => true);
+        var get = ExpectMsg<ClientProtocol.Get>();
+        tally.ExpireUnanswered();
+        Assert.Equal(0, tally.Failed);
+
+        tally.ExpireUnanswered();
+        LastSender.Tell(new ClientProtocol.GetDone(get.Request, GetResult.Done, SiblingSet.Empty, default));
+        tally.ExpireUnanswered();
+
+        Assert.Equal(1, tally.Failed);
+        Assert.Equal(0, tally.Done);
+    }
+
     private async Task<DirectConnection> SendRequest(Func<IWireMessage, bool> accepts)
     {
         var connections = SocketTransport.Of(Sys)!.Connections;
         connections.Answer("node", Room, served =>
         {
             served.OnFailure = failure => _reported.TrySetResult(failure);
-            _ = new ClientConnection(served, TestActor, accepts, Sys.Scheduler, () => default, _memory, NoLogger.Instance).Read();
+            var counted = new ClientOutcomes(TestActor, _requests);
+            _ = new ClientConnection(served, counted, accepts, Sys.Scheduler, () => default, _memory, NoLogger.Instance).Read();
         });
         var own = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
         var client = (await connections.OpenConnection(own, "node", Room)).DirectConnection!;

@@ -105,6 +105,23 @@ public sealed class FailedRequestsSpec
             application.Queries.CurrentEventsByPersistenceId("entity", 0, long.MaxValue).RunForeach(_ => { }, materializer);
     });
 
+    [Fact]
+    public void A_denied_request_of_an_application_is_done() => Run(async (world, cluster) =>
+    {
+        var admin = await cluster.Connect(0);
+        await admin.Expect("ACL SETUSER root on >a-long-enough-password ~* &* +@all", "+OK");
+        await admin.Expect("AUTH root a-long-enough-password", "+OK");
+        await admin.Expect("ACL SETUSER default reset on nopass ~allowed +@read", "+OK");
+        await world.Delay(2 * Second);
+        var keys = new Application(world, cluster.Nodes, world.AddMachine("application")).Client.Bucket<string>();
+
+        await Assert.ThrowsAnyAsync<KvException>(async () => await keys.GetAsync("k"));
+
+        var tallies = Enumerable.Range(0, 3).Select(node => RequestsAt(cluster, node).ClientKeys).ToList();
+        Assert.Equal(1, tallies.Sum(tally => tally.Done));
+        Assert.Equal(0, tallies.Sum(tally => tally.Failed));
+    });
+
     private static PortRequests RequestsAt(RedisCluster cluster, int node) => cluster.Nodes.Node(node)!.Requests.Ports;
 
     private static Task LoseMajority(RedisCluster cluster)

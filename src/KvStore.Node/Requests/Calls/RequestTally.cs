@@ -8,6 +8,8 @@ internal sealed class RequestTally(string port, string data)
     private static readonly TimeSpan LongWait = TimeSpan.FromMilliseconds(250);
 
     private long _done, _failed;
+    private volatile Period _current = new();
+    private Period _previous = new();
 
     public string Port => port;
 
@@ -29,5 +31,34 @@ internal sealed class RequestTally(string port, string data)
     public void CountAbandoned(TimeSpan waited)
     {
         if (waited >= LongWait) Count(hasFailed: true);
+    }
+
+    /// <summary>Records a request that may never be answered. Its reply counts only if <see cref="Period.TryEnd"/>.</summary>
+    public Period Begin()
+    {
+        var period = _current;
+        period.Begin();
+        return period;
+    }
+
+    /// <summary>Counts the unanswered requests that began before the previous call as failed. One timer calls it.</summary>
+    public void ExpireUnanswered()
+    {
+        Interlocked.Add(ref _failed, _previous.Close());
+        _previous = _current;
+        _current = new Period();
+    }
+
+    /// <summary>The number of unanswered requests that began between two expiries, which spares each a timer.</summary>
+    internal sealed class Period
+    {
+        private long _open;
+
+        public void Begin() => Interlocked.Increment(ref _open);
+
+        /// <summary>Returns false if the request has already been counted as failed.</summary>
+        public bool TryEnd() => Interlocked.Decrement(ref _open) >= 0;
+
+        public long Close() => Interlocked.Exchange(ref _open, 0);
     }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Actor;
 using KvStore.Client.Connection;
 using KvStore.Node.Accounts;
+using KvStore.Node.Calls;
 using KvStore.Transport.Connections;
 using KvStore.Transport.Tls;
 using KvStore.Wire;
@@ -16,7 +17,9 @@ namespace KvStore.Node.Clients;
 /// <param name="accounts">Checks the credentials.</param>
 /// <param name="coordinator">The actor that runs the requests.</param>
 /// <param name="newQueue">Returns the address at which one client's requests wait for their turns.</param>
-internal sealed class ClientAdmission(Authenticator accounts, IActorRef coordinator, Func<IActorRef> newQueue)
+/// <param name="requests">Counts the outcomes of the requests that it forwards.</param>
+internal sealed class ClientAdmission(
+    Authenticator accounts, IActorRef coordinator, Func<IActorRef> newQueue, PortRequests requests)
 {
     public const string PortName = "remoting";
 
@@ -88,8 +91,13 @@ internal sealed class ClientAdmission(Authenticator accounts, IActorRef coordina
     public async Task Forward(ClientOrigin origin, IWireMessage request, IActorRef client)
     {
         var (guard, result) = await LogIn(origin);
-        if (guard is not null) guard.Tell(request, client);
-        else if (ClientFilter.IdOf(request) is { } id)
+        if (guard is not null)
+        {
+            new ClientOutcomes(guard, requests).Tell(request, client);
+            return;
+        }
+        if (request is ClientProtocol.IClientRequest) ClientOutcomes.TallyOf(requests, request).Count(result.IsTemporary);
+        if (ClientFilter.IdOf(request) is { } id)
             client.Tell(
                 result.IsTemporary
                     ? ClientProtocol.BadRequest.Temporary(id, result.Message)

@@ -50,29 +50,35 @@ internal sealed class ClientConnection(
         _memory.Close();
     }
 
-    protected override void TellInternal(object message, IActorRef sender)
+    /// <summary>Sends a reply. Returns false if the client gets an error instead.</summary>
+    public bool Deliver(object message)
     {
         try
         {
-            if (message is IWireMessage reply) Queue(reply);
+            return message is IWireMessage reply && Queue(reply);
         }
         catch (Exception failure)
         {
             // This runs in the actor that replies, whose failure would affect the requests of other clients.
             connection.Fail(failure);
+            return false;
         }
     }
 
-    private void Queue(IWireMessage reply)
+    protected override void TellInternal(object message, IActorRef sender) => Deliver(message);
+
+    private bool Queue(IWireMessage reply)
     {
         var frame = WireCodec.EncodeTransient(reply);
         var read = frame.Length > RequestMemory.SmallBytes ? reply as ClientProtocol.GetDone : null;
-        if (_memory.TryQueue(FrameReader.PrefixBytes + frame.Length, mayWithhold: read is not null)) connection.SendSoon(frame);
+        var fits = _memory.TryQueue(FrameReader.PrefixBytes + frame.Length, mayWithhold: read is not null);
+        if (fits) connection.SendSoon(frame);
         else
         {
             RequestCounters.OnRefused("busy");
             Reply(new ClientProtocol.Busy(read!.Request));
         }
+        return fits;
     }
 
     private void Reply(IWireMessage reply) => connection.Send(WireCodec.EncodeTransient(reply));

@@ -31,7 +31,7 @@ internal sealed class ClientOutcomes(IActorRef coordinator, PortRequests request
             command.Failure is not (CommandFailure.TooLarge or CommandFailure.OverBudget),
         CommandDone command => command.Result != RequestResult.Done,
         StrongKeyDone strong => strong.Outcome is RegisterOutcome.NotDone or RegisterOutcome.Unknown,
-        BadRequest bad => bad.IsTemporary,
+        BadRequest bad => bad.IsTemporary && bad.Reason != GuardedCoordinator.Revoked,
         Busy => true,
         _ => false,
     };
@@ -45,6 +45,7 @@ internal sealed class ClientOutcomes(IActorRef coordinator, PortRequests request
 
     private sealed class ReplyAddress(RequestTally tally, IActorRef client) : MinimalActorRef
     {
+        private readonly RequestTally.Period _period = tally.Begin();
         private bool _isAnswered;
 
         public override ActorPath Path => client.Path;
@@ -54,8 +55,17 @@ internal sealed class ClientOutcomes(IActorRef coordinator, PortRequests request
         protected override void TellInternal(object message, IActorRef sender)
         {
             var wasAnswered = Interlocked.Exchange(ref _isAnswered, true);
-            if (!wasAnswered) tally.Count(IsFailure(message));
+            var isDelivered = Deliver(message, sender);
+            if (wasAnswered) return;
+            var isInTime = _period.TryEnd();
+            if (isInTime) tally.Count(!isDelivered || IsFailure(message));
+        }
+
+        private bool Deliver(object message, IActorRef sender)
+        {
+            if (client is ClientConnection connection) return connection.Deliver(message);
             client.Tell(message, sender);
+            return true;
         }
     }
 }

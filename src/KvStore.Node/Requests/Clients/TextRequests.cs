@@ -5,6 +5,7 @@ using KvStore.Client.Connection;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Node.Accounts;
+using KvStore.Node.Calls;
 using KvStore.Transport;
 using KvStore.Wire;
 
@@ -18,6 +19,9 @@ internal sealed class TextRequests(ActorSystem system)
 {
     private const string Usage = "The request must be 'get KEY', 'put KEY VALUE' or 'delete KEY', as a string or a string array. "
         + "It may begin with 'auth USER PASSWORD', and an array may end with the name of a bucket. Nothing was done.";
+
+    /// <summary>Counts the requests that are denied here. The node's client counts the others.</summary>
+    public RequestTally? Denials { get; init; }
 
     private KvClient Client => SharedClients.Of(system).Local;
 
@@ -74,7 +78,10 @@ internal sealed class TextRequests(ActorSystem system)
         };
         var command = role == Role.Read ? "GET" : value is null ? "DEL" : "SET";
         if (login.Refusal(Access.ToKey(role, new BucketKey(BucketName.Create(bucket), Key.Of(key))).As(command)) is { } refusal)
+        {
+            Denials?.Count(hasFailed: false);
             throw new KvException(DenialText.OfRequest(refusal));
+        }
         return role == Role.Read ? await Get(key, bucket) : await Write(key, value, bucket);
 
         static Role RoleOf(string?[] words) => words[0] == "get" ? Role.Read : Role.Write;
