@@ -164,5 +164,12 @@ internal sealed class KeyValueGateway(
         Send(command with { IsInspection = true }, pending, cancelled);
     }
 
+    /// <summary>Runs a command that does not count as a use of its keys.</summary>
+    internal Task<IWireMessage?> Inspect(BucketKey key, Invocation invocation, CancellationToken cancelled)
+    {
+        var command = _sender.NextCommand(key, InvocationCodec.Encode(invocation), MaxBudget);
+        return _sender.Send(command with { IsInspection = true }, cancelled);
+    }
+
     private RequestId NextRequest() => new(_session, Interlocked.Increment(ref _lastRequest));
 }

@@ -11,6 +11,9 @@ internal sealed class CommandOrigin
     /// <summary>Set on the cluster port, where a command must not combine keys of different slots.</summary>
     public bool KeepsSlots { get; init; }
 
+    /// <summary>Whether its reads do not count as uses of their keys, because of CLIENT NO-TOUCH.</summary>
+    public bool IsInspection { get; set; }
+
     /// <summary>On the cluster port, returns the partitions whose keys a script lists; otherwise null.</summary>
     public Func<IReadOnlySet<PartitionId>?>? Share { get; init; }
 

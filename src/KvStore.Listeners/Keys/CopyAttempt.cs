@@ -30,7 +30,12 @@ internal sealed class CopyAttempt(
     /// <summary>Splits a group: a listing must not be older than the commands that precede its script.</summary>
     private static readonly Problem ListsInGroup = new("TRYAGAIN", "the script must run alone; nothing was changed, try again");
 
-    private readonly OpenTransaction _transaction = new(gateway) { IsFetching = true };
+    private readonly OpenTransaction _transaction = new(gateway)
+    {
+        IsFetching = true,
+        IsInspection = calls[0].Origin is { IsInspection: true },
+    };
+
     private readonly CopyMemory _memory = new(gateway);
     private long _chargedBytes;
 

@@ -10,6 +10,9 @@ namespace KvStore.Listeners.Keys;
 /// <summary>Runs a transaction whose keys are in several partitions, through this node's coordinator. Thread-safe.</summary>
 internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
 {
+    /// <inheritdoc cref="CommandOrigin.IsInspection"/>
+    public bool IsInspection { get; init; }
+
     /// <summary>
     /// Whether keys that share a partition by chance need no transaction. In an available bucket, a command with an unknown
     /// outcome can appear later, and a guarantee must not depend on the hashes of the keys.
@@ -32,7 +35,8 @@ internal sealed class CrossPartitionRunner(KeyValueGateway gateway)
             return outcome.TryGet(out var reply, out _) && reply is Reply.List only ? transaction.Gather([only]) : outcome;
         }
 
-        var result = await new OpenTransaction(gateway).Run(PartsOf(bucket, transaction), cancelled);
+        var open = new OpenTransaction(gateway) { IsInspection = IsInspection };
+        var result = await open.Run(PartsOf(bucket, transaction), cancelled);
         return result.Replies is { } replies ? transaction.Gather(replies) : result.ToFailure();
     }
 }

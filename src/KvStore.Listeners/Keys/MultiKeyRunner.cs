@@ -36,6 +36,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
 
     private readonly LocalEvaluations _local = new(gateway.Admission, gateway.Time);
     private readonly CrossPartitionRunner _acrossPartitions = new(gateway);
+    private readonly CrossPartitionRunner _inspectingAcrossPartitions = new(gateway) { IsInspection = true };
     private readonly ScriptPublisher _publisher = new(gateway.PubSub);
     private readonly MoveLanes _moves = new(gateway);
     private readonly CommandLanes _scatterLanes = new(gateway, new ScatterRunner(gateway, ring));
@@ -72,7 +73,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
             if (origin?.Previous is { } previous) await previous;
             var outcome = await (problem is not null ? RunSplit(bucket, (Transaction)command, origin, cancelled)
                 : MovesThroughLog(bucket, command, invocation) ? MoveColocated(bucket, command, invocation, origin, cancelled)
-                : RunColocated(bucket, command, invocation, cancelled));
+                : RunColocated(bucket, command, invocation, origin, cancelled));
             // Also on the cluster port, where the script gets an error that it may catch, and keeps its other changes.
             if (outcome.TryGet(out var reply, out problem) && reply is Reply.Error { Code: UndeclaredKeys.ElsewhereCode })
                 return await RunOnCopies(bucket, command, invocation, origin, cancelled);
@@ -104,7 +105,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
             : _moves.Run(FirstKeyOf(bucket, command, invocation), invocation));
         // The transaction has not begun, and such a bucket allows a move on each side of a network partition.
         var runsWithoutMajority = outcome.Problem?.Text == TransactionsActor.NoMajority && !bucket.SplitBrainProtection;
-        return runsWithoutMajority ? await RunColocated(bucket, command, invocation, cancelled) : outcome;
+        return runsWithoutMajority ? await RunColocated(bucket, command, invocation, origin, cancelled) : outcome;
     }
 
     /// <summary>Moves an element between lists that are not colocated.</summary>
@@ -142,7 +143,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
 
     /// <summary>A command that uses no key has no leader, and runs on this node.</summary>
     private async Task<Outcome<Reply>> RunColocated(
-        BucketDefinition bucket, Command command, Invocation invocation, CancellationToken cancelled)
+        BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
         var first = command.KeysIn(invocation).FirstOrDefault();
         if (first.IsEmpty)
@@ -160,7 +161,11 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
             first = undeclared;
         }
 
-        return await RunAt(new BucketKey(bucket.Name, Key.Create(first)), invocation, command.IsRead, cancelled);
+        var key = new BucketKey(bucket.Name, Key.Create(first));
+        var running = origin is { IsInspection: true }
+            ? gateway.Inspect(key, invocation, cancelled)
+            : gateway.Run(key, invocation, cancelled);
+        return Problems.OfCommand(await running, command.IsRead);
     }
 
     /// <summary>Evaluates a command without keys, under the same rules for memory as at a leader.</summary>
@@ -194,9 +199,6 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         }
     }
 
-    private async Task<Outcome<Reply>> RunAt(BucketKey key, Invocation invocation, bool isRead, CancellationToken cancelled) =>
-        Problems.OfCommand(await gateway.Run(key, invocation, cancelled), isRead);
-
     /// <summary>Runs a transaction whose keys are not colocated. Refuses it if one command combines such keys.</summary>
     private async Task<Outcome<Reply>> RunSplit(
         BucketDefinition bucket, Transaction transaction, CommandOrigin? origin, CancellationToken cancelled)
@@ -214,7 +216,8 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
             return TooMany;
         var split = transaction.Split(PartitionOf);
         origin?.Partitions = split.PartCount;
-        return await _acrossPartitions.Run(bucket, split, cancelled);
+        var runner = origin is { IsInspection: true } ? _inspectingAcrossPartitions : _acrossPartitions;
+        return await runner.Run(bucket, split, cancelled);
     }
 
     private static Problem? InvalidKey(ReadOnlyMemory<byte> name) =>

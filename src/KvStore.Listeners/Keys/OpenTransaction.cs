@@ -38,6 +38,9 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <summary>Whether its reads fetch copies, and so are refused as soon as their known sizes exceed that limit.</summary>
     public bool IsFetching { get; init; }
 
+    /// <inheritdoc cref="CommandOrigin.IsInspection"/>
+    public bool IsInspection { get; init; }
+
     /// <summary>Runs a whole transaction in one call.</summary>
     /// <param name="parts">The parts, in partition order.</param>
     /// <param name="cancelled">Ends the wait, but not the transaction.</param>
@@ -102,7 +105,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
         var sizes = ImmutableDictionary<Key, long>.Empty;
         for (var refusals = 1; ; refusals++)
         {
-            var ended = await AskInTurn(run with { ReplyLimitOf = LimitOf }, reserved, cancelled);
+            var ended = await AskInTurn(run with { ReplyLimitOf = LimitOf, IsInspection = IsInspection }, reserved, cancelled);
             var lacks = ended?.Outcome is TransactionOutcome.Rejected refused ? ReplyShortage.In(refused.Reply) : null;
             memory?.Settle(reserved, isUsed: lacks is null);
             if (lacks is not { } shortage) return ResultOf(run, ended);

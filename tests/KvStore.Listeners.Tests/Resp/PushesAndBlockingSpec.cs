@@ -130,11 +130,27 @@ public sealed class PushesAndBlockingSpec : IDisposable
         Assert.All(Enumerable.Range(0, 600), _ => Assert.True(other.Session.Push(Large())));
         await stalled.Ended;
         Assert.False(other.Session.IsClosing);
+    }
 
-        static EncodedPush Large() => EncodedPush.Of(new RespReply.Bulk(new byte[936]));
+    [Fact]
+    public async Task A_client_with_no_evict_outlasts_one_that_is_less_far_behind()
+    {
+        _node.Limits = new RespLimits { Pushes = new PushMemory(new RequestMemory(8 << 20)) };
+        var spared = _node.Connect();
+        var other = _node.Connect();
+        await spared.Send("CLIENT NO-EVICT ON\r\n");
+        await spared.Expect("+OK\r\n");
+
+        Assert.All(Enumerable.Range(0, 1800), _ => Assert.True(spared.Session.Push(Large())));
+        for (var i = 0; i < 600; i++) other.Session.Push(Large());
+
+        Assert.False(spared.Session.IsClosing);
+        await other.Ended;
     }
 
     public void Dispose() => _node.Dispose();
+
+    private static EncodedPush Large() => EncodedPush.Of(new RespReply.Bulk(new byte[936]));
 
     private async ValueTask<RespResult> Slow(RespRequest request)
     {

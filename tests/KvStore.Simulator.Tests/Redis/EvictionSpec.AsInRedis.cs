@@ -130,6 +130,26 @@ public sealed partial class EvictionSpec
         nodes);
 
     [Fact]
+    public void No_touch_covers_reads_of_several_keys_scripts_and_transactions() => Run("10m allkeys-lfu", async () =>
+    {
+        const string key = "{t}a";
+        string[] reads = ["MGET {t}b", "MGET x y", "EVAL redis.call('GET',KEYS[1]) 1", "EVAL redis.call('GET',KEYS[3]) 3 x y"];
+        await _client.Ask($"SET {key} 1");
+        await _client.Expect("CLIENT NO-TOUCH ON", "+OK");
+
+        foreach (var read in reads) Assert.False(await IsUse(read, key), read);
+        var before = await _client.Ask($"OBJECT FREQ {key}");
+        _client.Send("MULTI", "GET x", "GET y", $"GET {key}", "EXEC");
+        await _client.Receive(5);
+        await Wait(0.5);
+        await _client.Expect($"OBJECT FREQ {key}", $"{before}");
+        Assert.True(await IsUse("TOUCH {t}b", key));
+
+        await _client.Expect("CLIENT NO-TOUCH OFF", "+OK");
+        foreach (var read in reads) Assert.True(await IsUse(read, key), read);
+    });
+
+    [Fact]
     public void Used_memory_is_what_maxmemory_limits() => Run("32m allkeys-lru", async () =>
     {
         Assert.Equal(0, await Info("used_memory"));

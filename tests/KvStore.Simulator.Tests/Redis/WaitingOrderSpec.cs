@@ -58,6 +58,33 @@ public sealed class WaitingOrderSpec
         }
     });
 
+    [Theory]
+    [InlineData("BLPOP q 0", "*[$q $c]")]
+    [InlineData("BLMOVE q taken LEFT LEFT 0", "$c")]
+    public void A_client_that_awaits_its_turn_keeps_waiting_if_its_key_becomes_a_string(string wait, string reply) =>
+        Run(async (world, cluster) =>
+        {
+            var producer = await cluster.Connect(0);
+            var second = await cluster.Connect(0);
+            await producer.Ask("LPOP q");
+            var leader = cluster.Nodes.Ring(0)!.PreferenceList(CrossPartitionSession.KeyOf("q"), 3).Primaries[0];
+            var slow = cluster.Nodes.Node(1)!.Settings.Id == leader ? 2 : 1;
+            var first = Assert.Single(await Block(cluster, [slow], "BLPOP q 0"));
+            cluster.Nodes.Machine(slow).Pause();
+            await producer.Expect("RPUSH q a b", ":2");
+
+            second.Send(wait);
+            await world.Delay(Second / 20);
+            await producer.Expect("SET q text", "+OK");
+            cluster.Nodes.Machine(slow).Resume();
+            first.Close();
+            await world.Delay(Second);
+            await producer.Expect("DEL q", ":1");
+            await producer.Expect("RPUSH q c", ":1");
+
+            Assert.Equal(reply, await second.Next());
+        });
+
     [Fact]
     public void A_pipeline_that_pushes_and_pops_gets_only_what_the_waiting_clients_leave() => Run(async (_, cluster) =>
     {

@@ -61,10 +61,15 @@ internal abstract class KeyWait(KeyValueGateway gateway, RespRequest request, Bu
     protected bool HasTurn(int target) => Clients.RequestTurn(Client, target);
 
     /// <summary>Runs a command on the leader of a target. The wait for its outcome is never canceled.</summary>
-    protected Task<Outcome<Reply>> Run(int target, Invocation invocation, bool onlyReads)
+    protected Task<Outcome<Reply>> Run(int target, Invocation invocation, bool onlyReads) =>
+        Run(targets[target].Key, invocation, onlyReads);
+
+    protected Task<Outcome<Reply>> Run(BucketKey key, Invocation invocation, bool onlyReads)
     {
         var caller = new AwaitingCaller();
-        gateway.Send(targets[target].Key, invocation, new LeaderRequest(caller, onlyReads), request.Cancelled);
+        var pending = new LeaderRequest(caller, onlyReads);
+        if (request.Session.NoTouch) gateway.Inspect(key, invocation, pending, request.Cancelled);
+        else gateway.Send(key, invocation, pending, request.Cancelled);
         return caller.Task;
     }
 

@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Commands.Objects;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Listeners.Keys;
 
@@ -15,6 +16,12 @@ namespace KvStore.Listeners.Resp.Blocking;
 internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, BucketDefinition bucket, BlockingPop pop)
     : KeyWait(gateway, request, bucket, TargetsOf(bucket.Name, pop.Sources, _ => pop.Type.Name(), WaitKind.Pop))
 {
+    private static readonly Problem ChangedMeanwhile =
+        new("TRYAGAIN", "the type of a key has changed during the move; nothing was changed, try again");
+
+    /// <summary>The sources that have had the right type, or none. As in Redis, a later type does not end the wait.</summary>
+    private readonly HashSet<int> _accepted = [];
+
     public override long Timeout => pop.Timeout;
 
     /// <summary>Runs the command if it is a move that needs a transaction; otherwise null.</summary>
@@ -23,9 +30,9 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
     protected override int Demand => pop.Count;
 
     public override Task<Outcome<Reply>> LookFirst() =>
-        AreColocated && Move is null && Enumerable.Range(0, Targets.Length).All(HasTurn)
+        _accepted.Count == 0 && AreColocated && Move is null && Enumerable.Range(0, Targets.Length).All(HasTurn)
             ? Run(0, pop.Invocation, onlyReads: false)
-            : FirstOf(index => HasTurn(index) ? Pop(index) : LookBehindOthers(index));
+            : FirstOf(LookFirstAt);
 
     public override Task<Outcome<Reply>> LookAgain(WakeUp[] wakeUps) => FirstOf(index => Look(index, wakeUps[index]));
 
@@ -42,11 +49,19 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
         return result;
     }
 
+    private async Task<Outcome<Reply>> LookFirstAt(int index)
+    {
+        var outcome = await (HasTurn(index) ? Pop(index) : LookBehindOthers(index));
+        if (IsNothing(outcome)) _accepted.Add(index);
+        return IsWrongType(outcome) && _accepted.Contains(index) ? await AfterWrongType(index) : outcome;
+    }
+
     /// <summary>Waits for the others if all are being served, because a later key or a timeout must not hide the rest.</summary>
     private async Task<Outcome<Reply>> LookBehindOthers(int index)
     {
         var length = await Run(index, pop.LengthOf(index), onlyReads: true);
         if (!length.TryGet(out var reply, out _) || reply is not Reply.Integer count) return length;
+        _accepted.Add(index);
         var turn = Clients.OnLength(Client, index, count.Value);
         var mayPop = turn == WaitTurn.Now || (turn == WaitTurn.Soon && await Clients.AwaitTurn(Client, index) && !IsInterrupted);
         return mayPop && !IsClientGone ? await Pop(index) : Nothing;
@@ -68,16 +83,22 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
         var mayPop = hasTurn ? count > 0 : Clients.OnLength(Client, index, count) == WaitTurn.Now;
         if (!mayPop || IsInterrupted) return Nothing;
         var outcome = await Pop(index);
-        return IsWrongType(outcome) ? await AfterWrongType(index, outcome) : outcome;
+        return IsWrongType(outcome) ? await AfterWrongType(index) : outcome;
     }
 
     /// <summary>The source may have been overwritten since it was read. Only the type of a destination ends the wait.</summary>
-    private async Task<Outcome<Reply>> AfterWrongType(int index, Outcome<Reply> error)
+    private async Task<Outcome<Reply>> AfterWrongType(int index)
     {
         if (!pop.Moves) return Nothing;
         var length = await Run(index, pop.LengthOf(index), onlyReads: true);
         if (!length.TryGet(out var reply, out _)) return length;
-        return reply is Reply.Integer { Value: > 0 } ? error : Nothing;
+        if (reply is not Reply.Integer { Value: > 0 }) return Nothing;
+
+        // The source may have had another type for a moment, so the error alone proves nothing about the destination.
+        var name = pop.Invocation.Arguments[1];
+        var destination = Targets[index].Key with { Key = Key.Create(name) };
+        var ofDestination = await Run(destination, new Invocation("LLEN", [name]), onlyReads: true);
+        return IsWrongType(ofDestination) ? ofDestination : ChangedMeanwhile;
     }
 
     private Task<Outcome<Reply>> Pop(int index) => Move?.Invoke() ?? Run(index, pop.OfSource(index), onlyReads: false);

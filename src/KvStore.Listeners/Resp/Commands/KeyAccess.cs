@@ -60,7 +60,7 @@ internal sealed class KeyAccess(KeySpaces spaces)
 
     public async Task<Outcome<Reply>> RunTogether(RespRequest request, Command command, Invocation invocation) =>
         spaces.Bucket(request.Bucket).TryGet(out var bucket, out var problem)
-            ? await spaces.Together.Run(bucket, command, invocation, request.Origin, request.Cancelled)
+            ? await spaces.Together.Run(bucket, command, invocation, OriginOf(request), request.Cancelled)
             : problem;
 
     public Outcome<(IKeySpace Space, BucketKey Key)> Find(RespRequest request, ReadOnlyMemory<byte> name)
@@ -70,6 +70,15 @@ internal sealed class KeyAccess(KeySpaces spaces)
     }
 
     public RespReply.Error? TooLarge(long bytes) => RespArguments.TooLarge(bytes, spaces.Gateway.MaxValueBytes);
+
+    private static CommandOrigin? OriginOf(RespRequest request)
+    {
+        if (!request.Session.NoTouch) return request.Origin;
+        var touches = request.Transaction?.Commands.Exists(static step => step.Info.Name == "TOUCH") ?? request.Name == "TOUCH";
+        var origin = request.Origin ?? new CommandOrigin();
+        origin.IsInspection = !touches;
+        return origin;
+    }
 
     private Outcome<IKeySpace> SpaceOf(RespRequest request)
     {
