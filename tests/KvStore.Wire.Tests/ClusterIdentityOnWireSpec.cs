@@ -16,6 +16,16 @@ public sealed class ClusterIdentityOnWireSpec
     }
 
     [Fact]
+    public void A_ring_keeps_its_paused_buckets_and_the_next_one_has_none()
+    {
+        var ring = WireCodec.DecodeRing(WireCodec.EncodeRing(Unidentified.NextPausing([BucketName.Default])));
+
+        Assert.True(ring.Pauses(BucketName.Default));
+        Assert.False(ring.IsSameAs(Unidentified.Next()));
+        Assert.False(ring.Next().Pauses(BucketName.Default));
+    }
+
+    [Fact]
     public void A_recovered_ring_is_stored_with_its_identity()
     {
         var ring = Unidentified.WithIdentity([7, 8]);

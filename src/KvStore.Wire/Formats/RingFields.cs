@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using KvStore.Core.Accounts;
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -69,6 +70,7 @@ internal static class RingFields
         writer.SplitBrainProtections(ring.Buckets);
         writer.EvictionOrders(ring.Buckets);
         writer.Identity(ring.Identity);
+        writer.List(ring.Paused, static (target, bucket) => target.Bucket(bucket));
     }
 
     private static void Identity(this WireWriter writer, ImmutableArray<ulong>? identity)
@@ -117,6 +119,9 @@ internal static class RingFields
         if (clusterVersion >= ClusterVersion.V6)
             buckets = reader.EvictionOrders(reader.SplitBrainProtections(buckets));
         var identity = clusterVersion >= ClusterVersion.V6 ? reader.Identity() : null;
+        var paused = clusterVersion >= ClusterVersion.V6
+            ? reader.List(BucketCatalogue.MaxBuckets, 1, static (ref WireReader source) => source.Bucket())
+            : [];
         try
         {
             return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)
@@ -127,6 +132,7 @@ internal static class RingFields
                 Membership = membership,
                 ChosenSites = sites,
                 Identity = identity,
+                Paused = paused,
             }.WithPartitionEpochs(partitionEpochs);
         }
         catch (ArgumentException wrong)

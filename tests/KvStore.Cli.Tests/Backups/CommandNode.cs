@@ -1,4 +1,7 @@
 using KvStore.Cli.Accounts;
+using KvStore.Cli.LocalCluster;
+using KvStore.Cli.Nodes;
+using KvStore.Cli.Restoring;
 using KvStore.TestSupport.Redis;
 
 namespace KvStore.Cli.Backups;
@@ -6,9 +9,11 @@ namespace KvStore.Cli.Backups;
 /// <summary>A node in this process, on which a test runs kv and Redis commands. Its tests must not run in parallel.</summary>
 internal sealed class CommandNode(AccountCommandsSpec.OpenNode node) : IAsyncDisposable
 {
-    public static async Task<CommandNode> Start(string policy = "siblings")
+    public static Task<CommandNode> Start(string policy = "siblings") => StartWith($"kv-store.cluster.policy={policy}");
+
+    public static async Task<CommandNode> StartWith(string setting)
     {
-        var node = new AccountCommandsSpec.OpenNode($"kv-store.cluster.policy={policy}");
+        var node = new AccountCommandsSpec.OpenNode(setting);
         await node.InitializeAsync();
         return new CommandNode(node);
     }
@@ -16,10 +21,10 @@ internal sealed class CommandNode(AccountCommandsSpec.OpenNode node) : IAsyncDis
     public string PathOf(string name) => Path.Combine(node.Folder, name);
 
     /// <summary>Runs a command whose arguments have no spaces, and returns all that it has printed.</summary>
-    public async Task<string> Kv(string line, int expected = ExitCode.Done)
+    public async Task<string> Kv(string line, int? expected = ExitCode.Done)
     {
         var (code, output, errors) = await JsonOutputSpec.Kv([.. line.Split(' '), "--node", $"127.0.0.1:{node.HttpPort}"]);
-        Assert.True(code == expected, $"kv {line}: {output}{errors}");
+        Assert.True(expected is null || code == expected, $"kv {line}: {output}{errors}");
         return output + errors;
     }
 
@@ -27,6 +32,10 @@ internal sealed class CommandNode(AccountCommandsSpec.OpenNode node) : IAsyncDis
 
     public async Task Refuses(string line, string words) =>
         Assert.Contains(words, await Kv(line, ExitCode.Failed), StringComparison.Ordinal);
+
+    public Task<TargetCluster> AsTarget() => TargetCluster.Open(
+        ClusterAccess.Named($"127.0.0.1:{node.HttpPort}", isTls: false, ClusterDirectory.At(node.Folder)),
+        CancellationToken.None);
 
     public string Ask(string bucket, string command)
     {

@@ -35,6 +35,19 @@ public sealed class RingOwnerSpec
     }
 
     [Fact]
+    public async Task A_pause_that_nobody_uses_ends_by_itself_and_voids_its_count()
+    {
+        using var owners = new RingOwners(3);
+        var pause = await owners[2].Ask(new RingCommands.PauseWrites([BucketName.Default]));
+        Assert.Equal(RingCommands.Outcome.Done, pause.Outcome);
+
+        await owners.When(ring => ring.Epoch > pause.Epoch && ring.Paused.IsEmpty, 1, 2, 3);
+
+        var late = NewBucket("b") with { Vacant = [BucketName.Default], PausedAt = pause.Epoch, LostPauses = 2 };
+        Assert.Equal(RingCommands.Outcome.Refused, (await owners[2].Ask(late)).Outcome);
+    }
+
+    [Fact]
     public async Task Members_that_sent_messages_outside_the_links_are_reachable_after_a_restart()
     {
         using var owners = new RingOwners(2);

@@ -129,6 +129,7 @@ internal sealed class RingOwners : IDisposable
                 Seeds = () => first is null ? [PlaceOf(Id(1))] : [],
                 TickInterval = TimeSpan.FromMilliseconds(30),
                 ProposalTimeout = all._proposalTimeout,
+                LongestPause = TimeSpan.FromMilliseconds(300),
                 Rounds = new RegisterOptions { RoundTimeout = TimeSpan.FromMilliseconds(100) },
             }));
         }

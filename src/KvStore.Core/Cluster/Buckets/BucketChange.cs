@@ -68,7 +68,7 @@ public abstract record BucketChange(BucketName Name)
 
         /// <summary>
         /// The new policy, for a full restore; null keeps the current one. It needs a <see cref="Placement"/> and cluster version
-        /// 6. The bucket gets majority quorums, and loses its time to live and its size limit.
+        /// 6, and is refused if the bucket has a key. The bucket gets majority quorums, and no time to live or size limit.
         /// </summary>
         internal BucketPolicy? Policy { get; init; }
 

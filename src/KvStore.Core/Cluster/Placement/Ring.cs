@@ -37,6 +37,7 @@ public sealed class Ring
     private readonly int _clusterVersion = ClusterVersion.First;
     private ImmutableArray<RingEpoch> _partitionEpochs = [];
     private ImmutableArray<ulong>? _identity;
+    private ImmutableArray<BucketName> _paused = [];
 
     /// <summary>The orders that have been computed: those of the owners, then those of the next owners.</summary>
     private ImmutableArray<NodeId>[]? _orders;
@@ -137,6 +138,14 @@ public sealed class Ring
     /// </summary>
     internal ImmutableArray<ulong>? Identity { get => _identity; init => _identity = value; }
 
+    /// <summary>
+    /// The buckets in which no write is acknowledged, from cluster version 6: see <see cref="BucketRenewal"/>. No later ring
+    /// inherits them.
+    /// </summary>
+    internal ImmutableArray<BucketName> Paused { get => _paused; init => _paused = value; }
+
+    internal bool Pauses(BucketName bucket) => !_paused.IsEmpty && _paused.Contains(bucket);
+
     /// <summary>The racks that are sites, in the order of preference for leaders. Empty if the cluster has no sites.</summary>
     internal ImmutableArray<string> Sites => ChosenSites ?? [];
 
@@ -218,6 +227,7 @@ public sealed class Ring
             && StrongEpochs == other.StrongEpochs && Accounts.IsSameAs(other.Accounts) && Membership == other.Membership
             && ChosenSites.HasValue == other.ChosenSites.HasValue && Sites.SequenceEqual(other.Sites)
             && Identity.HasValue == other.Identity.HasValue && (Identity ?? []).SequenceEqual(other.Identity ?? [])
+            && Paused.SequenceEqual(other.Paused)
             && Members.SequenceEqual(other.Members)
             && Owners.SequenceEqual(other.Owners)
             && NextOwners.SequenceEqual(other.NextOwners)
@@ -273,6 +283,14 @@ public sealed class Ring
             ChosenSites = ChosenSites,
             Identity = Identity,
         };
+
+    /// <summary>Returns this ring at the next epoch, in which these buckets are <see cref="Paused"/>.</summary>
+    internal Ring NextPausing(ImmutableArray<BucketName> buckets)
+    {
+        var next = Next();
+        next._paused = buckets;
+        return next;
+    }
 
     /// <summary>Returns the last epoch that affected a partition: see <see cref="PartitionEpochs"/>.</summary>
     internal RingEpoch EpochOf(PartitionId partition) => _partitionEpochs.IsEmpty ? Epoch : _partitionEpochs[partition.Value];

@@ -36,6 +36,9 @@ internal sealed record CountStrongKeys(BucketName Bucket, bool WithRows = false)
         if (batch.Keys.In(Bucket) is not { } bucket) return LogResult.NotDone(CommandFailure.StaleRing);
         if (bucket.Imported is { IsDone: false } cursor)
             return LogResult.Done(new Postponed.UntilAllImported(bucket.Rows.Bucket, cursor));
+        // The transaction may have been acknowledged, and its keys would be missed.
+        if (!batch.Ring.Paused.IsEmpty && batch.Keys.Reservations.HasAnyInPausedBucket)
+            return LogResult.NotDone(CommandFailure.Contention);
         var totals = StrongTotals.Of(batch.Rows, bucket.Rows);
         if (totals.Expiring > 0)
         {

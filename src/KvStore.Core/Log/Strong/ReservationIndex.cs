@@ -32,6 +32,8 @@ internal sealed class ReservationIndex
 
     public bool IsFull => _bytes >= MaxBytes;
 
+    public bool HasAnyInPausedBucket => _all.Exists(held => _batch.Ring.Pauses(held.Key.Bucket));
+
     public StrongReservation? Of(RequestId transaction) => _all.Find(held => held.Transaction.Id == transaction);
 
     public bool IsReserved(BucketName bucket, Key key, RequestId? except = null) =>

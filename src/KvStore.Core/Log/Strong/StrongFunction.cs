@@ -87,6 +87,9 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
             if (IsRecorded && keys[0].Replies.EarlierResult(call, EarliestVersion, batch.Rows) is { } earlier)
                 return earlier.Answer is LogAnswer.Recorded(var entry) ? earlier with { Answer = AnswerOf(entry) } : earlier;
 
+            // The bucket has been counted as empty, and the next ring recreates it. That would delete this write.
+            if (!IsRead && batch.Ring.Pauses(bucket)) return LogResult.NotDone(CommandFailure.StaleRing);
+
             ExpireValues(batch, stored, keys);
             var changes = new StrongValue?[keys.Length];
             var decided = TryDecide(batch, stored, keys, changes, evaluation);

@@ -44,7 +44,9 @@ internal sealed record BucketPlan(ImmutableArray<BucketChange> Changes, string? 
         }
 
         var alter = new BucketChange.Alter(name, quorum, saved.DefaultTtl) { SplitBrainProtection = protection };
-        if (found.Policy != saved.Policy)
+        // Unlike a plain emptying, a change that names the policy is refused if a client has written meanwhile.
+        var guardsPlacement = found.Placement != saved.Placement && ring.Level >= ClusterVersion.V6;
+        if (found.Policy != saved.Policy || guardsPlacement)
         {
             var renewal = new BucketChange.Empty(name) { Placement = saved.Placement, Policy = saved.Policy };
             return new BucketPlan(saved.IsStrong ? [renewal] : [renewal, alter], warning);

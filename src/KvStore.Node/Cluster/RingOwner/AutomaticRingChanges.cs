@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Handoff;
+using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
@@ -21,6 +22,8 @@ internal sealed class AutomaticRingChanges(
     ITimeProvider clock, ILoggingAdapter log)
 {
     private TimeSpan? _steppedAt;
+    private RingEpoch _seenEpoch;
+    private TimeSpan _seenSince;
     private bool _hasWarnedOfAddress;
     private string? _siteProblem;
 
@@ -30,6 +33,7 @@ internal sealed class AutomaticRingChanges(
         Raise(ring);
         AdoptSites(ring);
         ResumeLogs(ring);
+        EndAbandonedPause(ring);
         AdvanceMoves();
     }
 
@@ -128,6 +132,19 @@ internal sealed class AutomaticRingChanges(
     {
         var isDue = ring.Rewinds.Count < context.RequiredRewinds && ring.Level >= ClusterVersion.V5;
         if (isDue && !rings.IsProposing) proposals.ProposeAutomatic(LogRewinds.ResumeAll(ring));
+    }
+
+    /// <summary>The node that has paused buckets may have failed. Any next ring ends the pause, and voids its count.</summary>
+    private void EndAbandonedPause(Ring ring)
+    {
+        if (ring.Paused.IsEmpty) return;
+        if (ring.Epoch != _seenEpoch)
+        {
+            _seenEpoch = ring.Epoch;
+            _seenSince = clock.MonotonicClock;
+        }
+        var isAbandoned = clock.MonotonicClock - _seenSince >= context.LongestPause;
+        if (isAbandoned && !rings.IsProposing && members.IsMoveCoordinator(ring)) proposals.ProposeAutomatic(ring.Next());
     }
 
     /// <summary>Gives the configured sites to a cluster that was founded without any, as soon as it can have them.</summary>

@@ -45,6 +45,7 @@ internal sealed class EpochConfirmations(MemberView members, IRingRoutes routes,
             $"It is done. These nodes have not confirmed it yet: {string.Join(", ", change.Missing.Order())}.", epoch)
         {
             Unconfirmed = [.. change.Missing.Concat(change.Down).Order()],
+            HasLateMembers = change.Missing.Count > 0,
         });
     }
 

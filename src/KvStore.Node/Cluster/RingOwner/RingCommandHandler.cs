@@ -26,6 +26,8 @@ internal sealed class RingCommandHandler(
     RingLog rings, MemberView members, RingProposals proposals, Func<IActorRef?> coordinator, IActorRefFactory children,
     ILoggingAdapter log)
 {
+    private const int MaxLostPauses = 2;
+
     private readonly StagedChanges _staged = new(members.IsReachable);
 
     /// <summary>The disks of the nodes whose join is staged. Each of their repeated requests renews it.</summary>
@@ -127,12 +129,17 @@ internal sealed class RingCommandHandler(
         else if (ring.IsChanging && change.Change is BucketChange.Create { Policy: BucketPolicy.Strong } strong
             && strong.Quorum.N != ring.Replicas && ring.Level < ClusterVersion.V4)
             requester.Tell(CannotMove(ring, strong.Name, strong.Quorum.N));
-        else if (change.Vacant is null && ring.Buckets.UnsettledBy(change.Change) is [_, ..] unsettled
+        else if (change.Vacant is null && BucketRenewal.AtRisk(ring.Buckets, change.Change) is [_, ..] atRisk
             && coordinator() is { } counter)
-            children.ActorOf(EmptyDatabasesCheck.Props(counter, unsettled.Select(database => database.Name), change, requester));
-        else if (RingSteps.ChangeBucket(ring, change.Change, out var next, change.Vacant ?? default) is { } refusal)
-            requester.Tell(Refused(refusal.Words));
-        else Propose(change, requester, next!);
+            children.ActorOf(EmptyBucketsCheck.Props(counter, atRisk, change, requester, pausesWrites: false));
+        else if (change.PausedAt is { } pausedAt && pausedAt != ring.Epoch) OnPauseLost(change, requester);
+        else ChangeCountedBucket(ring, change, requester);
+    }
+
+    public void PauseWrites(RingCommands.PauseWrites pause, IActorRef requester)
+    {
+        if (rings.Current is not { } ring) requester.Tell(ReplyOf(RingRefusal.NotMember));
+        else Propose(pause, requester, ring.NextPausing(pause.Buckets));
     }
 
     public void ChangeAccounts(RingCommands.ChangeAccounts change, IActorRef requester)
@@ -172,6 +179,29 @@ internal sealed class RingCommandHandler(
                 $"This node does not leave: {objection} Nothing was changed. "
                 + $"To decide yourself, run kv leave {members.Self.Short()} and kv plan."));
         else Propose(command, requester, plan!.Next);
+    }
+
+    private void ChangeCountedBucket(Ring ring, RingCommands.ChangeBucket change, IActorRef requester)
+    {
+        var vacant = change.Vacant ?? [];
+        if (BucketRenewal.Apply(ring, change.Change, vacant, out var next) is { } refusal)
+        {
+            requester.Tell(Refused(refusal.Words));
+            if (change.PausedAt is not null) proposals.ProposeAutomatic(ring.Next());
+            return;
+        }
+
+        // The first count only keeps a bucket that is in use from being paused. Clients may have written since.
+        var needsPause = change.PausedAt is null && !vacant.IsEmpty && ring.Level >= ClusterVersion.V6;
+        if (!needsPause) Propose(change, requester, next!);
+        else children.ActorOf(EmptyBucketsCheck.Props(coordinator()!, vacant, change, requester, pausesWrites: true));
+    }
+
+    /// <summary>Another ring has followed the paused one, so the count is void.</summary>
+    private void OnPauseLost(RingCommands.ChangeBucket change, IActorRef requester)
+    {
+        if (change.LostPauses == MaxLostPauses) requester.Tell(ReplyOf(RingRefusal.ChangeInProgress));
+        else ChangeBucket(new RingCommands.ChangeBucket(change.Change) { LostPauses = change.LostPauses + 1 }, requester);
     }
 
     /// <summary>With manual membership, a lack of space never refuses a change.</summary>

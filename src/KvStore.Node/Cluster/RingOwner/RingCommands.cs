@@ -66,9 +66,18 @@ internal static class RingCommands
     /// </summary>
     public sealed record ChangeBucket(BucketChange Change) : ILocalMessage
     {
-        /// <summary>The result of the <see cref="EmptyDatabasesCheck"/>, or null before it has run.</summary>
-        internal DatabaseSet? Vacant { get; init; }
+        /// <summary>The result of the <see cref="EmptyBucketsCheck"/>, or null before it has run.</summary>
+        internal ImmutableArray<BucketName>? Vacant { get; init; }
+
+        /// <summary>The epoch in which those buckets were counted while they were paused. Only it may be followed.</summary>
+        internal RingEpoch? PausedAt { get; init; }
+
+        /// <summary>How often another change of the ring has ended the pause.</summary>
+        internal int LostPauses { get; init; }
     }
+
+    /// <summary>Pauses buckets for one epoch. The reply is as for <see cref="ChangeBucket"/>.</summary>
+    internal sealed record PauseWrites(ImmutableArray<BucketName> Buckets) : ILocalMessage;
 
     /// <summary>Switches automatic membership on or off. The reply is as for <see cref="Commit"/>.</summary>
     public sealed record SetMembership(bool IsAutomatic) : ILocalMessage;
@@ -92,6 +101,9 @@ internal static class RingCommands
 
         /// <summary>The members that have not confirmed a completed change, including those that are down.</summary>
         public IReadOnlyList<NodeId> Unconfirmed { get; init; } = [];
+
+        /// <summary>Whether some of them are reachable.</summary>
+        internal bool HasLateMembers { get; init; }
     }
 
     public enum Outcome

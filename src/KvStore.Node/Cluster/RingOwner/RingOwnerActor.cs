@@ -117,6 +117,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         Command<RingCommands.Commit>(commit => _commands.Commit(commit, Sender));
         Command<RingCommands.Cancel>(_ => _commands.Cancel(Sender));
         Command<RingCommands.ChangeBucket>(change => _commands.ChangeBucket(change, Sender));
+        Command<RingCommands.PauseWrites>(pause => _commands.PauseWrites(pause, Sender));
         Command<RingCommands.ChangeAccounts>(change => _commands.ChangeAccounts(change, Sender));
         Command<RingCommands.SetMembership>(command => _commands.SetMembership(command, Sender));
         Command<RingCommands.SetSites>(command => _commands.SetSites(command, Sender));

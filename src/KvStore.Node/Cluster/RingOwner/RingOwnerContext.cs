@@ -82,6 +82,9 @@ internal sealed record RingOwnerContext(
     /// <summary>The time after which a proposal without a majority is abandoned. It may still be decided.</summary>
     public TimeSpan ProposalTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>The time after which a pause of buckets counts as abandoned. It outlasts its confirmation and count.</summary>
+    public TimeSpan LongestPause { get; init; } = TimeSpan.FromSeconds(15);
+
     /// <summary>
     /// Shared across restarts of the actor, so that it never mistakes replies to earlier ballots for replies to its own.
     /// </summary>

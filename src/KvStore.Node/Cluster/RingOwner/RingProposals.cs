@@ -90,7 +90,8 @@ internal sealed class RingProposals(
         if (_operator is not var (requester, command, isRepeatable)) return;
         _operator = null;
         // Two flushes propose equal rings. One that was decided earlier has not removed the writes that followed it.
-        var isFlush = command is RingCommands.ChangeBucket { Change: BucketChange.Empty };
+        // After its own pause, no equal ring can be earlier than the command.
+        var isFlush = command is RingCommands.ChangeBucket { Change: BucketChange.Empty, PausedAt: null };
         if (isFlush && isDecided && settled.MayBeEarlier)
         {
             self.Tell(command, requester);
@@ -100,9 +101,10 @@ internal sealed class RingProposals(
         // No operator made the rival change, so none would expect a refusal.
         isRepeatable |= rings.Current!.IsAutomatic;
         _repeats = settled.Outcome == ProposalOutcome.Superseded && isRepeatable && _repeats < MaxRepeats ? _repeats + 1 : 0;
+        var needsConfirmation = command is RingCommands.ChangeBucket or RingCommands.PauseWrites
+            or RingCommands.ChangeAccounts or RingCommands.SetSites;
         if (_repeats > 0) self.Tell(command, requester);
-        else if (isDecided && command is RingCommands.ChangeBucket or RingCommands.ChangeAccounts or RingCommands.SetSites)
-            confirmations.Begin(requester, settled.Proposed);
+        else if (isDecided && needsConfirmation) confirmations.Begin(requester, settled.Proposed);
         else requester.Tell(settled.Outcome switch
         {
             ProposalOutcome.Decided => new RingCommands.Answered(RingCommands.Outcome.Done, "", settled.Proposed.Epoch),

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Counting;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
@@ -58,6 +59,8 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
             _vacant = _vacant.Intersect(counted.Vacant);
             _operation.OnAnswer(poll, counted.Node, counted.Tally, _effects);
         }
+        // The other primaries could agree that a paused bucket is empty.
+        else if (answer is ReplicaProtocol.ReplicaRefused { Refusal: Refusal.Reserved }) Context.Stop(Self);
         else if (answer is ReplicaProtocol.ReplicaRefused refused) _operation.OnAnswer(poll, refused.Node, tally: null, _effects);
     }
 

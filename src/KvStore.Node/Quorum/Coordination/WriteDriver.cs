@@ -171,9 +171,16 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
         var steps = _count.OnAck(ack.Node, ack.Durable);
         if ((steps & WriteSteps.Accept) != 0) SendVerdict(ProposalVerdict.Accepted);
         if ((steps & WriteSteps.Reply) != 0)
-            Reply(new PutOutcome(RequestResult.Done, PutReason.None, Refusal.None, _count.Tally, _minted.Dot, _minted.Set));
+            Conclude(new PutOutcome(RequestResult.Done, PutReason.None, Refusal.None, _count.Tally, _minted.Dot, _minted.Set));
         IsFinished = (steps & WriteSteps.Finish) != 0;
         return steps != WriteSteps.HandOver;
+    }
+
+    private void Conclude(in PutOutcome outcome)
+    {
+        var mayBeErased = outcome.Result == RequestResult.Done
+            && !BucketRenewal.MayAcknowledge(Node.Ring, Bucket, PreferenceList.Epoch);
+        Reply(mayBeErased ? outcome with { Result = RequestResult.Unknown, Reason = PutReason.Timeout } : outcome);
     }
 
     private RingEpoch ToSend(RingEpoch epoch) => Node.Ring.OldestLike(PreferenceList.Partition, epoch);
@@ -291,7 +298,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
                 Reply(outcome with { Refusal = Refusal.Unreachable });
                 break;
             case PutEffect.Reply reply:
-                Reply(reply.Outcome);
+                Conclude(reply.Outcome);
                 break;
             case PutEffect.RefreshRing refresh:
                 Node.RingOwner.Tell(new RingCommands.AwaitEpoch(tracking.RefusedBy, refresh.AtLeast), Self);

@@ -14,6 +14,8 @@ internal sealed class ReplicaReservations(IReplicaHost host, ReplicaContext cont
 {
     private HeldParts Parts => host.Replica.Reserved.Parts;
 
+    public bool HasAnyInPausedBucket => Parts.All.Any(part => context.Ring.Pauses(part.Bucket));
+
     /// <summary>Call it about once a second.</summary>
     public void Check()
     {

@@ -358,6 +358,8 @@ internal sealed class ReplicaServer
         if (!Admits(m, isWrite: false)) return;
         if (Replica.RefusesListing(Renewed(m.Epoch)) is var refusal and not Refusal.None) Refuse(refusal);
         else if (_context.Ring.Buckets.Find(m.Bucket) is { IsStrong: true }) Refuse(Refusal.NotReady);
+        // The transaction may have been acknowledged, and its keys would be missed.
+        else if (_reservations.HasAnyInPausedBucket) Refuse(Refusal.Reserved);
         else _counts.Handle(new CountMessage.Asked(m, Sender));
     }
 

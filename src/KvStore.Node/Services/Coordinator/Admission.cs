@@ -78,6 +78,13 @@ internal sealed class Admission(RequestContext context, RequestCapacity slots, I
         coordinator.ActorOf(WaitingRequest.Props(context, request, client), $"waiting-{++_started}");
     }
 
+    /// <summary>Only a request's origin holds it, because a held request forgets its term and its earlier attempts.</summary>
+    public void AwaitEndOfPause(ClientProtocol.ILeaderRequest request, in Arrival arrival)
+    {
+        if (arrival.MayRoute) Hold(request, arrival.ReplyTo);
+        else RefuseAsBusy(request, arrival.ReplyTo);
+    }
+
     public bool AdmitValue(ClientProtocol.IClientRequest request, IActorRef client, ReadOnlyMemory<byte>? value)
     {
         var (bytes, limit) = (value?.Length ?? 0, context.MaxValueBytes);

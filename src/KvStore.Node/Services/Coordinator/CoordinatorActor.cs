@@ -289,13 +289,14 @@ internal sealed class CoordinatorActor : UntypedActor
 
     /// <summary>
     /// Passes the request to the router if this node is its origin and it needs an elected leader. Rejects it as busy if the
-    /// router's queue is full. Returns false if the caller must handle the request.
+    /// router's queue is full, and delays it while its bucket is paused. Returns false if the caller must handle the request.
     /// </summary>
     private bool TryRoute(
         ClientProtocol.ILeaderRequest request, PreferenceList preferenceList, Quorum quorum, bool isStrong, in Arrival arrival)
     {
         // A bucket that has appeared since this coordinator was chosen may place the key in another partition.
         if (_all.NumberOf(preferenceList.Partition) != _number) RefuseAsBusy(request, arrival.ReplyTo);
+        else if (_context.Ring.Pauses(request.Key.Bucket)) _admission.AwaitEndOfPause(request, arrival);
         else if (!arrival.MayRoute || !Mandate.IsRequired(_context.Ring, preferenceList, quorum)) return false;
         else if (_router.Waiting * _all.Actors.Count >= _requestSlots.Limit) RefuseAsBusy(request, arrival.ReplyTo);
         else _router.Route(request, preferenceList.Partition, isStrong, arrival.ReplyTo);

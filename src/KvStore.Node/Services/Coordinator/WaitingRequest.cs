@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Buckets;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
@@ -8,8 +9,9 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordinator;
 
 /// <summary>
-/// Holds one request while the cluster version is too low to serve it (<see cref="VersionGate"/>). A child of the coordinator. It
-/// returns the request to the coordinator when the version has risen, or else refuses it with the reason.
+/// Holds one request while the cluster version is too low to serve it (<see cref="VersionGate"/>), or its bucket is paused
+/// (<see cref="BucketRenewal"/>). A child of the coordinator. It returns the request to the coordinator when it may run, or else
+/// refuses it with the reason.
 /// </summary>
 internal sealed class WaitingRequest : ReceiveActor, IWithTimers
 {
@@ -19,12 +21,14 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
     private readonly RequestContext _context;
     private readonly ClientProtocol.IClientRequest _request;
     private readonly IActorRef _client;
+    private readonly BucketDefinition? _bucket;
     private readonly TimeSpan _began = Now;
 
     public WaitingRequest(RequestContext context, ClientProtocol.IClientRequest request, IActorRef client)
     {
         (_context, _request, _client) = (context, request, client);
-        Receive<CurrentRing.RingChanged>(_ => ResumeIfRaised());
+        _bucket = context.Ring.Buckets.Find(request.Key.Bucket);
+        Receive<CurrentRing.RingChanged>(_ => ResumeIfAllowed());
         Receive<ReceiveTimeout>(_ =>
         {
             client.Tell(RefusalOf(request, context));
@@ -42,6 +46,11 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
     /// <summary>Returns the refusal of a request at a closed gate, with what the node is waiting for.</summary>
     public static ClientProtocol.BadRequest RefusalOf(ClientProtocol.IClientRequest request, RequestContext context)
     {
+        if (context.Ring.Pauses(request.Key.Bucket))
+            return ClientProtocol.BadRequest.Temporary(
+                request.Request,
+                $"Bucket '{request.Key.Bucket}' is paused while its settings change; nothing was done. Try again. "
+                + "If this lasts, check that a majority of the nodes is up.");
         var why = context.WhyNotServing() ?? "Try again.";
         return ClientProtocol.BadRequest.Temporary(request.Request, $"The node is not ready; nothing was done. {why}");
     }
@@ -50,7 +59,7 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
         Timers.StartSingleTimer(nameof(ReceiveTimeout), ReceiveTimeout.Instance, _request.Budget * ShareOfBudget);
-        ResumeIfRaised();
+        ResumeIfAllowed();
     }
 
     protected override void PostStop()
@@ -59,13 +68,25 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
         Context.Parent.Tell(RequestEnded.Instance);
     }
 
-    private void ResumeIfRaised()
+    private void ResumeIfAllowed()
     {
-        if (!VersionGate.IsOpen(_context.Ring)) return;
+        if (!VersionGate.IsOpen(_context.Ring) || _context.Ring.Pauses(_request.Key.Bucket)) return;
         var rest = _request.Budget - (Now - _began);
-        Context.Parent.Tell(new Resumed(_request, rest > TimeSpan.Zero ? rest : TimeSpan.Zero), _client);
+        if (IsForFormerPolicy()) _client.Tell(PolicyChanged());
+        else Context.Parent.Tell(new Resumed(_request, rest > TimeSpan.Zero ? rest : TimeSpan.Zero), _client);
         Context.Stop(Self);
     }
+
+    /// <summary>A command runs under any policy, but the sender of a plain write has chosen its form for the old one.</summary>
+    private bool IsForFormerPolicy()
+    {
+        var now = _context.Ring.Buckets.Find(_request.Key.Bucket);
+        var hasChanged = _bucket is not null && now is not null && now.IsStrong != _bucket.IsStrong;
+        return hasChanged && _request is not ClientProtocol.RunCommand;
+    }
+
+    private ClientProtocol.BadRequest PolicyChanged() => ClientProtocol.BadRequest.Temporary(
+        _request.Request, $"Bucket '{_request.Key.Bucket}' has just got another policy; nothing was done. Try again.");
 
     /// <summary>A request that may run now, with its remaining budget.</summary>
     public sealed record Resumed(ClientProtocol.IClientRequest Request, TimeSpan Budget) : ILocalMessage;
