@@ -1,6 +1,7 @@
 using KvStore.Backups.S3;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
+using KvStore.Hosting.Backups;
 using KvStore.TestSupport.Processes;
 
 namespace KvStore.Hosting.Tests;
@@ -41,6 +42,24 @@ public sealed class EmbeddedBackupSpec
 
         Task Until(Func<Catalog, bool> holds) =>
             Waiting.Until(() => Task.FromResult(holds(archive.ReadCatalog())), "the backup advances");
+    }
+
+    [Fact]
+    public async Task A_copy_of_a_folder_is_followed_under_a_name_of_its_own()
+    {
+        await using var group = new HostGroup(1);
+        var original = Path.Combine(group.Folder, "original");
+        var copy = Directory.CreateDirectory(Path.Combine(group.Folder, "copy")).FullName;
+        await group.Start();
+        var node = await group[0].Node();
+        using (var writer = BackupWriter.Open(original, node.Ring.Cluster)) writer.BeginFollowing("follow-a");
+        foreach (var file in Directory.GetFiles(original)) File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        using var copied = BackupWriter.Open(copy, node.Ring.Cluster);
+
+        var remark = new EmbeddedDestination(copy, openS3: null).BeginFollowing(node, copied, CancellationToken.None);
+
+        Assert.Contains("is a copy of the backup follow-a", remark, StringComparison.Ordinal);
+        Assert.NotEqual("follow-a", copied.Catalog.Reader);
     }
 
     [Theory]

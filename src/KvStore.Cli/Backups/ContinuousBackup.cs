@@ -20,9 +20,11 @@ internal static class ContinuousBackup
                 "--follow needs cluster version 5; nothing was done. Upgrade all nodes, and make single backups until then.");
         endpoints.RetriesFailedNodes = true;
         string? name = null;
+        FollowedFolder? folder = null;
         while (true)
         {
             using var writer = Destinations.OpenWriter(destination, endpoints.Cluster, follows: true, context.Cancelled);
+            if (writer.Folder.IsLocal) folder ??= new FollowedFolder(writer.Folder.Path);
             if (asks && name is null) await Confirm(writer, options.Keep, context.Cancelled);
             await using var source = new HttpBackupSource(endpoints, writer.Folder);
             name ??= await ChooseName(context, writer, FollowOptions.ReaderPrefix + source.Holder);
@@ -31,27 +33,16 @@ internal static class ContinuousBackup
                 writer.BeginFollowing(name);
                 return await Follow(context, source, writer, options);
             }
-            catch (DestinationLostException lost) when (MayBeginAgain(writer.Folder.Path, name))
+            catch (DestinationLostException lost) when (folder?.MayBeginAgain(name) == true)
             {
                 Log($"{lost.What} The backup begins again there.");
             }
         }
     }
 
-    /// <summary>
-    /// Returns whether the path of a lost folder has nothing, or still this backup. Following into any other would prune it, and
-    /// a missing parent suggests a volume that is not mounted.
-    /// </summary>
-    internal static bool MayBeginAgain(string path, string name)
-    {
-        if (!Directory.Exists(path)) return Directory.Exists(Path.GetDirectoryName(path));
-        if (!Directory.EnumerateFileSystemEntries(path).Any()) return true;
-        return BackupFolder.IsAt(path) && BackupFolder.Open(path).ReadCatalogOrEmpty(out _).Reader == name;
-    }
-
     private static async Task<string> ChooseName(VerbContext context, BackupWriter writer, string derived)
     {
-        var names = await FollowerNames.Ask(context, writer.Folder, writer.IsAt);
+        var names = await ReportedNames.Ask(context, writer.Folder, writer);
         var (name, remark) = names.Choose(writer.Catalog, writer.Folder.Path, derived);
         if (remark is not null) Log(remark);
         return name;
@@ -112,7 +103,7 @@ internal static class ContinuousBackup
         var folder = Destinations.Open(destination, context.Cancelled);
 
         // The nodes are asked first, because a running follower makes their times later than those of an earlier catalog.
-        var names = await FollowerNames.Ask(context, folder, isSameFolder: _ => false);
+        var names = await ReportedNames.Ask(context, folder, writer: null);
         var catalog = folder.ReadCatalog();
         if (!names.IsCopy(catalog, folder.Path)) return catalog.Reader;
         throw new CliException(

@@ -8,7 +8,7 @@ namespace KvStore.Cli.Backups;
 
 /// <summary>
 /// Discovers the HTTP ports of all members, starting from one. An address is used only if the node that responds there has the
-/// expected id.
+/// expected id, and does not run on a copy of that node's data.
 /// </summary>
 internal sealed class MemberEndpoints : IDisposable
 {
@@ -20,6 +20,10 @@ internal sealed class MemberEndpoints : IDisposable
     private readonly ClusterAccess _access;
     private readonly ConcurrentDictionary<NodeId, CheckpointClient> _endpoints = [];
     private readonly ConcurrentDictionary<NodeId, string> _problems = [];
+    private readonly ConcurrentDictionary<NodeId, string> _directories = [];
+
+    /// <summary>The nodes for which another answers. Unlike failed ones, they are not tried until they are back.</summary>
+    private readonly ConcurrentDictionary<NodeId, string> _impostors = [];
     private readonly CheckpointClient _entry;
     private Status _newest;
     private int _looks;
@@ -38,11 +42,18 @@ internal sealed class MemberEndpoints : IDisposable
     public bool RetriesFailedNodes { get; set; }
 
     /// <exception cref="NodeUnavailableException">No working endpoint was found for the node.</exception>
-    public CheckpointClient this[NodeId node] =>
-        (_problems.TryGetValue(node, out var problem) && !RetriesFailedNodes) || !_endpoints.TryGetValue(node, out var endpoint)
-            ? throw new NodeUnavailableException(
-                problem ?? "Its HTTP address is not known. If it runs, set its kv-store.listeners.http.public-address.")
-            : endpoint;
+    public CheckpointClient this[NodeId node]
+    {
+        get
+        {
+            if (_impostors.TryGetValue(node, out var impostor)) throw new NodeUnavailableException(impostor);
+            var problem = _problems.GetValueOrDefault(node);
+            var mayTry = problem is null || RetriesFailedNodes;
+            if (mayTry && _endpoints.TryGetValue(node, out var endpoint)) return endpoint;
+            throw new NodeUnavailableException(
+                problem ?? "Its HTTP address is not known. If it runs, set its kv-store.listeners.http.public-address.");
+        }
+    }
 
     public static async Task<MemberEndpoints> Open(ClusterAccess access, CancellationToken cancelled)
     {
@@ -118,7 +129,7 @@ internal sealed class MemberEndpoints : IDisposable
         try
         {
             if (!_problems.IsEmpty && await _entry.AskOnce<Status>(HttpMethod.Get, "/v1/status", cancelled) is var entry
-                && entry.Cluster == Cluster)
+                && entry.Cluster == Cluster && !IsCopy(entry))
                 places.Add((entry.NodeId, _entry.Place));
         }
         catch (NodeUnavailableException)
@@ -139,12 +150,15 @@ internal sealed class MemberEndpoints : IDisposable
         try
         {
             var status = await _endpoints[node].AskOnce<Status>(HttpMethod.Get, "/v1/status", cancelled);
-            if (status.NodeId == node && status.Cluster == Cluster)
+            if (WhyNotOf(node, status) is not { } mismatch)
             {
+                if (status.Directory is { } directory) _directories[node] = directory;
+                _impostors.TryRemove(node, out _);
                 _problems.TryRemove(node, out _);
                 return status;
             }
-            _problems[node] = "Another node answers at its HTTP address. Correct its kv-store.listeners.http.public-address.";
+            _impostors[node] = mismatch;
+            _problems[node] = mismatch;
         }
         catch (NodeUnavailableException problem)
         {
@@ -153,7 +167,28 @@ internal sealed class MemberEndpoints : IDisposable
         return null;
     }
 
-    private sealed record Status(NodeId NodeId, ClusterId Cluster, RingEpoch RingEpoch, Member[] Members, int Level = 0);
+    private string? WhyNotOf(NodeId node, Status status)
+    {
+        if (status.NodeId != node || status.Cluster != Cluster)
+            return "Another node answers at its HTTP address. Correct its kv-store.listeners.http.public-address.";
+        return IsCopy(status)
+            ? $"A node on a copy of its data, in {status.Directory}, answers at its HTTP address. "
+                + "Stop the copy. If it replaces the original, start the backup again."
+            : null;
+    }
+
+    /// <summary>A copy has the same ids. It differs from a moved directory in that the original is still there.</summary>
+    private bool IsCopy(Status status)
+    {
+        if (status.Directory is not { } directory) return false;
+        if (_access.Layout is not null && _access.Directory.RunsFromTwin($"{status.NodeId}", directory)) return true;
+        var former = _directories.GetValueOrDefault(status.NodeId, directory);
+        var areBothHere = former != directory && Directory.Exists(former) && Directory.Exists(directory);
+        return areBothHere && !RealPath.AreSame(former, directory);
+    }
+
+    private sealed record Status(
+        NodeId NodeId, ClusterId Cluster, RingEpoch RingEpoch, Member[] Members, int Level = 0, string? Directory = null);
 
     private sealed record Member(NodeId NodeId, bool Reachable, string? Http = null, string? Address = null);
 }

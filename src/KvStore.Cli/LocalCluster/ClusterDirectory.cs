@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using KvStore.Cli.Certificates;
 using KvStore.Cli.Nodes;
+using KvStore.Data.Backups;
 using KvStore.Transport.Delays;
 using KvStore.Transport.Processes;
 

@@ -37,7 +37,7 @@ internal sealed record Catalog
     /// <summary>The path or URL at which it was last followed. It differs in a copy, and after a move.</summary>
     public string? Place { get; init; }
 
-    /// <summary>The follower's own time when it last committed a round.</summary>
+    /// <summary>The follower's own time when it last committed a round, and never before the last idle cut.</summary>
     public DateTimeOffset? FollowedAt { get; init; }
 
     public long NextRun { get; init; }

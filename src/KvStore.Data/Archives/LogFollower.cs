@@ -131,7 +131,10 @@ internal sealed class LogFollower(ILogSource source, BackupWriter writer, Follow
     {
         // The margin keeps a commit that was slow from delaying the next by a whole round.
         if (_time.GetElapsedTime(_committedAt) < options.IdleCommitEvery - (options.RoundEvery / 2)) return;
-        writer.Commit(catalog => catalog.IdleThrough(cut) with { FollowedAt = _time.GetUtcNow() });
+
+        // This time stands in for the cut if release 0.4.0 rewrites the catalog, so it must not be earlier.
+        var now = _time.GetUtcNow();
+        writer.Commit(catalog => catalog.IdleThrough(cut) with { FollowedAt = now > cut.Time ? now : cut.Time });
         _committedAt = _time.GetTimestamp();
     }
 

@@ -73,12 +73,13 @@ internal sealed class EmbeddedBackup
         }
         var id = node.Settings.Id;
         _system.ActorOf(Props.Create(() => new BackupSourceActor(id, checkpoints)), BackupSourceActor.Name);
+        var destination = new EmbeddedDestination(_options.Destination, _openS3);
         var ended = Task.WhenAny(stopping, node.Stopped, _system.WhenTerminated);
         while (await GoesOn(LookEvery))
         {
             if (!HasTurn(node)) continue;
             using var turn = new CancellationTokenSource();
-            var following = Task.Run(() => Follow(node, turn.Token));
+            var following = Task.Run(() => Follow(node, destination, turn.Token));
             while (await GoesOn(LookEvery))
                 if (following.IsCompleted || !HasTurn(node)) break;
             await turn.CancelAsync();
@@ -89,16 +90,19 @@ internal sealed class EmbeddedBackup
         async Task<bool> GoesOn(TimeSpan pause) => await Task.WhenAny(ended, Task.Delay(pause)) != ended;
     }
 
-    private async Task Follow(KvNode node, CancellationToken cancelled)
+    private async Task Follow(KvNode node, EmbeddedDestination destination, CancellationToken cancelled)
     {
         try
         {
             if (node.Ring.Level < ClusterVersion.V5) throw new BackupException("It needs cluster version 5. Upgrade all nodes.");
+            destination.RequireUsable();
             var storage = _openS3?.Invoke(_options.Destination, cancelled);
             using var client = storage as IDisposable;
             using var writer = storage is null
                 ? BackupWriter.Open(_options.Destination, node.Ring.Cluster, id: $"{Guid.NewGuid():N}")
                 : BackupWriter.Open(storage, node.Ring.Cluster, $"{Guid.NewGuid():N}");
+            var remark = destination.BeginFollowing(node, writer, cancelled);
+            if (remark is not null) _log.Warning("Backup: {0}", remark);
             _lastProblem = null;
             _log.Info("This node runs the cluster's backup into {0}.", writer.Folder.Path);
             var backup = new BackupOptions(TimeProvider.System)
@@ -116,6 +120,8 @@ internal sealed class EmbeddedBackup
         }
         catch (Exception problem)
         {
+            if (problem is DestinationLostException) destination.OnLost();
+
             // No failure of a backup may stop the application.
             if (cancelled.IsCancellationRequested || problem.Message == _lastProblem) return;
             _log.Error(problem, "The backup is not running, and will be retried. {0}", _lastProblem = problem.Message);

@@ -54,6 +54,21 @@ public sealed class IdleFollowerSpec : IDisposable
     }
 
     [Fact]
+    public async Task An_archive_whose_idle_periods_release_0_4_0_has_dropped_is_not_taken_for_a_copy()
+    {
+        await _cluster.Round("a", rounds: 2);
+        await _cluster.Idle(Minute);
+        var earlier = _cluster.Stored with { Idle = [], Place = null };
+        await _cluster.Idle(Minute);
+        var rewritten = _cluster.Stored with { Idle = [], Place = null };
+        var reported = new Dictionary<string, DateTimeOffset?> { [_cluster.Reported.Name] = _cluster.Reported.RestorableThrough };
+        var names = new FollowerNames(reported, (_, _) => false);
+
+        Assert.False(names.IsCopy(rewritten, _cluster.Folder.Path));
+        Assert.True(names.IsCopy(earlier, _cluster.Folder.Path));
+    }
+
+    [Fact]
     public async Task A_write_at_only_one_node_ends_the_idle_period()
     {
         await _cluster.Round("a", rounds: 2);

@@ -49,7 +49,7 @@ public sealed class MovedFolderSpec : IDisposable
         using var writer = BackupWriter.Open(path, _cluster.Ring.Cluster, id: "first");
         writer.BeginFollowing(Name);
         Directory.Move(path, $"{_directory}/moved");
-        Assert.True(ContinuousBackup.MayBeginAgain(path, Name));
+        Assert.True(new FollowedFolder(path).MayBeginAgain(Name));
         using var other = BackupWriter.Open(path, _cluster.Ring.Cluster, id: "second");
         other.BeginFollowing("follow-b");
         var file = $"files/{_cluster.Nodes[0].Id}-{Checksum.Of([])}";
@@ -59,8 +59,43 @@ public sealed class MovedFolderSpec : IDisposable
         Assert.Throws<DestinationLostException>(() => writer.Prune(keep: 1));
         Assert.Equal("follow-b", other.Folder.ReadCatalog().Reader);
         Assert.NotNull(other.Folder.Objects.Find(file));
-        Assert.False(ContinuousBackup.MayBeginAgain(path, Name));
-        Assert.False(ContinuousBackup.MayBeginAgain($"{_directory}/unmounted/backup", Name));
+        Assert.False(new FollowedFolder(path).MayBeginAgain(Name));
+        Assert.False(new FollowedFolder($"{_directory}/unmounted/backup").MayBeginAgain(Name));
+    }
+
+    [Theory]
+    [InlineData("volume")]
+    [InlineData("volume/backup")]
+    public void A_follower_does_not_begin_again_on_the_disk_beneath_its_volume(string path)
+    {
+        var volume = RealPath.Of(Directory.CreateDirectory($"{_directory}/volume").FullName);
+        List<string> mounted = [Path.GetPathRoot(volume)!, volume];
+        var folder = new FollowedFolder(Path.GetFullPath($"{_directory}/{path}"), () => mounted);
+        Assert.True(folder.MayBeginAgain(Name));
+
+        mounted.Remove(volume);
+
+        Assert.False(folder.MayBeginAgain(Name));
+    }
+
+    [Fact]
+    public void A_link_to_a_folder_is_no_copy_of_it()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        using (var writer = BackupWriter.Open($"{_directory}/backup", _cluster.Ring.Cluster)) writer.BeginFollowing(Name);
+        Directory.CreateSymbolicLink($"{_directory}/link", "backup");
+        var copy = Directory.CreateDirectory($"{_directory}/copy").FullName;
+        foreach (var file in Directory.GetFiles($"{_directory}/backup")) File.Copy(file, $"{copy}/{Path.GetFileName(file)}");
+
+        Assert.False(IsCopy(BackupFolder.Open($"{_directory}/link")));
+        Assert.True(IsCopy(BackupFolder.Open(copy)));
+
+        static bool IsCopy(BackupFolder folder)
+        {
+            var isStillAt = FollowerNames.LookBeside(folder, writer: null, place => BackupFolder.Open(place).ReadCatalog());
+            var names = new FollowerNames(new Dictionary<string, DateTimeOffset?>(), isStillAt);
+            return names.IsCopy(folder.ReadCatalog(), folder.Path);
+        }
     }
 
     [Theory]

@@ -1,4 +1,4 @@
-namespace KvStore.Cli.LocalCluster;
+namespace KvStore.Data.Backups;
 
 /// <summary>Compares directories, whose paths may lead through symbolic links.</summary>
 internal static class RealPath
@@ -6,7 +6,8 @@ internal static class RealPath
     /// <summary>Ignores case where the system does.</summary>
     public static bool AreSame(string first, string second) => Path.GetRelativePath(Of(first), Of(second)) == ".";
 
-    private static string Of(string path)
+    /// <summary>Returns a path without links, as far as it exists.</summary>
+    public static string Of(string path)
     {
         var directory = new DirectoryInfo(Path.TrimEndingDirectorySeparator(path));
         if (directory.Parent is null) return directory.FullName;

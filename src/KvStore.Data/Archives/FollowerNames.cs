@@ -1,11 +1,7 @@
-using System.Text.Json;
-using KvStore.Cli.Nodes;
-using KvStore.Cli.Output;
-using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 
-namespace KvStore.Cli.Backups;
+namespace KvStore.Data.Archives;
 
 /// <summary>
 /// Keeps two archives from using one name at the nodes. Each would release the logs that the other needs, and the progress of one
@@ -16,22 +12,27 @@ namespace KvStore.Cli.Backups;
 internal sealed class FollowerNames(IReadOnlyDictionary<string, DateTimeOffset?> reported, Func<string, string, bool> isStillAt)
 {
     /// <summary>Stands for the time of a backup whose files are lost. Nodes of release 0.4.0 report it so.</summary>
-    private static readonly DateTimeOffset Lost = RestorableInterval.Withdrawn.To.Time;
+    public static readonly DateTimeOffset Lost = RestorableInterval.Withdrawn.To.Time;
 
-    /// <param name="context">The command.</param>
+    /// <summary>The command that invokes kv, for messages.</summary>
+    public string Kv { get; init; } = "kv";
+
+    /// <summary>Returns the function that tells whether a place has another archive than this one, with a given name.</summary>
     /// <param name="folder">The archive whose name is in question.</param>
-    /// <param name="isSameFolder">Returns whether a path is only another way to it.</param>
-    public static async Task<FollowerNames> Ask(VerbContext context, BackupFolder folder, Func<string, bool> isSameFolder)
+    /// <param name="writer">Its writer, if the caller has one.</param>
+    /// <param name="catalogAt">Reads the catalog at a path or URL.</param>
+    public static Func<string, string, bool> LookBeside(
+        BackupFolder folder, BackupWriter? writer, Func<string, Catalog> catalogAt)
     {
-        var (endpoint, status) = await context.Cluster.AnyNode(context.Cancelled);
-        endpoint.Dispose();
-        return new FollowerNames(status.Items("backups").ToDictionary(backup => backup.Text("name"), TimeOf), IsStillAt);
+        return IsStillAt;
 
         bool IsStillAt(string place, string name)
         {
             // A folder's user may have no credentials for S3.
             if (BackupFolder.IsInS3(place) && folder.IsLocal) return true;
-            return !isSameFolder(place) && HasName(place, name, context.Cancelled);
+            var isLinked = folder.IsLocal && RealPath.AreSame(place, folder.Path);
+            var isSameFolder = isLinked || writer?.IsAt(place) == true;
+            return !isSameFolder && HasName(place, name, catalogAt);
         }
     }
 
@@ -41,8 +42,7 @@ internal sealed class FollowerNames(IReadOnlyDictionary<string, DateTimeOffset?>
         if (catalog.Reader is not { } name) return false;
 
         // Nodes hear only of committed times, so a later one is from another archive, which may be on another machine.
-        var ownTimes = catalog.Runs.Select(run => run.Sealed).Append(catalog.LastRestorable).Select(moment => moment?.Time);
-        if (reported.GetValueOrDefault(name) > (ownTimes.Max() ?? Lost)) return true;
+        if (reported.GetValueOrDefault(name) > LastTimeIn(catalog)) return true;
 
         return catalog.Place is { } former && former != place && isStillAt(former, name);
     }
@@ -66,20 +66,23 @@ internal sealed class FollowerNames(IReadOnlyDictionary<string, DateTimeOffset?>
             : (unique, $"{place} has held the backup {derived}, and this one is {unique}. {Advice(derived)}");
     }
 
-    private static string Advice(string other) => $"If that backup no longer exists, run {Installation.Kv} backup {other} --stop";
+    private string Advice(string other) => $"If that backup no longer exists, run {Kv} backup {other} --stop";
 
-    private static DateTimeOffset? TimeOf(JsonElement backup)
+    private static DateTimeOffset LastTimeIn(Catalog catalog)
     {
-        if (backup.TryGetProperty("lost", out var lost) && lost.GetBoolean()) return Lost;
-        var time = backup.GetProperty("restorable_through");
-        return time.ValueKind == JsonValueKind.String ? time.GetDateTimeOffset() : null;
+        var times = catalog.Runs.Select(run => run.Sealed).Append(catalog.LastRestorable).Select(moment => moment?.Time);
+
+        // A backup by release 0.4.0 into object storage drops the place and the idle periods, and keeps the last commit's time.
+        var mayLackIdleTime = catalog.Place is null && catalog.Writer is not null;
+        if (mayLackIdleTime) times = times.Append(catalog.FollowedAt);
+        return times.Max() ?? Lost;
     }
 
-    private static bool HasName(string place, string name, CancellationToken cancelled)
+    private static bool HasName(string place, string name, Func<string, Catalog> catalogAt)
     {
         try
         {
-            return Destinations.Open(place, cancelled).ReadCatalog().Reader == name;
+            return catalogAt(place).Reader == name;
         }
         catch (Exception problem) when (problem is BackupException or StorageException)
         {
