@@ -6,7 +6,9 @@ namespace KvStore.Cli.Capacity;
 /// <summary>Adds up data to be written, and compresses samples to estimate its size on disk. Not thread-safe.</summary>
 internal sealed class DataVolume
 {
-    private const int SampleBytes = 32 << 10, SampleDistance = 1 << 20, Quality = 4, WindowBits = 16;
+    public const int SampleBytes = 32 << 10, SampleDistance = 1 << 20;
+
+    private const int Quality = 4, WindowBits = 16;
 
     private readonly byte[] _sample = new byte[SampleBytes];
     private long _sampledBytes, _compressedBytes;
@@ -15,6 +17,19 @@ internal sealed class DataVolume
 
     /// <summary>The fraction that remains. The compression is stronger than the engine's, to err on the low side.</summary>
     public double CompressedFraction => _sampledBytes == 0 ? 1 : (double)_compressedBytes / _sampledBytes;
+
+    /// <summary>Returns the volume of data of which only samples were read.</summary>
+    public static DataVolume Estimate(long bytes, IEnumerable<byte[]> samples)
+    {
+        var volume = new DataVolume { Bytes = bytes };
+        var blocks = samples.SelectMany(sample => sample).Chunk(SampleBytes);
+        foreach (var block in blocks.Where(one => one.Length == SampleBytes))
+        {
+            block.CopyTo(volume._sample, 0);
+            volume.CompressSample();
+        }
+        return volume;
+    }
 
     public void Add(ReadOnlySpan<byte> data)
     {

@@ -35,14 +35,14 @@ internal sealed class JournalImportCommand
     };
     private readonly Option<bool> _skipSpace = CapacityCheck.SkipOption();
 
-    private Option[] FileOptions => [_base64, _encoding, _cells, _similar, _skipSpace];
+    private Option[] FileOptions => [_base64, _encoding, _cells, _similar];
 
     public static Command Create()
     {
         var import = new JournalImportCommand();
         return HttpVerb.Create(
             "import", "Copy a journal from the tables of Akka.Persistence.Sql. Repeat it to resume, or to catch up.", import.Run,
-            [.. import._sql.All, import._finish, import._slices, import._noAll, .. import.FileOptions]);
+            [.. import._sql.All, import._finish, import._slices, import._noAll, .. import.FileOptions, import._skipSpace]);
     }
 
     private async Task<int> Run(VerbContext context)
@@ -73,8 +73,12 @@ internal sealed class JournalImportCommand
             if (source is FileSource files)
             {
                 files.Load(parsed.GetValue(_base64), progress);
+                Check(context, files);
+            }
+            if (!parsed.GetValue(_skipSpace))
+            {
                 var bucket = (await client.GetRingAsync()).Buckets.Find(journal.Bucket);
-                await Check(context, files, new BucketLoad(journal.Bucket, bucket, files.Volume));
+                await new CapacityCheck(context).Run([new BucketLoad(journal.Bucket, bucket, source.Measure())]);
             }
             import = new JournalImport(source, journal, progress)
             {
@@ -103,12 +107,11 @@ internal sealed class JournalImportCommand
         _ => throw BulkOptions.Wrong("--cells must be quoted, escaped or plain."),
     };
 
-    /// <summary>Unlike a database, files show in advance how large they are, and whether they can finish the import.</summary>
-    private async Task Check(VerbContext context, FileSource files, BucketLoad load)
+    /// <summary>Unlike a database, files show in advance whether they can finish the import.</summary>
+    private void Check(VerbContext context, FileSource files)
     {
         foreach (var note in files.Notes) HttpVerb.Remark(note);
         if (context.Parsed.GetValue(_finish) && files.WhyNotFinal() is { } reason) throw new TransferAbortedException(reason);
-        if (!context.Parsed.GetValue(_skipSpace)) await new CapacityCheck(context).Run([load]);
     }
 
     private static void Print(VerbContext context, ImportReport report, bool finished, double seconds)

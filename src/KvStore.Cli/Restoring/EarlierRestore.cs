@@ -14,6 +14,9 @@ namespace KvStore.Cli.Restoring;
 internal sealed record RemainingWork(int From, RestoreScope? Scope, bool HasGaps)
 {
     public static readonly RemainingWork Everything = new(0, Scope: null, HasGaps: false);
+
+    /// <inheritdoc cref="RestoreSelection.IsRepeat"/>
+    public bool IsRepeat { get; init; }
 }
 
 /// <summary>
@@ -38,9 +41,33 @@ internal sealed class EarlierRestore(
                 $"the cluster has keys, in bucket '{state.BucketWithKeys}'; nothing was changed. A full restore requires "
                 + "an empty cluster. --bucket, --key or --match restore part of the backup into this one."
                 + (state.Note is { } other ? $" To resume the earlier restore into this cluster, use {other.ToOption()}." : ""));
-        if (marker.HasGaps && !request.AcceptsRisk) return RemainingWork.Everything;
-
         var isFinished = marker.Next == SavedRing.PartitionCount;
+        var fillsGaps = marker.HasGaps && !request.AcceptsRisk;
+        var work = fillsGaps ? await FillGaps(marker, isFinished) : await Continue(marker, isFinished);
+        return work with { IsRepeat = isFinished || marker.IsRepeat };
+    }
+
+    /// <summary>A key that was left out cannot be told from one that a client has deleted, so all are sent again.</summary>
+    private async Task<RemainingWork> FillGaps(RestoreMarker marker, bool isFinished)
+    {
+        var mayHaveClients = isFinished || marker.IsRepeat;
+        if (!mayHaveClients) return RemainingWork.Everything;
+
+        const string danger = "the earlier restore left out damaged data. Adding that also brings back "
+            + "the keys that clients have deleted since";
+        var hasConsent = request.IsConfirmed || request.IsDryRun || (isFinished && Confirmation.IsAtTerminal);
+        if (!hasConsent)
+            throw new CliException(
+                ExitCode.Failed, $"{danger}; nothing was changed. Add --yes to do so, or --accept-risk to leave the gaps.");
+
+        // This refuses a bucket that was emptied, and has other data now.
+        await FindMissing(marker, includesBuckets: true);
+        HttpVerb.Remark($"warning: {danger}.");
+        return RemainingWork.Everything;
+    }
+
+    private async Task<RemainingWork> Continue(RestoreMarker marker, bool isFinished)
+    {
         var coversAllBuckets = !isFinished && marker.Scope is null;
         var missing = await FindMissing(marker, includesBuckets: !coversAllBuckets);
         if (isFinished) return new RemainingWork(missing.Count() == 0 ? marker.Next : 0, missing, marker.HasGaps);

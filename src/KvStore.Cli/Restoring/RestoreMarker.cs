@@ -22,6 +22,9 @@ internal sealed record RestoreMarker(string Cluster, string Backup, RingEpoch Ep
     /// <summary>Whether damaged data was left out, with --accept-risk.</summary>
     public bool HasGaps { get; init; }
 
+    /// <inheritdoc cref="RestoreSelection.IsRepeat"/>
+    public bool IsRepeat { get; init; }
+
     /// <summary>What <see cref="Next"/> refers to; null for the whole backup.</summary>
     public RestoreScope? Scope { get; init; }
 

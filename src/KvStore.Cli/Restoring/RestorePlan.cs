@@ -42,8 +42,9 @@ internal sealed record RestorePlan(
                 ExitCode.Failed,
                 $"{refused.Refusal}; nothing was changed. Restore it under a new name with --bucket and --as, "
                 + "or restore the whole backup into an empty cluster.");
+        var adoptsLimits = selection.IsWhole && !selection.IsRepeat;
         var lifted = existing.Definitions
-            .Where(found => selection.IsWhole && found.HasSizeSettings && buckets.Exists(bucket => bucket.Name == found.Name))
+            .Where(found => adoptsLimits && found.HasSizeSettings && buckets.Exists(bucket => bucket.Name == found.Name))
             .Select(found => LimitOf(found, maxBytes: 0, WhenFull.Refuse));
         List<BucketChange> changes = [.. lifted, .. plans.SelectMany(plan => plan.Changes)];
         if (selection.IsWhole && existing.Find(RestoreBucket.Name) is null) changes.Add(RestoreBucket.CreationIn(existing));
@@ -57,16 +58,20 @@ internal sealed record RestorePlan(
         var limited = buckets.Where(bucket => bucket.HasSizeSettings)
             .Select(bucket => bucket with { Name = selection.TargetOf(bucket.Name) })
             .ToLookup(bucket => target.Ring.Level >= ClusterVersion.V5
-                && (selection.IsWhole || changes.Exists(change => change.Name == bucket.Name)));
+                && (adoptsLimits || changes.Exists(change => change.Name == bucket.Name)));
         var unlimited = limited[false].Where(bucket => bucket.MaxBytes > 0 && existing.Find(bucket.Name) is not { MaxBytes: > 0 })
             .Select(bucket => $"bucket '{bucket.Name}' had a limit of {bucket.MaxBytes} bytes, and has none here. "
                 + "Set it afterwards with kv bucket change.");
+        var unordered = limited[true]
+            .Where(bucket => bucket.EvictBy != EvictionOrder.Lru && target.Ring.Level < ClusterVersion.V6)
+            .Select(bucket => $"bucket '{bucket.Name}' loses its order of eviction, which needs cluster version 6. "
+                + "After the upgrade, set it with kv bucket change --evict-by.");
         string[] sites = manifest.Ring.HasSites && !target.Ring.HasSites
             ? ["the backup's cluster had sites, and this one has none, so a write may be in one site only. kv sites sets them."]
             : [];
+        var altered = plans.Select(plan => plan.Warning).OfType<string>();
         return new RestorePlan(
-            buckets, changes, from,
-            [.. manifest.Doubts, .. plans.Select(plan => plan.Warning).OfType<string>(), .. caches, .. unlimited, .. sites])
+            buckets, changes, from, [.. manifest.Doubts, .. altered, .. caches, .. unlimited, .. unordered, .. sites])
         {
             Limited = [.. limited[true]],
         };

@@ -33,7 +33,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
 
     private RemainingWork _work = RemainingWork.Everything;
 
-    private RestoreSelection Selection => request.Selection with { Scope = _work.Scope };
+    private RestoreSelection Selection => request.Selection with { Scope = _work.Scope, IsRepeat = _work.IsRepeat };
 
     private BackupManifest Manifest => saved.Manifest;
 
@@ -192,7 +192,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
     {
         foreach (var change in plan.Changes)
         {
-            if (change is BucketChange.Empty) await CheckStillUnused(change.Name);
+            if (change is BucketChange.Empty { Policy: null }) await CheckStillUnused(change.Name);
             await target.Change(change, context.Cancelled);
         }
         var ring = (await target.Describe(whole: false, context.Cancelled)).Ring;
@@ -202,6 +202,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
             WithCaches = Selection.TakesCaches,
             HasGaps = _work.HasGaps || survey.Loss is not null,
             Scope = _work.Scope,
+            IsRepeat = _work.IsRepeat,
         };
         await Save(note);
         foreach (var name in plan.Buckets.Where(_ => Selection.TakesEveryKey).Select(one => Selection.TargetOf(one.Name)))
@@ -249,7 +250,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         return sender.Done;
     }
 
-    /// <summary>The preceding bucket changes can take seconds, in which a client may have begun to write.</summary>
+    /// <summary>A client may have begun to write. From cluster version 6 the nodes check this, and pause writes for it.</summary>
     private async Task CheckStillUnused(BucketName bucket)
     {
         var ring = (await target.Describe(whole: false, context.Cancelled)).Ring;

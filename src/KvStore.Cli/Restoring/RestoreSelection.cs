@@ -26,6 +26,9 @@ internal sealed record RestoreSelection(IReadOnlyList<BucketName> Buckets, IRead
     /// <summary>Narrows a full restore that is repeated; null for the whole backup.</summary>
     public RestoreScope? Scope { get; init; }
 
+    /// <summary>Whether a full restore of this backup has finished before. The cluster's settings then stay.</summary>
+    public bool IsRepeat { get; init; }
+
     public bool IsWhole => Buckets.Count == 0;
 
     public bool TakesEveryKey => Keys.Count == 0 && Patterns.Count == 0;

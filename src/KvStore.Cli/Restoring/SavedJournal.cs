@@ -21,8 +21,8 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
 
     private readonly JournalRepair _repair = new();
 
-    /// <summary>The start of the restore, which a resumed run takes from the marker.</summary>
-    private long _since = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+    /// <summary>The start and the origin of the restore that this run resumes, as its marker has them.</summary>
+    private (long Since, string Backup)? _resumed;
 
     /// <summary>Whether the user has asked to replace an unused journal. The check and the emptying are not atomic.</summary>
     private bool _replaces;
@@ -73,15 +73,17 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
         }
         var found = await target.JournalIn(bucket, cancelled);
         var restoring = RestoreIn(found);
-        if (restoring?.Backup == OriginIn(backup)) _since = restoring.Value.Since;
+        var origins = KnownOriginsIn(backup);
+        if (restoring is { } begun && origins.Contains(begun.Backup)) _resumed = begun;
+        var isRestored = origins.Any(origin => found.RestoredFrom == IdOf(backup, origin));
         _replaces = found.IsUnused && request.Replaces;
-        IsWritten = found.Marker.IsEmpty || _replaces || restoring?.Backup == OriginIn(backup);
+        IsWritten = found.Marker.IsEmpty || _replaces || _resumed is not null;
         if (IsWritten)
             Action = $"also gets an event journal of {Rows} rows"
                 + (_replaces
                     ? ", in place of an unused one. Anything persisted meanwhile is erased. Restart the application afterwards"
                     : "");
-        else if (restoring is null && !request.Replaces && (Rows == 0 || found.RestoredFrom == IdOf(backup)))
+        else if (restoring is null && !request.Replaces && (Rows == 0 || isRestored))
             Action = "has an event journal, which is kept: "
                 + (Rows == 0 ? "the backup's is empty" : "it was restored from this backup already");
         else if (found.IsUnused)
@@ -99,11 +101,12 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
         CancellationToken cancelled)
     {
         if (!IsWritten || Layout is not { } layout) return;
-        await Reserve(target, layout with { Restoring = (_since, OriginIn(backup)) }, cancelled);
+        var restoring = _resumed ?? (Since: DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Backup: OriginIn(backup));
+        await Reserve(target, layout with { Restoring = restoring }, cancelled);
         var kept = rows.Where(one => _repair.Keep(one.PartitionKey, one.Row, layout))
             .Select(one => (one.PartitionKey, new SortedRow(one.Row.Key, one.Row.Value.ToArray())));
         var (sent, written) = (new Queue<Task>(), 0L);
-        foreach (var batch in Batches(kept.Concat(_repair.IndexRows(layout, _since, IdOf(backup)))))
+        foreach (var batch in Batches(kept.Concat(_repair.IndexRows(layout, restoring.Since, IdOf(backup, OriginIn(backup))))))
         {
             if (sent.Count == InFlight) await sent.Dequeue();
             sent.Enqueue(target.Write(batch, cancelled));
@@ -122,7 +125,11 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
     /// <summary>Names a renamed journal's bucket too, because a backup can have several journals.</summary>
     private string OriginIn(BackupManifest backup) => source == bucket ? backup.Name : $"{backup.Name}/{source}";
 
-    private string IdOf(BackupManifest backup) => $"{backup.Ring.Cluster}/{OriginIn(backup)}";
+    /// <summary>Release 0.4.0 named only the backup. If that has a bucket of this name, it stands for that one.</summary>
+    private string[] KnownOriginsIn(BackupManifest backup) =>
+        backup.Ring.Buckets.Find(bucket) is { IsStrong: true } ? [OriginIn(backup)] : [OriginIn(backup), backup.Name];
+
+    private static string IdOf(BackupManifest backup, string origin) => $"{backup.Ring.Cluster}/{origin}";
 
     /// <summary>
     /// Writes the marker of the restore. Only emptying the bucket closes an unused journal in the applications that have opened

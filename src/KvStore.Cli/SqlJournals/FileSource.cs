@@ -12,6 +12,7 @@ internal sealed class FileSource : ISqlSource
 {
     private const int MaxListedTags = 5;
 
+    private readonly DataVolume _volume = new();
     private readonly Dictionary<SqlTable, SqlFile> _files = [];
     private readonly SqlMapping _mapping;
 
@@ -58,8 +59,7 @@ internal sealed class FileSource : ISqlSource
     /// <summary>What the user must know about the way in which the files were read.</summary>
     public List<string> Notes { get; } = [];
 
-    /// <summary>The events and snapshots.</summary>
-    public DataVolume Volume { get; } = new();
+    public DataVolume Measure() => _volume;
 
     /// <summary>Checks and sorts all rows. It must be called once, before anything is read.</summary>
     public void Load(bool isBase64, Action<string, long> progress)
@@ -178,7 +178,7 @@ internal sealed class FileSource : ISqlSource
             ordering, id, sequenceNr, row.Ticks(SqlTable.Created), row.Value(SqlTable.Identifier, SqlTable.Message),
             row.Text(SqlTable.Writer), SqlValues.Tags(row.Text(SqlTable.TagList), _mapping.TagSeparator)).Event;
         foreach (var tag in stored.Tags) _tags.Add(tag);
-        Volume.Add(stored.Payload.Span);
+        _volume.Add(stored.Payload.Span);
         Add(ordering, id, sequenceNr, Kind.Event, stored.Encode(0));
     }
 
@@ -205,7 +205,7 @@ internal sealed class FileSource : ISqlSource
             SqlValues.Snapshot(row.Name(SqlTable.Id), row.Number(SqlTable.Sequence), row.Ticks(SqlTable.Created));
         var value = row.Value(SqlTable.Serializer, SqlTable.State).Encode();
         _ids.Add(id);
-        Volume.Add(value.Span);
+        _volume.Add(value.Span);
         _snapshots.Add(JournalKeys.Snapshot(id, (ulong)number), id, (number, time), value.Span);
     }
 

@@ -1,3 +1,4 @@
+using KvStore.Cli.Capacity;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 
@@ -7,6 +8,9 @@ namespace KvStore.Cli.SqlJournals;
 internal interface ISqlSource : IDisposable
 {
     SqlSchema Schema { get; }
+
+    /// <summary>Returns the size of the events and snapshots.</summary>
+    DataVolume Measure();
 
     /// <summary>Describes every persistence id, in any order and in any number of parts.</summary>
     /// <param name="position">The ordering that <see cref="EntitySummary.LastCopied"/> refers to.</param>

@@ -1,3 +1,4 @@
+using KvStore.Cli.Capacity;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using Npgsql;
@@ -7,7 +8,7 @@ namespace KvStore.Cli.SqlJournals;
 /// <summary>Reads a journal from one snapshot of a PostgreSQL database, which it owns. It blocks no writer.</summary>
 internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource
 {
-    private const int SnapshotsPerQuery = 1024, MaxSharedNames = 16_384;
+    private const int SnapshotsPerQuery = 1024, MaxSharedNames = 16_384, MaxSamples = 64;
 
     private const string Wanted = "unnest($1::text[], $2::bigint[]) AS wanted (id, nr)";
 
@@ -16,6 +17,22 @@ internal sealed class PostgresSource(PostgresDatabase database) : ISqlSource
     public SqlSchema Schema => database.Schema;
 
     private string Journal => database.View(Schema.Journal);
+
+    /// <summary>Only evenly spaced samples leave the server.</summary>
+    public DataVolume Measure()
+    {
+        var payloads = $"SELECT message AS payload FROM {Journal} j WHERE NOT deleted"
+            + (Schema.Snapshots is { } table ? $" UNION ALL SELECT snapshot FROM {database.View(table)} s" : "");
+        var bytes = (long)database.Execute($"SELECT coalesce(sum(octet_length(payload)), 0)::bigint FROM ({payloads}) p")!;
+        var distance = Math.Max(DataVolume.SampleDistance, bytes / MaxSamples);
+        var samples = database.Query($"""
+            SELECT substring(payload FROM 1 FOR $2) FROM (
+                SELECT payload, sum(octet_length(payload)) OVER (ROWS UNBOUNDED PRECEDING) - octet_length(payload) AS start
+                FROM ({payloads}) p) placed
+            WHERE octet_length(payload) > 0 AND (start % $1 < $2 OR start % $1 + octet_length(payload) > $1)
+            """, distance, DataVolume.SampleBytes);
+        return DataVolume.Estimate(bytes, samples.Select(row => row.GetFieldValue<byte[]>(0)));
+    }
 
     public IEnumerable<(Key Id, EntitySummary Summary)> Entities(long position)
     {

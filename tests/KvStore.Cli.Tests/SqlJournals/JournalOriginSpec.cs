@@ -1,4 +1,8 @@
 using KvStore.Cli.Backups;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.Journals;
+using KvStore.Data.Backups;
 
 namespace KvStore.Cli.SqlJournals;
 
@@ -22,6 +26,26 @@ public sealed class JournalOriginSpec
         await node.Kv($"{restore} --bucket first");
         await node.Says($"{restore} --bucket first", "restored from this backup already");
         await node.Refuses($"{restore} --bucket second", "two journals cannot be merged");
+    }
+
+    [Fact]
+    public async Task A_restore_under_another_name_that_release_0_4_0_has_begun_is_finished()
+    {
+        await using var node = await CommandNode.Start();
+        await node.Kv($"{Import(node, "AA")} --bucket first --finish");
+        await node.Kv($"backup {node.PathOf("backups")}");
+        await node.Kv("bucket create copy --policy strong");
+        var begun = new JournalLayout(JournalImport.DefaultSlices, true)
+        {
+            Restoring = (1, BackupFolder.Open(node.PathOf("backups")).Find(name: null)),
+        };
+        var marker = new RestoredKey(JournalLayout.MarkerKey, [new RestoredValue(begun.Encode())], 1);
+        using var target = await node.AsTarget();
+        await target.Write(BucketName.Create("copy"), new RestoreBatch([marker], Replaces: false), CancellationToken.None);
+        var restore = $"restore {node.PathOf("backups")} --bucket first --as copy --merge --yes";
+
+        await node.Says(restore, "also gets an event journal");
+        await node.Says(restore, "restored from this backup already");
     }
 
     /// <summary>Saves the events of one entity, and returns the command that imports them.</summary>

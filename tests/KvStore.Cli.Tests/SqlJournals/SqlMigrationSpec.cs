@@ -98,6 +98,18 @@ public sealed class SqlMigrationSpec(AccountCommandsSpec.OpenNode node, SqlMigra
     }
 
     [Fact]
+    public async Task An_import_that_exceeds_the_limit_of_its_bucket_is_refused_before_it_begins()
+    {
+        await CreateTables();
+        await Sql(Insert("large", 30, bytes: 100_000));
+        var created = await JsonOutputSpec.Kv(
+            ["bucket", "create", _name, "--policy", "strong", "--max-bytes", "1MiB", "--node", $"127.0.0.1:{node.HttpPort}"]);
+        Assert.Equal(ExitCode.Done, created.Item1);
+
+        await Fails("import --timeout 1", ExitCode.Failed, "would hold about");
+    }
+
+    [Fact]
     public async Task An_import_resumes_where_it_was_interrupted_and_stops_if_another_takes_over()
     {
         await CreateTables();

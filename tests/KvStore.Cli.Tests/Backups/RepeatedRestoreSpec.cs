@@ -1,0 +1,66 @@
+using KvStore.Core.Buckets;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>A repeated restore undoes nothing that clients and operators have done since the first.</summary>
+[Collection(nameof(JsonOutputSpec))]
+[Trait("Run", "Release")]
+public sealed class RepeatedRestoreSpec
+{
+    [Fact]
+    public async Task The_gaps_of_an_earlier_restore_are_filled_only_with_consent()
+    {
+        await using var node = await CommandNode.Start();
+        var restore = await RestoreTwoBuckets(node);
+        using var target = await node.AsTarget();
+        var marker = (await target.Describe(whole: true, CancellationToken.None)).Note! with { HasGaps = true };
+        await target.Write(RestoreBucket.Name, marker.ToBatch(), CancellationToken.None);
+        node.Ask("default", "DEL a");
+
+        await node.Refuses(restore, "keys that clients have deleted");
+        await node.Says($"{restore} --accept-risk", "already; nothing was changed");
+        Assert.Equal(":0", node.Ask("default", "EXISTS a"));
+
+        await node.Says($"{restore} --yes", "keys that clients have deleted");
+        Assert.Equal(":1", node.Ask("default", "EXISTS a"));
+        await node.Says(restore, "already; nothing was changed");
+    }
+
+    [Fact]
+    public async Task A_bucket_that_exists_keeps_its_size_limit_and_a_dropped_one_gets_that_of_the_backup()
+    {
+        await using var node = await CommandNode.Start();
+        var restore = await RestoreTwoBuckets(node);
+        await node.Kv("bucket change own --max-bytes 3MiB");
+        await node.Kv("bucket empty own --yes");
+
+        await node.Says(restore, "2 restored");
+        await node.Says("bucket list", "\t3145728\t");
+
+        await node.Kv("bucket drop own --yes");
+        await node.Says(restore, "2 restored");
+        await node.Says("bucket list", "\t1048576\t");
+    }
+
+    [Fact]
+    public async Task A_cluster_at_version_5_says_that_it_has_no_order_of_eviction()
+    {
+        await using var source = await CommandNode.Start();
+        await using var target = await CommandNode.StartWith("kv-store.node.max-level=5");
+        await source.Kv("bucket create pages --max-bytes 1MiB --when-full evict --evict-by lfu");
+        await source.Kv($"backup {source.PathOf("backups")}");
+
+        await target.Says($"restore {source.PathOf("backups")}", "bucket 'pages' loses its order of eviction");
+    }
+
+    private static async Task<string> RestoreTwoBuckets(CommandNode node)
+    {
+        var restore = $"restore {node.PathOf("backups")}";
+        await node.Kv("bucket change own --max-bytes 1MiB");
+        foreach (var bucket in (string[])["default", "own"]) node.Ask(bucket, "MSET a 1 b 2");
+        await node.Kv($"backup {node.PathOf("backups")}");
+        foreach (var bucket in (string[])["default", "own"]) await node.Kv($"bucket empty {bucket} --yes");
+        await node.Says(restore, "4 restored");
+        return restore;
+    }
+}
