@@ -69,6 +69,7 @@ internal static class ConsoleCommand
     /// <summary>A console tells only its remoting address, which a later cluster may have taken over.</summary>
     private static async Task RequireOwn(ClusterDirectory directory, LocalNode node, string host, CancellationToken cancelled)
     {
+        if (directory.Load() is { } layout) await TwinNodes.RequireNone(directory, layout, cancelled);
         var hasAddress = host.EndsWith($":{node.RemotingPort}", StringComparison.Ordinal);
         var holdsPorts = NodeProcess.IsRunning(node) || await AnswersOverHttp(directory, node, cancelled);
         if (hasAddress && holdsPorts) return;

@@ -63,6 +63,7 @@ internal static class PlayCommand
             ?? throw new CliException(
                 ExitCode.Usage,
                 $"there is no node {number}; nothing was done. {Installation.Kv} status shows the nodes.");
+        if (action is "start" or "join") await TwinNodes.RequireNone(directory, cluster, cancelled);
         return action switch
         {
             "start" => Start(directory, cluster, node),

@@ -105,6 +105,7 @@ internal static class UpCommand
                 $"the cluster in {directory.Path} has {has} nodes, not {call.Nodes}; nothing was started. "
                 + $"Leave out --nodes, or use another --data. {Installation.Kv} join adds a node.");
 
+        if (directory.Load() is not null) await TwinNodes.RequireNone(directory, cluster, cancelled);
         var missing = cluster.Active.Where(node => !NodeProcess.IsRunning(node)).ToList();
         // Beside running nodes, each one that can start is needed, because it may give them their majority back.
         if (missing.Count == has)

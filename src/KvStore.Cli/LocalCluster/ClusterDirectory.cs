@@ -36,6 +36,9 @@ internal sealed class ClusterDirectory
         new(System.IO.Path.GetFullPath(
             path ?? System.IO.Path.Combine(Installation.Checkout ?? Environment.CurrentDirectory, OwnName)));
 
+    /// <summary>Returns the cluster's directory, given the path of a file or directory in a node's folder.</summary>
+    public static string PathAbove(string entry) => System.IO.Path.GetFullPath(System.IO.Path.Combine(entry, "..", ".."));
+
     /// <summary>Reads the layout. A copy of a directory lists the original's processes, which are left out.</summary>
     public ClusterLayout? Load()
     {
@@ -61,10 +64,18 @@ internal sealed class ClusterDirectory
     public bool RunsFromTwin(string nodeId, string entry)
     {
         if (!System.IO.Path.IsPathFullyQualified(entry)) return false;
-        var other = System.IO.Path.GetFullPath(System.IO.Path.Combine(entry, "..", ".."));
+        var other = PathAbove(entry);
         var layout = System.IO.Path.Combine(other, LayoutName);
         if (!File.Exists(layout) || RealPath.AreSame(other, Path)) return false;
-        return SharedFile.ReadAllText(layout).Contains(nodeId, StringComparison.Ordinal);
+        try
+        {
+            return SharedFile.ReadAllText(layout).Contains(nodeId, StringComparison.Ordinal);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            // It is another user's cluster, or has just been deleted.
+            return false;
+        }
     }
 
     /// <summary>Replaces the layout file atomically, so that it is complete for concurrent readers and on a full disk.</summary>

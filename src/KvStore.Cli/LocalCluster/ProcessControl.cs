@@ -61,10 +61,23 @@ internal static partial class ProcessControl
             var arguments = File.ReadAllText($"/proc/{pid}/cmdline").Split('\0');
             return arguments.SkipWhile(argument => argument != name).ElementAtOrDefault(1);
         }
-        catch (IOException)
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             return null;
         }
+    }
+
+    /// <summary>Returns the values that all processes have for an option. Empty on systems other than Linux.</summary>
+    public static List<string> OptionsOfAll(string name)
+    {
+        if (!OperatingSystem.IsLinux()) return [];
+        var values = new List<string>();
+        foreach (var folder in Directory.EnumerateDirectories("/proc"))
+        {
+            if (!int.TryParse(Path.GetFileName(folder), out var pid)) continue;
+            if (OptionOf(pid, name) is { } value) values.Add(value);
+        }
+        return values;
     }
 
     /// <summary>

@@ -10,13 +10,15 @@ namespace KvStore.Cli.Nodes;
 /// The nodes that a command can contact: the one given by --node, or those of the local cluster. A ring change is staged on a
 /// single node, so ring commands always use the first node that responds.
 /// <para>Invariants: (1) a local node counts only if it has the id and the directory of its entry in the layout; (2) once
-/// <see cref="AnyNode"/> has reached a cluster, the command reaches no other.</para>
+/// <see cref="AnyNode"/> has reached a cluster, the command reaches no other; (3) only
+/// <see cref="AskAll"/> may read while one of the <see cref="TwinNodes"/> runs, and nothing may change.</para>
 /// </summary>
 internal sealed class ClusterAccess
 {
     private static readonly TimeSpan Glance = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, string> _strangers = [];
+    private volatile bool _hasNoTwins;
 
     private ClusterAccess(
         ClusterDirectory directory, ClusterLayout? layout, IReadOnlyList<NodeTarget> nodes, ClientCredentials keys) =>
@@ -58,6 +60,7 @@ internal sealed class ClusterAccess
     /// <summary>Returns the first node that responds, and its status. A local site that is cut off is asked last.</summary>
     public async Task<(NodeHttpClient Endpoint, JsonElement Status)> AnyNode(CancellationToken cancelled)
     {
+        await RequireNoTwins(cancelled);
         var cutOff = CutOffSites();
         foreach (var node in Nodes.OrderBy(node => cutOff.Contains(node.Local?.Site)))
         {
@@ -79,6 +82,7 @@ internal sealed class ClusterAccess
     public async Task<IReadOnlyList<(NodeTarget Node, JsonElement? Answer)>> AskAll(
         HttpMethod method, string path, CancellationToken cancelled)
     {
+        if (method != HttpMethod.Get) await RequireNoTwins(cancelled);
         var answers = await Task.WhenAll(
             Nodes.Select(async node => (Node: node, Answer: await Ask(node, method, path, cancelled))));
         if (Layout is null || answers.All(answer => answer.Answer is not null)) return answers;
@@ -115,6 +119,13 @@ internal sealed class ClusterAccess
                 ExitCode.Usage,
                 $"'{text}' names {(meant.Count == 0 ? "no node" : $"{meant.Count} nodes")} here; nothing was done. "
                 + $"Give its number in {Installation.Kv} status, its id, or four or more digits of the id.");
+    }
+
+    private async Task RequireNoTwins(CancellationToken cancelled)
+    {
+        if (Layout is null || _hasNoTwins) return;
+        await TwinNodes.RequireNone(Directory, Layout, cancelled);
+        _hasNoTwins = true;
     }
 
     private ClientCredentials KeysOf(NodeTarget node) => node.Local is { } local ? Keys.For(Directory, local) : Keys;
