@@ -1,10 +1,11 @@
+using System.Collections.Concurrent;
 using KvStore.Core.Identity;
 using KvStore.Data.Backups;
 
 namespace KvStore.Data.Archives;
 
 /// <summary>
-/// What an <see cref="ArchiveCheck"/> has found. It is never stored, because files can be put back or retrieved. Immutable.
+/// What an <see cref="ArchiveCheck"/> has found. It is never stored, because files can be put back or retrieved. Thread-safe.
 /// </summary>
 /// <param name="Backups">The manifests by name, with null for one that cannot be read. A later backup counts as intact.</param>
 /// <param name="Problems">The damaged manifests and files of the backups, by object name.</param>
@@ -21,6 +22,9 @@ internal sealed record ArchiveDamage(
            where copy.Files.Any(file => Problems.ContainsKey(file.ObjectName))
            select (backup.Key, copy.Node),
     ];
+
+    /// <summary>A follower asks about every change of a state in each round, and a coverage takes long to compute.</summary>
+    private readonly ConcurrentDictionary<long, bool> _finalVerdicts = [];
 
     public static ArchiveDamage None { get; } =
         new(new Dictionary<string, BackupManifest?>(), new Dictionary<string, string>(), []);
@@ -49,21 +53,13 @@ internal sealed record ArchiveDamage(
     /// <summary>Returns whether the intact bases and logs have every acknowledged write of a listed stamp.</summary>
     public bool Spares(Catalog catalog, long stamp)
     {
-        var isAffected = false;
-        List<(BackupManifest Backup, NodeCopy Copy)> intact = [];
-        foreach (var run in catalog.Runs.Where(one => one.Serves(stamp)))
-        {
-            // As in a restore, an older base stands in for one whose manifest cannot be read.
-            var start = run.Bases.LastOrDefault(one => one.Cut.Stamp <= stamp && !IsUnreadable(one.Backup));
-            if (start is not null && !Backups.ContainsKey(start.Backup)) continue;
-            if (start is not null && CopyOf(run, start) is { } copy && Reaches(run, start, copy, stamp))
-                intact.Add((Backups[start.Backup]!, copy));
-            else isAffected = true;
-        }
-        if (!isAffected) return true;
-        if (intact.Select(one => one.Backup.Ring).MaxBy(one => one.Epoch) is not { } ring) return false;
-        var coverage = BackupCoverage.Of(ring, intact.Select(one => (one.Copy.Node, one.Copy.WholePartitions)));
-        return coverage is { Gaps: [], Doubts: [] };
+        var serving = catalog.Runs.Where(run => run.Serves(stamp)).ToList();
+        var intact = serving.FindAll(run => IsIntactAt(run, stamp));
+        if (intact.Count == serving.Count) return true;
+        var isFinal = stamp < catalog.History?.Settled;
+        return isFinal ? _finalVerdicts.GetOrAdd(stamp, Covers) : Covers(stamp);
+
+        bool Covers(long at) => RestorableTimes.CoverageAt(catalog, at, intact) is { Gaps: [], Doubts: [] };
     }
 
     /// <summary>Returns the last cut that each base of a run reaches before a hole.</summary>
@@ -73,6 +69,15 @@ internal sealed record ArchiveDamage(
         let end = copy is null ? null : HolesAfter(run, start, copy).MinBy(hole => hole.Page)?.After
         where end is not null
         select end.Value;
+
+    private bool IsIntactAt(LogRun run, long stamp)
+    {
+        // As in a restore, an older base stands in for one whose manifest cannot be read.
+        var start = run.Bases.LastOrDefault(one => one.Cut.Stamp <= stamp && !IsUnreadable(one.Backup));
+        if (start is null) return false;
+        if (!Backups.ContainsKey(start.Backup)) return true;
+        return CopyOf(run, start) is { } copy && Reaches(run, start, copy, stamp);
+    }
 
     private bool IsUnreadable(string backup) => Backups.TryGetValue(backup, out var manifest) && manifest is null;
 

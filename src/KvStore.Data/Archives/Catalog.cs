@@ -152,7 +152,8 @@ internal sealed record Catalog
         var history = Runs.Select(run => run.Sealed).OfType<Moment>().Aggregate(HistoryOrFirst, (sum, cut) => sum.With(cut));
         var intervals = RestorableTimes.After(before, this with { History = history });
         var settled = history.Settle(Runs);
-        List<LogRun> runs = [.. Runs.Select(run => run.WithStatesFrom(settled.Settled))];
+        var keptFrom = settled.KeptFrom(Runs, intervals);
+        List<LogRun> runs = [.. Runs.Select(run => run.WithStatesFrom(keptFrom))];
         return this with { Intervals = intervals, Runs = runs, History = settled.Trim([.. runs.SelectMany(run => run.States)]) };
     }
 

@@ -33,12 +33,32 @@ internal sealed record CheckedTimes(IReadOnlyList<RestorableInterval> Intact, IR
         return new CheckedTimes(intact, damaged);
     }
 
-    /// <summary>The verdict can change only at a base, after the last seal before a hole, and after the end of a run.</summary>
-    private static IEnumerable<Moment> BoundsIn(Catalog catalog, ArchiveDamage damage) =>
-    [
-        .. catalog.Bases.Select(one => one.Cut),
-        .. catalog.Runs.SelectMany(damage.EndsOf),
-        .. catalog.Runs.Select(run => run.Sealed).OfType<Moment>(),
-        .. catalog.Bases.Select(one => new Moment(one.Cut.Stamp - 1, one.Cut.Time.AddMilliseconds(-1))),
-    ];
+    /// <summary>
+    /// The verdict can change only at a base, at a new state, after the last seal before a hole, and after the end of a run.
+    /// </summary>
+    private static IEnumerable<Moment> BoundsIn(Catalog catalog, ArchiveDamage damage)
+    {
+        List<Moment> cuts =
+        [
+            .. catalog.Bases.Select(one => one.Cut),
+            .. catalog.Runs.SelectMany(damage.EndsOf),
+            .. catalog.Runs.Select(run => run.Sealed).OfType<Moment>(),
+            .. catalog.Intervals.SelectMany(interval => (Moment[])[interval.From, interval.To]),
+        ];
+        cuts.Sort((first, second) => first.Stamp.CompareTo(second.Stamp));
+        var changes = catalog.Runs.SelectMany(run => run.States).Select(state => state.Stamp).Distinct()
+            .Select(stamp => MomentOf(stamp, cuts)).OfType<Moment>().ToList();
+        var starts = catalog.Bases.Select(one => one.Cut).Concat(changes);
+        return [.. cuts, .. changes, .. starts.Select(one => new Moment(one.Stamp - 1, one.Time.AddMilliseconds(-1)))];
+    }
+
+    /// <summary>Stamps count microseconds, so the cuts around one tell its time. Returns null outside the cuts.</summary>
+    private static Moment? MomentOf(long stamp, List<Moment> cuts)
+    {
+        var next = cuts.FindIndex(cut => cut.Stamp >= stamp);
+        if (next <= 0) return null;
+        var before = cuts[next - 1];
+        var time = before.Time.AddMilliseconds((stamp - before.Stamp) / TimeSpan.MicrosecondsPerMillisecond);
+        return new Moment(stamp, time < cuts[next].Time ? time : cuts[next].Time);
+    }
 }

@@ -4,13 +4,17 @@ using KvStore.Core.Placement;
 namespace KvStore.Data.Archives;
 
 /// <summary>
-/// What the catalog needs, beside the states of its runs, to judge the times whose logs may still arrive. Immutable.
+/// What the catalog needs, beside the states of its runs, to judge the times whose logs may still arrive or are damaged.
+/// Immutable.
 /// </summary>
 /// <param name="Settled">The stamp below which the intervals are final.</param>
 internal sealed record CutHistory(long Settled)
 {
     /// <summary>The number of newest cuts that are never settled, because a base is recorded some time after its cut.</summary>
     private const int RecentCuts = 24;
+
+    /// <summary>These bound the catalog, which every round writes. States that are not settled are kept beyond them.</summary>
+    private const int MaxStates = 2_000, MaxRings = 256;
 
     /// <summary>The cuts at which an interval may begin or end, oldest first.</summary>
     public IReadOnlyList<Moment> Cuts { get; init; } = [];
@@ -30,6 +34,18 @@ internal sealed record CutHistory(long Settled)
         if (Cuts.Count < RecentCuts) return this;
         var unchanging = runs.Where(run => !run.IsClosed).Select(run => run.IncompleteFrom).Append(Cuts[^RecentCuts].Stamp).Min();
         return this with { Settled = Math.Max(Settled, unchanging) };
+    }
+
+    /// <summary>Returns the first stamp whose states are kept. Damage can be judged only from there on.</summary>
+    public long KeptFrom(IEnumerable<LogRun> runs, IReadOnlyList<RestorableInterval> intervals)
+    {
+        var states = runs.SelectMany(run => run.States).OrderBy(state => state.Stamp).ToList();
+        var firstListed = intervals is [var oldest, ..] ? oldest.From.Stamp : Settled;
+        var byStates = OldestWithin(MaxStates, states);
+        var byRings = OldestWithin(MaxRings, [.. states.DistinctBy(state => state.Epoch)]);
+        return Math.Min(Settled, Math.Max(firstListed, Math.Max(byStates, byRings)));
+
+        static long OldestWithin(int limit, List<DiskState> sorted) => sorted.Count > limit ? sorted[^limit].Stamp : 0;
     }
 
     /// <summary>Forgets what the states do not need. Of the older cuts, only those around a change can bound a gap.</summary>

@@ -10,10 +10,14 @@ namespace KvStore.Data.Archives;
 internal static class RestorableTimes
 {
     /// <summary>Returns the coverage that a restore of a stamp would find, or null if no run has a ring for it.</summary>
-    public static BackupCoverage? CoverageAt(Catalog catalog, long stamp)
+    public static BackupCoverage? CoverageAt(Catalog catalog, long stamp) =>
+        CoverageAt(catalog, stamp, catalog.Runs.Where(one => one.Serves(stamp)));
+
+    /// <summary>Like the other overload, if only some of the runs that serve the stamp can be read.</summary>
+    public static BackupCoverage? CoverageAt(Catalog catalog, long stamp, IEnumerable<LogRun> readable)
     {
         var disks = new Dictionary<NodeId, DiskState>();
-        foreach (var run in catalog.Runs.Where(one => one.Serves(stamp)))
+        foreach (var run in readable)
         {
             if (run.States.LastOrDefault(one => one.Stamp <= stamp) is { } state) disks.TryAdd(run.Node, state);
         }

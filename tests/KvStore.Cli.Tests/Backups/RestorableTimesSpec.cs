@@ -1,5 +1,7 @@
 using System.Text.Json;
 using KvStore.Cli.Restoring;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
@@ -240,6 +242,56 @@ public sealed class RestorableTimesSpec : IDisposable
         foreach (var time in times.Where(IsListed)) Assert.Empty((await Restore(time)).Doubts);
     }
 
+    [Fact]
+    public async Task Damage_takes_away_exactly_the_times_at_which_a_bucket_had_its_only_copy_on_that_node()
+    {
+        var single = new BucketChange.Create(
+            BucketName.Create("single"), BucketPolicy.Siblings, Quorum.OfMajorities(1, sloppy: false));
+        var before = await _cluster.Round("a", rounds: 2);
+        Change(single);
+        var withBucket = await _cluster.Round("b");
+        Change(new BucketChange.Drop(single.Name));
+        var after = await _cluster.Round("c");
+        await _cluster.Round("d", rounds: 40);
+        Assert.True(_cluster.Stored.History!.Settled > ChosenCut.Of(_cluster.Folder, _cluster.Stored, after).Stamp);
+
+        LoseFilesOf(Nodes[0]);
+
+        await AssertVerdict(before, isIntact: true);
+        await AssertVerdict(withBucket, isIntact: false);
+        await AssertVerdict(after, isIntact: true);
+    }
+
+    [Fact]
+    public async Task A_replica_that_has_become_complete_since_the_base_stands_in_for_a_damaged_one()
+    {
+        SetComplete(Nodes[1], isLog: false, isComplete: false);
+        var before = await _cluster.Round("a", rounds: 2);
+        Tick();
+        SetComplete(Nodes[1], isLog: false, isComplete: true);
+        var after = await _cluster.Round("b");
+        await _cluster.Round("c", rounds: 40);
+
+        LoseFilesOf(Nodes[0]);
+
+        await AssertVerdict(before, isIntact: false);
+        await AssertVerdict(after, isIntact: true);
+    }
+
+    [Fact]
+    public async Task The_catalog_keeps_a_limited_number_of_old_states()
+    {
+        await _cluster.Round("a", rounds: 2);
+        for (var i = 0; i < 2_100; i++)
+        {
+            _cluster.Time.Advance(TimeSpan.FromMilliseconds(10));
+            SetComplete(Nodes[1], isLog: false, isComplete: i % 2 == 1);
+        }
+        await _cluster.Round("b", rounds: 40);
+
+        Assert.InRange(_cluster.Stored.Runs.Sum(run => run.States.Count), 2_000, 2_003);
+    }
+
     private static void SetComplete(Machine node, bool isLog, bool isComplete)
     {
         var log = new LogState(RingEpoch.First) { Applied = new LogPosition(1, 1), CopyFrom = isComplete ? null : [] };
@@ -249,6 +301,29 @@ public sealed class RestorableTimesSpec : IDisposable
 
     private void Decide(RingDocument ring) =>
         _cluster.Decide((ring with { Epoch = _cluster.Ring.Epoch.Next() }).ToRing(), Nodes.Where(node => !node.IsAway));
+
+    private void Change(BucketChange change)
+    {
+        Tick();
+        Assert.Null(RingSteps.ChangeBucket(_cluster.Ring, change, out var next));
+        _cluster.Decide(next!, Nodes);
+    }
+
+    private void LoseFilesOf(Machine node)
+    {
+        var files = _cluster.Folder.Read().Files.Where(file => file.Node == node.Id);
+        foreach (var file in files) _cluster.Disk.Delete(_cluster.Folder.PathOf(file));
+    }
+
+    /// <summary>Asserts that the list and a restore agree.</summary>
+    private async Task AssertVerdict(DateTimeOffset time, bool isIntact)
+    {
+        var catalog = _cluster.Stored;
+        var times = CheckedTimes.Of(catalog, new ArchiveCheck(_cluster.Folder).Run(catalog, catalog.FirstPage));
+
+        Assert.Equal(isIntact, (await Restore(time)).Doubts.Count == 0);
+        Assert.True(isIntact == times.Intact.Any(one => one.From.Time <= time && time <= one.To.Time), $"{time:T} in the list");
+    }
 
     private DateTimeOffset Tick()
     {
