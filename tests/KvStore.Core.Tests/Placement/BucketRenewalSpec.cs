@@ -8,6 +8,7 @@ namespace KvStore.Core.Tests.Placement;
 public sealed class BucketRenewalSpec
 {
     private static readonly Ring Before = Rings.Of(3).Next(level: ClusterVersion.V6);
+    private static readonly BucketDefinition Begun = Before.Buckets.Find(BucketName.Default)!;
     private static readonly BucketChange Change = new BucketChange.Empty(BucketName.Default) { Policy = BucketPolicy.Strong };
 
     [Fact]
@@ -34,10 +35,18 @@ public sealed class BucketRenewalSpec
         var paused = Before.NextPausing([BucketName.Default]);
         Assert.Null(BucketRenewal.Apply(paused, Change, BucketRenewal.AtRisk(paused.Buckets, Change), out var changed));
 
-        Assert.False(BucketRenewal.MayAcknowledge(paused, BucketName.Default, Before.Epoch));
-        Assert.False(BucketRenewal.MayAcknowledge(changed!, BucketName.Default, Before.Epoch));
-        Assert.True(BucketRenewal.MayAcknowledge(paused, Databases.NameOf(1), Before.Epoch));
-        Assert.True(BucketRenewal.MayAcknowledge(paused.Next(), BucketName.Default, Before.Epoch));
-        Assert.True(BucketRenewal.MayAcknowledge(changed!, BucketName.Default, changed!.Epoch));
+        Assert.False(BucketRenewal.MayAcknowledge(paused, Begun, Before.Epoch));
+        Assert.False(BucketRenewal.MayAcknowledge(changed!, Begun, Before.Epoch));
+        Assert.True(BucketRenewal.MayAcknowledge(paused, Before.Buckets.Find(Databases.NameOf(1))!, Before.Epoch));
+        Assert.True(BucketRenewal.MayAcknowledge(paused.Next(), Begun, Before.Epoch));
+        Assert.True(BucketRenewal.MayAcknowledge(changed!, changed!.Buckets.Find(BucketName.Default)!, changed.Epoch));
+    }
+
+    [Fact]
+    public void A_write_in_flight_during_a_flush_is_acknowledged()
+    {
+        Assert.Null(RingSteps.ChangeBucket(Before, new BucketChange.Empty(BucketName.Default), out var flushed));
+
+        Assert.True(BucketRenewal.MayAcknowledge(flushed!, Begun, Before.Epoch));
     }
 }

@@ -38,13 +38,18 @@ internal static class BucketRenewal
             + "Stop its clients and empty it, and check that all nodes are up.");
     }
 
-    /// <summary>Whether a write that has begun in an epoch may be acknowledged under this ring.</summary>
-    public static bool MayAcknowledge(Ring ring, BucketName bucket, RingEpoch begunAt)
+    /// <summary>Whether a write may be acknowledged under this ring, given its bucket and epoch when it began.</summary>
+    public static bool MayAcknowledge(Ring ring, BucketDefinition begunIn, RingEpoch begunAt)
     {
         // The count may have missed it.
-        if (ring.Pauses(bucket)) return false;
+        if (ring.Pauses(begunIn.Name)) return false;
+
+        if (ring.Epoch == begunAt || ring.Buckets.Admits(begunIn.Name, begunAt)) return true;
+
+        // A write that overlaps a flush or a drop simply precedes it.
+        if (ring.Buckets.Find(begunIn.Name) is not { } now) return true;
 
         // A stalled node can learn of the pause and of the change at once.
-        return ring.Epoch == begunAt || ring.Buckets.Admits(bucket, begunAt);
+        return now.Policy == begunIn.Policy && now.Quorum.N == begunIn.Quorum.N && now.Placement == begunIn.Placement;
     }
 }

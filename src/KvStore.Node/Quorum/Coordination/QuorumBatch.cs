@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Buckets;
 using KvStore.Core;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
@@ -49,7 +50,7 @@ internal sealed class QuorumBatch : WriteDriver
 
     protected override Mandate? Mandate => _batch.Mandate;
 
-    protected override BucketName Bucket => _batch.Bucket.Name;
+    protected override BucketDefinition Bucket => _batch.Bucket;
 
     protected override TimeSpan Deadline => Now + Remaining;
 

@@ -34,7 +34,7 @@ internal sealed class QuorumWrite(
 
     protected override Mandate? Mandate => write.Mandate;
 
-    protected override BucketName Bucket => Put.Key.Bucket;
+    protected override BucketDefinition Bucket => write.Bucket;
 
     protected override TimeSpan Deadline => deadline;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
@@ -65,7 +66,8 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     /// <summary>The term in which the write runs; null if it runs without one.</summary>
     protected abstract Mandate? Mandate { get; }
 
-    protected abstract BucketName Bucket { get; }
+    /// <summary>The bucket as it was when the write began.</summary>
+    protected abstract BucketDefinition Bucket { get; }
 
     protected abstract TimeSpan Deadline { get; }
 
@@ -237,7 +239,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
                 if (m.Refusal == Refusal.StaleEpoch) Mandate?.OnNewerRing(m.Epoch);
                 operation.OnRefused(m.Node, m.Refusal, m.Epoch, effects);
                 break;
-            case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(Bucket, PreferenceList.Epoch):
+            case CurrentRing.RingChanged m when m.Ring.Buckets.Admits(Bucket.Name, PreferenceList.Epoch):
                 operation.OnPreferenceList(m.Ring.PreferenceList(PreferenceList.Partition, quorum.N), effects);
                 break;
             case CurrentRing.RingChanged:
