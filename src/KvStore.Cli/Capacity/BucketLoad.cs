@@ -10,11 +10,14 @@ namespace KvStore.Cli.Capacity;
 internal sealed record BucketLoad(BucketName Name, BucketDefinition? Bucket, DataVolume Volume)
 {
     /// <summary>
-    /// Reads the input again, and returns the keys with their sizes. A key may come in parts. Null if the data includes
-    /// everything that the bucket has, as when the import of a journal catches up.
+    /// Reads the input again, and returns the keys with their sizes. A key may come in parts. Null for the items of
+    /// tables and the rows of a journal, which cannot be compared with those in the cluster.
     /// </summary>
     public Func<IEnumerable<(Key Key, long Bytes)>>? ReadKeys { get; init; }
 
     /// <summary>Whether the keys replace existing ones.</summary>
     public bool Replaces { get; init; }
+
+    /// <summary>Whether the bucket has none of the data, as when all tables are created.</summary>
+    public bool IsAllNew { get; init; }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using Akka.Actor;
 using KvStore.Cli.Backups;
 using KvStore.Cli.Commands;
@@ -25,6 +26,7 @@ internal sealed class CapacityCheck(VerbContext context)
     private static readonly TimeSpan ListingTimeout = TimeSpan.FromSeconds(30);
 
     private readonly List<string> _warnings = [];
+    private readonly Dictionary<BucketName, long?> _newBytes = [];
     private Dictionary<string, BucketContents> _contents = [];
 
     public static Option<bool> SkipOption() =>
@@ -36,13 +38,19 @@ internal sealed class CapacityCheck(VerbContext context)
     {
         var (node, status) = await context.Cluster.AnyNode(context.Cancelled);
         node.Dispose();
+        return await Run(loads, status);
+    }
+
+    /// <summary>Like the other overload, given a node's status.</summary>
+    public async Task<IReadOnlyList<string>> Run(IReadOnlyList<BucketLoad> loads, JsonElement status)
+    {
         var limited = loads.Where(load => load.Bucket is { MaxBytes: > 0 } && load.Volume.Bytes > 0).ToList();
-        var mayFillDisk = DiskDemand.Of(status, loads, _ => 0) is { Fits: false };
+        var mayFillDisk = DiskDemand.Of(status, loads, load => load.Volume.Bytes) is { Fits: false };
         if (limited.Count == 0 && !mayFillDisk) return [];
 
         _contents = await BucketContents.OfAll(context);
         foreach (var load in limited) await CheckLimit(load, load.Bucket!);
-        if (DiskDemand.Of(status, loads, BytesThere) is { Fits: false } demand) ReportShortage(demand);
+        if (mayFillDisk) await CheckDisks(status, loads);
         foreach (var warning in _warnings) HttpVerb.Remark($"warning: {warning}");
         return _warnings;
     }
@@ -52,14 +60,38 @@ internal sealed class CapacityCheck(VerbContext context)
 
     private long BytesThere(BucketLoad load) => _contents.GetValueOrDefault(load.Name.Value)?.Bytes ?? 0;
 
-    private void ReportShortage(DiskDemand demand)
+    private async Task CheckDisks(JsonElement status, IReadOnlyList<BucketLoad> loads)
     {
-        var free = $"node {demand.Node} has {ByteSize.Text(demand.FreeBytes)} free";
-        if (!demand.FitsCompressed)
+        var growths = new Dictionary<BucketName, Growth>();
+        foreach (var load in loads) growths[load.Name] = await GrowthOf(load);
+        var least = DiskDemand.Of(status, loads, load => growths[load.Name].Least)!;
+        var most = DiskDemand.Of(status, loads, load => growths[load.Name].Most)!;
+        var free = $"node {least.Node} has {ByteSize.Text(least.FreeBytes)} free";
+        if (!least.FitsCompressed)
             throw Refusal(
-                $"each node needs at least {ByteSize.Text(demand.CompressedBytes)} of disk space, and {free}",
+                $"each node needs at least {ByteSize.Text(least.CompressedBytes)} of disk space, and {free}",
                 "Free space there, or add nodes.");
-        _warnings.Add($"each node gets about {ByteSize.Text(demand.PlainBytes)}, and {free}. That fits only if it compresses.");
+        if (!least.Fits)
+            _warnings.Add(
+                $"each node gets about {ByteSize.Text(least.PlainBytes)}, and {free}. That fits only if it compresses.");
+        else if (!most.Fits)
+            _warnings.Add(
+                $"each node gets up to {ByteSize.Text(most.PlainBytes)}, and {free}. That fits only if it compresses, or "
+                + "overwrites data that is compacted in time.");
+    }
+
+    private async Task<Growth> GrowthOf(BucketLoad load)
+    {
+        var there = load.IsAllNew ? 0 : BytesThere(load);
+        var all = load.Volume.Bytes;
+        var hasOnlyKeys = load.Name != TableBucket.Name && load.ReadKeys is not null;
+        var added = there > 0 && hasOnlyKeys ? await BytesOfNewKeys(load) : null;
+
+        // Values may also be larger than those that they replace, and these take space until they are compacted.
+        var least = Math.Max(added ?? 0, all - there);
+        var most = added is null || load.Replaces ? all : least;
+        var room = load.Bucket is { Evicts: true, MaxBytes: > 0 } cache ? Math.Max(0, cache.MaxBytes - there) : long.MaxValue;
+        return new Growth(Math.Min(least, room), most);
     }
 
     private async Task CheckLimit(BucketLoad load, BucketDefinition bucket)
@@ -88,8 +120,18 @@ internal sealed class CapacityCheck(VerbContext context)
     private async Task<long?> SizeAfter(BucketLoad load, long there, long incoming)
     {
         if (load.Replaces && incoming > load.Bucket!.MaxBytes) return incoming;
-        if (await HashesOfKeys(load.Name) is not { } existing) return null;
-        return there + load.ReadKeys!().Where(key => !existing.Contains(StableHash.Of(key.Key.Span))).Sum(key => key.Bytes);
+        return there + await BytesOfNewKeys(load);
+    }
+
+    /// <summary>Returns the size of the keys that the bucket lacks, or null if that is unknown.</summary>
+    private async Task<long?> BytesOfNewKeys(BucketLoad load)
+    {
+        if (_newBytes.TryGetValue(load.Name, out var known)) return known;
+        var existing = await HashesOfKeys(load.Name);
+        _newBytes[load.Name] = existing is null
+            ? null
+            : load.ReadKeys!().Where(key => !existing.Contains(StableHash.Of(key.Key.Span))).Sum(key => key.Bytes);
+        return _newBytes[load.Name];
     }
 
     /// <summary>Returns null if the bucket has too many keys, or they cannot be listed.</summary>
@@ -110,4 +152,7 @@ internal sealed class CapacityCheck(VerbContext context)
             return null;
         }
     }
+
+    /// <summary>The bytes that a load is sure to add to the disks, and those that it may write.</summary>
+    private sealed record Growth(long Least, long Most);
 }

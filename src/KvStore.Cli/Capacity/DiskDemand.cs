@@ -17,8 +17,8 @@ internal sealed record DiskDemand(string Node, long FreeBytes, long PlainBytes, 
     /// <summary>Returns null if no node reports its free space, as before release 0.5.0.</summary>
     /// <param name="status">The reply to <c>GET /v1/status</c>.</param>
     /// <param name="loads">The data.</param>
-    /// <param name="bytesThere">Returns the present size of a load's bucket. That much may only be overwritten.</param>
-    public static DiskDemand? Of(JsonElement status, IEnumerable<BucketLoad> loads, Func<BucketLoad, long> bytesThere)
+    /// <param name="growthOf">Returns the bytes that a load adds to its bucket.</param>
+    public static DiskDemand? Of(JsonElement status, IEnumerable<BucketLoad> loads, Func<BucketLoad, long> growthOf)
     {
         var members = status.Items("members").ToList();
         var reporting = members.FindAll(member => FreeBytesOf(member) is not null);
@@ -28,8 +28,7 @@ internal sealed record DiskDemand(string Node, long FreeBytes, long PlainBytes, 
         foreach (var load in loads)
         {
             var copies = load.Bucket is { IsStrong: false } bucket ? bucket.Quorum.N : status.GetProperty("quorum").Number("n");
-            var growth = Math.Max(0, load.Volume.Bytes - bytesThere(load));
-            var share = (double)growth * Math.Min(copies, members.Count) / members.Count;
+            var share = (double)growthOf(load) * Math.Min(copies, members.Count) / members.Count;
             plain += share;
             compressed += share * load.Volume.CompressedFraction;
         }

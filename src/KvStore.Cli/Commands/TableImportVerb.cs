@@ -77,7 +77,9 @@ internal sealed class TableImportVerb(
                 ExitCode.Failed,
                 $"the cluster would have {tables} tables, and the limit is {TableLimits.Tables}; nothing was written. "
                 + "Delete some, or select tables with --table.");
-        if (!SkipsSpaceCheck) await new CapacityCheck(context).Run([new BucketLoad(TableBucket.Name, null, plan.Volume)]);
+        var areAllNew = !plan.Tables.Exists(table => existing.Contains(table.Name));
+        var load = new BucketLoad(TableBucket.Name, null, plan.Volume) { IsAllNew = areAllNew };
+        if (!SkipsSpaceCheck) await new CapacityCheck(context).Run([load]);
         return plan;
     }
 

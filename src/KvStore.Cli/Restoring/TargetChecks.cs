@@ -2,6 +2,7 @@ using KvStore.Cli.Capacity;
 using KvStore.Cli.Nodes;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
+using KvStore.Core.Journals;
 using KvStore.Core.Placement;
 using KvStore.Tables;
 
@@ -50,6 +51,8 @@ internal sealed class TargetChecks(TargetCluster target, TargetState state, Rest
         Ring ring, List<BackupPart> parts, MergedBackup backup, BackupSurvey survey)
     {
         if (request.SkipsSpaceCheck) return [];
+        var tables = survey.Tables.Definitions.Select(table => Selection.As ?? table.Name).ToList();
+        var existing = tables.Count == 0 ? [] : await target.TableNames(state.Ring, context.Cancelled);
         return await new CapacityCheck(context).Run([.. parts.GroupBy(part => part.Bucket.Name).Select(LoadOf)]);
 
         BucketLoad LoadOf(IGrouping<BucketName, BackupPart> bucket)
@@ -59,15 +62,16 @@ internal sealed class TargetChecks(TargetCluster target, TargetState state, Rest
             {
                 ReadKeys = () => SizesOf(bucket, backup, survey.Journals.GetValueOrDefault(bucket.Key)),
                 Replaces = request.Replaces,
+                IsAllNew = name == TableBucket.Name && !existing.Intersect(tables).Any(),
             };
         }
     }
 
-    /// <summary>A new journal counts as one more key.</summary>
+    /// <summary>A journal counts as the key of its marker, which a bucket has if an earlier run has begun it.</summary>
     private static IEnumerable<(Key Key, long Bytes)> SizesOf(
         IEnumerable<BackupPart> parts, MergedBackup backup, SavedJournal? journal)
     {
-        if (journal is { IsWritten: true }) yield return (default(Key), journal.Bytes);
+        if (journal is { IsWritten: true }) yield return (JournalLayout.MarkerKey, journal.Bytes);
         foreach (var key in parts.SelectMany(part => backup.Read(part).Keys).Where(key => !key.Values.IsEmpty))
             yield return (key.Key, key.Bytes);
     }

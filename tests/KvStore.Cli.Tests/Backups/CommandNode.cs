@@ -1,3 +1,4 @@
+using System.CommandLine;
 using KvStore.Cli.Accounts;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
@@ -33,16 +34,20 @@ internal sealed class CommandNode(AccountCommandsSpec.OpenNode node) : IAsyncDis
     public async Task Refuses(string line, string words) =>
         Assert.Contains(words, await Kv(line, ExitCode.Failed), StringComparison.Ordinal);
 
-    public Task<TargetCluster> AsTarget() => TargetCluster.Open(
+    public VerbContext AsContext() => new(
         ClusterAccess.Named($"127.0.0.1:{node.HttpPort}", isTls: false, ClusterDirectory.At(node.Folder)),
-        CancellationToken.None);
+        new RootCommand().Parse(""), WantsJson: false, CancellationToken.None);
 
-    public string Ask(string bucket, string command)
+    public Task<TargetCluster> AsTarget() => TargetCluster.Open(AsContext().Cluster, CancellationToken.None);
+
+    public string Ask(string bucket, string command) => Send(bucket, command.Split(' '));
+
+    public string Send(string bucket, params string[] command)
     {
         using var redis = new RawRedis(node.RedisPort);
         redis.Ask("AUTH", AccountsFixture.PortPassword);
         Assert.Equal("+OK\r\n", redis.Ask("KV.USE", bucket));
-        return redis.Ask(command.Split(' ')).TrimEnd();
+        return redis.Ask(command).TrimEnd();
     }
 
     public async ValueTask DisposeAsync() => await node.DisposeAsync();

@@ -11,7 +11,7 @@ public sealed class DiskDemandSpec
     [Fact]
     public void Each_node_needs_its_share_of_all_copies_and_the_fullest_one_decides()
     {
-        var demand = DiskDemand.Of(Status(9 * Mebibyte, 2 * Mebibyte, null, 9 * Mebibyte), [Load(isRandom: true)], _ => 0);
+        var demand = DiskDemand.Of(Status(9 * Mebibyte, 2 * Mebibyte, null, 9 * Mebibyte), [Load(isRandom: true)], AllOf);
 
         Assert.Equal(new DiskDemand("node1", 2 * Mebibyte, 3 * Mebibyte, 3 * Mebibyte), demand);
         Assert.False(demand!.FitsCompressed);
@@ -20,19 +20,21 @@ public sealed class DiskDemandSpec
     [Fact]
     public void Data_that_compresses_well_may_fit()
     {
-        var demand = DiskDemand.Of(Status(Mebibyte), [Load(isRandom: false)], _ => 0)!;
+        var demand = DiskDemand.Of(Status(Mebibyte), [Load(isRandom: false)], AllOf)!;
 
         Assert.False(demand.Fits);
         Assert.True(demand.FitsCompressed);
     }
 
     [Fact]
-    public void Data_that_the_bucket_may_already_have_needs_no_space() =>
-        Assert.True(DiskDemand.Of(Status(Mebibyte), [Load(isRandom: true)], _ => 3 * Mebibyte)!.Fits);
+    public void Only_the_growth_of_a_bucket_needs_space() =>
+        Assert.True(DiskDemand.Of(Status(Mebibyte), [Load(isRandom: true)], _ => Mebibyte)!.Fits);
 
     [Fact]
     public void Nodes_of_an_earlier_release_are_not_judged() =>
-        Assert.Null(DiskDemand.Of(Status(null, null), [Load(isRandom: true)], _ => 0));
+        Assert.Null(DiskDemand.Of(Status(null, null), [Load(isRandom: true)], AllOf));
+
+    private static long AllOf(BucketLoad load) => load.Volume.Bytes;
 
     private static BucketLoad Load(bool isRandom)
     {
