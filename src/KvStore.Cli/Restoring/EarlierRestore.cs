@@ -3,7 +3,6 @@ using KvStore.Cli.Output;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Tables.Catalogue;
 
 namespace KvStore.Cli.Restoring;
 
@@ -17,6 +16,9 @@ internal sealed record RemainingWork(int From, RestoreScope? Scope, bool HasGaps
 
     /// <inheritdoc cref="RestoreSelection.IsRepeat"/>
     public bool IsRepeat { get; init; }
+
+    /// <inheritdoc cref="RestoreMarker.TablesUntil"/>
+    public long TablesUntil { get; init; }
 }
 
 /// <summary>
@@ -32,6 +34,9 @@ internal sealed class EarlierRestore(
 
     private RestoreSelection Selection => request.Selection;
 
+    /// <summary>Whether what clients have deleted may return. At a terminal, the restore asks before it writes.</summary>
+    private bool HasConsent => request.IsConfirmed || Confirmation.IsAtTerminal;
+
     /// <exception cref="CliException">The cluster's keys are not from this backup.</exception>
     public async Task<RemainingWork> Remainder()
     {
@@ -44,7 +49,7 @@ internal sealed class EarlierRestore(
         var isFinished = marker.Next == SavedRing.PartitionCount;
         var fillsGaps = marker.HasGaps && !request.AcceptsRisk;
         var work = fillsGaps ? await FillGaps(marker, isFinished) : await Continue(marker, isFinished);
-        return work with { IsRepeat = isFinished || marker.IsRepeat };
+        return work with { IsRepeat = isFinished || marker.IsRepeat, TablesUntil = marker.TablesUntil };
     }
 
     /// <summary>A key that was left out cannot be told from one that a client has deleted, so all are sent again.</summary>
@@ -83,15 +88,14 @@ internal sealed class EarlierRestore(
         using var backup = new MergedBackup(saved, Selection, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         var survey = new BackupSurvey(backup, Selection);
         var buckets = new List<BucketName>();
-        foreach (var bucket in Selection.BucketsOf(SavedRing).Where(bucket => includesBuckets && !bucket.Name.IsReserved))
+        var withKeys = Selection.BucketsOf(SavedRing).Where(bucket => bucket.Name != TableBucket.Name);
+        foreach (var bucket in includesBuckets ? withKeys : [])
         {
             var isMissing = await IsMissing(bucket, marker, survey);
             if (isMissing) buckets.Add(bucket.Name);
         }
-        if (SavedRing.Buckets.Find(TableBucket.Name) is not { } tables) return new RestoreScope(buckets, []);
-        survey.Add(new BackupPart(CatalogueRows.Partition, tables), cancelled);
-        var existing = await target.TableNames(state.Ring, cancelled);
-        return new RestoreScope(buckets, [.. survey.Tables.Definitions.Select(table => table.Name).Except(existing)]);
+        var tables = await new MissingTables(SavedRing, survey, target, marker, cancelled).Find(HasConsent);
+        return new RestoreScope(buckets, tables);
     }
 
     private async Task<bool> IsMissing(BucketDefinition bucket, RestoreMarker marker, BackupSurvey survey)
@@ -110,8 +114,7 @@ internal sealed class EarlierRestore(
         if (wasEmptied || wasLeftOut) return true;
 
         var isUnfinished = marker.Next < SavedRing.PartitionCount && marker.Scope?.Buckets.Contains(bucket.Name) == true;
-        var hasConsent = request.IsConfirmed || Confirmation.IsAtTerminal;
-        if (isUnfinished || hasConsent) return true;
+        if (isUnfinished || HasConsent) return true;
 
         // A script that restores at every start would bring back the jobs of a queue that its workers have drained.
         HttpVerb.Remark(

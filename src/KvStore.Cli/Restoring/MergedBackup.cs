@@ -108,7 +108,7 @@ internal sealed class MergedBackup(SavedCluster saved, RestoreSelection selectio
 
     private void CountExpired(long expiresAt)
     {
-        if (expiresAt > saved.Manifest.BegunAt.ToUnixTimeMilliseconds()) Expired++;
+        if (expiresAt > saved.Time.ToUnixTimeMilliseconds()) Expired++;
     }
 
     private CopyReader[] CopiesOf(BackupPart part) =>

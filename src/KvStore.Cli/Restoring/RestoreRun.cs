@@ -42,7 +42,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         var state = await Describe();
         if (state.HasKeys) _work = await new EarlierRestore(saved, target, state, request, context.Cancelled).Remainder();
         var plan = RestorePlan.Of(Manifest, Selection, state, _work.From, survey: null);
-        var expiryTime = Selection.DropsExpiry ? Manifest.BegunAt : DateTimeOffset.UtcNow;
+        var expiryTime = Selection.DropsExpiry ? saved.Time : DateTimeOffset.UtcNow;
         using var backup = new MergedBackup(saved, Selection, expiryTime.ToUnixTimeMilliseconds());
         var survey = new BackupSurvey(backup, Selection);
         if (plan.From == Manifest.Ring.PartitionCount)
@@ -203,6 +203,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
             HasGaps = _work.HasGaps || survey.Loss is not null,
             Scope = _work.Scope,
             IsRepeat = _work.IsRepeat,
+            TablesUntil = _work.TablesUntil,
         };
         await Save(note);
         foreach (var name in plan.Buckets.Where(_ => Selection.TakesEveryKey).Select(one => Selection.TargetOf(one.Name)))
@@ -225,6 +226,8 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         {
             if (progress.IsDue) progress.Show($"restoring tables: {written} of {survey.SizeOf(TableBucket.Name).Keys} items");
         }, context.Cancelled);
+        var lastCreation = Selection.IsWhole ? await survey.Tables.LastCreationIn(target, context.Cancelled) : 0;
+        note = note with { TablesUntil = Math.Max(note.TablesUntil, lastCreation) };
         var sender = new BatchSender(backup, target, Selection, request.Replaces);
         if (items.All > 0) sender.Done[TableBucket.Name] = items;
         var sinceSaved = Stopwatch.StartNew();

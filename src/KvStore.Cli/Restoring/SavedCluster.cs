@@ -13,6 +13,9 @@ internal sealed class SavedCluster(BackupManifest manifest, Func<NodeCopy, LsmSt
     /// <summary>The time that was chosen from the logs; null for a named backup.</summary>
     public DateTimeOffset? At { get; init; }
 
+    /// <summary>The time that the disks show. A backup's cut is later than its start.</summary>
+    public DateTimeOffset Time => At ?? manifest.Cut?.Time ?? manifest.BegunAt;
+
     /// <inheritdoc cref="ReplayOptions.IsSingleThreaded"/>
     public bool IsSingleThreaded { get; init; }
 

@@ -17,6 +17,7 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
 
     private readonly SortedDictionary<ulong, TableDefinition> _tables = [];
     private readonly HashSet<TransactionId> _commits = [];
+    private readonly HashSet<ulong> _withItems = [];
 
     public IReadOnlyCollection<TableDefinition> Definitions => _tables.Values;
 
@@ -34,13 +35,26 @@ internal sealed class SavedTables(MergedBackup backup, RestoreSelection selectio
         WithStreams.UnionWith(backup.TableRows(part, rows => rows.WithStreams()).Where(selection.TakesTable));
         _commits.UnionWith(backup.TableRows(part, rows => rows.Commits()));
         var (items, bytes) = (0L, 0L);
-        foreach (var (_, item) in ItemsOf(part))
+        foreach (var (table, item) in ItemsOf(part))
         {
+            _withItems.Add(table);
             cancelled.ThrowIfCancellationRequested();
             volume.Add(item.Bytes.Span);
             (items, bytes) = (items + 1, bytes + item.Size);
         }
         return (items, bytes);
+    }
+
+    /// <summary>Whether the parts surveyed so far have an item of the table.</summary>
+    public bool HasItemsOf(TableDefinition table) => _withItems.Contains(table.Id);
+
+    /// <summary>Returns when the newest of these tables was created in the cluster, or 0.</summary>
+    public async Task<long> LastCreationIn(TargetCluster target, CancellationToken cancelled)
+    {
+        var last = 0L;
+        foreach (var table in Definitions)
+            last = Math.Max(last, await target.CreationTimeOf(selection.As ?? table.Name, cancelled) ?? 0);
+        return last;
     }
 
     /// <exception cref="CliException">A table cannot be restored into this cluster.</exception>

@@ -81,10 +81,34 @@ internal sealed class TargetCluster : IDisposable
     }
 
     /// <summary>Whether a bucket, which must exist, has a key other than a journal's marker. From cluster version 5.</summary>
-    public Task<bool> HasKeys(BucketName bucket, CancellationToken cancelled) => IsOccupied("bucket", bucket.Value, cancelled);
+    public async Task<bool> HasKeys(BucketName bucket, CancellationToken cancelled) =>
+        (await Occupation("bucket", bucket.Value, cancelled)).Is("occupied");
 
     /// <summary>From cluster version 5.</summary>
-    public Task<bool> HasTable(string name, CancellationToken cancelled) => IsOccupied("table", name, cancelled);
+    public async Task<bool> HasTable(string name, CancellationToken cancelled) =>
+        await CreationTimeOf(name, cancelled) is not null;
+
+    /// <summary>In Unix milliseconds. Returns null if the table does not exist, and 0 from a node of release 0.4.0.</summary>
+    public async Task<long?> CreationTimeOf(string table, CancellationToken cancelled)
+    {
+        var reply = await Occupation("table", table, cancelled);
+        if (!reply.Is("occupied")) return null;
+        return reply.TryGetProperty("created_at", out var time) ? time.GetInt64() : 0;
+    }
+
+    public async Task<bool> HasItems(string table, CancellationToken cancelled)
+    {
+        var after = "";
+        do
+        {
+            var path = $"/v1/tables/{table}/items?limit=1&consistent=true&after={after}";
+            var page = await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled);
+            if (page.Items("items").Any()) return true;
+            after = page.Text("next");
+        }
+        while (after.Length > 0);
+        return false;
+    }
 
     public async Task<List<string>> TableNames(Ring ring, CancellationToken cancelled)
     {
@@ -104,10 +128,10 @@ internal sealed class TargetCluster : IDisposable
 
     public void Dispose() => _nodes.Dispose();
 
-    private async Task<bool> IsOccupied(string kind, string name, CancellationToken cancelled)
+    private Task<JsonElement> Occupation(string kind, string name, CancellationToken cancelled)
     {
         var path = $"/v1/restore/occupied?{kind}={Uri.EscapeDataString(name)}";
-        return (await Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled)).Is("occupied");
+        return Insist(endpoint => endpoint.Send(HttpMethod.Get, path, cancelled), cancelled);
     }
 
     private static Task<JsonElement> Post(NodeHttpClient endpoint, string path, byte[] body, CancellationToken cancelled) =>

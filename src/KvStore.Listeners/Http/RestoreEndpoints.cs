@@ -93,11 +93,13 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
     private async Task<IResult> Occupied(string? bucket, string? table, CancellationToken cancelled)
     {
         var occupied = false;
+        long? createdAt = null;
         if (table is not null)
         {
             try
             {
-                occupied = spaces.Ring.Buckets.Find(TableBucket.Name) is not null && await tables.Has(table);
+                if (spaces.Ring.Buckets.Find(TableBucket.Name) is not null) createdAt = await tables.CreationTimeOf(table);
+                occupied = createdAt is not null;
             }
             catch (TableException failure)
             {
@@ -108,7 +110,7 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
         else if (await new KeyListing(spaces)
             .Each(name, keys => !(occupied = keys.Any(key => key != JournalLayout.MarkerKey)), cancelled) is { } failed)
             return Answer(failed);
-        return Results.Json(new { schema = 1, occupied });
+        return Results.Json(new { schema = 1, occupied, created_at = createdAt });
     }
 
     private async Task<IResult> Change(HttpRequest request)

@@ -53,6 +53,25 @@ public sealed class RepeatedRestoreSpec
         await target.Says($"restore {source.PathOf("backups")}", "bucket 'pages' loses its order of eviction");
     }
 
+    [Fact]
+    public async Task Flushed_functions_return_with_consent()
+    {
+        await using var node = await CommandNode.Start();
+        node.Send("default", "FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('f', function() return 1 end)");
+        await using var target = await CommandNode.Start();
+        var restore = $"restore {node.PathOf("backups")}";
+        node.Ask("default", "SET k v");
+        await node.Kv($"backup {node.PathOf("backups")}");
+        await target.Kv(restore);
+        await target.Says($"{restore} --yes", "already; nothing was changed");
+        target.Ask("default", "FUNCTION FLUSH");
+
+        await target.Says(restore, "--yes restores them again");
+        Assert.StartsWith("-ERR", target.Ask("default", "FCALL f 0"), StringComparison.Ordinal);
+        await target.Kv($"{restore} --yes");
+        Assert.Equal(":1", target.Ask("default", "FCALL f 0"));
+    }
+
     private static async Task<string> RestoreTwoBuckets(CommandNode node)
     {
         var restore = $"restore {node.PathOf("backups")}";

@@ -1,3 +1,5 @@
+using KvStore.Data.Backups;
+
 namespace KvStore.Cli.Backups;
 
 /// <summary>A restore does the work that was asked for, or refuses it before its first change.</summary>
@@ -73,5 +75,24 @@ public sealed class RestoreChecksSpec
 
         Assert.Equal(":-1", node.Ask("before", "TTL session"));
         Assert.Equal("*1\r\n:-1", node.Ask("before", "HTTL h FIELDS 1 f"));
+    }
+
+    [Fact]
+    public async Task A_restore_without_expiry_leaves_out_what_expired_between_the_start_and_the_cut_of_its_backup()
+    {
+        await using var node = await CommandNode.Start();
+        var path = node.PathOf("backups");
+        node.Ask("default", "SET session v EX 3600");
+        node.Ask("default", "HSET h kept v gone v");
+        node.Ask("default", "HEXPIRE h 3600 FIELDS 1 gone");
+        await node.Kv($"backup {path}");
+        var backup = BackupFolder.Open(path).Read();
+        var slow = backup with { Cut = backup.Cut!.Value with { Time = backup.BegunAt.AddHours(2) } };
+        await File.WriteAllBytesAsync(Path.Combine(path, BackupFolder.ManifestName(backup.Name)), ManifestFile.Write(slow));
+
+        await node.Kv($"restore {path} --bucket default --as before --without-expiry --yes");
+
+        Assert.Equal("*1\r\n$4\r\nkept", node.Ask("before", "HKEYS h"));
+        Assert.Equal(":0", node.Ask("before", "EXISTS session"));
     }
 }

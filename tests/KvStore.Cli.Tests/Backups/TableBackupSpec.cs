@@ -72,6 +72,34 @@ public sealed class TableBackupSpec : IAsyncLifetime
         await Kv(_source, $"restore {Folder} --table deleted --yes", ExitCode.Absent);
     }
 
+    [Fact]
+    [Trait("Run", "Release")]
+    public async Task A_repeated_restore_fills_a_table_that_has_lost_its_items_and_mixes_none_with_other_items()
+    {
+        var restore = $"restore {Folder}";
+        var restored = On(_target);
+        await On(_source, "empty").Create();
+        await On(_source).Create();
+        await On(_source).Put(Key("a"));
+        await Kv(_source, $"backup {Folder}");
+        await Kv(_target, restore);
+
+        await restored.Drop();
+        await restored.Create();
+        Assert.Contains("1 restored", await Kv(_target, restore), StringComparison.Ordinal);
+        Assert.Contains("already", await Kv(_target, $"{restore} --yes"), StringComparison.Ordinal);
+
+        await restored.Delete(Key("a"));
+        Assert.Contains("--yes restores them again", await Kv(_target, restore), StringComparison.Ordinal);
+        Assert.Empty(await restored.Scan());
+        Assert.Contains("1 restored", await Kv(_target, $"{restore} --yes"), StringComparison.Ordinal);
+
+        await restored.Drop();
+        await restored.Create();
+        await restored.Put(Key("b"));
+        Assert.Contains("was created again", await Kv(_target, restore, ExitCode.Failed), StringComparison.Ordinal);
+    }
+
     private static TableRequests On(AccountCommandsSpec.OpenNode node, string table = Things) =>
         new(node.Node.OpenTables(waitsForIndexes: false), table);
 

@@ -19,7 +19,8 @@ internal sealed class StoredFunctions(KeySpaces spaces)
 
     private static readonly byte[] Swap = """
         if redis.sha1hex(redis.call('GET', KEYS[1]) or '') ~= ARGV[1] then return 0 end
-        redis.call('MSET', KEYS[1], ARGV[2], KEYS[2], redis.sha1hex(ARGV[2]))
+        if ARGV[2] == '' then redis.call('DEL', KEYS[1], KEYS[2])
+        else redis.call('MSET', KEYS[1], ARGV[2], KEYS[2], redis.sha1hex(ARGV[2])) end
         return 1
         """u8.ToArray();
 
@@ -58,7 +59,9 @@ internal sealed class StoredFunctions(KeySpaces spaces)
             if (!change(found.Libraries).TryGet(out var libraries, out problem)) return problem;
             if (libraries.Length == 0 && Bucket is null) return null;
             if (FunctionCatalogue.Make(libraries, out var made) is { } twice) return Problem.Wrong(twice.Text);
-            if (!(await TrySwap(before, made.ToBytes(), cancelled)).TryGet(out var isDone, out problem) || isDone) return problem;
+            // The keys go with the last library, because a restore keeps keys that exist.
+            var after = libraries.Length == 0 ? ReadOnlyMemory<byte>.Empty : made.ToBytes();
+            if (!(await TrySwap(before, after, cancelled)).TryGet(out var isDone, out problem) || isDone) return problem;
         }
         return new Problem(
             "TRYAGAIN", "other clients changed the libraries concurrently on every attempt; nothing was changed, try again");

@@ -13,7 +13,9 @@ internal sealed class TableRestore(TableService tables)
 {
     public async Task<bool> HasTables() => (await tables.ListTables(after: null, limit: 1)).Names.Count > 0;
 
-    public async Task<bool> Has(string table) => await tables.FindTable(table) is { Status: not TableStatus.Deleting };
+    /// <summary>Returns null if the table does not exist, or is being deleted.</summary>
+    public async Task<long?> CreationTimeOf(string table) =>
+        await tables.FindTable(table) is { Status: not TableStatus.Deleting } found ? found.CreatedAt : null;
 
     /// <summary>Returns the outcome for each item.</summary>
     /// <exception cref="TableException">The batch may be incomplete, and can be repeated.</exception>
