@@ -43,7 +43,7 @@ internal static class ContinuousBackup
     private static async Task<string> ChooseName(VerbContext context, BackupWriter writer, string derived)
     {
         var names = await ReportedNames.Ask(context, writer.Folder, writer);
-        var (name, remark) = names.Choose(writer.Catalog, writer.Folder.Path, derived);
+        var (name, remark) = names.Choose(writer.Catalog, writer.Folder.Path, derived, Guid.NewGuid());
         if (remark is not null) Log(remark);
         return name;
     }

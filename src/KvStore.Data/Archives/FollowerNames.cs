@@ -51,9 +51,10 @@ internal sealed class FollowerNames(IReadOnlyDictionary<string, DateTimeOffset?>
     /// <param name="catalog">The archive's catalog.</param>
     /// <param name="place">The archive's path or URL.</param>
     /// <param name="derived">The name that stands for that place.</param>
-    public (string Name, string? Remark) Choose(Catalog catalog, string place, string derived)
+    /// <param name="random">The source of a new name, if the archive needs one.</param>
+    public (string Name, string? Remark) Choose(Catalog catalog, string place, string derived, Guid random)
     {
-        var unique = FollowOptions.ReaderPrefix + BackupOptions.ReaderOf($"{Guid.NewGuid()}");
+        var unique = FollowOptions.ReaderPrefix + BackupOptions.ReaderOf(random.ToString());
         if (catalog.Reader is { } own)
         {
             return IsCopy(catalog, place)

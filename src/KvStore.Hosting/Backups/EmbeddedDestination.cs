@@ -39,7 +39,7 @@ internal sealed class EmbeddedDestination(string destination, Func<string, Cance
 
         // A folder that is lost during a run begins again under its name, as it does with kv.
         var derived = FollowOptions.ReaderPrefix + BackupOptions.ReaderOf(destination);
-        var (name, remark) = _isLost ? (_name!, null) : names.Choose(writer.Catalog, writer.Folder.Path, derived);
+        var (name, remark) = _isLost ? (_name!, null) : names.Choose(writer.Catalog, writer.Folder.Path, derived, Guid.NewGuid());
         _name = name;
         writer.BeginFollowing(name);
         _isLost = false;

@@ -108,15 +108,17 @@ public sealed class MovedFolderSpec : IDisposable
     {
         var names = Names(Last.Time.AddSeconds(secondsAhead), originalExists);
 
-        Assert.Equal(keepsName, names.Choose(Followed, place, derived: Name).Name == Name);
+        Assert.Equal(keepsName, names.Choose(Followed, place, derived: Name, Guid.Empty).Name == Name);
         Assert.Equal(!keepsName, names.IsCopy(Followed, place));
     }
 
     [Fact]
     public void A_new_archive_takes_the_name_of_an_earlier_one_at_its_path_only_if_that_is_known_to_be_lost()
     {
-        Assert.NotEqual(Name, Names(Last.Time, originalExists: false).Choose(Catalog.Empty, "/a", Name).Name);
-        Assert.Equal(Name, Names(DateTimeOffset.UnixEpoch, originalExists: false).Choose(Catalog.Empty, "/a", Name).Name);
+        var inUse = Names(Last.Time, originalExists: false);
+        Assert.NotEqual(Name, inUse.Choose(Catalog.Empty, "/a", Name, Guid.Empty).Name);
+        var lost = Names(DateTimeOffset.UnixEpoch, originalExists: false);
+        Assert.Equal(Name, lost.Choose(Catalog.Empty, "/a", Name, Guid.Empty).Name);
     }
 
     [Fact]

@@ -1,6 +1,6 @@
 using Akka.Actor;
-using KvStore.Core.Buckets;
 using KvStore.Core;
+using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
