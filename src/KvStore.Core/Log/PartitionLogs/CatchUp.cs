@@ -5,7 +5,8 @@ namespace KvStore.Core.PartitionLogs;
 /// <summary>
 /// Fetches batches and rows for a member that is behind, incomplete or damaged: one request at a time, and the next one when the
 /// reply is on disk. Owned by a <see cref="PartitionLog"/>.
-/// <para>Invariant: a request begins only when the previous one has ended and has returned its budget.</para>
+/// <para>Invariant: a fetch takes budget only after the previous one has returned its own. A redirect repeats the request on the
+/// same budget.</para>
 /// </summary>
 internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions options, LogOutput output)
 {

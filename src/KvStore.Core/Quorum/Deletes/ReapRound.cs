@@ -49,8 +49,7 @@ internal sealed class ReapRound
     /// <summary>Handles a primary's reply: the keys that it has in the same state and can also reap.</summary>
     public void OnAgreed(NodeId from, IReadOnlyCollection<BucketKey> keys, List<ReapEffect> effects)
     {
-        // One primary rejects every key, which ends the round, and the driver starts the next one. Another primary's reply would
-        // end this round a second time, and the driver would take that for the end of the next.
+        // One primary rejects every key, which ends the round. Another primary's reply would end it a second time.
         if (_ended)
             return;
 
