@@ -94,7 +94,7 @@ internal sealed class EarlierRestore(
             var isMissing = await IsMissing(bucket, marker, survey);
             if (isMissing) buckets.Add(bucket.Name);
         }
-        var tables = await new MissingTables(SavedRing, survey, target, marker, cancelled).Find(HasConsent);
+        var tables = await new MissingTables(SavedRing, survey, target, marker, cancelled).Find(state.Ring, HasConsent);
         return new RestoreScope(buckets, tables);
     }
 

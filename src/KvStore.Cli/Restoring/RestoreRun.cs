@@ -226,7 +226,8 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         {
             if (progress.IsDue) progress.Show($"restoring tables: {written} of {survey.SizeOf(TableBucket.Name).Keys} items");
         }, context.Cancelled);
-        var lastCreation = Selection.IsWhole ? await survey.Tables.LastCreationIn(target, context.Cancelled) : 0;
+        var recordsTables = Selection.IsWhole && ring.Level >= ClusterVersion.V5;
+        var lastCreation = recordsTables ? await survey.Tables.LastCreationIn(target, context.Cancelled) : 0;
         note = note with { TablesUntil = Math.Max(note.TablesUntil, lastCreation) };
         var sender = new BatchSender(backup, target, Selection, request.Replaces);
         if (items.All > 0) sender.Done[TableBucket.Name] = items;
