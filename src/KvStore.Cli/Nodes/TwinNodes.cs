@@ -28,9 +28,11 @@ internal static class TwinNodes
     {
         if (entries.Find(entry => directory.RunsFromTwin(node.Id, entry)) is not { } found) return;
         var twin = ClusterDirectory.PathAbove(found);
+        // A twin's layout has the ids of all nodes, so only the folder tells which of them runs.
+        var index = Path.GetFileName(Path.GetDirectoryName(found));
         throw new CliException(
             ExitCode.NothingThere,
-            $"node {node.Index} runs from {twin}, which holds the same cluster as {directory.Path}; nothing was done. "
+            $"node {index} runs from {twin}, which holds the same cluster as {directory.Path}; nothing was done. "
             + $"Only one of them can be in use. To use this one, run {Installation.Kv} down --data {twin}");
     }
 
