@@ -14,7 +14,7 @@ internal sealed record CutHistory(long Settled)
     private const int RecentCuts = 24;
 
     /// <summary>These bound the catalog, which every round writes. States that are not settled are kept beyond them.</summary>
-    private const int MaxStates = 2_000, MaxRings = 256;
+    private const int MaxStates = 2_000, MaxRings = 256, MaxWholeRings = 32;
 
     /// <summary>The cuts at which an interval may begin or end, oldest first.</summary>
     public IReadOnlyList<Moment> Cuts { get; init; } = [];
@@ -43,7 +43,14 @@ internal sealed record CutHistory(long Settled)
         var firstListed = intervals is [var oldest, ..] ? oldest.From.Stamp : Settled;
         var byStates = OldestWithin(MaxStates, states);
         var byRings = OldestWithin(MaxRings, [.. states.DistinctBy(state => state.Epoch)]);
-        return Math.Min(Settled, Math.Max(firstListed, Math.Max(byStates, byRings)));
+
+        // Each change of a bucket, even a flush, adds a ring that is stored whole.
+        var wholeRings = Rings.Where((ring, i) => i == 0 || !RingStep.HaveSamePlacement(Rings[i - 1], ring));
+        var wholeEpochs = wholeRings.Select(ring => ring.Epoch).ToHashSet();
+        var withWholeRing = states.Where(state => wholeEpochs.Contains(state.Epoch)).DistinctBy(state => state.Epoch);
+        var byWholeRings = OldestWithin(MaxWholeRings, [.. withWholeRing]);
+        long[] bounds = [firstListed, byStates, byRings, byWholeRings];
+        return Math.Min(Settled, bounds.Max());
 
         static long OldestWithin(int limit, List<DiskState> sorted) => sorted.Count > limit ? sorted[^limit].Stamp : 0;
     }

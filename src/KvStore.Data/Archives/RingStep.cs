@@ -31,7 +31,7 @@ internal sealed record RingStep(RingEpoch Epoch, byte[] Phases, RingDocument? Ri
         return [.. rings];
     }
 
-    private static bool HaveSamePlacement(Ring one, Ring other) =>
+    public static bool HaveSamePlacement(Ring one, Ring other) =>
         one.Level == other.Level && one.Replicas == other.Replicas && one.StrongEpochs == other.StrongEpochs
         && one.Members.SequenceEqual(other.Members) && one.Removed.SequenceEqual(other.Removed)
         && one.Owners.SequenceEqual(other.Owners) && one.NextOwners.SequenceEqual(other.NextOwners)

@@ -292,6 +292,16 @@ public sealed class RestorableTimesSpec : IDisposable
         Assert.InRange(_cluster.Stored.Runs.Sum(run => run.States.Count), 2_000, 2_003);
     }
 
+    [Fact]
+    public async Task The_catalog_keeps_a_limited_number_of_whole_rings()
+    {
+        await _cluster.Round("a", rounds: 2);
+        for (var i = 0; i < 50; i++) Change(new BucketChange.Empty(BucketName.Default));
+        await _cluster.Round("b", rounds: 40);
+
+        Assert.InRange(RingStep.Pack(_cluster.Stored.History!.Rings).Count(step => step.Ring is not null), 32, 33);
+    }
+
     private static void SetComplete(Machine node, bool isLog, bool isComplete)
     {
         var log = new LogState(RingEpoch.First) { Applied = new LogPosition(1, 1), CopyFrom = isComplete ? null : [] };
