@@ -12,6 +12,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Transactions;
 using KvStore.Data;
 using KvStore.Node.Disk;
+using KvStore.Node.Listing;
 
 namespace KvStore.Node.Replication;
 
@@ -248,6 +249,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         Send(scan);
         return scan.Tag;
     }
+
+    /// <summary>Reads a page of the partition's key names from a position on; NamesRead follows.</summary>
+    public void ReadNames(byte[]? from) => Send(new ReadNames(Owner, WriterId, partition, from));
 
     public HashTree? TreeOfScan(long tag) => _scans.GetValueOrDefault(tag).Tree;
 

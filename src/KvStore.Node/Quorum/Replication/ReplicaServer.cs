@@ -70,7 +70,7 @@ internal sealed class ReplicaServer
         _lifecycle = new ReplicaLifecycle(Self);
         _disk = new ReplicaDisk(context, partition, slot);
         _counts = new PartitionCounts(context, partition, slot, DataKeys.StateCounts(partition), _disk.Write);
-        _names = new NameIndex(context, partition, _disk, (records, done) => _host!.Write(records, done));
+        _names = new NameIndex(context, partition, _disk.Send, _disk.ReadNames, (records, done) => _host!.Write(records, done));
         _driver = new ReplicaDriver(context, slot, _disk, _counts, _names, _calls, clock, BeginFetch, log);
         _reporter = new ReplicaReporter(partition, context.Disk, parent, events);
         _host = new ReplicaHost(
@@ -574,6 +574,7 @@ internal sealed class ReplicaServer
         if (_lifecycle.TakeDeletion() is { } gone)
         {
             _counts.Invalidate(gone);
+            _names.OnBucketsDeleted(gone);
             _disk.DeleteBuckets(gone, _names.IsMaintained);
         }
         else if (_lifecycle.IsClosing && !_lifecycle.IsDeleting && _disk.ClosingTag == 0)
