@@ -324,6 +324,28 @@ public sealed class PutOperationSpec
     }
 
     [Fact]
+    public void A_write_that_lacks_durable_primaries_gets_a_reply()
+    {
+        var quorum = Quorum.Create(n: 3, r: 2, w: 1, dw: 2, sloppy: false);
+        var put = new PutOperation(D, Settled(), quorum, Without(A), Deadline, TimeSpan.Zero);
+        put.Start(_effects);
+        put.OnMinted(Dot(D, 1), Single(D, 1), _effects);
+        put.OnAck(D, durable: true, _effects);
+        put.OnAck(B, durable: true, _effects);
+        put.OnRefused(C, Refusal.Busy, RingEpoch.None, _effects);
+        Assert.Equal(RequestResult.Unknown, Assert.Single(Replies()).Result);
+    }
+
+    [Fact]
+    public void A_coordinator_that_stops_being_a_primary_does_not_count_its_copy_as_a_hinted_one()
+    {
+        var put = Minted(Quorum.Default, Without(D));
+        put.OnPreferenceList(
+            new PreferenceList(new RingEpoch(1, 2), Partition, 3, MovePhase.None, [B, C, D, A, E], [B, C, D, A, E]), _effects);
+        Assert.Contains(Sends(), send => send.Node == E && send.FallbackFor == D);
+    }
+
+    [Fact]
     public void The_coordinator_is_the_first_reachable_node()
     {
         Assert.Equal(B, CoordinatorChoice.Of(Settled(), Without(A)));

@@ -14,7 +14,7 @@ namespace KvStore.Core.Coordination;
 /// <para>In a leader's term, the local replica only proposes the write (<see cref="ProposalRound"/>). It stores the write, and
 /// fallbacks and hints get it, only after another primary has acknowledged it. The one exception is
 /// <see cref="MayStoreWithFallbacks"/>.</para>
-/// <para>Invariants: (1) there is at most one Reply; (2) Done requires acknowledgments for W distinct primaries, each from the
+/// <para>Invariants: (1) there is exactly one Reply; (2) Done requires acknowledgments for W distinct primaries, each from the
 /// primary or its fallback; PW of them must come from primaries and DW must be durable; while the partition moves, this holds for
 /// both the old and the new primaries (<see cref="Quorum.Among"/>); (3) NotDone means that no node stores the write; (4) a node
 /// is the fallback for at most one primary; (5) events after Finish, such as late replies, are ignored; (6) with sites, Done
@@ -387,15 +387,24 @@ internal sealed class PutOperation
         _slots.Clear();
         _oldQuorum = _quorum.Among(_preferenceList.OldPrimaries.Length);
         _newQuorum = _quorum.Among(_preferenceList.NewPrimaries.Length);
+        var mintedFor = _selfFallbackFor;
         _selfFallbackFor = null;
         foreach (var primary in _preferenceList.AllPrimaries)
             _slots.Add(new WriteSlot(primary));
-        if (_preferenceList.IsPrimary(_self))
-            return;
+        if (!_preferenceList.IsPrimary(_self))
+            AssignOwnCopy(mintedFor);
+    }
 
-        // A coordinator that is no primary keeps its own copy as a fallback, for an unreachable primary if there is one.
-        var replaced = _slots.Where(slot => _preferenceList.MayReplace(_self, slot.Primary))
-            .MinBy(slot => _isReachable(slot.Primary))!;
+    /// <summary>A coordinator that is no primary keeps its copy as a fallback, for an unreachable primary if possible.</summary>
+    private void AssignOwnCopy(NodeId? mintedFor)
+    {
+        var replaceable = _slots.Where(slot => _preferenceList.MayReplace(_self, slot.Primary));
+
+        // Only the mint records a hint. If a later ring assigned the copy to another primary, that one would never receive it.
+        if (_set is not null)
+            replaceable = replaceable.Where(slot => slot.Primary == mintedFor);
+        if (replaceable.MinBy(slot => _isReachable(slot.Primary)) is not { } replaced)
+            return;
         replaced.Fallback = _self;
         _selfFallbackFor = replaced.Primary;
     }
@@ -674,7 +683,7 @@ internal sealed class PutOperation
         if (!MeetsQuorum(static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending, static quorum => quorum.PW))
             return false;
         return MeetsQuorum(
-            static (put, slot) => slot.Durable || (put.MayBeFilled(slot) && slot.Pending), static quorum => quorum.DW);
+            static (put, slot) => put.MayBeFilled(slot) && (slot.Durable || slot.Pending), static quorum => quorum.DW);
     }
 
     /// <summary>
@@ -764,6 +773,7 @@ internal sealed class PutOperation
     private void Finish(List<PutEffect> effects)
     {
         Invariant.Check(!_finished, "a write finishes once");
+        Invariant.Check(_replied, "a write finishes only after its reply");
         _finished = true;
         effects.Add(PutEffect.Finish.Instance);
     }
