@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Gossip;
 using KvStore.Core.Handoff;
 using KvStore.Core.Health;
@@ -145,6 +146,14 @@ internal static class NodeProtocol
 
     /// <summary>Confirms that the partition will be compared as soon as the primary is reachable.</summary>
     public sealed record RangeMarked(NodeId From) : IWireMessage;
+
+    /// <summary>
+    /// Asks in which of these buckets the receiver holds writes as a fallback. The reply is <see cref="HintsFound"/>. From
+    /// cluster version 6.
+    /// </summary>
+    public sealed record FindHints(ImmutableArray<BucketName> Buckets) : IWireMessage;
+
+    public sealed record HintsFound(NodeId From, ImmutableArray<BucketName> Buckets) : IWireMessage;
 
     /// <summary>
     /// Proposes to form the Akka.NET cluster, and asks whether the receiver will join it. The reply is

@@ -371,6 +371,8 @@ internal static class WireSamples
         ("room", new NodeProtocol.HintQuota(B, 10, 1 << 16)),
         ("range-dirty", new NodeProtocol.RangeDirty(A, B, Partition)),
         ("range-marked", new NodeProtocol.RangeMarked(A)),
+        ("find-hints", new NodeProtocol.FindHints([BucketName.Create("db3")])),
+        ("hints-found", new NodeProtocol.HintsFound(A, [BucketName.Create("db3")])),
         ("ask-founding", new NodeProtocol.BootstrapRequest(A, 7)),
         ("founding-answered", new NodeProtocol.BootstrapResponse(B, 7, BootstrapReply.IsMember)),
         ("handoff-request", new NodeProtocol.HandoffEnvelope(B, new HandoffMessage.Request(Handoff, 5, Key))),

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -12,6 +13,12 @@ internal static class BucketFields
 {
     private const int MinDefinition = 13;
     private const int MinDropped = 6;
+
+    public static void BucketNames(this WireWriter writer, ImmutableArray<BucketName> names) =>
+        writer.List(names, static (target, name) => target.Bucket(name));
+
+    public static ImmutableArray<BucketName> BucketNames(this ref WireReader reader) =>
+        reader.List(BucketCatalogue.MaxBuckets, 1, static (ref WireReader source) => source.Bucket());
 
     public static void Catalogue(this WireWriter writer, BucketCatalogue catalogue)
     {

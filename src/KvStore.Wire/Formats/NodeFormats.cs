@@ -187,6 +187,18 @@ internal static class NodeFormats
             76,
             static (writer, message) => writer.Node(message.From),
             static (ref WireReader reader) => new(reader.Node())),
+        new MessageFormat<NodeProtocol.FindHints>(
+            183,
+            static (writer, message) => writer.BucketNames(message.Buckets),
+            static (ref WireReader reader) => new(reader.BucketNames())),
+        new MessageFormat<NodeProtocol.HintsFound>(
+            184,
+            static (writer, message) =>
+            {
+                writer.Node(message.From);
+                writer.BucketNames(message.Buckets);
+            },
+            static (ref WireReader reader) => new(reader.Node(), reader.BucketNames())),
         new MessageFormat<NodeProtocol.BootstrapRequest>(
             74,
             static (writer, message) =>

@@ -70,7 +70,7 @@ internal static class RingFields
         writer.SplitBrainProtections(ring.Buckets);
         writer.EvictionOrders(ring.Buckets);
         writer.Identity(ring.Identity);
-        writer.List(ring.Paused, static (target, bucket) => target.Bucket(bucket));
+        writer.BucketNames(ring.Paused);
     }
 
     private static void Identity(this WireWriter writer, ImmutableArray<ulong>? identity)
@@ -119,9 +119,7 @@ internal static class RingFields
         if (clusterVersion >= ClusterVersion.V6)
             buckets = reader.EvictionOrders(reader.SplitBrainProtections(buckets));
         var identity = clusterVersion >= ClusterVersion.V6 ? reader.Identity() : null;
-        var paused = clusterVersion >= ClusterVersion.V6
-            ? reader.List(BucketCatalogue.MaxBuckets, 1, static (ref WireReader source) => source.Bucket())
-            : [];
+        var paused = clusterVersion >= ClusterVersion.V6 ? reader.BucketNames() : [];
         try
         {
             return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)

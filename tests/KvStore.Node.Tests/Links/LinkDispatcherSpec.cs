@@ -22,7 +22,7 @@ public sealed class LinkDispatcherSpec() : ActorSpec(TestNodes.ConfigOf(""))
         typeof(NodeProtocol.Welcome), typeof(NodeProtocol.HelloRejected), typeof(NodeProtocol.Drain),
         typeof(NodeProtocol.IdentityRequest), typeof(NodeProtocol.NotUnderstood), typeof(NodeProtocol.Batch),
         typeof(NodeProtocol.StageChange), typeof(NodeProtocol.ChangeAnswered), typeof(NodeProtocol.EpochReached),
-        typeof(NodeProtocol.HintQuota),
+        typeof(NodeProtocol.HintQuota), typeof(NodeProtocol.HintsFound),
         typeof(NodeProtocol.RangeMarked), typeof(NodeProtocol.BootstrapResponse), typeof(ReplicaProtocol.ReplicaListed),
         typeof(ReplicaProtocol.ReplicaStored), typeof(ReplicaProtocol.ReplicaRead), typeof(ReplicaProtocol.ReplicaRefused),
         typeof(ReplicaProtocol.ReplicaFenced), typeof(ReplicaProtocol.SeenReply), typeof(ReplicaProtocol.OriginsAdopted),

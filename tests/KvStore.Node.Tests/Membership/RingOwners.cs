@@ -147,6 +147,8 @@ internal sealed class RingOwners : IDisposable
 
         public IActorRef ReplicasOf(NodeId node) => _system.ActorOf(Props.Create(() => new WillingReplicas(node)));
 
+        public IActorRef HintsOf(NodeId node) => ActorRefs.Nobody;
+
         public IActorRef HandoffOf(NodeId node) => ReplicasOf(node);
 
         public void Dispose() => _system.Terminate().Wait(Soon);

@@ -50,6 +50,8 @@ public sealed class SeedsSpec() : ActorSpec(ConfigurationFactory.ParseString("""
 
         public IActorRef ReplicasOf(NodeId node) => ActorRefs.Nobody;
 
+        public IActorRef HintsOf(NodeId node) => ActorRefs.Nobody;
+
         public IActorRef HandoffOf(NodeId node) => ActorRefs.Nobody;
     }
 }

@@ -38,6 +38,19 @@ internal static class BucketRenewal
             + "Stop its clients and empty it, and check that all nodes are up.");
     }
 
+    /// <summary>Whether the other members can show that the buckets are empty while so many are absent.</summary>
+    public static bool ToleratesAbsent(Ring ring, BucketChange change, int absentMembers)
+    {
+        if (NeedsAllVacant(change)) return absentMembers == 0;
+
+        // Databases have the settings of the default bucket. A log's writes and counts both need its majority.
+        var settings = ring.Buckets.Find(BucketName.Default)!;
+        if (settings.IsStrong) return true;
+
+        // W nodes behind a network partition know nothing of the pause, and acknowledge writes among themselves.
+        return absentMembers < settings.Quorum.Among(ring.Members.Length).W;
+    }
+
     /// <summary>Whether a write may be acknowledged under this ring, given its bucket and epoch when it began.</summary>
     public static bool MayAcknowledge(Ring ring, BucketDefinition begunIn, RingEpoch begunAt)
     {

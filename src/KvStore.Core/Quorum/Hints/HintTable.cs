@@ -108,6 +108,10 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         return true;
     }
 
+    /// <summary>Returns the buckets in which a quorum has counted a copy that is still undelivered.</summary>
+    public IEnumerable<BucketName> BucketsWithCountedCopies() =>
+        _copies.Where(copy => copy.Value.Counted).Select(copy => copy.Key.Bucket).Distinct();
+
     /// <summary>Whether any hint exists for the key.</summary>
     public bool IsKept(BucketKey key) => _copies.ContainsKey(key);
 

@@ -35,6 +35,12 @@ internal sealed class CountOperation(
     private bool _lacksQuorum;
     private bool _replied;
 
+    /// <summary>
+    /// Whether every reachable primary must reply, and the highest count wins. A majority would overlook a write that only one
+    /// primary and a fallback have acknowledged.
+    /// </summary>
+    public bool NeedsEveryPrimary { get; init; }
+
     public void Start(List<CountEffect> effects) => Advance(effects);
 
     /// <summary>Handles a primary's reply. The totals are null if it has no count or was unreachable.</summary>
@@ -96,14 +102,22 @@ internal sealed class CountOperation(
     private void Decide(long number)
     {
         var poll = _polls[number];
-        if (!poll.IsOver(_isSlow))
+        var isOver = NeedsEveryPrimary ? poll.HasAllAnswers : poll.IsOver(_isSlow);
+        if (!isOver)
             return;
         _polls.Remove(number);
-        if ((isEstimate ? poll.BestEstimate() : poll.Agreed()) is { } tally)
+        if (TotalsOf(poll) is { } tally)
             (_sum, _lacksQuorum) = (_sum.Plus(tally), _lacksQuorum || !poll.HasQuorum);
         else if (poll.Attempt < MaxAttempts)
             _toPoll.Enqueue((poll.Partition, poll.Attempt + 1));
         else
             _open.Add(poll.Partition);
+    }
+
+    private KeyTotals? TotalsOf(PartitionCountPoll poll)
+    {
+        if (NeedsEveryPrimary)
+            return poll.Highest();
+        return isEstimate ? poll.BestEstimate() : poll.Agreed();
     }
 }

@@ -11,6 +11,7 @@ internal sealed class PartitionCountPoll(PartitionId partition, int attempt, Quo
 {
     private readonly HashSet<NodeId> _awaited = [.. asked];
     private readonly List<KeyTotals> _replies = [];
+    private bool _hasRefusal;
 
     public PartitionId Partition => partition;
 
@@ -23,9 +24,18 @@ internal sealed class PartitionCountPoll(PartitionId partition, int attempt, Quo
 
     public void OnAnswer(NodeId from, KeyTotals? tally)
     {
-        if (_awaited.Remove(from) && tally is { } given)
+        if (!_awaited.Remove(from))
+            return;
+        if (tally is { } given)
             _replies.Add(given);
+        else
+            _hasRefusal = true;
     }
+
+    public bool HasAllAnswers => _awaited.Count == 0;
+
+    /// <summary>Returns the totals with the most keys, or null unless all asked primaries have sent theirs.</summary>
+    public KeyTotals? Highest() => HasAllAnswers && HasQuorum && !_hasRefusal ? _replies.MaxBy(tally => tally.Keys) : null;
 
     /// <summary>Whether the poll can end without further replies.</summary>
     public bool IsOver(bool isSlow) =>

@@ -133,7 +133,7 @@ internal sealed class LinkDispatcher
         AnnouncementProtocol.RegisterInterests or AnnouncementProtocol.Announced => Announcements,
         HealthProtocol.Probe or HealthProtocol.ProbeReply or HealthProtocol.LagReport => Health,
         PubSubProtocol.PubSubEnvelope or PubSubProtocol.PubSubAck => PubSub,
-        NodeProtocol.HintQuotaRequest or NodeProtocol.RangeDirty => Hints,
+        NodeProtocol.HintQuotaRequest or NodeProtocol.RangeDirty or NodeProtocol.FindHints => Hints,
         LogProtocol.FindOldestReservation => Decisions,
         ReportProtocol.AskReport => Supervisor,
         NodeProtocol.BootstrapRequest => ClusterJoin,

@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Node.Membership;
 
 /// <summary>
-/// The destinations of the ring owner's messages. Called only by the ring owner, which retries messages that are lost.
+/// The destinations of the ring owner's messages. Called only by the ring owner and its children. Messages can be lost.
 /// </summary>
 internal interface IRingRoutes
 {
@@ -19,4 +19,7 @@ internal interface IRingRoutes
 
     /// <summary>Returns the recipient of requests to fill a member's partitions, including this node's.</summary>
     IActorRef HandoffOf(NodeId node);
+
+    /// <summary>Returns the hint actor of a member, including this node.</summary>
+    IActorRef HintsOf(NodeId node);
 }

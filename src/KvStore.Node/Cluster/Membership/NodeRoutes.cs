@@ -17,4 +17,6 @@ internal sealed class NodeRoutes(IPeerNetwork network, Peers peers, LinkDispatch
     public IActorRef ReplicasOf(NodeId node) => (node == peers.Self ? own.Replicas : peers.Link(node)) ?? ActorRefs.Nobody;
 
     public IActorRef HandoffOf(NodeId node) => (node == peers.Self ? own.Handoff : peers.Link(node)) ?? ActorRefs.Nobody;
+
+    public IActorRef HintsOf(NodeId node) => (node == peers.Self ? own.Hints : peers.Link(node)) ?? ActorRefs.Nobody;
 }

@@ -4,37 +4,42 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Counting;
+using KvStore.Wire;
 
 namespace KvStore.Node.RingOwner;
 
 /// <summary>
 /// Determines which of the given buckets are empty, and returns the bucket change to its parent with the result. A bucket that is
 /// not counted in time is assumed to have keys. Parent: the ring owner; lives for one count.
-/// <para>Invariant: a result with <see cref="RingCommands.ChangeBucket.PausedAt"/> was counted after the nodes had confirmed the
-/// pause.</para>
+/// <para>Invariant: a result with <see cref="RingCommands.ChangeBucket.PausedAt"/> covers the hints and the primaries of all
+/// members that have confirmed the pause. The others are too few to acknowledge a write.</para>
 /// </summary>
 internal sealed class EmptyBucketsCheck : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
 
-    private readonly IActorRef _coordinator;
+    private readonly RingOwnerContext _context;
     private readonly IActorRef _requester;
     private readonly RingCommands.ChangeBucket _change;
     private readonly bool _pausesWrites;
     private readonly List<BucketName> _left;
     private readonly List<BucketName> _vacant = [];
+    private readonly HashSet<NodeId> _awaitedHints = [];
     private RingEpoch? _pausedAt;
+    private ImmutableSortedSet<NodeId>? _pausedMembers;
 
     public EmptyBucketsCheck(
-        IActorRef coordinator, ImmutableArray<BucketName> buckets, RingCommands.ChangeBucket change, IActorRef requester,
+        RingOwnerContext context, ImmutableArray<BucketName> buckets, RingCommands.ChangeBucket change, IActorRef requester,
         bool pausesWrites)
     {
-        _coordinator = coordinator;
+        _context = context;
         _requester = requester;
         _change = change;
         _pausesWrites = pausesWrites;
         _left = [.. buckets];
         Receive<RingCommands.Answered>(OnPaused);
+        Receive<NodeProtocol.HintsFound>(OnHintsFound);
+        Receive<ReplicaProtocol.ReplicaRefused>(_ => End()); // a member has become unreachable
         Receive<KeysCounted>(OnCounted);
         Receive<ReceiveTimeout>(_ => End());
     }
@@ -42,14 +47,19 @@ internal sealed class EmptyBucketsCheck : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(
-        IActorRef coordinator, ImmutableArray<BucketName> buckets, RingCommands.ChangeBucket change, IActorRef requester,
+        RingOwnerContext context, ImmutableArray<BucketName> buckets, RingCommands.ChangeBucket change, IActorRef requester,
         bool pausesWrites) =>
-        LocalProps.Of(() => new EmptyBucketsCheck(coordinator, buckets, change, requester, pausesWrites));
+        LocalProps.Of(() => new EmptyBucketsCheck(context, buckets, change, requester, pausesWrites));
 
     protected override void PreStart()
     {
-        if (_pausesWrites) Context.Parent.Tell(new RingCommands.PauseWrites([.. _left]));
-        else BeginCounting();
+        if (_pausesWrites)
+        {
+            Context.Parent.Tell(new RingCommands.PauseWrites([.. _left]));
+            return;
+        }
+        StartTimer();
+        CountNext();
     }
 
     private void OnPaused(RingCommands.Answered answer)
@@ -66,17 +76,30 @@ internal sealed class EmptyBucketsCheck : ReceiveActor, IWithTimers
         }
         _pausedAt = answer.Epoch;
 
-        // A node that does not know of the pause still acknowledges writes. A database can change while a node is down.
-        var isConfirmed = BucketRenewal.NeedsAllVacant(_change.Change) ? answer.Unconfirmed.Count == 0 : !answer.HasLateMembers;
-        if (isConfirmed) BeginCounting();
-        else End();
+        // A node that does not know of the pause still acknowledges writes.
+        var ring = _context.Ring.Value!;
+        if (answer.HasLateMembers || !BucketRenewal.ToleratesAbsent(ring, _change.Change, answer.Unconfirmed.Count))
+        {
+            End();
+            return;
+        }
+
+        // Hints come first. One that is delivered between the two searches is then found at its primary.
+        StartTimer();
+        _pausedMembers = [.. ring.Voters().Except(answer.Unconfirmed)];
+        _awaitedHints.UnionWith(_pausedMembers);
+        foreach (var member in _pausedMembers) _context.Routes.HintsOf(member).Tell(new NodeProtocol.FindHints([.. _left]));
     }
 
-    private void BeginCounting()
+    private void OnHintsFound(NodeProtocol.HintsFound found)
     {
-        Timers.StartSingleTimer(nameof(Timeout), ReceiveTimeout.Instance, Timeout);
-        CountNext();
+        var wasAwaited = _awaitedHints.Remove(found.From);
+        if (!wasAwaited) return;
+        _left.RemoveAll(found.Buckets.Contains);
+        if (_awaitedHints.Count == 0) CountNext();
     }
+
+    private void StartTimer() => Timers.StartSingleTimer(nameof(Timeout), ReceiveTimeout.Instance, Timeout);
 
     private void OnCounted(KeysCounted counted)
     {
@@ -84,12 +107,21 @@ internal sealed class EmptyBucketsCheck : ReceiveActor, IWithTimers
         var isEmpty = counted.Open.IsEmpty && counted.Sum.Keys == 0;
         _vacant.AddRange(_left.Where(bucket => counted.Vacant.Contains(bucket) || (isEmpty && bucket == asked)));
         _left.RemoveAll(bucket => bucket == asked || counted.Vacant.Contains(bucket));
-        if (_left.Count == 0) End();
-        else CountNext();
+        CountNext();
     }
 
-    /// <summary>The requests that wait for the end of the pause may have made the node busy.</summary>
-    private void CountNext() => _coordinator.Tell(new CountKeys(_left[0], IsEstimate: false) { IsUrgent = _pausesWrites });
+    private void CountNext()
+    {
+        if (_left.Count == 0)
+        {
+            End();
+            return;
+        }
+
+        // It is urgent, because the requests that wait for the end of the pause may have made the node busy.
+        var count = new CountKeys(_left[0], IsEstimate: false) { IsUrgent = _pausesWrites, RequiredMembers = _pausedMembers };
+        _context.Coordinator()?.Tell(count);
+    }
 
     private void End()
     {

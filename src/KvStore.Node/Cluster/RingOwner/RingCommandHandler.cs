@@ -19,11 +19,11 @@ namespace KvStore.Node.RingOwner;
 /// <param name="rings">The ring log.</param>
 /// <param name="members">Tells which cluster versions the members support.</param>
 /// <param name="proposals">Proposes a change, and replies when it is settled.</param>
-/// <param name="coordinator">Returns the coordinator, which counts keys, or null until the node serves requests.</param>
+/// <param name="context">The ring owner's dependencies.</param>
 /// <param name="children">Starts children of the ring owner.</param>
 /// <param name="log">The ring owner's log.</param>
 internal sealed class RingCommandHandler(
-    RingLog rings, MemberView members, RingProposals proposals, Func<IActorRef?> coordinator, IActorRefFactory children,
+    RingLog rings, MemberView members, RingProposals proposals, RingOwnerContext context, IActorRefFactory children,
     ILoggingAdapter log)
 {
     private const int MaxLostPauses = 2;
@@ -130,8 +130,8 @@ internal sealed class RingCommandHandler(
             && strong.Quorum.N != ring.Replicas && ring.Level < ClusterVersion.V4)
             requester.Tell(CannotMove(ring, strong.Name, strong.Quorum.N));
         else if (change.Vacant is null && BucketRenewal.AtRisk(ring.Buckets, change.Change) is [_, ..] atRisk
-            && coordinator() is { } counter)
-            children.ActorOf(EmptyBucketsCheck.Props(counter, atRisk, change, requester, pausesWrites: false));
+            && context.Coordinator() is not null)
+            children.ActorOf(EmptyBucketsCheck.Props(context, atRisk, change, requester, pausesWrites: false));
         else if (change.PausedAt is { } pausedAt && pausedAt != ring.Epoch) OnPauseLost(change, requester);
         else ChangeCountedBucket(ring, change, requester);
     }
@@ -194,7 +194,7 @@ internal sealed class RingCommandHandler(
         // The first count only keeps a bucket that is in use from being paused. Clients may have written since.
         var needsPause = change.PausedAt is null && !vacant.IsEmpty && ring.Level >= ClusterVersion.V6;
         if (!needsPause) Propose(change, requester, next!);
-        else children.ActorOf(EmptyBucketsCheck.Props(coordinator()!, vacant, change, requester, pausesWrites: true));
+        else children.ActorOf(EmptyBucketsCheck.Props(context, vacant, change, requester, pausesWrites: true));
     }
 
     /// <summary>Another ring has followed the paused one, so the count is void.</summary>

@@ -64,7 +64,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         _proposals = new RingProposals(
             _rings, Run, members, _confirmations, moves.OnProposalFailed, Self, Timers, context.ProposalTimeout);
         _automatic = new AutomaticRingChanges(context, _rings, moves, members, _proposals, Context.System.Scheduler, _log);
-        _commands = new RingCommandHandler(_rings, members, _proposals, context.Coordinator, Context, _log);
+        _commands = new RingCommandHandler(_rings, members, _proposals, context, Context, _log);
         _membership = new AutomaticMembership(
             context, _rings, members, _proposals, _commands.Staged, Self, Context.System.Scheduler, _log);
         Recover<SnapshotOffer>(offer => Replay((RingRecord)offer.Snapshot));

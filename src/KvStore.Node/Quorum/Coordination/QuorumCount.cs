@@ -27,8 +27,11 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
     public QuorumCount(RequestContext context, BucketDefinition bucket, CountKeys request, IActorRef client)
     {
         (_context, _request, _client) = (context, request, client);
-        _operation = new CountOperation(
-            () => context.Ring, bucket.Quorum, request.IsEstimate, context.IsReachable, request.Among);
+        var isAsked = request.RequiredMembers is { } members ? members.Contains : context.Reaches;
+        _operation = new CountOperation(() => context.Ring, bucket.Quorum, request.IsEstimate, isAsked, request.Among)
+        {
+            NeedsEveryPrimary = request.RequiredMembers is not null,
+        };
         Receive<Tagged>(m => Do(() => OnAnswer(m.Tag, m.Answer)));
         Receive<Slow>(_ => Do(() => _operation.OnSlow(_effects)));
         Receive<Deadline>(_ => Do(() => _operation.OnTimeout(_effects)));

@@ -59,6 +59,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
         Receive<NodeProtocol.HintQuotaRequest>(OnQuotaRequest);
         Receive<NodeProtocol.HintQuota>(OnGranted);
         Receive<NodeProtocol.RangeDirty>(OnRangeDirty);
+        Receive<NodeProtocol.FindHints>(OnFindHints);
         Receive<Tick>(_ => OnTick());
         Receive<HintLoader.Loaded>(OnLoaded);
         Receive<StorageProtocol.Settled>(m => _generation = m.Generation, m => m.WriterId == _writerId);
@@ -154,6 +155,13 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     {
         _context.Dirty.Tell(new AntiEntropyActor.MarkDirty(dirty.Partition, dirty.Primary));
         Sender.Tell(new NodeProtocol.RangeMarked(_context.Self));
+    }
+
+    private void OnFindHints(NodeProtocol.FindHints find)
+    {
+        // Until the hints are loaded, any bucket may have some.
+        var found = _isLoaded ? find.Buckets.Intersect(_table.BucketsWithCountedCopies()) : find.Buckets;
+        Sender.Tell(new NodeProtocol.HintsFound(_context.Self, [.. found]));
     }
 
     private void OnGranted(NodeProtocol.HintQuota quota)

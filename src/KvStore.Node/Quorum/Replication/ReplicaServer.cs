@@ -358,9 +358,18 @@ internal sealed class ReplicaServer
         if (!Admits(m, isWrite: false)) return;
         if (Replica.RefusesListing(Renewed(m.Epoch)) is var refusal and not Refusal.None) Refuse(refusal);
         else if (_context.Ring.Buckets.Find(m.Bucket) is { IsStrong: true }) Refuse(Refusal.NotReady);
+        // A node that does not know of the pause can still acknowledge a write that this replica is storing.
+        else if (!_applied.Paused.IsEmpty && Replica.ConfirmedFence < Replica.Fence) RepeatAfterFence(m, Sender);
         // The transaction may have been acknowledged, and its keys would be missed.
         else if (_reservations.HasAnyInPausedBucket) Refuse(Refusal.Reserved);
         else _counts.Handle(new CountMessage.Asked(m, Sender));
+    }
+
+    /// <summary>Handles a request again once all calls of earlier epochs have ended.</summary>
+    private void RepeatAfterFence(object request, IActorRef requester)
+    {
+        Replica.OnFence(_calls.Add(_ => Self.Tell(request, requester)), Replica.Fence, Replica.Role, Effects);
+        Perform();
     }
 
     private void OnCellsRequest(ReplicaProtocol.AskCells ask)

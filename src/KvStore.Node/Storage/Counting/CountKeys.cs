@@ -14,6 +14,9 @@ internal sealed record CountKeys(BucketName Bucket, bool IsEstimate, IReadOnlySe
 
     /// <summary>Whether it runs even on a busy node, because a size limit depends on it.</summary>
     public bool IsUrgent { get; init; }
+
+    /// <summary>If set, the members whose primaries must all reply: <see cref="CountOperation.NeedsEveryPrimary"/>.</summary>
+    public IReadOnlySet<NodeId>? RequiredMembers { get; init; }
 }
 
 /// <summary>The totals of all partitions except those in <c>Open</c>, whose keys must be counted by listing them.</summary>
