@@ -5,6 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Strong;
 using KvStore.Data;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Disk;
 using KvStore.Node.Membership;
 using KvStore.Node.PartitionLogs;

@@ -3,6 +3,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.SloppyCommit;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Transactions;
 

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Decisions;
 using KvStore.Core.Identity;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.PartitionLogs;
 using KvStore.Wire;
 

@@ -4,6 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Disk;
 using KvStore.Wire;
 

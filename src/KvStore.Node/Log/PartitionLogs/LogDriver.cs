@@ -9,6 +9,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Clocks;
 using KvStore.Node.Decisions;
 using KvStore.Node.Disk;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.PartitionLogs;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 
 namespace KvStore.Node.PartitionLogs;
 

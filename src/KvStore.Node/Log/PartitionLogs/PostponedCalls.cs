@@ -8,6 +8,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Registers;
 using KvStore.Core.Strong;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Wire;
 
 namespace KvStore.Node.PartitionLogs;

@@ -4,6 +4,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 
 namespace KvStore.Node.Coordination;

@@ -9,7 +9,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
-using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Announcements;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Calls;

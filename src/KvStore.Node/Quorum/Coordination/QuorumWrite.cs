@@ -8,7 +8,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.Routing;
-using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
 using KvStore.Node.Hints;

@@ -9,6 +9,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Calls;
 using KvStore.Node.Membership;

@@ -4,6 +4,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Wire;
 
 namespace KvStore.Node.Hints;

@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Node.Actors;
 using KvStore.Wire;
 
 namespace KvStore.Node.Replication;

@@ -2,7 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
 using KvStore.Core.Replication;
-using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
 using KvStore.Wire;
 

@@ -8,6 +8,7 @@ using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
 using KvStore.Wire;

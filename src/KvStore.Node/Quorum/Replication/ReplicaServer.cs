@@ -9,6 +9,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Clocks;
 using KvStore.Node.Counting;

@@ -4,6 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Routing;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Routing;
 using KvStore.Wire;

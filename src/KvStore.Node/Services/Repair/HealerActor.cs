@@ -3,6 +3,7 @@ using Akka.Event;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Disk;
 using KvStore.Node.Settings;
 using KvStore.Storage;

@@ -4,6 +4,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.SizeLimits;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Calls;
 using KvStore.Wire;

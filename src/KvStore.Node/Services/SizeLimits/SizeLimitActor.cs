@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.SizeLimits;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Counting;
 using KvStore.Wire;
 

@@ -1,7 +1,8 @@
 using Akka.Actor;
+using KvStore.Node.Actors;
 using KvStore.Wire;
 
-namespace KvStore.Node.Actors;
+namespace KvStore.Node.Addresses;
 
 /// <summary>
 /// A reply address that forwards each message to an actor as <see cref="Tagged"/>, so that the actor can match replies to

@@ -2,7 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Wire;
 
-namespace KvStore.Node.Replication;
+namespace KvStore.Node.Actors;
 
 /// <summary>The recipient of a request's replies.</summary>
 /// <param name="ReplyTo">The sender of the request or of its batch.</param>
