@@ -10,6 +10,7 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Paxos;
 using KvStore.Core.StrongCalls;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
@@ -115,7 +116,7 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
     {
         Assert.True(_context.LogSlots.TryTake());
         var partition = _context.Ring.PartitionOf(key);
-        _pass.Tell(new PartitionAddress(_shard, partition), new LogRequest(partition, request), TestActor);
+        _pass.Tell(new HostedAddress(_shard, partition), new LogRequest(partition, request), TestActor);
     }
 
     private ClientProtocol.StrongKeyRequest PutOf(BucketKey key) =>

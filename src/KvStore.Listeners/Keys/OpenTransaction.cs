@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
 using KvStore.Listeners.Requests;
 using KvStore.Listeners.Runtime;
+using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Overload;
 using KvStore.Node.Transactions;
@@ -28,7 +29,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     private readonly IActorRef _coordinator =
         gateway.Admission is { } gate ? new CountedCoordinator(gateway.Coordinator, gate) : gateway.Coordinator;
 
-    private TransactionCoordinator? _open;
+    private Handover<TransactionCoordinator>? _open;
     private BucketKey? _shard;
     private BucketName? _internalBucket;
 
@@ -156,7 +157,8 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <summary>Lends the transaction to the actor. Returns null after a timeout, which leaves it to recovery.</summary>
     private async Task<TransactionsActor.Ended?> Ask(TransactionsActor.Run run, CancellationToken cancelled)
     {
-        (run, _open) = (run with { Open = _open }, null);
+        run = run with { Open = _open };
+        _open = null;
         try
         {
             var ended = await gateway.Time.Ask<TransactionsActor.Ended>(_coordinator, run, Timeouts * run.Timeout, cancelled);

@@ -8,6 +8,7 @@ using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Core.StrongCalls;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
@@ -87,8 +88,8 @@ public sealed class CoordinatorSpec : ActorSpec
         var coordinator = Start(_context);
         var (first, second) = (Begin(coordinator), Begin(coordinator));
 
-        Sys.Stop(first.Aggregate);
-        Sys.Stop(second.Aggregate);
+        Sys.Stop(first.Host);
+        Sys.Stop(second.Host);
         await UntilNoChildren(coordinator);
 
         HasTwoPlaces(coordinator);
@@ -101,7 +102,7 @@ public sealed class CoordinatorSpec : ActorSpec
         var coordinator = Start(_context, requests);
         for (var i = 0; i < requests; i++) coordinator.Tell(Get(), TestActor);
         var open = Enumerable.Range(0, requests).Select(_ => AwaitRead()).ToList();
-        Assert.InRange(open.DistinctBy(request => request.Aggregate.Path.Name).Count(), 3, requests / 4);
+        Assert.InRange(open.DistinctBy(request => request.Host.Path.Name).Count(), 3, requests / 4);
 
         foreach (var request in open) request.Tell(NotFound);
 
@@ -241,17 +242,17 @@ public sealed class CoordinatorSpec : ActorSpec
         ExpectMsg<ClientProtocol.Busy>();
     }
 
-    private RequestAddress Begin(IActorRef coordinator)
+    private HostedAddress Begin(IActorRef coordinator)
     {
         coordinator.Tell(Get(), TestActor);
         return AwaitRead();
     }
 
     /// <summary>Returns the next request that reads from the replica.</summary>
-    private RequestAddress AwaitRead()
+    private HostedAddress AwaitRead()
     {
         ExpectMsg<ReplicaProtocol.ReadReplica>();
-        return Assert.IsAssignableFrom<RequestAddress>(LastSender);
+        return Assert.IsAssignableFrom<HostedAddress>(LastSender);
     }
 
     /// <summary>Waits until the coordinator has handled its mailbox, and the children that it has started have stopped.</summary>

@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
@@ -14,7 +15,6 @@ using KvStore.Node.Coordinator;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Memory;
-using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
@@ -93,7 +93,7 @@ public sealed class ReadBatchSpec : ActorSpec
 
         Assert.True(ExpectDone(0).State.StateEquals(State(1)));
         Assert.True(ExpectDone(1).State.IsEmpty);
-        Watch(((RequestAddress)_batch).Aggregate);
+        Watch(((HostedAddress)_batch).Host);
         _time.Advance(Budget);
         ExpectMsg<Terminated>();
         StartTwoReads();

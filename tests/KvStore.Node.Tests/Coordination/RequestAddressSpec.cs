@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using KvStore.Node.Addresses;
 using KvStore.Node.Coordination;
 
 namespace KvStore.Node.Tests.Coordination;
@@ -19,7 +20,7 @@ public sealed class RequestAddressSpec
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static (RequestAddress Address, WeakReference Request) AddAndRemove(AggregateRequests requests)
+    private static (HostedAddress Address, WeakReference Request) AddAndRemove(AggregateRequests requests)
     {
         var request = new IdleRequest();
         Assert.True(requests.TryAdd(request, ActorRefs.Nobody));

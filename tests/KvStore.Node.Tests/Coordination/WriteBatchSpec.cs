@@ -143,7 +143,7 @@ public sealed class WriteBatchSpec : ActorSpec
             batch.Add(list, Quorum.Default, write, TestActor, _context.Alarms.Now);
         }
         Assert.True(requests.TryAdd(batch, Sys.ActorOf(AggregateActor.Props(requests))));
-        batch.Self.Tell(AggregateActor.Start.Instance);
+        batch.Self.Tell(batch);
         Assert.Equal(3, ExpectMsg<ReplicaMessages.MintKeys>().Count);
         return LastSender;
     }

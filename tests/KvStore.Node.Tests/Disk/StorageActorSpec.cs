@@ -6,6 +6,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Disk;
 using KvStore.Node.Settings;
 using KvStore.Storage.Scheduling;
@@ -113,7 +114,7 @@ public sealed class StorageActorSpec : ActorSpec
     [InlineData(false)]
     public void A_pass_costs_one_message_and_no_insertion_and_completes_even_without_its_shard(bool isShardAlive)
     {
-        var (relay, writer) = (CreateTestProbe(), new PartitionAddress(TestActor, Partition));
+        var (relay, writer) = (CreateTestProbe(), new HostedAddress(TestActor, Partition));
         var outbox = new StorageOutbox(relay.Ref, _disk);
         for (var i = 0; i < 100; i++)
         {

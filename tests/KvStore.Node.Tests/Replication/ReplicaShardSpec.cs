@@ -9,6 +9,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
+using KvStore.Node.Addresses;
 using KvStore.Node.Replication;
 using KvStore.Node.RingOwner;
 using static KvStore.Node.Replication.ReplicaMessages;
@@ -88,8 +89,6 @@ public sealed class ReplicaShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.
         Assert.Equal(2, Assert.Single(Next()).Index);
         Accept(minted[0]);
         Assert.Equal([0, 1], Next().Where(reply => reply.Message is ReplicaStored).Select(reply => reply.Index));
-
-        static void Accept(ReplicaMinted write) => write.Replica.Tell(new Verdict(write.Proposal!, ProposalVerdict.Accepted));
     }
 
     [Theory]
@@ -165,7 +164,7 @@ public sealed class ReplicaShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.
         var proposed = ExpectMsg<ReplicaMinted>();
         Send(Reads(0));
         var reply = Assert.Single(Next());
-        proposed.Replica.Tell(new Verdict(proposed.Proposal!, ProposalVerdict.Accepted));
+        Accept(proposed);
         Assert.True(reply.IsChanging && SiblingSetCodec.TryRead(reply.Stored, out var stored) && stored.StateEquals(before.Set));
     }
 
@@ -183,7 +182,7 @@ public sealed class ReplicaShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.
     {
         _node = await TestNodes.Start(Sys);
         var before = Write(Mint(0));
-        before.Replica.Tell(Kill.Instance, ActorRefs.NoSender);
+        ((HostedAddress)before.Replica).Host.Tell(Kill.Instance, ActorRefs.NoSender);
         var after = Write(Mint(0));
         Assert.NotEqual(before.Dot.Incarnation, after.Dot.Incarnation);
         Assert.True(after.Set.Context.Covers(before.Dot));
@@ -199,6 +198,9 @@ public sealed class ReplicaShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.
         Send(Run(0, () => throw new InvariantViolationException("injected"), isOnWorker));
         await Sys.WhenTerminated.WaitAsync(HangGuard.Timeout);
     }
+
+    private static void Accept(ReplicaMinted write) =>
+        write.Replica.Tell(new Verdict(((HostedAddress)write.Replica).Partition, write.Proposal!, ProposalVerdict.Accepted));
 
     private void Send(object request) => _node.ReplicasOf(_node.Settings.Id).Tell(request, TestActor);
 

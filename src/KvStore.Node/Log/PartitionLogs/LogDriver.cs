@@ -28,7 +28,7 @@ namespace KvStore.Node.PartitionLogs;
 /// <para>Invariants: (1) the log sees no message from a newer ring than this node's, and no event once it is obsolete; (2) a log
 /// whose state is unreadable does not vote.</para>
 /// </summary>
-internal sealed class LogDriver
+internal sealed class LogDriver : IHostedPart
 {
     /// <summary>
     /// The maximum number of peers' messages that wait for the disk or a newer ring. Their senders repeat them.
@@ -41,7 +41,7 @@ internal sealed class LogDriver
     private static readonly TimeSpan ReopenAfter = TimeSpan.FromSeconds(10);
 
     private readonly LogShard _shard;
-    private readonly PartitionAddress _self;
+    private readonly HostedAddress _self;
     private readonly PartitionTimers _timers;
     private readonly LogCounter _counter;
     private readonly ReservationWatch _reservations;
@@ -53,11 +53,12 @@ internal sealed class LogDriver
     private readonly Func<NodeId, bool> _isReachable;
     private readonly Func<NodeId, bool> _isFull;
     private readonly LogRepairs _repairs;
-    private readonly Queue<(object Message, IActorRef Sender)> _held = new();
+    private readonly Backlog _held;
     private LogDisk _disk = null!;
     private PostponedCalls _postponed = null!;
     private OutboxCourier _courier = null!;
     private PartitionLog? _log;
+    private bool _isInPass;
     private bool _isOpening;
     private bool _isUnreadable;
 
@@ -68,13 +69,19 @@ internal sealed class LogDriver
     private ulong _random;
     private long _backlog;
 
-    public LogDriver(LogShard shard, PartitionAddress self)
+    public LogDriver(LogShard shard, PartitionSlot<LogDriver> slot)
     {
-        var (context, partition) = (shard.Context, self.Partition);
-        (_shard, _self, _context, _partition) = (shard, self, context, partition);
-        var (requests, scheduler) = (context.Requests, shard.Scheduler);
-        _timers = new PartitionTimers(scheduler, self);
-        _counter = new LogCounter(context, partition, self, _timers);
+        var context = shard.Context;
+        var partition = slot.Partition;
+        var requests = context.Requests;
+        var scheduler = shard.Scheduler;
+        _shard = shard;
+        _context = context;
+        _partition = partition;
+        _self = slot.Address;
+        _timers = slot.Timers;
+        _held = slot.Postponed;
+        _counter = new LogCounter(context, partition, _self, _timers);
         _reservations = new ReservationWatch(_timers, shard.Events.Publish);
         _clock = new PartitionClock(requests.Clock, requests.Current, requests.Peers, partition);
         _clients = new ClientCalls(requests, context.Options.Extension, () => scheduler.MonotonicClock)
@@ -91,9 +98,6 @@ internal sealed class LogDriver
 
     public PartitionId Partition => _partition;
 
-    /// <summary>Whether the log has had a message in the current pass.</summary>
-    public bool IsInPass { get; private set; }
-
     /// <summary>The time at which it needs a <see cref="Tick"/>, or null.</summary>
     public TimeSpan? NextTick => _log?.NextTick;
 
@@ -106,57 +110,28 @@ internal sealed class LogDriver
 
     private bool IsMember => _view.Ring.LogsSince is not null && _view.List.IsPrimary(Me);
 
-    public void BeginPass(in ClockReading time)
-    {
-        IsInPass = true;
-        var disk = _context.Disk;
-        _view = new LogView(_context.Requests.Ring, _partition, _clock.At(time), Mix64.Finish(++_random), _isReachable)
-        {
-            IsDiskStalled = disk.IsBehind && !disk.IsFull,
-            SpareBytes = MaxStalledBytes - _context.Requests.Memory.LogBacklog,
-            IsDiskFull = disk.IsFull,
-            IsSlow = _context.Requests.IsSlow,
-            IsCutOff = _context.Requests.Peers.Health.IsCutOff,
-            Distances = _context.Requests.Peers.Distances,
-            IsFull = _context.Requests.Peers.Health.Slow.IsEmpty ? null : _isFull,
-        };
-        if (_log?.IsObsolete(_view) != true) return;
-        _log.HandOver(_view);
-        Close(CommandFailure.StaleRing, erase: true);
-    }
-
-    public void EndPass()
-    {
-        IsInPass = false;
-        // After a rewind, a log has work to do even if it has never had a request.
-        if (_log is null && !_isOpening && _view.Ring.Rewinds.Count > 0) CreateIfMissing()?.OnTick(_view);
-        Perform();
-        ReportBacklog();
-        if (HasReservations) _reservations.Schedule();
-        if (!_isOpening) _repairs.Report(_log?.Health ?? (_isUnreadable && IsMember ? LogHealth.Abstaining : LogHealth.Intact));
-    }
-
     /// <summary>Discards the log without performing its effects. The clients of its calls time out.</summary>
     public void Stop()
     {
-        // Its pass may still end, and must not create a log.
-        _isOpening = true;
         _log?.Abandon();
         _log = null;
         ReportBacklog();
-        _timers.CancelAll();
         _clients.Abandon();
         _courier.ReportSize(0);
         _counter.Reset();
-        _context.Requests.LogSlots.Release(_held.Count(held => held.Message is LogRequest));
+        _context.Requests.LogSlots.Release(_held.CountOf<LogRequest>());
     }
 
-    public void Handle(object message, IActorRef sender)
+    public void Handle(object message, Requester from)
     {
+        if (!_isInPass) BeginPass();
         switch (message)
         {
+            case PassEnded:
+                EndPass();
+                break;
             case LogProtocol.LogEnvelope or LogRequest or LogProtocol.InspectKey or ReplicaProtocol.MoveStrongData or ILogCommand:
-                OnRequest(message, sender);
+                OnRequest(message, from.ReplyTo);
                 break;
             case StorageProtocol.Committed committed when committed.WriterId == _disk.WriterId:
                 for (var count = _disk.OnCommitted(committed.Tag); count > 0; count--) _log?.OnStored(_view);
@@ -170,9 +145,6 @@ internal sealed class LogDriver
             case Tagged reply:
                 if (_courier.OnReply(reply) is var (delivery, isDone)) _log?.OnDelivered(delivery, isDone, _view);
                 else if (!_counter.OnReply(reply)) _postponed.OnReply(reply);
-                break;
-            case PartitionTimers.Fired fired when _timers.Take(fired) is { } due:
-                Handle(due, sender);
                 break;
             case LogCounter.Due:
                 _counter.OnDue();
@@ -200,6 +172,37 @@ internal sealed class LogDriver
                 Close(CommandFailure.Unreachable, erase: false);
                 break;
         }
+    }
+
+    private void BeginPass()
+    {
+        _isInPass = true;
+        _shard.InPass.Add(this);
+        var disk = _context.Disk;
+        _view = new LogView(_context.Requests.Ring, _partition, _clock.At(_shard.Time), Mix64.Finish(++_random), _isReachable)
+        {
+            IsDiskStalled = disk.IsBehind && !disk.IsFull,
+            SpareBytes = MaxStalledBytes - _context.Requests.Memory.LogBacklog,
+            IsDiskFull = disk.IsFull,
+            IsSlow = _context.Requests.IsSlow,
+            IsCutOff = _context.Requests.Peers.Health.IsCutOff,
+            Distances = _context.Requests.Peers.Distances,
+            IsFull = _context.Requests.Peers.Health.Slow.IsEmpty ? null : _isFull,
+        };
+        if (_log?.IsObsolete(_view) != true) return;
+        _log.HandOver(_view);
+        Close(CommandFailure.StaleRing, erase: true);
+    }
+
+    private void EndPass()
+    {
+        _isInPass = false;
+        // After a rewind, a log has work to do even if it has never had a request.
+        if (_log is null && !_isOpening && _view.Ring.Rewinds.Count > 0) CreateIfMissing()?.OnTick(_view);
+        Perform();
+        ReportBacklog();
+        if (HasReservations) _reservations.Schedule();
+        if (!_isOpening) _repairs.Report(_log?.Health ?? (_isUnreadable && IsMember ? LogHealth.Abstaining : LogHealth.Intact));
     }
 
     private void ReportBacklog()
@@ -280,7 +283,8 @@ internal sealed class LogDriver
     {
         if (_isOpening || (message as LogProtocol.IForLog)?.Epoch > _view.Ring.Epoch)
         {
-            if (message is not (LogProtocol.IForLog or ILogCommand) || _held.Count < MaxHeld) _held.Enqueue((message, sender));
+            var isRepeatedBySender = message is LogProtocol.IForLog or ILogCommand;
+            if (!isRepeatedBySender || _held.Count < MaxHeld) _held.Add(message, Requester.Of(sender));
             return;
         }
         // Most partitions of most clusters have no log. One that a move created would only have to be erased.
@@ -358,14 +362,7 @@ internal sealed class LogDriver
         _disk.Run(new LogJob.Inspect(_disk, new BucketRows(bucket), key.Key, requester));
     }
 
-    private void ReleaseHeld()
-    {
-        for (var count = _held.Count; count > 0; count--)
-        {
-            var (message, sender) = _held.Dequeue();
-            OnRequest(message, sender);
-        }
-    }
+    private void ReleaseHeld() => _held.Release((message, from) => OnRequest(message, from.ReplyTo));
 
     private void OnJobDone(LogJob job, RowsUnavailableException? failure)
     {
@@ -507,6 +504,12 @@ internal sealed class LogDriver
         {
             return false;
         }
+    }
+
+    /// <summary>Makes the log advance, and perform the effects of the pass.</summary>
+    public sealed class PassEnded
+    {
+        public static readonly PassEnded Instance = new();
     }
 
     public sealed class Tick

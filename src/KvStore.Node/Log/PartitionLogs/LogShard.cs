@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Identity;
 using KvStore.Node.Actors;
+using KvStore.Node.Clocks;
 
 namespace KvStore.Node.PartitionLogs;
 
@@ -15,6 +16,12 @@ internal sealed record LogShard(
 {
     /// <summary>Collects the messages of a pass for links, coordinators and clients.</summary>
     public MessageBatcher Messages { get; } = new();
+
+    /// <summary>The time of the pass.</summary>
+    public ClockReading Time { get; set; }
+
+    /// <summary>The logs that have had a message in this pass, and need a <see cref="LogDriver.PassEnded"/>.</summary>
+    public List<LogDriver> InPass { get; } = [];
 
     public required EventStream Events { get; init; }
 }

@@ -3,7 +3,6 @@ using Akka.Event;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Node.Actors;
-using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
 using KvStore.Node.Health;
 using KvStore.Node.Membership;
@@ -26,10 +25,8 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
     private readonly LogShard _shard;
     private readonly StorageOutbox _storage;
     private readonly List<PartitionId> _partitions;
-    private readonly LogDriver?[] _logs;
+    private readonly PartitionHost<LogDriver> _host;
     private readonly IActorRef?[] _evaluators;
-    private readonly List<LogDriver> _inPass = [];
-    private ClockReading _time;
     private RingEpoch _epoch;
     private TimeSpan _wakesAt = TimeSpan.MaxValue;
     private TimeSpan _nextTick = TimeSpan.MaxValue;
@@ -43,7 +40,12 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
             Events = Context.System.EventStream,
         };
         _partitions = [.. ring.Partitions.Where(partition => partition.Value % context.Shards == number)];
-        (_logs, _evaluators) = (new LogDriver?[ring.PartitionCount], new IActorRef?[ring.PartitionCount]);
+        _evaluators = new IActorRef?[ring.PartitionCount];
+        _host = new PartitionHost<LogDriver>(Self, Context.System.Scheduler)
+        {
+            Start = (slot, _) => new LogDriver(_shard, slot),
+            OnFailure = LogFailure,
+        };
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -65,13 +67,13 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        foreach (var log in _logs) log?.Stop();
+        _host.Stop();
     }
 
     protected override void OnReceive(object message)
     {
         StageMeter.CountMessage(Stage.Log);
-        _time = _shard.Context.Requests.Clock.Read();
+        _shard.Time = _shard.Context.Requests.Clock.Read();
         try
         {
             if (message is MessageBatch batch)
@@ -79,8 +81,8 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
                 foreach (var entry in batch.Entries) Handle(entry.Message, entry.Sender);
             }
             else Handle(message, Sender);
-            foreach (var log in _inPass) EndPass(log);
-            _inPass.Clear();
+            foreach (var log in _shard.InPass) EndPass(log);
+            _shard.InPass.Clear();
         }
         finally
         {
@@ -89,32 +91,26 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
         }
         if (_nextTick >= _wakesAt) return;
         _wakesAt = _nextTick;
-        Timers.StartSingleTimer(Wake.Instance, Wake.Instance, Times.Longest(_wakesAt - _time.Elapsed, ShortestSleep));
+        Timers.StartSingleTimer(Wake.Instance, Wake.Instance, Times.Longest(_wakesAt - _shard.Time.Elapsed, ShortestSleep));
     }
 
-    private static bool IsRecoverable(Exception failure) => KvSupervision.OfParts.Decider.Decide(failure) == Directive.Restart;
-
-    private void Handle(object message, IActorRef? sender)
+    private void Handle(object message, IActorRef sender)
     {
-        if (sender is PartitionAddress address)
-        {
-            var origin = PartitionAddress.Unwrap(ref message);
-            if (message is CommitGroup.AllCommitted committed) OnCommitted(committed.Members);
-            else if (message is CommitGroup.Insert insert) insert.Run();
-            else Deliver(LogOf(address.Partition), message, origin);
-            return;
-        }
         switch (message)
         {
+            case HostedMessage hosted: Deliver(hosted.To.Partition, hosted.Message, Requester.Of(sender)); break;
+            case LogProtocol.LogEnvelope envelope: Deliver(envelope.Partition, envelope, Requester.Of(sender)); break;
+            case CommitGroup.AllCommitted committed: OnCommitted(committed.Members); break;
+            case CommitGroup.Insert insert: insert.Run(); break;
             case Wake: OnWake(); break;
-            case FindLogs.Found found: found.Partitions.ForEach(partition => LogOf(partition)); break;
+            case FindLogs.Found found: found.Partitions.ForEach(partition => _host.Open(partition)); break;
             case CurrentRing.RingChanged changed: OnRing(changed); break;
             case AvailabilityChanged:
-                DeliverToAll(message);
+                _host.DeliverToAll(message, Requester.None);
                 OpenAfterRewind();
                 break;
             case StorageProtocol.StorageRestarted:
-                DeliverToAll(message);
+                _host.DeliverToAll(message, Requester.None);
                 FindStored();
                 break;
             default: Unhandled(message); break;
@@ -123,10 +119,10 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
 
     private void OnRing(CurrentRing.RingChanged changed)
     {
-        foreach (var log in _logs)
+        foreach (var slot in _host.Slots)
         {
-            if (log is not null && (changed.Ring.EpochOf(log.Partition) > _epoch || log.AwaitsRing))
-                Deliver(log, changed, ActorRefs.Nobody);
+            var isAffected = changed.Ring.EpochOf(slot.Partition) > _epoch;
+            if (isAffected || slot.Part.AwaitsRing) _host.Deliver(slot, changed, Requester.None);
         }
 
         _epoch = changed.Ring.Epoch;
@@ -136,68 +132,36 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
     private void OnCommitted(CommitGroup.Member[] commits)
     {
         foreach (var commit in commits)
-        {
-            var log = LogOf(((PartitionAddress)commit.Writer).Partition);
-            Deliver(log, new StorageProtocol.Committed(commit.WriterId, commit.Tag), ActorRefs.Nobody);
-        }
+            Deliver(commit.Partition, new StorageProtocol.Committed(commit.WriterId, commit.Tag), Requester.None);
     }
 
     private void OnWake()
     {
-        _wakesAt = _nextTick = TimeSpan.MaxValue;
-        foreach (var log in _logs)
+        _wakesAt = TimeSpan.MaxValue;
+        _nextTick = TimeSpan.MaxValue;
+        foreach (var partition in _partitions)
         {
-            if (log?.NextTick is not { } due) continue;
-            if (due <= _time.Elapsed) Deliver(log, LogDriver.Tick.Instance, ActorRefs.Nobody);
+            if (_host.Find(partition) is not { Part.NextTick: { } due } slot) continue;
+            if (due <= _shard.Time.Elapsed) _host.Deliver(slot, LogDriver.Tick.Instance, Requester.None);
             else if (due < _nextTick) _nextTick = due;
         }
     }
 
-    private void DeliverToAll(object message)
-    {
-        foreach (var log in _logs)
-        {
-            if (log is not null) Deliver(log, message, ActorRefs.Nobody);
-        }
-    }
-
-    private void Deliver(LogDriver log, object message, IActorRef sender)
-    {
-        try
-        {
-            if (!log.IsInPass)
-            {
-                _inPass.Add(log);
-                log.BeginPass(_time);
-            }
-            log.Handle(message, sender);
-        }
-        catch (Exception failure) when (IsRecoverable(failure))
-        {
-            Restart(log, failure);
-        }
-    }
+    private void Deliver(PartitionId partition, object message, Requester from) =>
+        _host.Deliver(_host.Open(partition), message, from);
 
     private void EndPass(LogDriver log)
     {
-        try
-        {
-            log.EndPass();
-            if (log.NextTick is { } due && due < _nextTick) _nextTick = due;
-        }
-        catch (Exception failure) when (IsRecoverable(failure))
-        {
-            Restart(log, failure);
-        }
+        var slot = _host.Open(log.Partition);
+
+        // A log that has failed in this pass must not perform its effects.
+        if (slot.Part != log) return;
+        slot.Handle(LogDriver.PassEnded.Instance, Requester.None);
+        if (log.NextTick is { } due && due < _nextTick) _nextTick = due;
     }
 
-    private void Restart(LogDriver log, Exception failure)
-    {
-        _shard.Logger.Error(failure, "The log of {Partition} has failed, and restarts from its state on disk", log.Partition);
-        _logs[log.Partition.Value] = null;
-        log.Stop();
-        LogOf(log.Partition);
-    }
+    private void LogFailure(PartitionId partition, Exception failure) =>
+        _shard.Logger.Error(failure, "The log of {Partition} has failed, and restarts from its state on disk", partition);
 
     /// <summary>Every log must resume, also one of which this node has nothing on disk.</summary>
     private void OpenAfterRewind()
@@ -205,13 +169,10 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
         var (ring, self) = (_shard.Context.Requests.Ring, _shard.Context.Requests.Self);
         if (ring.Rewinds.Count == 0) return;
         foreach (var partition in _partitions.Where(one => ring.PreferenceList(one, ring.Replicas).IsPrimary(self)))
-            LogOf(partition);
+            _host.Open(partition);
     }
 
     private void FindStored() => _storage.Tell(new FindLogs(Self, _partitions), ActorRefs.NoSender);
-
-    private LogDriver LogOf(PartitionId partition) =>
-        _logs[partition.Value] ??= new LogDriver(_shard, new PartitionAddress(Self, partition));
 
     private IActorRef EvaluatorOf(PartitionId partition) =>
         _evaluators[partition.Value] ??= Context.ActorOf(EvaluatorActor.Props(_shard.Context.Disk), $"evaluator-{partition}");

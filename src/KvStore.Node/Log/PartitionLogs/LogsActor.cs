@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Wire;
 
 namespace KvStore.Node.PartitionLogs;
@@ -15,7 +16,7 @@ internal sealed class LogsActor : ReceiveActor
         var shards = new IActorRef[context.Shards];
         for (var i = 0; i < shards.Length; i++) shards[i] = Context.ActorOf(LogShardActor.Props(context, i), $"shard-{i}");
         IActorRef[] logs =
-            [.. context.Requests.Ring.Partitions.Select(p => new PartitionAddress(shards[p.Value % shards.Length], p))];
+            [.. context.Requests.Ring.Partitions.Select(p => new HostedAddress(shards[p.Value % shards.Length], p))];
         context.Requests.Logs.Publish(logs);
         Receive<LogRequest>(request => logs[request.Partition.Value].Forward(request));
         Receive<ILogCommand>(command => logs[command.Partition.Value].Forward(command));

@@ -22,10 +22,6 @@ internal sealed class AggregateActor(AggregateRequests requests) : UntypedActor
     public static Props Props(AggregateRequests requests) =>
         Akka.Actor.Props.CreateBy(new RequestProducer<AggregateActor>(() => new AggregateActor(requests)));
 
-    /// <summary>Returns false for a failure that must be escalated.</summary>
-    public static bool EndsOnlyItsRequest(Exception failure) =>
-        KvSupervision.OfRequests.Decider.Decide(failure) == Directive.Stop;
-
     /// <summary>Logs the failure of a request. Only code that runs in an aggregate may call it.</summary>
     public static void LogFailure(Exception failure) =>
         Context.GetLogger().Error(failure, "A request has failed, and its outcome is unknown");
@@ -33,10 +29,10 @@ internal sealed class AggregateActor(AggregateRequests requests) : UntypedActor
     protected override void OnReceive(object message)
     {
         StageMeter.CountMessage(Stage.Quorum);
-        if (message is not MessageBatch batch) Handle(message, Sender);
+        if (message is not MessageBatch batch) Handle(message);
         else
         {
-            foreach (var entry in batch.Entries) Handle(entry.Message, entry.Sender);
+            foreach (var entry in batch.Entries) Handle(entry.Message);
         }
         _outbox.Flush();
         if (_isSealed && _open == 0) Context.Stop(Self);
@@ -52,39 +48,43 @@ internal sealed class AggregateActor(AggregateRequests requests) : UntypedActor
         _outbox.Flush();
     }
 
-    private void Handle(object message, IActorRef? sender)
+    private void Handle(object message)
     {
-        if (message is Seal) _isSealed = true;
-        else if (sender is not RequestAddress address) Unhandled(message);
-        else if (requests.Find(address) is { } request) Run(request, message);
+        switch (message)
+        {
+            case HostedMessage hosted:
+                if (requests.Find(hosted.To) is { } open) Run(open, hosted.Message);
+                break;
+            case QuorumRequest request:
+                _open++;
+                request.Outbox = _outbox;
+                Run(request, message: null);
+                break;
+            case Seal:
+                _isSealed = true;
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
     }
 
-    private void Run(QuorumRequest request, object message)
+    /// <summary>Passes a message to a request or, without one, starts the request.</summary>
+    private void Run(QuorumRequest request, object? message)
     {
         try
         {
-            if (message is Start)
-            {
-                _open++;
-                request.Outbox = _outbox;
-                request.OnStart();
-            }
+            if (message is null) request.OnStart();
             else request.OnMessage(message);
             if (!request.IsFinished) return;
         }
-        catch (Exception failure) when (EndsOnlyItsRequest(failure))
+        catch (Exception failure) when (FailureBoundary.Contains(failure))
         {
             LogFailure(failure);
         }
         _open--;
         requests.Remove(request);
         request.OnEnded();
-    }
-
-    /// <summary>The first message of each request.</summary>
-    public sealed class Start : ILocalMessage
-    {
-        public static readonly Start Instance = new();
     }
 
     /// <summary>From the coordinator: no more requests follow.</summary>

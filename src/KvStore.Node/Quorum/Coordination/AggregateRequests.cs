@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Node.Addresses;
 
 namespace KvStore.Node.Coordination;
 
@@ -20,16 +21,16 @@ internal sealed class AggregateRequests
         lock (_gate)
         {
             if (_added == Capacity) return false;
-            request.Self = new RequestAddress(aggregate, _added);
+            request.Self = new HostedAddress(aggregate, _added);
             _open[_added++] = request;
             return true;
         }
     }
 
     /// <summary>Returns the request at an address, or null if it has ended.</summary>
-    public QuorumRequest? Find(RequestAddress address) => _open[address.Index];
+    public QuorumRequest? Find(HostedAddress address) => _open[address.Number];
 
-    public void Remove(QuorumRequest request) => _open[request.Self.Index] = null;
+    public void Remove(QuorumRequest request) => _open[request.Self.Number] = null;
 
     /// <summary>Refuses further requests, and returns the open ones.</summary>
     public List<QuorumRequest> Close()

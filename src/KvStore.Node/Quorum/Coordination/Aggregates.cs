@@ -24,7 +24,7 @@ internal sealed class Aggregates(IActorContext coordinator, Alarms alarms, Messa
             _newest = (coordinator.ActorOf(AggregateActor.Props(requests), $"quorum-{++_started}"), requests);
             alarms.Set(ref _sealing, OpenFor, coordinator.Self);
         }
-        outbox.Tell(request.Self, AggregateActor.Start.Instance, ActorRefs.NoSender);
+        outbox.Tell(request.Self, request, ActorRefs.NoSender);
     }
 
     public void OnAlarm(Alarm alarm)

@@ -9,6 +9,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
+using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.Announcements;
 using KvStore.Node.AntiEntropy;
@@ -78,7 +79,7 @@ internal sealed class QuorumBatch : WriteDriver
         _charges?.ForEach(static charge => charge.Release());
         base.OnEnded();
         // After a failure the callers time out, and the leader continues with the next batch.
-        if (!_hasReplied) _leader.Tell(new Ended(_batch, IsDone: false, ConfirmedAt: null));
+        if (!_hasReplied) _leader.Tell(new Ended(_batch, isDone: false, confirmedAt: null));
     }
 
     public override void OnMessage(object message)
@@ -272,7 +273,7 @@ internal sealed class QuorumBatch : WriteDriver
             if (call.TakeEffects() is { } effects) Node.OnAcknowledged(_batch.Bucket.Name, effects);
             if (!_changesNothing && CommandFunction.CommandOf(call.Function)?.TakeLargeWrite() is { } charge)
                 (_charges ??= []).Add(charge);
-            if (_batch.Part is null) Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Aggregate);
+            if (_batch.Part is null) Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Host);
         }
 
         // A sloppy read may have missed a write, so the next batch, which may need the majority, must not skip its own.
@@ -303,9 +304,14 @@ internal sealed class QuorumBatch : WriteDriver
     }
 
     /// <summary>To the leader: the outcome is known, and the next batch on these keys may start.</summary>
-    /// <param name="Batch">The batch.</param>
-    /// <param name="IsDone">Whether its change, if any, was acknowledged.</param>
-    /// <param name="ConfirmedAt">The time at which it sent its quorum read, or a write that R primaries acknowledged; otherwise
+    /// <param name="batch">The batch.</param>
+    /// <param name="isDone">Whether its change, if any, was acknowledged.</param>
+    /// <param name="confirmedAt">The time at which it sent its quorum read, or a write that R primaries acknowledged; otherwise
     /// null. The local replica was current then, so the leader may skip the quorum read of these keys for a short time.</param>
-    internal sealed record Ended(CommandBatch Batch, bool IsDone, TimeSpan? ConfirmedAt) : ILocalMessage;
+    internal sealed class Ended(CommandBatch batch, bool isDone, TimeSpan? confirmedAt) : Handover<CommandBatch>(batch)
+    {
+        public bool IsDone => isDone;
+
+        public TimeSpan? ConfirmedAt => confirmedAt;
+    }
 }

@@ -1,15 +1,16 @@
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 
 namespace KvStore.Node.Coordination;
 
 /// <summary>
 /// A batch of reads, writes or commands, or a single read, which runs in an <see cref="AggregateActor"/>. Once it has been added,
-/// only the aggregate calls its methods.
+/// only the aggregate calls its methods. It is also the message that makes the aggregate start it.
 /// </summary>
-internal abstract class QuorumRequest
+internal abstract class QuorumRequest : ISelfAddressed
 {
     /// <summary>The address to which its replies and timeouts are sent. Set when it is added to an aggregate.</summary>
-    public RequestAddress Self { get; set; } = null!;
+    public HostedAddress Self { get; set; } = null!;
 
     /// <summary>The aggregate's outgoing messages, which it sends after each pass. Set before <see cref="OnStart"/>.</summary>
     public MessageBatcher Outbox { get; set; } = null!;

@@ -111,7 +111,7 @@ internal sealed class QuorumWrite(
 
         Node.Announcements.OnWrite(Put, outcome, write.Bucket, PreferenceList);
         Owner.OnPutReplied(outcome.Result);
-        Owner.Outbox.Tell(client, ReplyOf(outcome), Owner.Self.Aggregate);
+        Owner.Outbox.Tell(client, ReplyOf(outcome), Owner.Self.Host);
     }
 
     protected override void OnWriteEnded()

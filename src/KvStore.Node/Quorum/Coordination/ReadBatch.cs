@@ -148,9 +148,9 @@ internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, R
     {
         try
         {
-            Outbox.Tell(At(number).Client, ClientRead.Conclude(context, get, outcome, took), Self.Aggregate);
+            Outbox.Tell(At(number).Client, ClientRead.Conclude(context, get, outcome, took), Self.Host);
         }
-        catch (Exception failure) when (AggregateActor.EndsOnlyItsRequest(failure))
+        catch (Exception failure) when (FailureBoundary.Contains(failure))
         {
             AggregateActor.LogFailure(failure);
         }
@@ -169,7 +169,7 @@ internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, R
             else read.OnMessage(message);
             if (!read.IsFinished) return;
         }
-        catch (Exception failure) when (AggregateActor.EndsOnlyItsRequest(failure))
+        catch (Exception failure) when (FailureBoundary.Contains(failure))
         {
             AggregateActor.LogFailure(failure);
         }

@@ -166,7 +166,7 @@ internal sealed class WriteBatch(RequestContext context, RequestCapacity slots) 
             else entry.OnMessage(message);
             if (!entry.IsFinished) return;
         }
-        catch (Exception failure) when (AggregateActor.EndsOnlyItsRequest(failure))
+        catch (Exception failure) when (FailureBoundary.Contains(failure))
         {
             AggregateActor.LogFailure(failure);
         }

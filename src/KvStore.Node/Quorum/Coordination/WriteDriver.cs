@@ -105,7 +105,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     {
         _check?.Driver.Stop();
         if (_check is not null && _minted is { Proposal: { } unsent })
-            _minted.Replica.Tell(new ReplicaMessages.Verdict(unsent, ProposalVerdict.Rejected));
+            _minted.Replica.Tell(new ReplicaMessages.Verdict(PreferenceList.Partition, unsent, ProposalVerdict.Rejected));
         _tracking?.Timers.Stop(Node.Alarms);
     }
 
@@ -210,8 +210,9 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     private void SendVerdict(ProposalVerdict verdict)
     {
         IsAccepted |= verdict == ProposalVerdict.Accepted;
-        if (_minted is { Proposal: { } proposal })
-            Owner.Outbox.Tell(_minted.Replica, new ReplicaMessages.Verdict(proposal, verdict), sender: null);
+        if (_minted is not { Proposal: { } proposal }) return;
+        var message = new ReplicaMessages.Verdict(PreferenceList.Partition, proposal, verdict);
+        Owner.Outbox.Tell(_minted.Replica, message, sender: null);
     }
 
     private void Track(Tracking tracking, object message)

@@ -12,6 +12,7 @@ using KvStore.Core.SizeLimits;
 using KvStore.Core.SloppyCommit;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Coordination;
 using KvStore.Wire;
@@ -24,11 +25,12 @@ namespace KvStore.Node.Leaders;
 /// <see cref="TermlessBatchScheduler"/>.
 /// <para>Owned by the <see cref="PartitionLeaders"/> of a coordinator.</para>
 /// </summary>
-internal sealed class PartitionLeader
+internal sealed class PartitionLeader : IHostedPart
 {
     private readonly Action<QuorumBatch> _start;
     private readonly RequestContext _context;
     private readonly PartitionId _partition;
+    private readonly PartitionTimers _timers;
     private readonly LeaderCapacity.Share _slots;
     private readonly TermlessBatchScheduler _termless;
     private readonly TermBatchScheduler _inTerm = new();
@@ -39,31 +41,31 @@ internal sealed class PartitionLeader
     private readonly Func<TimeSpan> _clock;
     private Ring? _ring;
     private PreferenceList _preferenceList = null!;
-    private Alarm? _alarm;
     private ulong _seedCounter;
     private int _closed;
 
-    public PartitionLeader(RequestContext context, LeaderAddress self, Action<QuorumBatch> start)
+    public PartitionLeader(RequestContext context, PartitionSlot<PartitionLeader> slot, Action<QuorumBatch> start)
     {
-        (_context, Self, _partition, _start) = (context, self, self.Partition, start);
-        (_slots, _isReachable) = (context.LeaderCapacity.NewShare(), context.Reaches);
+        _context = context;
+        _partition = slot.Partition;
+        _timers = slot.Timers;
+        _start = start;
+        Self = slot.Address;
+        _slots = context.LeaderCapacity.NewShare();
+        _isReachable = context.Reaches;
         _clock = () => context.Alarms.Now;
         _termless = new TermlessBatchScheduler(context.Self);
     }
 
-    public LeaderAddress Self { get; }
+    public HostedAddress Self { get; }
 
     /// <summary>Whether both schedulers have finished their batches after <see cref="Close"/>.</summary>
     public bool IsClosed => _closed >= 2;
 
-    /// <summary>The time of the present event.</summary>
-    private TimeSpan Now { get; set; }
+    /// <summary>The time of the present event. The owner sets it before each message.</summary>
+    public TimeSpan Now { get; set; }
 
-    public void Stop()
-    {
-        _context.Alarms.Cancel(_alarm);
-        _slots.Close();
-    }
+    public void Stop() => _slots.Close();
 
     /// <inheritdoc cref="PartitionLeaders.TryRun"/>
     public bool TryRun(in LeaderRun run)
@@ -76,16 +78,15 @@ internal sealed class PartitionLeader
         return true;
     }
 
-    public void OnMessage(object message, IActorRef sender, TimeSpan now)
+    public void Handle(object message, Requester from)
     {
-        Now = now;
         switch (message)
         {
             case QuorumBatch.Ended m:
-                OnBatchEnded(m.Batch, m.IsDone, m.ConfirmedAt);
+                OnBatchEnded(m.Take(), m.IsDone, m.ConfirmedAt);
                 break;
             case ReplicaProtocol.LeadershipRequest m:
-                _requesters[(m.From, m.For)] = sender;
+                _requesters[(m.From, m.For)] = from.ReplyTo;
                 _termless.OnAsked(m.From, m.For, m.Number, m.Unreachable, View(), _effects);
                 break;
             case ReplicaProtocol.LeadershipYielded m:
@@ -94,9 +95,7 @@ internal sealed class PartitionLeader
             case ReplicaProtocol.ReplicaRefused m:
                 _termless.OnYieldFailed(m.Node, m.Refusal == Refusal.Unreachable, View(), _effects);
                 break;
-            case Alarm alarm:
-                if (alarm != _alarm) break;
-                _alarm = null;
+            case Alarm:
                 _termless.OnTick(View(), _effects);
                 _inTerm.OnTick(View(), _effects);
                 break;
@@ -358,8 +357,8 @@ internal sealed class PartitionLeader
                     requester.Tell(new ReplicaProtocol.LeadershipYielded(_context.Self, _partition, yield.For, yield.Number));
                 break;
             case LeaderEffect.StartTimer timer:
-                if (timer.KeepsRunningTimer && _alarm is not null) break;
-                _context.Alarms.Set(ref _alarm, timer.After, Self);
+                if (timer.KeepsRunningTimer && _timers.HasAlarm) break;
+                _timers.SetAlarm(_context.Alarms, timer.After);
                 break;
             case LeaderEffect.Closed:
                 _closed++;

@@ -9,86 +9,79 @@ using KvStore.Wire;
 namespace KvStore.Node.Leaders;
 
 /// <summary>
-/// The leaders of a coordinator's partitions, which run inside that actor. A leader that throws is dropped alone: its commands
-/// time out at their senders, and the next command creates a new one. A violated invariant is escalated.
+/// The leaders of a coordinator's partitions, which run inside that actor. A leader that throws is replaced alone, and its
+/// commands time out at their senders. Owned by the coordinator; not thread-safe.
 /// </summary>
-/// <param name="context">The coordinator's context.</param>
-/// <param name="coordinator">The owner, which passes each <see cref="LeaderMessage"/> to <see cref="OnMessage"/>.</param>
-/// <param name="log">The owner's log.</param>
-/// <param name="start">Adds a batch of commands to the writes of the present pass.</param>
-internal sealed class PartitionLeaders(
-    RequestContext context, IActorRef coordinator, ILoggingAdapter log, Action<QuorumBatch> start)
+internal sealed class PartitionLeaders
 {
-    private readonly Dictionary<PartitionId, PartitionLeader> _leaders = [];
-    private readonly HashSet<PartitionLeader> _closing = [];
+    private readonly RequestContext _context;
+    private readonly ILoggingAdapter _log;
+    private readonly PartitionHost<PartitionLeader> _host;
+    private readonly HashSet<PartitionId> _closing = [];
     private Action? _closed;
+
+    /// <param name="context">The coordinator's context.</param>
+    /// <param name="coordinator">The owner, which passes each <see cref="HostedMessage"/> to <see cref="OnMessage"/>.</param>
+    /// <param name="log">The owner's log.</param>
+    /// <param name="start">Adds a batch of commands to the writes of the present pass.</param>
+    public PartitionLeaders(RequestContext context, IActorRef coordinator, ILoggingAdapter log, Action<QuorumBatch> start)
+    {
+        _context = context;
+        _log = log;
+        _host = new PartitionHost<PartitionLeader>(coordinator, context.Alarms.Scheduler)
+        {
+            Start = (slot, _) => new PartitionLeader(context, slot, start),
+            OnFailure = OnFailure,
+        };
+    }
 
     /// <summary>Queues a command. Returns false if too many are waiting on this node.</summary>
     public bool TryRun(PartitionId partition, in LeaderRun run)
     {
-        var leader = LeaderOf(partition);
-        try
-        {
-            return leader.TryRun(run);
-        }
-        catch (Exception failure) when (EndsAlone(failure))
-        {
-            Drop(leader, failure);
-            return true;
-        }
+        var isQueued = _host.Open(partition).Run(in run, static (leader, in command) => leader.TryRun(command));
+
+        // A leader that has failed may have started the command, which must then not be reported as refused.
+        return isQueued ?? true;
     }
 
     public void OnAsked(ReplicaProtocol.LeadershipRequest ask, IActorRef sender) =>
-        Deliver(LeaderOf(ask.Partition), ask, sender, context.Alarms.Now);
+        Deliver(_host.Open(ask.Partition), ask, Requester.Of(sender), _context.Alarms.Now);
 
-    /// <summary>Ignores the messages of a leader that was dropped, or that ran before the coordinator restarted.</summary>
-    public void OnMessage(LeaderMessage message, TimeSpan now)
+    /// <summary>Ignores the messages of a leader that has failed, or that ran before the coordinator restarted.</summary>
+    public void OnMessage(HostedMessage message, TimeSpan now)
     {
-        if (_leaders.TryGetValue(message.To.Partition, out var leader) && ReferenceEquals(leader.Self, message.To))
-            Deliver(leader, message.Message, ActorRefs.Nobody, now);
+        if (_host.Find(message.To.Partition) is not { } slot) return;
+        if (ReferenceEquals(slot.Address, message.To)) Deliver(slot, message.Message, Requester.None, now);
     }
 
     /// <summary>Refuses the waiting commands, and calls back when the batches in flight have ended.</summary>
     public void Close(Action closed)
     {
         _closed = closed;
-        _closing.UnionWith(_leaders.Values);
-        foreach (var leader in _leaders.Values.ToArray())
-            Deliver(leader, PartitionLeader.Close.Instance, ActorRefs.Nobody, context.Alarms.Now);
+        _closing.UnionWith(_host.Slots.Select(slot => slot.Partition));
+        foreach (var slot in _host.Slots) Deliver(slot, PartitionLeader.Close.Instance, Requester.None, _context.Alarms.Now);
         ReportIfClosed();
     }
 
-    public void Stop()
+    public void Stop() => _host.Stop();
+
+    private void Deliver(PartitionSlot<PartitionLeader> slot, object message, Requester from, TimeSpan now)
     {
-        foreach (var leader in _leaders.Values) leader.Stop();
-        _leaders.Clear();
+        slot.Part.Now = now;
+        _host.Deliver(slot, message, from);
+        if (slot.Part.IsClosed) OnEnded(slot.Partition);
     }
 
-    private static bool EndsAlone(Exception failure) => KvSupervision.OfRequests.Decider.Decide(failure) == Directive.Stop;
-
-    private PartitionLeader LeaderOf(PartitionId partition) => _leaders.TryGetValue(partition, out var known)
-        ? known
-        : _leaders[partition] = new PartitionLeader(context, new LeaderAddress(coordinator, partition), start);
-
-    private void Deliver(PartitionLeader leader, object message, IActorRef sender, TimeSpan now)
+    private void OnFailure(PartitionId partition, Exception failure)
     {
-        try
-        {
-            leader.OnMessage(message, sender, now);
-        }
-        catch (Exception failure) when (EndsAlone(failure))
-        {
-            Drop(leader, failure);
-        }
-        if (leader.IsClosed && _closing.Remove(leader)) ReportIfClosed();
+        _log.Error(failure, "The leader of {Partition} has failed, and its commands time out", partition);
+        OnEnded(partition);
     }
 
-    private void Drop(PartitionLeader leader, Exception failure)
+    private void OnEnded(PartitionId partition)
     {
-        log.Error(failure, "The leader of {Partition} has failed, and its commands time out", leader.Self.Partition);
-        _leaders.Remove(leader.Self.Partition);
-        leader.Stop();
-        if (_closing.Remove(leader)) ReportIfClosed();
+        _closing.Remove(partition);
+        ReportIfClosed();
     }
 
     private void ReportIfClosed()

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Placement;
+using KvStore.Node.Actors;
 
 namespace KvStore.Node.Replication;
 
@@ -10,12 +11,11 @@ namespace KvStore.Node.Replication;
 /// <para>Invariants: (1) at most <see cref="MaxQueued"/> requests are queued, and they are released in order; (2) a deletion is
 /// sent to storage once, and reopening discards it; (3) a replica that is closing never opens again.</para>
 /// </summary>
-internal sealed class ReplicaLifecycle(IActorRef self)
+internal sealed class ReplicaLifecycle(IActorRef self, Backlog queued)
 {
     /// <summary>The queue is short, because opening or deleting takes one read and at most one sync.</summary>
     private const int MaxQueued = 256;
 
-    private readonly List<(IActorRef Sender, object Request)> _queued = [];
     private Ring? _ringAfterDeletion;
     private GoneBuckets? _unsentDeletion;
 
@@ -53,17 +53,13 @@ internal sealed class ReplicaLifecycle(IActorRef self)
     }
 
     /// <summary>Queues a request. Returns false if the queue is full.</summary>
-    public bool TryQueue(object request, IActorRef sender)
+    public bool TryQueue(object request, Requester from)
     {
-        if (_queued.Count >= MaxQueued) return false;
-        _queued.Add((sender, request));
+        if (queued.Count >= MaxQueued) return false;
+        queued.Add(request, from);
         return true;
     }
 
     /// <summary>Sends the queued requests to the replica again, with their original senders.</summary>
-    public void ReleaseQueued()
-    {
-        foreach (var (sender, request) in _queued) self.Tell(request, sender);
-        _queued.Clear();
-    }
+    public void ReleaseQueued() => queued.Release((request, from) => from.Forward(request, self));
 }

@@ -3,6 +3,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Replication;
+using KvStore.Node.Actors;
 using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
@@ -27,7 +28,12 @@ internal static class ReplicaMessages
     }
 
     /// <summary>Runs a batch, and handles its change as <see cref="MintReplica"/> does a write. Local only.</summary>
-    public sealed record RunBatch(RingEpoch Epoch, PartitionId Partition, CommandBatch Batch) : ILocalMessage;
+    public sealed class RunBatch(RingEpoch epoch, PartitionId partition, CommandBatch batch) : Handover<CommandBatch>(batch)
+    {
+        public RingEpoch Epoch => epoch;
+
+        public PartitionId Partition => partition;
+    }
 
     /// <summary>The batches of commands of several partitions. Each entry gets all replies of its message.</summary>
     public sealed record RunBatches(RunBatch[] Entries) : BatchProtocol.IReplicaBatch, ILocalMessage
@@ -45,7 +51,7 @@ internal static class ReplicaMessages
     }
 
     /// <summary>From a write's coordinator: whether another primary has stored the proposed write.</summary>
-    public sealed record Verdict(Proposal Proposal, ProposalVerdict Value) : ILocalMessage;
+    public sealed record Verdict(PartitionId Partition, Proposal Proposal, ProposalVerdict Value) : ISelfAddressed;
 
     /// <summary>To the parent, once: the replica now accepts all kinds of requests.</summary>
     public sealed record ReplicaReady(PartitionId Partition) : ILocalMessage;

@@ -25,13 +25,13 @@ namespace KvStore.Node.Replication;
 /// <summary>
 /// This node's replica of one partition. It admits each message and passes it to its <see cref="Core.Replication.Replica"/>,
 /// whose effects <see cref="ReplicaDriver"/> performs. Reads that need no disk access run inline, and other I/O goes to the
-/// storage actor. Owned by a <see cref="ReplicaSlot"/>; not thread-safe.
+/// storage actor. Owned by a <see cref="PartitionSlot{TPart}"/>; not thread-safe.
 /// <para>A bounded number of requests wait while the metadata is loaded or the keys of a dropped bucket are deleted. Further
 /// requests, and all requests once the replica is closing, are rejected as "not ready".</para>
 /// <para>A restart of the replica or of the storage actor ends the calls in flight with an unknown outcome, and reloads the
 /// metadata after all earlier storage requests. Storage replies to requests from before the restart are ignored.</para>
 /// </summary>
-internal sealed class ReplicaServer
+internal sealed class ReplicaServer : IHostedPart
 {
     private static readonly TimeSpan ExpireEvery = TimeSpan.FromSeconds(1);
 
@@ -67,8 +67,8 @@ internal sealed class ReplicaServer
         var (partition, nodeClock, events) = (slot.Address.Partition, NodeClock.Get(system), system.EventStream);
         (_context, _partition, _slot, _calls) = (context, partition, slot, new ReplicaCalls(slot));
         var clock = new PartitionClock(nodeClock, context.Current, context.Peers, partition);
-        _timers = new PartitionTimers(system.Scheduler, Self);
-        _lifecycle = new ReplicaLifecycle(Self);
+        _timers = slot.Timers;
+        _lifecycle = new ReplicaLifecycle(Self, slot.Postponed);
         _disk = new ReplicaDisk(context, partition, slot);
         _counts = new PartitionCounts(context, partition, slot, DataKeys.StateCounts(partition), _disk.Write);
         _names = new NameIndex(context, partition, _disk.Send, _disk.ReadNames, (records, done) => _host!.Write(records, done));
@@ -89,9 +89,11 @@ internal sealed class ReplicaServer
         _voting = new ReplicaVoting(context, Self, _driver, _calls);
     }
 
-    private PartitionAddress Self => _slot.Address;
+    public ReplicaSlot Slot => _slot;
 
-    private IActorRef Sender => _from.ToSender(_context.Self);
+    private HostedAddress Self => _slot.Address;
+
+    private IActorRef Sender => _from.ReplyTo;
 
     private Replica Replica => _driver.Replica;
 
@@ -112,22 +114,37 @@ internal sealed class ReplicaServer
     }
 
     /// <summary>Ends the background work of a replica that stops or has failed.</summary>
-    public void Release()
+    public void Stop()
     {
         _exchanges.OnStopped();
         _reaping.Abort();
         _sources.ReleaseAll();
-        _timers.CancelAll();
     }
 
     /// <summary>Whether handling a message may run a script or read pages. Any message can resume a waiting call.</summary>
-    public bool MayBlock(object message) => _driver.HasLargeObjects() || _calls.HasLongCalls || _fetches.IsRunning
-        || (message is not (StorageProtocol.Committed or ReplicaProtocol.StoreReplica) && message is ReplicaProtocol.AskCells
-            or RunBatch { Batch.MayRunLong: true } or ServeCells or HandoffMessages.IngestTable
-            or StorageProtocol.Loaded { Result.Set.Cells.IsLarge: true });
+    public bool MayBlock(object message)
+    {
+        var hasBlockingCalls = _driver.HasLargeObjects() || _calls.HasLongCalls || _fetches.IsRunning;
+        if (hasBlockingCalls) return true;
+        return message switch
+        {
+            StorageProtocol.Committed or ReplicaProtocol.StoreReplica => false, // the most frequent messages
+            RunBatch run => run.Peek().MayRunLong,
+            ReplicaProtocol.AskCells or ServeCells or HandoffMessages.IngestTable => true,
+            StorageProtocol.Loaded { Result.Set.Cells.IsLarge: true } => true,
+            _ => false,
+        };
+    }
 
-    /// <summary>Reads a key for <see cref="BatchProtocol.EntryReply.Stored"/>, under an epoch that this node has.</summary>
-    public bool TryReadBytes(RingEpoch epoch, BucketKey key, out ReadOnlyMemory<byte> stored, out bool isChanging)
+    /// <summary>Replies to an entry of <see cref="BatchProtocol.ReadKeys"/> with stored bytes, or returns false.</summary>
+    public bool TryReplyWithBytes(RingEpoch epoch, BucketKey key, Requester from)
+    {
+        if (!TryReadBytes(epoch, key, out var stored, out var isChanging)) return false;
+        _slot.Pass.ReplyWithBytes(from, stored, isChanging);
+        return true;
+    }
+
+    private bool TryReadBytes(RingEpoch epoch, BucketKey key, out ReadOnlyMemory<byte> stored, out bool isChanging)
     {
         (stored, isChanging) = (default, false);
         _context.Sizes.RecentIn(key.Bucket)?.Touch(key.Key);
@@ -200,7 +217,6 @@ internal sealed class ReplicaServer
             case StorageProtocol.DueListed m when m.WriterId == _disk.WriterId: _host.OnDueListed(m); break;
             case ReplicaHost.Due due: WhenOpen(due.Action); break;
             case AntiEntropyActor.ReportIfIncomplete: WhenOpen(_reporter.RepeatIncomplete); break;
-            case PartitionTimers.Fired fired when _timers.Take(fired) is { } timer: OnRareMessage(timer); break;
         }
     }
 
@@ -267,9 +283,10 @@ internal sealed class ReplicaServer
 
     private void OnBatch(RunBatch m)
     {
-        if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && !m.Batch.MayStoreValue)) return;
-        if (_repair.IsLost(m.Batch) && !Refuse(Refusal.NotReady)) return;
-        Replica.OnBatch(_calls.Add(_from, m.Batch.MayRunLong), Renewed(m.Epoch), m.Batch, Now, Effects);
+        if (!Admits(m, isWrite: true, isDelete: _context.Disk.IsFull && !m.Peek().MayStoreValue)) return;
+        var batch = m.Take();
+        if (_repair.IsLost(batch) && !Refuse(Refusal.NotReady)) return;
+        Replica.OnBatch(_calls.Add(_from, batch.MayRunLong), Renewed(m.Epoch), batch, Now, Effects);
         Perform();
     }
 
@@ -390,7 +407,7 @@ internal sealed class ReplicaServer
         if (!_lifecycle.IsOpen)
         {
             // A joining node's replica is created by its first fence. The move coordinator would retry only at its next tick.
-            _lifecycle.TryQueue(m, Sender);
+            _lifecycle.TryQueue(m, _from);
             return;
         }
         Replica.OnFence(_calls.Add(_from), m.Epoch, _context.Ring.RoleOf(_partition, _context.Self), Effects);
@@ -433,7 +450,7 @@ internal sealed class ReplicaServer
         if (!_lifecycle.IsOpening) ApplyRing();
         if (!_lifecycle.IsOpen)
         {
-            if (_repair.IsHeld || !_lifecycle.TryQueue(request, Sender)) Refuse(Refusal.NotReady);
+            if (_repair.IsHeld || !_lifecycle.TryQueue(request, _from)) Refuse(Refusal.NotReady);
             return false;
         }
         if (!isWrite || !_context.Disk.IsBehind || (isDelete && _context.Disk.IsFull)) return true;

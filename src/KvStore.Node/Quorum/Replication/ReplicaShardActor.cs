@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Identity;
@@ -15,9 +16,7 @@ namespace KvStore.Node.Replication;
 /// /user/kv/replicas/shard-N: hosts the replicas of the partitions p with p % shards = N, and handles each message, which is
 /// usually a batch, in one <see cref="ReplicaPass"/>. The replica of a partition of which this node is not a primary is created
 /// by its first message. A child of <see cref="ReplicasActor"/>.
-/// <para>Invariants: (1) a partition handles its messages one at a time, in the order of their arrival; (2) a message that may
-/// run a script or wait for the disk is handled by a <see cref="ReplicaWorkerActor"/>, and the shard does not use that partition
-/// until the worker returns it; (3) an entry that must wait delays no other entry of its batch.</para>
+/// <para>Invariant: an entry that must wait delays no other entry of its batch.</para>
 /// </summary>
 internal sealed class ReplicaShardActor : UntypedActor
 {
@@ -28,32 +27,40 @@ internal sealed class ReplicaShardActor : UntypedActor
     private readonly int _number, _shards;
     private readonly PartitionId[] _primaries;
     private readonly ReplicaPass _pass;
-
-    /// <summary>Indexed by partition. It outlives a restart, so that the next instance can stop the replicas.</summary>
-    private readonly ReplicaSlot?[] _slots;
+    private readonly PartitionHost<ReplicaServer> _host;
+    private readonly int _partitionCount;
     private readonly IActorRef?[] _workers;
 
-    /// <summary>For each partition that a worker has, the messages that have arrived since. Otherwise null.</summary>
-    private readonly Queue<(object Message, Requester From)>?[] _backlogs;
+    /// <summary>It outlives a restart, so that the next instance can stop the replicas of this one.</summary>
+    private readonly StrongBox<PartitionHost<ReplicaServer>?> _lastHost;
     private bool _isClosing;
 
-    public ReplicaShardActor(ReplicaContext context, int number, PartitionId[] primaries, ReplicaSlot?[] slots)
+    public ReplicaShardActor(
+        ReplicaContext context, int number, PartitionId[] primaries, StrongBox<PartitionHost<ReplicaServer>?> lastHost)
     {
-        (_context, _number, _shards, _primaries, _slots) = (context, number, context.Settings.Shards, primaries, slots);
+        _context = context;
+        _number = number;
+        _shards = context.Settings.Shards;
+        _primaries = primaries;
+        _lastHost = lastHost;
+        _partitionCount = context.Ring.PartitionCount;
         _pass = new ReplicaPass(context.Self, new(context.Storage, context.Disk), NodeClock.Get(_system), _log, mayBlock: false);
-        _workers = new IActorRef?[slots.Length];
-        _backlogs = new Queue<(object Message, Requester From)>?[slots.Length];
+        _workers = new IActorRef?[_partitionCount];
+        _host = new PartitionHost<ReplicaServer>(Self, _system.Scheduler)
+        {
+            Start = StartReplica,
+            OnFailure = LogFailure,
+            SendToWorker = SendToWorker,
+        };
     }
-
-    private IEnumerable<ReplicaSlot> Slots => _slots.OfType<ReplicaSlot>();
 
     /// <param name="context">The node's replica context.</param>
     /// <param name="number">The shard's number.</param>
     /// <param name="primaries">The node's partitions. The shard opens its own ones when it starts.</param>
     public static Props Props(ReplicaContext context, int number, PartitionId[] primaries)
     {
-        var slots = new ReplicaSlot?[context.Ring.PartitionCount];
-        return LocalProps.Of(() => new ReplicaShardActor(context, number, primaries, slots));
+        var lastHost = new StrongBox<PartitionHost<ReplicaServer>?>();
+        return LocalProps.Of(() => new ReplicaShardActor(context, number, primaries, lastHost));
     }
 
     /// <summary>A worker handles the failures of its replica. After any other, the state of the loan is unknown.</summary>
@@ -61,9 +68,11 @@ internal sealed class ReplicaShardActor : UntypedActor
 
     protected override void PreStart()
     {
-        StopReplicas();
-        foreach (var partition in _primaries.Where(IsOwn).Union(Slots.Select(slot => slot.Address.Partition)).ToList())
-            Open(partition);
+        var failed = _lastHost.Value;
+        _lastHost.Value = _host;
+        failed?.Stop();
+        foreach (var partition in _primaries.Where(IsOwn)) _host.Open(partition);
+        foreach (var slot in failed?.Slots ?? []) _host.Open(slot.Partition);
         _pass.Flush();
     }
 
@@ -73,7 +82,7 @@ internal sealed class ReplicaShardActor : UntypedActor
         foreach (var worker in Context.GetChildren()) Context.Stop(worker);
     }
 
-    protected override void PostStop() => StopReplicas();
+    protected override void PostStop() => _host.Stop();
 
     protected override void OnReceive(object message)
     {
@@ -91,16 +100,11 @@ internal sealed class ReplicaShardActor : UntypedActor
         if (_isClosing) StopIfClosed();
     }
 
-    private void Route(object message, IActorRef? via)
+    private void Route(object message, IActorRef sender)
     {
-        if (via is not PartitionAddress address)
-        {
-            OnShardMessage(message);
-            return;
-        }
-        var sender = PartitionAddress.Unwrap(ref message);
         switch (message)
         {
+            case Verdict verdict: Deliver(verdict.Partition, verdict, Requester.None); break;
             case BatchProtocol.ReadKeys reads: OnReads(reads, sender); break;
             case BatchProtocol.StoreKeys stores: OnStores(stores.Entries, sender); break;
             case CommitGroup.AllCommitted committed: OnCommitted(committed.Members); break;
@@ -108,20 +112,12 @@ internal sealed class ReplicaShardActor : UntypedActor
             case CommitGroup.Insert insert: insert.Run(); break;
             case MintKeys mints: OnWrites(mints, mints.Entries, sender); break;
             case RunBatches runs: OnWrites(runs, runs.Entries, sender); break;
-            default: Deliver(address.Partition, message, Requester.Of(sender)); break;
-        }
-    }
-
-    private void OnShardMessage(object message)
-    {
-        switch (message)
-        {
-            case ReplicaWorkerActor.Loan loan:
-                OnReturned(loan.Slot);
-                break;
+            case HostedMessage { Message: Delivery entry } hosted: Deliver(hosted.To.Partition, entry.Message, entry.From); break;
+            case HostedMessage hosted: Deliver(hosted.To.Partition, hosted.Message, Requester.Of(sender)); break;
+            case Handover<Loan<ReplicaServer>> returned: _host.OnReturned(returned); break;
             case CloseReplica or FollowRing or StorageProtocol.StorageRestarted or AntiEntropyActor.ReportIfIncomplete:
                 _isClosing |= message is CloseReplica;
-                foreach (var slot in Slots) Deliver(slot.Address.Partition, message, Requester.Of(_parent));
+                _host.DeliverToAll(message, Requester.Of(_parent));
                 break;
             default:
                 Unhandled(message);
@@ -138,11 +134,19 @@ internal sealed class ReplicaShardActor : UntypedActor
             if (!IsOwn(partition)) continue;
             var from = new Requester(replyTo, i) { MaxBytes = maxBytes };
             if (RefusesBySize(partition, key, from)) continue;
-            if (isKnown && partition.Value < _slots.Length && _backlogs[partition.Value] is null
-                && _slots[partition.Value] is { } slot && slot.TryRead(reads.Epoch, key, from))
-                continue;
+            var hasReplied = isKnown && TryReadBytes(partition, reads.Epoch, key, from);
+            if (hasReplied) continue;
             Admit(partition, reads.Epoch, new ReplicaProtocol.ReadReplica(reads.Epoch, partition, key, reads.Budget), from);
         }
+    }
+
+    private bool TryReadBytes(PartitionId partition, RingEpoch epoch, BucketKey key, Requester from)
+    {
+        if (_host.Find(partition) is not { IsLent: false } slot) return false;
+        var hasReplied = slot.Run(
+            new KeyToRead(epoch, key, from),
+            static (replica, in read) => replica.TryReplyWithBytes(read.Epoch, read.Key, read.From));
+        return hasReplied ?? false;
     }
 
     private bool RefusesBySize(PartitionId partition, BucketKey key, in Requester from)
@@ -180,25 +184,24 @@ internal sealed class ReplicaShardActor : UntypedActor
     {
         foreach (var commit in commits)
         {
-            if (commit.WantsLogged) Deliver(commit.Writer, new StorageProtocol.Logged(commit.WriterId, commit.Tag));
+            if (!commit.WantsLogged) continue;
+            Deliver(commit.Partition, new StorageProtocol.Logged(commit.WriterId, commit.Tag), Requester.None);
         }
     }
 
     private void OnCommitted(CommitGroup.Member[] commits)
     {
-        foreach (var commit in commits) Deliver(commit.Writer, new StorageProtocol.Committed(commit.WriterId, commit.Tag));
+        foreach (var commit in commits)
+            Deliver(commit.Partition, new StorageProtocol.Committed(commit.WriterId, commit.Tag), Requester.None);
     }
-
-    private void Deliver(IActorRef writer, object reply) =>
-        Deliver(((PartitionAddress)writer).Partition, reply, new Requester(ActorRefs.Nobody, Index: -1));
 
     private bool IsOwn(PartitionId partition) => partition.Value % _shards == _number;
 
     /// <summary>Delivers an entry that may come from another node. The parent holds one whose ring has not arrived.</summary>
     private void Admit(PartitionId partition, RingEpoch epoch, object request, Requester from)
     {
-        if (partition.Value < _slots.Length && epoch <= _context.Ring.Epoch) Deliver(partition, request, from);
-        else _parent.Tell(request, from.ToSender(_context.Self));
+        if (partition.Value < _partitionCount && epoch <= _context.Ring.Epoch) Deliver(partition, request, from);
+        else from.Forward(request, _parent);
     }
 
     private void Deliver(PartitionId partition, object message, Requester from)
@@ -208,47 +211,36 @@ internal sealed class ReplicaShardActor : UntypedActor
             from = new Requester(from.ReplyTo, from.Index) { MaxBytes = read.MaxBytes };
             if (RefusesBySize(partition, read.Key, from)) return;
         }
-        if ((_slots[partition.Value] ?? (_isClosing ? null : Open(partition))) is not { } slot) return;
-        if (_backlogs[partition.Value] is { } backlog) backlog.Enqueue((message, from));
-        else if (slot.MayBlock(message)) Lend(slot, new([(message, from)]));
-        else slot.Handle(message, from);
+        var slot = _isClosing ? _host.Find(partition) : _host.Open(partition);
+        if (slot is not null) _host.Deliver(slot, message, from);
     }
 
-    private ReplicaSlot Open(PartitionId partition) => _slots[partition.Value] = new ReplicaSlot(
-        new PartitionAddress(Self, partition), _pass, slot => new ReplicaServer(_context, slot, _system, _parent, _log), _log);
-
-    private void Lend(ReplicaSlot slot, Queue<(object Message, Requester From)> messages)
+    private ReplicaServer StartReplica(PartitionSlot<ReplicaServer> hosted, ReplicaServer? failed)
     {
-        var partition = slot.Address.Partition;
+        // A replica that fails on a worker restarts there, and must not use the shard's pass.
+        var slot = new ReplicaSlot(hosted, failed?.Slot.Pass ?? _pass);
+        var replica = new ReplicaServer(_context, slot, _system, _parent, _log);
+        replica.Open();
+        return replica;
+    }
+
+    private void LogFailure(PartitionId partition, Exception failure) =>
+        _log.Error(failure, "The replica {Partition} has failed, and restarts from its state on disk", partition);
+
+    private void SendToWorker(PartitionId partition, Handover<Loan<ReplicaServer>> loan)
+    {
         _pass.Flush(); // the partition's earlier writes must reach storage before the worker's
-        _backlogs[partition.Value] = new();
-        var worker = _workers[partition.Value] ??= Context.ActorOf(ReplicaWorkerActor.Props(_context), partition.ToString());
-        worker.Tell(new ReplicaWorkerActor.Loan(slot, messages));
-    }
-
-    private void OnReturned(ReplicaSlot slot)
-    {
-        var index = slot.Address.Partition.Value;
-        if (_slots[index] != slot) return; // lent before a restart
-        var backlog = _backlogs[index]!;
-        (_backlogs[index], slot.Pass) = (null, _pass);
-        while (backlog.TryPeek(out var next) && !slot.MayBlock(next.Message))
-        {
-            backlog.Dequeue();
-            slot.Handle(next.Message, next.From);
-        }
-        if (backlog.Count > 0) Lend(slot, backlog);
+        _workers[partition.Value] ??= Context.ActorOf(ReplicaWorkerActor.Props(_context), partition.ToString());
+        _workers[partition.Value].Tell(loan);
     }
 
     private void StopIfClosed()
     {
-        if (Array.Exists(_backlogs, static backlog => backlog is not null) || !Slots.All(static slot => slot.IsStopped)) return;
-        if (Slots.All(static slot => slot.IsSaved)) _parent.Tell(ShardClosed.Instance);
+        var isClosed = _host.Slots.All(static slot => !slot.IsLent && slot.IsStopped);
+        if (!isClosed) return;
+        if (_host.Slots.All(static slot => slot.Part.Slot.IsSaved)) _parent.Tell(ShardClosed.Instance);
         Context.Stop(Self);
     }
 
-    private void StopReplicas()
-    {
-        foreach (var slot in Slots) slot.Stop(isSaved: false);
-    }
+    private readonly record struct KeyToRead(RingEpoch Epoch, BucketKey Key, Requester From);
 }

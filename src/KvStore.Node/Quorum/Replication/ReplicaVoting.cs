@@ -1,13 +1,13 @@
 using Akka.Actor;
 using KvStore.Core.Elections;
 using KvStore.Core.Replication;
-using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
 
 /// <summary>A replica's part in the election of its partition's leader. Owned by a <see cref="ReplicaServer"/>.</summary>
-internal sealed class ReplicaVoting(ReplicaContext context, PartitionAddress self, ReplicaDriver driver, ReplicaCalls calls)
+internal sealed class ReplicaVoting(ReplicaContext context, HostedAddress self, ReplicaDriver driver, ReplicaCalls calls)
 {
     public LeaderProtocol.PreVoteCast PreVoteOn(LeaderProtocol.RequestPreVote request)
     {

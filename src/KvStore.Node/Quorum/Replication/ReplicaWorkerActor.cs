@@ -3,7 +3,6 @@ using Akka.Event;
 using KvStore.Node.Actors;
 using KvStore.Node.Clocks;
 using KvStore.Transport.Loop;
-using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
 
@@ -22,21 +21,22 @@ internal sealed class ReplicaWorkerActor(ReplicaContext context) : UntypedActor
     protected override void OnReceive(object message)
     {
         StageMeter.CountMessage(Stage.Replica);
-        if (message is Loan loan) Run(loan);
+        if (message is Handover<Loan<ReplicaServer>> lent) Run(lent.Take());
         else Unhandled(message);
     }
 
-    private void Run(Loan loan)
+    private void Run(Loan<ReplicaServer> loan)
     {
-        loan.Slot.Pass = _pass;
-        while (loan.Messages.TryDequeue(out var next))
+        var hosted = loan.Slot;
+        var passOfShard = hosted.Part.Slot.Pass;
+        hosted.Part.Slot.Pass = _pass;
+        while (loan.Messages.Count > 0)
         {
-            loan.Slot.Handle(next.Message, next.From);
+            var (message, from) = loan.Messages.Take();
+            hosted.Handle(message, from);
             _pass.Flush(); // the next message may take long
         }
-        Context.Parent.Tell(loan, ActorRefs.NoSender);
+        hosted.Part.Slot.Pass = passOfShard;
+        Context.Parent.Tell(new Handover<Loan<ReplicaServer>>(loan), ActorRefs.NoSender);
     }
-
-    /// <summary>A partition with messages to handle. The worker owns both until it sends the loan back.</summary>
-    public sealed record Loan(ReplicaSlot Slot, Queue<(object Message, Requester From)> Messages) : ILocalMessage;
 }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
 using KvStore.Node.Links;
@@ -29,7 +30,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     private readonly AcceptorProps _acceptorProps;
     private readonly IActorRef?[] _replicas;
     private readonly IActorRef?[] _acceptors;
-    private readonly Queue<(ReplicaProtocol.IReplicaRequest Request, IActorRef Requester, TimeSpan Since)> _held = new();
+    private readonly Queue<(ReplicaProtocol.IReplicaRequest Request, Requester From, TimeSpan Since)> _held = new();
     private readonly HashSet<PartitionId> _awaited = [];
     private readonly HashSet<IActorRef> _closing = [];
     private RingEpoch _servedAt;
@@ -47,7 +48,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
             .Select(number => Context.ActorOf(ReplicaShardActor.Props(context, number, primaries), $"shard-{number}")).ToList();
         _replicas = context.Table.Begin(context.Ring.PartitionCount, shards.Count);
         for (var i = _replicas.Length - 1; i >= 0; i--)
-            Volatile.Write(ref _replicas[i], new PartitionAddress(shards[i % shards.Count], new PartitionId(i)));
+            Volatile.Write(ref _replicas[i], new HostedAddress(shards[i % shards.Count], new PartitionId(i)));
         // The most frequent messages are matched first.
         Receive<ReplicaProtocol.ReadReplica>(
             read => ReplicaOf(read.Partition).Forward(read), read => HasValidPartition(read) && !IsAhead(read));
@@ -56,7 +57,8 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<ReplicaMessages.MintReplica>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaMessages.RunBatch>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<BatchProtocol.IReplicaBatch>(batch => { context.Table.Send(batch, Sender); });
-        Receive<ReplicaProtocol.IReplicaRequest>(Hold, IsAhead);
+        Receive<ReplicaProtocol.IReplicaRequest>(request => Hold(request, Requester.Of(Sender)), IsAhead);
+        Receive<Delivery>(OnEntry);
         Receive<CurrentRing.RingChanged>(changed => OnRing(changed.Ring));
         Receive<HoldTimedOut>(_ => ReleaseHeld());
         Receive<ReplicaProtocol.FenceReplica>(_ => { }, IsTooEarly);
@@ -129,14 +131,23 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     private bool IsTooEarly(ReplicaProtocol.IReplicaRequest request) =>
         request is ReplicaProtocol.FenceReplica fence && fence.Epoch > _context.Ring.Epoch;
 
+    /// <summary>Takes an entry of a batch, whose ring its shard did not have.</summary>
+    private void OnEntry(Delivery entry)
+    {
+        var request = (ReplicaProtocol.IReplicaRequest)entry.Message;
+        if (!HasValidPartition(request)) Unhandled(request);
+        else if (IsAhead(request)) Hold(request, entry.From);
+        else entry.From.Forward(request, ReplicaOf(request.Partition));
+    }
+
     /// <summary>
     /// Holds a request until its ring arrives, because a rejection would leave the outcome of a write unknown. The sender has its
     /// own deadline, and tries other nodes if the wait is long.
     /// </summary>
-    private void Hold(ReplicaProtocol.IReplicaRequest request)
+    private void Hold(ReplicaProtocol.IReplicaRequest request, Requester from)
     {
         if (_held.Count == 0) Timers.StartSingleTimer(HoldTimedOut.Instance, HoldTimedOut.Instance, HoldingTimeout);
-        _held.Enqueue((request, Sender, Now));
+        _held.Enqueue((request, from, Now));
     }
 
     /// <summary>
@@ -150,7 +161,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         {
             var held = _held.Dequeue();
             if (EpochOf(held.Request) > _context.Ring.Epoch && now - held.Since < HoldingTimeout) _held.Enqueue(held);
-            else if (!IsTooEarly(held.Request)) TargetOf(held.Request).Tell(held.Request, held.Requester);
+            else if (!IsTooEarly(held.Request)) held.From.Forward(held.Request, TargetOf(held.Request));
         }
         if (_held.TryPeek(out var next))
             Timers.StartSingleTimer(HoldTimedOut.Instance, HoldTimedOut.Instance, next.Since + HoldingTimeout - now);

@@ -105,7 +105,8 @@ internal sealed class TransactionsActor : ReceiveActor
     {
         var failure = outcome is TransactionOutcome.Unknown ? "unknown" : "aborted";
         if (open is null) Count(outcome is TransactionOutcome.Done ? "committed" : failure);
-        client.Tell(new Ended(outcome) { Open = open, Refusal = outcome == Unavailable ? CutOff : null });
+        var handover = open is null ? null : new Handover<TransactionCoordinator>(open);
+        client.Tell(new Ended(outcome) { Open = handover, Refusal = outcome == Unavailable ? CutOff : null });
     }
 
     private void OnAvailabilityChanged()
@@ -115,7 +116,7 @@ internal sealed class TransactionsActor : ReceiveActor
 
     private void OnRun(Run run, IActorRef client)
     {
-        if (run.Open is { } open) Serve(open, run, run.Call!, client, Now + run.Timeout);
+        if (run.Open is { } open) Serve(open.Take(), run, run.Call!, client, Now + run.Timeout);
         else if (_open >= _limit) client.Tell(new Ended(Outcome: null));
         else if (SiteIsolation.IsLasting(_context)) Reply(client, Unavailable);
         else Begin(run, run.Call ?? new TransactionCall(run.Parts, [], CallEnding.Commit), client, Now + run.Timeout);
@@ -252,8 +253,8 @@ internal sealed class TransactionsActor : ReceiveActor
         /// <summary>Set if this is one of several calls of the transaction, and has any number of parts in any order.</summary>
         public TransactionCall? Call { get; init; }
 
-        /// <summary>The transaction, as its previous call has returned it. Only one of the two sides has it at a time.</summary>
-        public TransactionCoordinator? Open { get; init; }
+        /// <summary>The transaction, as its previous call has returned it.</summary>
+        public Handover<TransactionCoordinator>? Open { get; init; }
 
         /// <summary>Returns the largest reply of the part with a key. If null, there is no limit.</summary>
         public Func<BucketKey, int>? ReplyLimitOf { get; init; }
@@ -266,7 +267,7 @@ internal sealed class TransactionsActor : ReceiveActor
     public sealed record Ended(TransactionOutcome? Outcome) : ILocalMessage, IDeadLetterSuppression
     {
         /// <summary>The transaction, if another call may follow.</summary>
-        public TransactionCoordinator? Open { get; init; }
+        public Handover<TransactionCoordinator>? Open { get; init; }
 
         /// <summary>The error for the client if a majority is missing or this site is cut off; otherwise null.</summary>
         public string? Refusal { get; init; }

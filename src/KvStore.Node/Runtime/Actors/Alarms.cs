@@ -24,6 +24,8 @@ internal sealed class Alarms(IScheduler scheduler)
     private TimeSpan _scannedUntil = scheduler.MonotonicClock;
     private TimeSpan _wakesAt = Never;
 
+    public IScheduler Scheduler => scheduler;
+
     /// <summary>The monotonic clock on which alarms are due.</summary>
     public TimeSpan Now => scheduler.MonotonicClock;
 

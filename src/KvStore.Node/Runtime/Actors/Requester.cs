@@ -1,5 +1,4 @@
 using Akka.Actor;
-using KvStore.Core.Identity;
 using KvStore.Wire;
 
 namespace KvStore.Node.Actors;
@@ -9,6 +8,8 @@ namespace KvStore.Node.Actors;
 /// <param name="Index">The request's index in its batch, or -1 if it came alone.</param>
 internal readonly record struct Requester(IActorRef ReplyTo, int Index)
 {
+    public static Requester None => Of(ActorRefs.Nobody);
+
     public bool IsEntry => Index >= 0;
 
     /// <inheritdoc cref="ReplicaProtocol.ReadReplica.MaxBytes"/>
@@ -16,21 +17,16 @@ internal readonly record struct Requester(IActorRef ReplyTo, int Index)
 
     public bool Accepts(long stateBytes) => MaxBytes == 0 || stateBytes <= MaxBytes;
 
-    /// <summary>Returns the requester of a message. It is the inverse of <see cref="ToSender"/>.</summary>
-    public static Requester Of(IActorRef sender) => sender is EntryRef entry ? entry.Entry : new Requester(sender, -1);
+    /// <summary>Returns the requester of a message that came alone.</summary>
+    public static Requester Of(IActorRef sender) => new(sender, Index: -1);
 
-    /// <summary>Returns the sender with which the request travels once it has left its batch.</summary>
-    public IActorRef ToSender(NodeId self) => IsEntry ? new EntryRef(this, self) : ReplyTo;
-
-    private sealed class EntryRef(Requester entry, NodeId self) : MinimalActorRef
+    /// <summary>Sends the request on. An entry travels as a <see cref="Delivery"/>, so that its reply has its index.</summary>
+    public void Forward(object request, IActorRef to)
     {
-        public Requester Entry => entry;
-
-        public override ActorPath Path => entry.ReplyTo.Path / $"entry-{entry.Index}";
-
-        public override IActorRefProvider Provider => ((IInternalActorRef)entry.ReplyTo).Provider;
-
-        protected override void TellInternal(object message, IActorRef? sender) =>
-            entry.ReplyTo.Tell(new BatchProtocol.EntryReplies(self, [new(entry.Index, message)]), ActorRefs.NoSender);
+        if (IsEntry) to.Tell(new Delivery(request, this), ActorRefs.NoSender);
+        else to.Tell(request, ReplyTo);
     }
 }
+
+/// <summary>A message with its requester.</summary>
+internal readonly record struct Delivery(object Message, Requester From) : ILocalMessage;

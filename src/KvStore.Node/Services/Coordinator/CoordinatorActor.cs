@@ -176,7 +176,7 @@ internal sealed class CoordinatorActor : UntypedActor
                 _isIterationOpen = false;
                 _batches.Start();
                 break;
-            case LeaderMessage led: _leaders.OnMessage(led, Now); break;
+            case HostedMessage led: _leaders.OnMessage(led, Now); break;
             case ClientProtocol.StrongKeyRequest request: OnRegister(request, ArrivalOf(request, sender)); break;
             case ReplyThroughShard.Arrived arrived: arrived.To.Tell(arrived.Reply, ActorRefs.NoSender); break;
             case LogProtocol.RelayedRequest relayed: RunStrong(relayed.Request, sender, relayed); break;

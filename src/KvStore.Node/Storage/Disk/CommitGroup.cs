@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Storage;
 using KvStore.Storage.CommitLog;
 using KvStore.Storage.Commits;
@@ -80,18 +83,21 @@ internal sealed class CommitGroup(
     }
 
     /// <summary>Asks the shard to insert its logged records. If it does not, the engine does so after the sync.</summary>
-    public sealed record Insert(DeferredInsertion Part) : ILocalMessage
+    public sealed record Insert(DeferredInsertion Part) : ISelfAddressed
     {
         /// <summary>Returns the number of records that this call has inserted.</summary>
         public int Run() => Part.TryRun() ? Part.Count : 0;
     }
 
     /// <summary>One commit. <c>End</c> is the number of the group's records up to its last one.</summary>
-    public readonly record struct Member(IActorRef Writer, long WriterId, long Tag, int End, bool WantsLogged);
+    public readonly record struct Member(IActorRef Writer, long WriterId, long Tag, int End, bool WantsLogged)
+    {
+        public PartitionId Partition => ((HostedAddress)Writer).Partition;
+    }
 
     /// <summary>Stands for a <see cref="Logged"/> to each member that wants one.</summary>
-    public sealed record AllLogged(Member[] Members) : ILocalMessage;
+    public sealed record AllLogged(Member[] Members) : ISelfAddressed;
 
     /// <summary>Stands for a <see cref="Committed"/> to each member.</summary>
-    public sealed record AllCommitted(Member[] Members) : ILocalMessage;
+    public sealed record AllCommitted(Member[] Members) : ISelfAddressed;
 }

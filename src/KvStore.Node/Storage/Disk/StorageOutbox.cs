@@ -4,6 +4,7 @@ using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Storage;
 
 namespace KvStore.Node.Disk;
@@ -98,7 +99,7 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null) : 
 
     /// <summary>A single shard gains nothing from encoding a list of writes.</summary>
     private bool JoinsGroup(StorageProtocol.Commit commit) =>
-        disk is { HasShards: true } && commit is { Ticket.ReplyTo: PartitionAddress, Writes.Count: > 0 }
+        disk is { HasShards: true } && commit is { Ticket.ReplyTo: HostedAddress, Writes.Count: > 0 }
         && commit.Writes.Sum(static write => (long)write.Key.Length + (write.Value?.Length ?? 0)) <= MaxCommitBytes;
 
     private void EndGroup()

@@ -1,0 +1,27 @@
+using KvStore.Core;
+using KvStore.Wire;
+
+namespace KvStore.Node.Actors;
+
+/// <summary>
+/// Carries mutable state through a mailbox (docs/internals/event-loop.md#handovers). The sender stops changing the state when it
+/// sends the handover, and the receiver owns it from <see cref="Take"/> on. The state returns in a new handover. A message may
+/// derive from this class, so that it costs no second object.
+/// <para>Invariant: the state is taken at most once, so a repeated or misrouted message cannot give it two owners.</para>
+/// </summary>
+internal class Handover<TState>(TState state) : ILocalMessage
+    where TState : class
+{
+    private TState? _state = state;
+
+    /// <summary>Lets the holder of the message read the state, to decide where and when it is taken.</summary>
+    public TState Peek() => Present(_state);
+
+    public TState Take() => Present(Interlocked.Exchange(ref _state, null));
+
+    private static TState Present(TState? state)
+    {
+        Invariant.Check(state is not null, "the state of a handover is taken once");
+        return state;
+    }
+}
