@@ -1,5 +1,6 @@
 using KvStore.Core.Calls;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Simulator.Redis;
 using KvStore.Wire;

@@ -1,6 +1,7 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Wire;
 
