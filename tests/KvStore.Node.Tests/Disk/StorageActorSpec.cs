@@ -119,8 +119,8 @@ public sealed class StorageActorSpec : ActorSpec
         for (var i = 0; i < 100; i++)
         {
             outbox.Commit(new(writer, 1, _generation, Tag: i), KeyOf($"a{i}"), SetOf(1), []);
-            outbox.Tell(new StorageProtocol.Load(TestActor, 1, Partition, NameOf("cold"), KeyOf("cold")));
-            outbox.Tell(new StorageProtocol.Commit(new(writer, 1, _generation, i), [new(KeyOf($"b{i}"), BytesOf(2))], false));
+            outbox.Add(new StorageProtocol.Load(TestActor, 1, Partition, NameOf("cold"), KeyOf("cold")));
+            outbox.Add(new StorageProtocol.Commit(new(writer, 1, _generation, i), [new(KeyOf($"b{i}"), BytesOf(2))], false));
             outbox.Begin(_generation).Put(KeyOf("abandoned"), BytesOf(3));
         }
         outbox.Flush();
@@ -139,7 +139,7 @@ public sealed class StorageActorSpec : ActorSpec
     {
         var (outbox, other) = (new StorageOutbox(_storage), CreateTestProbe());
         outbox.Commit(new(TestActor, 1, _generation, Tag: 1), KeyOf("apple"), SetOf(1), []);
-        outbox.Tell(new StorageProtocol.Scan(TestActor, WriterId: 1, Tag: -1, Partition, Tenure));
+        outbox.Add(new StorageProtocol.Scan(TestActor, WriterId: 1, Tag: -1, Partition, Tenure));
         outbox.Commit(new(TestActor, 1, _generation, Tag: 2), KeyOf("pear"), SetOf(9), [new(KeyOf("apple"), Value: null)]);
         outbox.Commit(new(other.Ref, 1, _generation, Tag: 3, WantsLogged: true), KeyOf("plum"), SetOf(3), []);
         outbox.Flush();

@@ -14,7 +14,7 @@ namespace KvStore.Node.PartitionLogs;
 /// One session of a log with the storage actor: it turns stores into engine writes, and counts their completions in order. Owned
 /// by a <see cref="LogDriver"/>, which starts a new session whenever it opens its log.
 /// </summary>
-internal sealed class LogDisk(LogContext context, PartitionId partition, IActorRef self)
+internal sealed class LogDisk(LogContext context, StorageOutbox storage, PartitionId partition, IActorRef self)
 {
     /// <summary>
     /// The maximum number of batches to delete individually. A range delete slows every later read of the engine.
@@ -40,7 +40,7 @@ internal sealed class LogDisk(LogContext context, PartitionId partition, IActorR
     public StoredLog Cached => field ??= new StoredLog(context.Disk.Store, Keys) { MayBlock = false };
 
     /// <summary>Waits for the writes of earlier sessions. The storage actor's reply goes to <see cref="OnSettled"/>.</summary>
-    public void Begin() => context.Storage.Tell(new StorageProtocol.Settle(self, WriterId));
+    public void Begin() => storage.Add(new StorageProtocol.Settle(self, WriterId));
 
     public void OnSettled(StorageProtocol.Settled settled)
     {
@@ -48,18 +48,18 @@ internal sealed class LogDisk(LogContext context, PartitionId partition, IActorR
         Run(new LogJob.Open(this, new RowTally(context.Options.Extension)));
     }
 
-    public void Run(LogJob job) => context.Storage.Tell(job);
+    public void Run(LogJob job) => storage.Add(job);
 
     public void Store(LogEffect.Store store)
     {
         var ticket = new StorageProtocol.WriteTicket(self, WriterId, _generation, ++_issued);
-        var outbox = BytesOf(store.Changes) <= StorageOutbox.MaxCommitBytes ? context.Storage as StorageOutbox : null;
+        var outbox = BytesOf(store.Changes) <= StorageOutbox.MaxCommitBytes ? storage : null;
         var writes = new Writes(outbox?.Begin(_generation), outbox is null ? [] : null);
         Span<byte> buffer = stackalloc byte[KeyBufferBytes];
         for (var i = 0; i < store.Changes.Count; i++) Add(store.Changes[i], writes, buffer);
         writes.Add(new(Keys.State, store.State?.Encode()));
         if (outbox is not null) outbox.End(ticket, store.Synced);
-        else context.Storage.Tell(new StorageProtocol.Commit(ticket, writes.Listed!, store.Synced), ActorRefs.NoSender);
+        else storage.Add(new StorageProtocol.Commit(ticket, writes.Listed!, store.Synced));
     }
 
     /// <summary>

@@ -215,7 +215,7 @@ internal sealed class LogDriver : IHostedPart
     /// <summary>Begins a session. Its state is read once the writes of earlier sessions have completed.</summary>
     private void Open()
     {
-        _disk = new LogDisk(_context, _partition, _self);
+        _disk = new LogDisk(_context, _shard.Storage, _partition, _self);
         _postponed = new PostponedCalls(_context, _partition, _self, _timers, call => _log!.OnCall(call, _view));
         _courier = new OutboxCourier(_context, _self, _shard.Messages);
         (_log, _isOpening, _sealRequest) = (null, true, null);

@@ -3,11 +3,12 @@ using Akka.Event;
 using KvStore.Core.Identity;
 using KvStore.Node.Actors;
 using KvStore.Node.Clocks;
+using KvStore.Node.Disk;
 
 namespace KvStore.Node.PartitionLogs;
 
 /// <summary>What the logs of one <see cref="LogShardActor"/> share. They may use it only during a pass.</summary>
-/// <param name="Context">The node's context, with a storage address that collects the messages of a pass.</param>
+/// <param name="Context">The node's context.</param>
 /// <param name="Scheduler">The actor system's scheduler.</param>
 /// <param name="Logger">The shard's logger.</param>
 /// <param name="EvaluatorOf">Returns a partition's <see cref="EvaluatorActor"/>.</param>
@@ -16,6 +17,9 @@ internal sealed record LogShard(
 {
     /// <summary>Collects the messages of a pass for links, coordinators and clients.</summary>
     public MessageBatcher Messages { get; } = new();
+
+    /// <summary>Collects the messages of a pass for storage.</summary>
+    public StorageOutbox Storage { get; } = new(Context.Storage, Context.Disk);
 
     /// <summary>The time of the pass.</summary>
     public ClockReading Time { get; set; }

@@ -23,7 +23,6 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
     private static readonly TimeSpan ShortestSleep = TimeSpan.FromMilliseconds(1);
 
     private readonly LogShard _shard;
-    private readonly StorageOutbox _storage;
     private readonly List<PartitionId> _partitions;
     private readonly PartitionHost<LogDriver> _host;
     private readonly IActorRef?[] _evaluators;
@@ -34,8 +33,7 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
     public LogShardActor(LogContext context, int number)
     {
         var ring = context.Requests.Ring;
-        _storage = new StorageOutbox(context.Storage, context.Disk);
-        _shard = new LogShard(context with { Storage = _storage }, Context.System.Scheduler, Context.GetLogger(), EvaluatorOf)
+        _shard = new LogShard(context, Context.System.Scheduler, Context.GetLogger(), EvaluatorOf)
         {
             Events = Context.System.EventStream,
         };
@@ -61,7 +59,7 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(StorageProtocol.StorageRestarted));
         FindStored();
         OpenAfterRewind();
-        _storage.Flush();
+        _shard.Storage.Flush();
     }
 
     protected override void PostStop()
@@ -86,7 +84,7 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
         }
         finally
         {
-            _storage.Flush();
+            _shard.Storage.Flush();
             _shard.Messages.Flush();
         }
         if (_nextTick >= _wakesAt) return;
@@ -172,7 +170,7 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
             _host.Open(partition);
     }
 
-    private void FindStored() => _storage.Tell(new FindLogs(Self, _partitions), ActorRefs.NoSender);
+    private void FindStored() => _shard.Storage.Add(new FindLogs(Self, _partitions));
 
     private IActorRef EvaluatorOf(PartitionId partition) =>
         _evaluators[partition.Value] ??= Context.ActorOf(EvaluatorActor.Props(_shard.Context.Disk), $"evaluator-{partition}");

@@ -6,6 +6,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
@@ -109,10 +110,20 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
         // A node that has reported itself as drained can be removed at any moment, and the copy with it.
         if (!IsReady || IsAboutToLeave) Refuse(Core.Calls.Refusal.NotReady);
         else if (kept.All(copy => _table.TryKeep(copy.Hint, copy.Bytes, counts: true, Now, _effects)))
-            _context.Replicas.Tell(request, new HintedCopyRef(Sender, Self, kept));
+            _context.Replicas.Tell(request, ReplyAddressOf(kept, Sender, Self));
         else Refuse(Core.Calls.Refusal.Busy);
         Perform();
     }
+
+    /// <summary>This actor hears of a stored copy first, so that no consequence of the acknowledgment overtakes that.</summary>
+    private static CallbackRef ReplyAddressOf(CopyStored[] copies, IActorRef requester, IActorRef hints) => new(hints, reply =>
+    {
+        if (reply is ReplicaProtocol.ReplicaStored)
+        {
+            foreach (var stored in copies) hints.Tell(stored, ActorRefs.NoSender);
+        }
+        requester.Tell(reply, ActorRefs.NoSender);
+    });
 
     /// <summary>Records that a copy is stored. A delivery that read the previous state does not cover this copy.</summary>
     private void OnStored(CopyStored stored)

@@ -53,7 +53,7 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
 
     public void DiscardTime() => _hasTime = false;
 
-    public void TellStorage(object message) => _storage.Tell(message, ActorRefs.NoSender);
+    public void TellStorage(object message) => _storage.Add(message);
 
     public void Reply(Requester to, object reply)
     {

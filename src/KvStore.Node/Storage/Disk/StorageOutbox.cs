@@ -4,18 +4,17 @@ using Akka.Actor;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Node.Actors;
-using KvStore.Node.Addresses;
 using KvStore.Storage;
 
 namespace KvStore.Node.Disk;
 
 /// <summary>
-/// The address of the <see cref="StorageActor"/> for the partitions of one shard. It collects their messages in order, and sends
-/// those of a pass as one. Reads that must see the writes go with them, and the others go to the <see cref="DiskReaders"/>. Not
-/// thread-safe: only the shard may use it.
+/// Collects the messages of one shard's partitions for the <see cref="StorageActor"/> in order, and sends those of a pass as one.
+/// Reads that must see the writes go with them, and the others go to the <see cref="DiskReaders"/>. Not thread-safe: only the
+/// shard may use it.
 /// <para>Invariant: a commit that is begun and not ended leaves no record.</para>
 /// </summary>
-internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null) : MinimalActorRef
+internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
 {
     /// <summary>The limit on <see cref="SiblingSetCodec.MaxSize"/> in a group, and the size at which a group ends.</summary>
     public const int MaxStateBytes = 32 << 10;
@@ -31,10 +30,6 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null) : 
     private long _generation;
     private (int Count, int Bytes) _ended;
     private bool _wantsLogged, _synced;
-
-    public override ActorPath Path => storage.Path;
-
-    public override IActorRefProvider Provider => ((IInternalActorRef)storage).Provider;
 
     /// <summary>Commits a small state and the records that change with it, as a member of a <see cref="CommitGroup"/>.</summary>
     public void Commit(
@@ -81,7 +76,8 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null) : 
         _entries.Clear();
     }
 
-    protected override void TellInternal(object message, IActorRef? sender)
+    /// <summary>Adds a request, which names the recipient of its reply.</summary>
+    public void Add(object message)
     {
         if (message is StorageProtocol.Commit commit && JoinsGroup(commit))
         {
@@ -93,13 +89,13 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null) : 
         else
         {
             EndGroup();
-            _entries.Add(new Envelope(message, sender));
+            _entries.Add(new Envelope(message, ActorRefs.NoSender));
         }
     }
 
     /// <summary>A single shard gains nothing from encoding a list of writes.</summary>
     private bool JoinsGroup(StorageProtocol.Commit commit) =>
-        disk is { HasShards: true } && commit is { Ticket.ReplyTo: HostedAddress, Writes.Count: > 0 }
+        disk is { HasShards: true } && commit.Writes.Count > 0
         && commit.Writes.Sum(static write => (long)write.Key.Length + (write.Value?.Length ?? 0)) <= MaxCommitBytes;
 
     private void EndGroup()
