@@ -375,9 +375,9 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         {
             if (_isEnded || _system.WhenTerminated.IsCompleted)
                 return Task.FromException<T>(new ObjectDisposedException(nameof(KvClient)));
-            var reply = new AwaitedReply<T>(_actor, Timers, maxWait, message is ClientCall ? GraceSeconds : 0, cancelled);
+            var reply = new AwaitedReply<T>(message, Timers, maxWait, message is ClientCall ? GraceSeconds : 0, cancelled);
             if (!_ownsSystem) reply.FailWhen(_stopped);
-            (_shards?.For(message) ?? _actor).Tell(message, reply);
+            (_shards?.For(message) ?? _actor).Tell(reply, ActorRefs.NoSender);
             return reply.Task;
         }
         finally

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Client.Connection;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Clients;
 using KvStore.Node.Clocks;
@@ -94,7 +95,13 @@ internal static class ClientListener
     {
         var ports = node.Requests.Ports;
         var requests = new ClientOutcomes(queue, ports);
-        LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, SendLocally, node.Settings.Shards));
+        LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, Connect, node.Settings.Shards));
+
+        LocalNode.Send Connect(IActorRef client)
+        {
+            var replyTo = new CallbackRef(client, reply => client.Tell(reply, client));
+            return (request, startBy) => SendLocally(request, startBy, replyTo);
+        }
 
         void SendLocally(IWireMessage request, TimeSpan? startBy, IActorRef client)
         {

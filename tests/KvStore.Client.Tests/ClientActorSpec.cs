@@ -96,7 +96,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
             };
         });
 
-        var result = await client.Ask<StrongResult>(
+        var result = await client.Call<StrongResult>(
             new StrongCall(Rings.SomeKey, new RegisterCommand.Put(Encoding.UTF8.GetBytes("v")), Options.RequestTimeout));
 
         Assert.Equal([false, false, true], repeats);
@@ -111,7 +111,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         var asked = 0;
         AllAnswer(message => Interlocked.Increment(ref asked) <= 2 * Options.MaxAttempts ? NoBucket(message) : Stored(message));
 
-        var result = await client.Ask<WriteResult>(NewWrite(PutOptions.Default, TimeSpan.FromMinutes(1)) with { Key = NewKey });
+        var result = await client.Call<WriteResult>(NewWrite(PutOptions.Default, TimeSpan.FromMinutes(1)) with { Key = NewKey });
 
         Assert.Equal((WriteStatus.Done, 2 * Options.MaxAttempts + 1), (result.Status, result.Attempts));
     }
@@ -127,7 +127,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
             node.Ring = ring;
         }
 
-        var known = await client.Ask<ClientActor.RingKnown>(ClientActor.AskRing.Instance, Options.RequestTimeout);
+        var known = await client.Call<ClientActor.RingKnown>(ClientActor.AskRing.Instance, Options.RequestTimeout);
 
         Assert.Equal(ring.Epoch, known.Ring.Epoch);
     }
@@ -141,11 +141,11 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
             ? new ClientProtocol.BucketChanged(change.Request, ClientProtocol.BucketOutcome.Done, "", created.Epoch)
             : Interlocked.Increment(ref asked) == 1 ? NoBucket(message) : Stored(message));
         var create = new BucketChange.Create(NewKey.Bucket, BucketPolicy.Siblings, Quorum.OfMajorities(3));
-        await client.Ask<BucketResult>(new BucketCall(create, Options.RequestTimeout));
+        await client.Call<BucketResult>(new BucketCall(create, Options.RequestTimeout));
 
-        var listed = client.Ask<ClientActor.RingKnown>(ClientActor.AskRing.Instance, Options.RequestTimeout);
+        var listed = client.Call<ClientActor.RingKnown>(ClientActor.AskRing.Instance, Options.RequestTimeout);
         client.Tell(new ClientProtocol.RingReply(ring));
-        var result = await client.Ask<WriteResult>(NewWrite(PutOptions.Default, Options.RequestTimeout) with { Key = NewKey });
+        var result = await client.Call<WriteResult>(NewWrite(PutOptions.Default, Options.RequestTimeout) with { Key = NewKey });
         client.Tell(new ClientProtocol.RingReply(created));
 
         Assert.Equal((WriteStatus.Done, 2), (result.Status, result.Attempts));
@@ -163,7 +163,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
             return NoBucket(message);
         });
 
-        var result = await client.Ask<WriteResult>(NewWrite(PutOptions.Default, TimeSpan.FromMinutes(1)) with { Key = NewKey });
+        var result = await client.Call<WriteResult>(NewWrite(PutOptions.Default, TimeSpan.FromMinutes(1)) with { Key = NewKey });
 
         Assert.Equal(WriteStatus.NotDone, result.Status);
         Assert.StartsWith("There is no bucket 'new'", result.Problem, StringComparison.Ordinal);
@@ -271,7 +271,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         var (_, client) = Connected();
         var session = new KvSession();
         AllAnswer(message => message is ClientProtocol.Put ? Stored(message) : Got(message, 1, primaries: 2));
-        await client.Ask<WriteResult>(NewWrite(new PutOptions { Session = session }, Options.RequestTimeout));
+        await client.Call<WriteResult>(NewWrite(new PutOptions { Session = session }, Options.RequestTimeout));
 
         Assert.Equal(ReadStatus.BehindSession, (await Read(client, session)).Status);
     }
@@ -285,7 +285,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
             ? new ClientProtocol.PutDone(
                 put.Request, RequestResult.Unknown, PutReason.Timeout, Refusal.None, default, new Dot(Writer, 9))
             : Got(message, 1));
-        var written = await client.Ask<WriteResult>(NewWrite(new PutOptions { Session = session }, Options.RequestTimeout));
+        var written = await client.Call<WriteResult>(NewWrite(new PutOptions { Session = session }, Options.RequestTimeout));
 
         Assert.Equal(WriteStatus.Unknown, written.Status);
         Assert.Equal("v1", (await Read(client, session)).Text);
@@ -400,7 +400,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
         var client = Connected().Client;
         Assert.Same(CommandOutcome.NotYet, await Run(client));
         var expiring = new Core.StrongCalls.RegisterCommand.Put(new byte[1]) { ExpiresAt = 1 };
-        var refused = await client.Ask<StrongResult>(new StrongCall(Rings.SomeKey, expiring, TimeSpan.FromSeconds(60)));
+        var refused = await client.Call<StrongResult>(new StrongCall(Rings.SomeKey, expiring, TimeSpan.FromSeconds(60)));
         Assert.Equal((StrongStatus.NotDone, CommandOutcome.NotYet.Problem), (refused.Status, refused.Problem));
         Assert.All(_nodes, node => Assert.Empty(node.Asked));
     }
@@ -417,7 +417,7 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     private static Task<CommandOutcome> Run(IActorRef client, double seconds = 60) =>
-        client.Ask<CommandOutcome>(new CommandCall(Rings.SomeKey, new byte[1], TimeSpan.FromSeconds(seconds)));
+        client.Call<CommandOutcome>(new CommandCall(Rings.SomeKey, new byte[1], TimeSpan.FromSeconds(seconds)));
 
     /// <summary>Sends an invalid message, which makes the actor fail.</summary>
     private static void Fail(IActorRef client) => client.Tell(new ClientProtocol.RingReply(null!));
@@ -439,17 +439,17 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     private static Task<WriteResult> Write(IActorRef client, TimeSpan? timeout = null) =>
-        client.Ask<WriteResult>(NewWrite(PutOptions.Default, timeout ?? Options.RequestTimeout));
+        client.Call<WriteResult>(NewWrite(PutOptions.Default, timeout ?? Options.RequestTimeout));
 
     private static WriteCall NewWrite(PutOptions options, TimeSpan timeout) =>
         new(Rings.SomeKey, Encoding.UTF8.GetBytes("v"), options, timeout) { Mode = WriteMode.Overwrite };
 
     private static Task<ReadResult> Read(IActorRef client, KvSession? session, Quorum? quorum = null) =>
-        client.Ask<ReadResult>(
+        client.Call<ReadResult>(
             new ReadCall(Rings.SomeKey, new GetOptions { Session = session, Quorum = quorum }, Options.RequestTimeout));
 
     private static async Task<Ring> RingOf(IActorRef client) =>
-        (await client.Ask<ClientActor.RingKnown>(ClientActor.AwaitRing.Instance, Options.RequestTimeout)).Ring;
+        (await client.Call<ClientActor.RingKnown>(ClientActor.AwaitRing.Instance, Options.RequestTimeout)).Ring;
 
     private static ClientProtocol.PutDone Stored(IWireMessage message) => new(
         ((ClientProtocol.Put)message).Request, RequestResult.Done, PutReason.None, Refusal.None, default, new Dot(Writer, 9));

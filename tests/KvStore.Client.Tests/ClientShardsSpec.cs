@@ -20,7 +20,7 @@ public sealed class ClientShardsSpec : TestKit
             .ToList();
         Assert.All(calls, call => Assert.Same(TestActor, shards.For(call)));
 
-        node.SetResult(new LocalNode.Endpoint(Rings.Node(1), (_, _, _) => { }, Shards: 2));
+        node.SetResult(new LocalNode.Endpoint(Rings.Node(1), _ => (_, _) => { }, Shards: 2));
         for (var i = 0; i < 2; i++)
         {
             ring.Value = Rings.Of(3, ["a:1", "b:1", "c:1"]);

@@ -62,7 +62,7 @@ public sealed class ConnectionDeadlinesSpec : TestKit, IAsyncLifetime
         Assert.Equal(hasDeadline, Assert.Single(_started).StartBy is not null);
     }
 
-    private static Task<WriteResult> Write(IActorRef client, string value) => client.Ask<WriteResult>(
+    private static Task<WriteResult> Write(IActorRef client, string value) => client.Call<WriteResult>(
         new WriteCall(Rings.SomeKey, System.Text.Encoding.UTF8.GetBytes(value), PutOptions.Default, Patience)
         {
             Mode = WriteMode.Overwrite,

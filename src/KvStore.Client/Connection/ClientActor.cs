@@ -50,7 +50,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private readonly ClusterBinding _binding;
 
     /// <summary>The calls that arrived before the first ring.</summary>
-    private readonly List<(ClientCall Call, IActorRef Requester, TimeSpan Deadline)> _early = [];
+    private readonly List<(ClientCall Call, IQuestion Requester, TimeSpan Deadline)> _early = [];
     private readonly SlowNodes _slow = new();
     private readonly SiteOrder _sites;
     private readonly LocalNode? _local;
@@ -60,7 +60,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private readonly RetryBudget _budget;
     private readonly Dictionary<RequestId, PendingCall> _calls = [];
     private readonly PriorityQueue<RequestId, TimeSpan> _due = new();
-    private readonly List<IActorRef> _awaitRing = [], _askRing = [];
+    private readonly List<IQuestion> _awaitRing = [], _askRing = [];
     private readonly List<RunEffect> _effects = [];
     private readonly Random _random;
     private readonly ulong _session = NewSession(Context.System);
@@ -95,27 +95,21 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         login ??= new ClientLogin(options, SystemRuntime.Of(Context.System).Timers);
         _nodeRoutes = new ClientRoutes(Context, contacts, local, options.AttemptTimeout, login);
         local?.Ready.PipeTo(Self, success: _ => LookForRing.Instance);
-        Receive<ClientCall>(call => OnCall(call, Sender));
-        Receive<NodeRoute.Replies>(replies => Array.ForEach(replies.All, OnAnswer));
+        Receive<IQuestion>(OnQuestion);
+        Receive<NodeRoute.Replies>(OnReplies);
         Receive<NodeRoute.Gathered>(gathered => gathered.Route.Flush());
         Receive<NodeRoute.Changed>(OnRouteChanged);
         Receive<NodeRoute.NotLoggedIn>(OnNotLoggedIn);
-        Receive<ClientProtocol.RingReply>(m => OnRing(m.Ring));
-        Receive<ClientConnectionProtocol.Pong>(OnPong);
-        Receive<IWireMessage>(OnAnswer);
+        Receive<IWireMessage>(message => OnMessage(message, _nodeRoutes.AddressOf(Sender)));
         Receive<Wake>(_ => OnWake());
         Receive<CheckNodes>(_ => OnCheckNodes());
         Receive<LookForRing>(_ => Look());
-        Receive<AwaitRing>(_ => OnAwaitRing());
-        Receive<AskRing>(_ => OnAskRing());
         Receive<End>(_ => OnEnd());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
-
-    private NodeId? SendingNode => _routes?.NodeAt(Sender.Path.Address);
 
     /// <param name="options">The client's options.</param>
     /// <param name="contacts">The contact points.</param>
@@ -135,7 +129,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>Ends all pending calls, also on a restart, because this client will never receive their replies.</summary>
     protected override void PostStop()
     {
-        foreach (var pending in _calls.Values) pending.Requester.Tell(pending.ResultIfLost());
+        foreach (var pending in _calls.Values) pending.Requester.Answer(pending.ResultIfLost());
         FailEarly(TimeSpan.MaxValue);
         _nodeRoutes.End();
     }
@@ -143,16 +137,27 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <summary>Stops the actor. All earlier calls get a result, and no new calls arrive.</summary>
     private void OnEnd()
     {
-        var disposed = new Status.Failure(new ObjectDisposedException(nameof(KvClient)));
-        foreach (var waiting in _awaitRing.Concat(_askRing)) waiting.Tell(disposed);
+        var disposed = new ObjectDisposedException(nameof(KvClient));
+        foreach (var waiting in _awaitRing.Concat(_askRing)) waiting.Fail(disposed);
         Context.Stop(Self);
     }
 
-    private void OnCall(ClientCall call, IActorRef requester)
+    private void OnQuestion(IQuestion question)
+    {
+        switch (question.Subject)
+        {
+            case ClientCall call: OnCall(call, question); break;
+            case AwaitRing: OnAwaitRing(question); break;
+            case AskRing: OnAskRing(question); break;
+            default: Unhandled(question.Subject); break;
+        }
+    }
+
+    private void OnCall(ClientCall call, IQuestion requester)
     {
         if (_calls.Count + _early.Count >= _options.MaxInFlight)
         {
-            requester.Tell(BusyResultOf(call));
+            requester.Answer(BusyResultOf(call));
             return;
         }
         if (_routes is null)
@@ -165,14 +170,14 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         // Nodes of earlier releases serve at lower cluster versions, where they would ignore a command or an expiry.
         if (call is CommandCall or StrongCall { Command.ExpiresAt: not 0 } && _routes.Ring.Level < ClusterVersion.Objects)
         {
-            requester.Tell(call is CommandCall
+            requester.Answer(call is CommandCall
                 ? CommandOutcome.NotYet
                 : new StrongResult { Status = StrongStatus.NotDone, Problem = CommandOutcome.NotYet.Problem });
             return;
         }
         if (call is WatchCall && _routes.Ring.Level < ClusterVersion.V4)
         {
-            requester.Tell(new WatchResult(Refusal: AnnouncementProtocol.Watch.NotYet));
+            requester.Answer(new WatchResult(Refusal: AnnouncementProtocol.Watch.NotYet));
             return;
         }
         var now = Now;
@@ -190,7 +195,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     {
         foreach (var (call, requester, deadline) in _early)
         {
-            if (deadline <= now) requester.Tell(NotConnectedYet.ResultOf(call, _notConnected()));
+            if (deadline <= now) requester.Answer(NotConnectedYet.ResultOf(call, _notConnected()));
         }
         _early.RemoveAll(early => early.Deadline <= now);
     }
@@ -199,8 +204,8 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private void FailIfRefused()
     {
         if (_nodeRoutes.Refusal is not { } refusal) return;
-        foreach (var (call, requester, _) in _early) requester.Tell(NotConnectedYet.ResultOf(call, refusal));
-        foreach (var waiting in _awaitRing.Concat(_askRing)) waiting.Tell(new Status.Failure(new KvException(refusal)));
+        foreach (var (call, requester, _) in _early) requester.Answer(NotConnectedYet.ResultOf(call, refusal));
+        foreach (var waiting in _awaitRing.Concat(_askRing)) waiting.Fail(new KvException(refusal));
         _early.Clear();
         _awaitRing.Clear();
         _askRing.Clear();
@@ -252,19 +257,31 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         return new RequestRun(order, limits, _budget, _isSlow, _random.NextDouble());
     }
 
-    private void OnAnswer(IWireMessage answer)
+    private void OnReplies(NodeRoute.Replies replies)
     {
-        (Sender as NodeRoute)?.OnHeard();
-        if (ReplyVerdict.Of(answer) is { } verdict) OnVerdict(verdict);
+        foreach (var message in replies.All)
+        {
+            // The route counts a pong itself, and only if it came on the present connection.
+            if (message is not ClientConnectionProtocol.Pong) replies.Route.OnHeard();
+            OnMessage(message, replies.Route.Address);
+        }
+    }
+
+    private void OnMessage(IWireMessage message, Address sender)
+    {
+        if (message is ClientProtocol.RingReply reply) OnRing(reply.Ring, sender);
+        else if (message is ClientConnectionProtocol.Pong pong) OnPong(pong, sender);
+        else if (ReplyVerdict.Of(message) is { } verdict) OnVerdict(verdict, sender);
     }
 
     /// <summary>Another node may accept the login, or may have accepted it before the password was changed.</summary>
     private void OnNotLoggedIn(NodeRoute.NotLoggedIn refused) => OnVerdict(
-        new ReplyVerdict(new ClientProtocol.BadRequest(refused.Request, refused.Reason), IsFinal: false, MayBeApplied: false));
+        new ReplyVerdict(new ClientProtocol.BadRequest(refused.Request, refused.Reason), IsFinal: false, MayBeApplied: false),
+        refused.Route.Address);
 
-    private void OnVerdict(ReplyVerdict verdict)
+    private void OnVerdict(ReplyVerdict verdict, Address sender)
     {
-        var (answer, from, now) = (verdict.Answer, SendingNode, Now);
+        var (answer, from, now) = (verdict.Answer, _routes?.NodeAt(sender), Now);
         if (from is { } node && answer is not AnnouncementProtocol.Watched) _slow.OnReply(node, now);
         if (from is { } failed && !verdict.IsFinal && _routes!.Ring.HasSites) _slow.OnFailed(failed);
         if (!_calls.TryGetValue(verdict.Request, out var pending)) return;
@@ -307,7 +324,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         }
         var revocable = new RevocableRequest(request, _routes!.HasDeadlines ? send.StartBy : null);
         if (_routes.HasDeadlines || request is ClientProtocol.RunCommand) pending.Run.SetWithdraw(revocable.TryWithdraw);
-        _routes.Coordinator(send.Node)?.Tell(revocable);
+        _routes.Coordinator(send.Node)?.Send(revocable);
         // A watch's wait for a change does not mean that the node is slow.
         if (pending.Call is WatchCall)
         {
@@ -338,7 +355,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         if (result is null) return; // The read continues with another run.
         _calls.Remove(pending.Id);
         if (last?.Answer is ClientProtocol.BucketChanged changed) _changedIn.Raise(changed.Epoch);
-        pending.Requester.Tell(result);
+        pending.Requester.Answer(result);
         if (pending.Call is BucketCall) AskAnyForRing(_routes!.Ring.Epoch);
     }
 
@@ -466,9 +483,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             Finish(pending, last: null);
     }
 
-    private void OnPong(ClientConnectionProtocol.Pong pong)
+    private void OnPong(ClientConnectionProtocol.Pong pong, Address sender)
     {
-        if (SendingNode is { } node) _slow.OnPong(node, pong.SentAt, pong.Storage, Now);
+        if (_routes?.NodeAt(sender) is { } node) _slow.OnPong(node, pong.SentAt, pong.Storage, Now);
     }
 
     private void FollowSites(Ring ring)
@@ -483,19 +500,18 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         if (_askRing.Count == 0) Timers.Cancel(AskRing.Instance);
         var ask = new ClientProtocol.GetRing(_routes is null || _askRing.Count > 0 ? RingEpoch.None : _routes.Ring.Epoch);
         var round = _round++;
-        if (_routes?.Any(round) is { } member && round % OfContacts != 0) member.Tell(ask);
+        if (_routes?.Any(round) is { } member && round % OfContacts != 0) member.Send(ask);
         else _nodeRoutes.AskContacts(ask);
     }
 
-    private void OnRing(Ring ring)
+    private void OnRing(Ring ring, Address sender)
     {
-        (Sender as NodeRoute)?.OnHeard();
         if (!_binding.Admits(ring.Cluster)) return;
-        if (SendingNode is { } node) _slow.OnRing(node, Now);
+        if (_routes?.NodeAt(sender) is { } node) _slow.OnRing(node, Now);
         if (_routes is null || ring.Epoch > _routes.Ring.Epoch) Follow(ring);
-        _ringSource = SendingNode ?? _ringSource;
+        _ringSource = _routes?.NodeAt(sender) ?? _ringSource;
         if (_changedIn.Value > _routes!.Ring.Epoch) return;
-        foreach (var waiting in _askRing) waiting.Tell(new RingKnown(_routes.Ring));
+        foreach (var waiting in _askRing) waiting.Answer(new RingKnown(_routes.Ring));
         _askRing.Clear();
     }
 
@@ -512,7 +528,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
             ring,
             member => ContactPoint.TryParse(member.Address, _clusterName, _protocol, out var address, out _) ? address : null));
         FollowSites(ring);
-        foreach (var waiting in _awaitRing) waiting.Tell(new RingKnown(ring));
+        foreach (var waiting in _awaitRing) waiting.Answer(new RingKnown(ring));
         _awaitRing.Clear();
         var now = Now;
         FailEarly(now);
@@ -522,32 +538,32 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Replies with a ring freshly fetched from a node, even if it has not changed.</summary>
-    private void OnAskRing()
+    private void OnAskRing(IQuestion requester)
     {
         // The members that are asked first may all be down or starting.
         if (_askRing.Count == 0) Timers.StartPeriodicTimer(AskRing.Instance, LookForRing.Instance, LookEvery);
-        Await(_askRing);
+        Await(requester, _askRing);
         for (var i = 0; i < AskedForRing; i++) AskAnyForRing(RingEpoch.None);
         FailIfRefused();
     }
 
-    private void AskAnyForRing(RingEpoch known) => _routes?.Any(_round++)?.Tell(new ClientProtocol.GetRing(known));
+    private void AskAnyForRing(RingEpoch known) => _routes?.Any(_round++)?.Send(new ClientProtocol.GetRing(known));
 
-    private void OnAwaitRing()
+    private void OnAwaitRing(IQuestion requester)
     {
-        if (_routes is { } routes) Sender.Tell(new RingKnown(routes.Ring));
+        if (_routes is { } routes) requester.Answer(new RingKnown(routes.Ring));
         else
         {
-            Await(_awaitRing);
+            Await(requester, _awaitRing);
             FailIfRefused();
         }
     }
 
     /// <summary>While no node answers, the oldest requesters have long timed out.</summary>
-    private void Await(List<IActorRef> requesters)
+    private void Await(IQuestion requester, List<IQuestion> requesters)
     {
         if (requesters.Count > 2 * _options.MaxInFlight) requesters.RemoveRange(0, _options.MaxInFlight);
-        requesters.Add(Sender);
+        requesters.Add(requester);
     }
 
     /// <summary>Creates a unique session id from the actor system's UID, the time and a random number.</summary>

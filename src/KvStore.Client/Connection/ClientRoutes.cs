@@ -54,7 +54,7 @@ internal sealed class ClientRoutes(
         foreach (var address in addresses)
         {
             if (!_contacts.TryGetValue(address, out var contact)) _contacts[address] = contact = ToContact(address);
-            contact.Tell(ask, context.Self);
+            contact.Send(ask);
         }
     }
 
@@ -87,6 +87,13 @@ internal sealed class ClientRoutes(
                 : To(place.Address, ClientHandshake.For(ring.Cluster, place.Node), RemotingTo(place.Address, ring.Cluster));
         }
         return _nodes.ToDictionary(known => known.Key.Node, known => known.Value);
+    }
+
+    /// <summary>Returns the node that has sent a message which did not arrive on a direct connection.</summary>
+    public Address AddressOf(IActorRef sender)
+    {
+        var isFromLocalNode = local is not null && ReferenceEquals(sender, context.Self);
+        return isFromLocalNode ? local!.Address : sender.Path.Address;
     }
 
     public void End()
@@ -124,22 +131,22 @@ internal sealed class ClientRoutes(
     /// <summary>The route drops the messages for any other node that once had this address.</summary>
     private NodeRoute ToLocalNode(NodeId? node)
     {
-        IActorRef? replyTo = null;
-        var route = To(local!.Address, call: "", connections: null, (message, startBy) =>
+        var client = context.Self;
+        LocalNode.Send? send = null;
+        return To(local!.Address, call: "", connections: null, (message, startBy) =>
         {
-            if (local.Ready.IsCompletedSuccessfully && (node is null || IsLocal(node.Value)))
-                local.Ready.Result.Send(message, startBy, replyTo!);
+            var isForThisNode = node is null || IsLocal(node.Value);
+            if (!local.Ready.IsCompletedSuccessfully || !isForThisNode) return;
+            send ??= local.Ready.Result.Connect(client);
+            send(message, startBy);
         });
-        replyTo = new Replies(context.Self, route);
-        return route;
     }
 
     private NodeRoute To(Address address, string call, Connector? connections, Action<IWireMessage, TimeSpan?> byActor)
     {
         var scheduler = context.System.Scheduler;
         return new NodeRoute(
-            context.Self, ActorPath.Parse(address + Coordinator), call, connections, login, new RouteState(silence),
-            () => scheduler.MonotonicClock, byActor);
+            context.Self, address, call, connections, login, new RouteState(silence), () => scheduler.MonotonicClock, byActor);
     }
 
     /// <summary>
@@ -151,15 +158,5 @@ internal sealed class ClientRoutes(
         _clusterClient ??= context.ActorOf(ClusterClient.Props(ClusterClientSettings.Create(context.System).WithInitialContacts(
             [.. contacts.Select(address => ActorPath.Parse($"{address}/system/receptionist"))])), "cluster-client");
         _clusterClient.Tell(new ClusterClient.Send(Coordinator, ask, localAffinity: true), context.Self);
-    }
-
-    /// <summary>Passes the local node's replies to the client, with their route as the sender.</summary>
-    private sealed class Replies(IActorRef client, NodeRoute route) : MinimalActorRef
-    {
-        public override ActorPath Path => client.Path;
-
-        public override IActorRefProvider Provider => route.Provider;
-
-        protected override void TellInternal(object message, IActorRef? sender) => client.Tell(message, route);
     }
 }

@@ -16,7 +16,7 @@ internal sealed class CoordinatorRefs
     public CoordinatorRefs(Ring ring, IReadOnlyDictionary<NodeId, NodeRoute> coordinators)
     {
         (Ring, _coordinators) = (ring, coordinators);
-        foreach (var (node, coordinator) in coordinators) _nodes[coordinator.Path.Address] = node;
+        foreach (var (node, coordinator) in coordinators) _nodes[coordinator.Address] = node;
         _order = [.. _coordinators.Keys.Order()];
     }
 

@@ -52,10 +52,13 @@ internal sealed class LocalNode(ActorSystem system) : IExtension
         _ready.TrySetResult(endpoint);
     }
 
+    /// <summary>Sends a request, with the time from which it must not start.</summary>
+    public delegate void Send(IWireMessage request, TimeSpan? startBy);
+
     /// <param name="Node">The node's id.</param>
-    /// <param name="Send">Takes a request, the time from which it must not start, and the receiver of the reply.</param>
+    /// <param name="Connect">Connects a client's actor, which receives the replies with itself as their sender.</param>
     /// <param name="Shards">The number of the node's shards.</param>
-    public sealed record Endpoint(NodeId Node, Action<IWireMessage, TimeSpan?, IActorRef> Send, int Shards = 1);
+    public sealed record Endpoint(NodeId Node, Func<IActorRef, Send> Connect, int Shards = 1);
 
     internal sealed class Provider : ExtensionIdProvider<LocalNode>
     {

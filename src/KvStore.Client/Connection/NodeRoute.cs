@@ -7,15 +7,15 @@ using KvStore.Wire;
 namespace KvStore.Client.Connection;
 
 /// <summary>
-/// The client's route to one node, exposed as an actor reference. Messages sent to it travel as its <see cref="RouteState"/>
-/// decides, and the node's replies reach the client's actor with this reference as their sender.
+/// The client's route to one node. Messages travel as its <see cref="RouteState"/> decides, and those that arrive on its
+/// connection reach the client's actor as <see cref="Replies"/>.
 /// <para>Owned by the client's actor, which passes <see cref="Changed"/> to <see cref="On"/>. Only the connection's read loop
 /// runs on other threads.</para>
 /// <para>Invariant: a request with a deadline is sent on a connection only when the node's clock is known from that
 /// connection.</para>
 /// </summary>
 /// <param name="client">The client's actor.</param>
-/// <param name="node">The path of the node's coordinator.</param>
+/// <param name="node">The node's address.</param>
 /// <param name="call">The target name to request when connecting.</param>
 /// <param name="connections">Opens direct connections; null if the actor system's transport does not support them.</param>
 /// <param name="login">Logs in on each new connection.</param>
@@ -23,9 +23,8 @@ namespace KvStore.Client.Connection;
 /// <param name="clock">The monotonic clock.</param>
 /// <param name="byActor">Sends a message through Akka.Remote, or with its deadline to a node in this actor system.</param>
 internal sealed class NodeRoute(
-    IActorRef client, ActorPath node, string call, Connector? connections, ClientLogin login, RouteState state,
+    IActorRef client, Address node, string call, Connector? connections, ClientLogin login, RouteState state,
     Func<TimeSpan> clock, Action<IWireMessage, TimeSpan?> byActor)
-        : MinimalActorRef
 {
     /// <summary>
     /// The send queue's limit in bytes. It exceeds the largest request; a peer that stops reading is disconnected.
@@ -49,9 +48,7 @@ internal sealed class NodeRoute(
     private RemoteClock _nodeClock = new();
     private bool _hasEnded;
 
-    public override ActorPath Path => node;
-
-    public override IActorRefProvider Provider => ((IInternalActorRef)client).Provider;
+    public Address Address => node;
 
     /// <inheritdoc cref="RouteState.IsActive"/>
     public bool IsActive => state.IsActive;
@@ -79,8 +76,7 @@ internal sealed class NodeRoute(
     public void OnHeard() => state.OnHeard();
 
     /// <summary>Sends a ping or, if the node or the route has no pings, requests the ring.</summary>
-    public void Probe(bool hasPings) =>
-        TellInternal(hasPings ? new ClientConnectionProtocol.Ping(clock()) : AnyRing, ActorRefs.NoSender);
+    public void Probe(bool hasPings) => Send(hasPings ? new ClientConnectionProtocol.Ping(clock()) : AnyRing);
 
     public void On(Changed change)
     {
@@ -122,9 +118,14 @@ internal sealed class NodeRoute(
         for (var left = _waiting.Count; left > 0; left--) Say(_waiting.Dequeue());
     }
 
-    protected override void TellInternal(object message, IActorRef? sender)
+    public void Send(IWireMessage message)
     {
-        if (message is IWireMessage or RevocableRequest && !_hasEnded) Say(message);
+        if (!_hasEnded) Say(message);
+    }
+
+    public void Send(RevocableRequest request)
+    {
+        if (!_hasEnded) Say(request);
     }
 
     private void Say(object message)
@@ -159,8 +160,9 @@ internal sealed class NodeRoute(
                 SendByRemoting(message);
                 break;
             default:
-                if (Refusal is not null && message is RevocableRequest request)
-                    client.Tell(new NotLoggedIn(WireCodec.RequestOf(WireCodec.EncodeNumbered(request.Take()!)), Refusal), this);
+                if (Refusal is null || message is not RevocableRequest request) break;
+                var id = WireCodec.RequestOf(WireCodec.EncodeNumbered(request.Take()!));
+                client.Tell(new NotLoggedIn(this, id, Refusal), ActorRefs.NoSender);
                 break;
         }
     }
@@ -217,7 +219,7 @@ internal sealed class NodeRoute(
 
     private async Task OpenConnection(Connector connector)
     {
-        var (result, refusal) = await login.LogIn(await connector.OpenConnection(node.Address, call, Room), node.Address);
+        var (result, refusal) = await login.LogIn(await connector.OpenConnection(node, call, Room), node);
         client.Tell(new Changed.Answered(this, result, refusal), ActorRefs.NoSender);
     }
 
@@ -237,7 +239,7 @@ internal sealed class NodeRoute(
 
     private void PassOn(List<IWireMessage> replies)
     {
-        if (replies.Count > 0) client.Tell(new Replies([.. replies]), this);
+        if (replies.Count > 0) client.Tell(new Replies(this, [.. replies]), ActorRefs.NoSender);
         replies.Clear();
     }
 
@@ -259,8 +261,9 @@ internal sealed class NodeRoute(
                 client.Tell(new Changed.ClockRead(this, connection, pong.NodeTime, pong.SentAt), ActorRefs.NoSender);
             else if (message is ClientConnectionProtocol.Expired expired)
                 client.Tell(new Changed.ClockRead(this, connection, expired.NodeTime, PingedAt: null), ActorRefs.NoSender);
-            if (message is not ClientConnectionProtocol.LoginRefused refused) client.Tell(message, this);
-            else if (login.RefusalOf(refused, node.Address) is { } reason)
+            if (message is not ClientConnectionProtocol.LoginRefused refused)
+                client.Tell(new Replies(this, [message]), ActorRefs.NoSender);
+            else if (login.RefusalOf(refused, node) is { } reason)
                 client.Tell(new Changed.Refused(this, connection, reason), ActorRefs.NoSender);
             // New requests need a new connection. This one still delivers the replies to earlier ones.
             else client.Tell(new Changed.Lost(this, connection), ActorRefs.NoSender);
@@ -271,14 +274,14 @@ internal sealed class NodeRoute(
         }
     }
 
-    /// <summary>The results that one read of the socket has brought.</summary>
-    internal sealed record Replies(IWireMessage[] All) : ILocalMessage;
+    /// <summary>Messages that one read of the socket has brought.</summary>
+    internal sealed record Replies(NodeRoute Route, IWireMessage[] All) : ILocalMessage;
 
     /// <summary>Asks the client's actor to call <see cref="Flush"/>.</summary>
     internal sealed record Gathered(NodeRoute Route) : ILocalMessage;
 
     /// <summary>A request was not sent, because the node has refused the login.</summary>
-    internal sealed record NotLoggedIn(RequestId Request, string Reason) : ILocalMessage;
+    internal sealed record NotLoggedIn(NodeRoute Route, RequestId Request, string Reason) : ILocalMessage;
 
     /// <summary>A connection event, sent to the client's actor.</summary>
     internal abstract record Changed(NodeRoute Route) : INoSerializationVerificationNeeded

@@ -1,4 +1,4 @@
-using Akka.Actor;
+using KvStore.Client.Connection;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -7,15 +7,15 @@ using KvStore.Wire;
 
 namespace KvStore.Client.Requests;
 
-/// <summary>A call in progress. Owned by the <see cref="Connection.ClientActor"/>.</summary>
+/// <summary>A call in progress. Owned by the <see cref="ClientActor"/>.</summary>
 internal sealed class PendingCall(
-    ClientCall call, RequestId id, IActorRef requester, TimeSpan began, TimeSpan deadline, RequestRun run)
+    ClientCall call, RequestId id, IQuestion requester, TimeSpan began, TimeSpan deadline, RequestRun run)
 {
     public ClientCall Call { get; set; } = call;
 
     public RequestId Id { get; } = id;
 
-    public IActorRef Requester { get; } = requester;
+    public IQuestion Requester { get; } = requester;
 
     public TimeSpan Began { get; } = began;
 
@@ -36,7 +36,7 @@ internal sealed class PendingCall(
     public int Rounds { get; set; }
 
     /// <summary>The route on which the request of a watch waits; null for other calls.</summary>
-    public Connection.NodeRoute? WatchRoute { get; set; }
+    public NodeRoute? WatchRoute { get; set; }
 
     public int Attempts => AttemptsBefore + Run.Attempts;
 
