@@ -158,7 +158,7 @@ internal sealed class ReplicaHost(
         disk.Send(new StorageProtocol.ListStates(owner.Self, disk.WriterId, _lastListing, partition, filter));
     }
 
-    /// <summary>The services of the <see cref="ReplicaServer"/>.</summary>
+    /// <summary>The services of the <see cref="ReplicaSession"/>.</summary>
     /// <param name="Self">Receives the replies.</param>
     /// <param name="Timers">The replica's timers.</param>
     /// <param name="Events">The node's event stream.</param>

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core;
 using KvStore.Core.Buckets;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
@@ -27,6 +28,8 @@ internal sealed class ReplicaLifecycle(IActorRef self, Backlog queued)
 
     public bool IsOpen => !IsOpening && !IsClosing && !IsDeleting;
 
+    public bool HasRoom => queued.Count < MaxQueued;
+
     public void BeginOpening() => (IsOpening, _ringAfterDeletion, _unsentDeletion) = (true, null, null);
 
     public void EndOpening() => IsOpening = false;
@@ -52,12 +55,10 @@ internal sealed class ReplicaLifecycle(IActorRef self, Backlog queued)
         return ring;
     }
 
-    /// <summary>Queues a request. Returns false if the queue is full.</summary>
-    public bool TryQueue(object request, Requester from)
+    public void Queue(object request, Requester from)
     {
-        if (queued.Count >= MaxQueued) return false;
+        Invariant.Check(HasRoom, "a request is queued only while there is room");
         queued.Add(request, from);
-        return true;
     }
 
     /// <summary>Sends the queued requests to the replica again, with their original senders.</summary>

@@ -145,7 +145,7 @@ internal sealed class ReplicaShardActor : UntypedActor
         if (_host.Find(partition) is not { IsLent: false } slot) return false;
         var hasReplied = slot.Run(
             new KeyToRead(epoch, key, from),
-            static (replica, in read) => replica.TryReplyWithBytes(read.Epoch, read.Key, read.From));
+            static (replica, in read) => replica.Requests.TryReplyWithBytes(read.Epoch, read.Key, read.From));
         return hasReplied ?? false;
     }
 
@@ -219,7 +219,7 @@ internal sealed class ReplicaShardActor : UntypedActor
     {
         // A replica that fails on a worker restarts there, and must not use the shard's pass.
         var slot = new ReplicaSlot(hosted, failed?.Slot.Pass ?? _pass);
-        var replica = new ReplicaServer(_context, slot, _system, _parent, _log);
+        var replica = new ReplicaServer(_context, new ReplicaComponents(_context, slot, _system, _parent, _log));
         replica.Open();
         return replica;
     }

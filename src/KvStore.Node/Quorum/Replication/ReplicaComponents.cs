@@ -1,0 +1,85 @@
+using Akka.Actor;
+using Akka.Event;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Data;
+using KvStore.Node.AntiEntropy;
+using KvStore.Node.Clocks;
+using KvStore.Node.Listing;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>Creates and connects the components of one replica. Owned by a <see cref="ReplicaServer"/>.</summary>
+internal sealed class ReplicaComponents
+{
+    public ReplicaComponents(ReplicaContext context, ReplicaSlot slot, ActorSystem system, IActorRef parent, ILoggingAdapter log)
+    {
+        var partition = slot.Address.Partition;
+        var events = system.EventStream;
+        var clock = new PartitionClock(NodeClock.Get(system), context.Current, context.Peers, partition);
+        Partition = partition;
+        Slot = slot;
+        Session = new ReplicaSession(context, this);
+        Calls = new ReplicaCalls(slot);
+        Lifecycle = new ReplicaLifecycle(slot.Address, slot.Postponed);
+        Disk = new ReplicaDisk(context, partition, slot);
+        Counts = new PartitionCounts(context, partition, slot, DataKeys.StateCounts(partition), Disk.Write);
+        Names = new NameIndex(context, partition, Disk.Send, Disk.ReadNames, (records, done) => Host!.Write(records, done));
+        Driver = new ReplicaDriver(context, slot, Disk, Counts, Names, Calls, clock, Session.BeginFetch, log);
+        Reporter = new ReplicaReporter(partition, context.Disk, parent, events);
+        var owner = new ReplicaHost.Owner(slot.Address, slot.Timers, events, Session.Perform, Session.WhenOpen);
+        Host = new ReplicaHost(context, partition, Driver, Disk, Calls, owner);
+        Fill = new ReplicaFill(context, partition, Driver, Calls, Counts, Names);
+        Closing = new ReplicaClosing(Host, context.Settings.AntiEntropy, context.Current);
+        Exchanges = new ReplicaExchanges(Host, context.Settings.AntiEntropy, context.Peers) { Fill = Fill, Closing = Closing };
+        Reaping = new ReplicaReaping(Host, context.Settings.AntiEntropy) { Closing = Closing };
+        Retirement = new ReplicaRetirement(Host, context.Settings.AntiEntropy);
+        Fetches = new ReplicaFetches(Host, context, slot.Address, Host.WritePages);
+        Repair = new ReplicaRepair(context, partition, Disk, Driver, slot.Timers);
+        Sources = new CellSources(Host, context.Disk.Store);
+        Reservations = new ReplicaReservations(Host, context, slot.Address);
+        Voting = new ReplicaVoting(context, slot.Address, Driver, Calls);
+    }
+
+    public PartitionId Partition { get; }
+
+    public ReplicaSlot Slot { get; }
+
+    public ReplicaSession Session { get; }
+
+    public ReplicaCalls Calls { get; }
+
+    public ReplicaLifecycle Lifecycle { get; }
+
+    public ReplicaDisk Disk { get; }
+
+    public PartitionCounts Counts { get; }
+
+    public NameIndex Names { get; }
+
+    public ReplicaDriver Driver { get; }
+
+    public ReplicaReporter Reporter { get; }
+
+    public ReplicaHost Host { get; }
+
+    public ReplicaExchanges Exchanges { get; }
+
+    public ReplicaReaping Reaping { get; }
+
+    public ReplicaRetirement Retirement { get; }
+
+    public ReplicaClosing Closing { get; }
+
+    public ReplicaFetches Fetches { get; }
+
+    public ReplicaFill Fill { get; }
+
+    public CellSources Sources { get; }
+
+    public ReplicaRepair Repair { get; }
+
+    public ReplicaReservations Reservations { get; }
+
+    public ReplicaVoting Voting { get; }
+}

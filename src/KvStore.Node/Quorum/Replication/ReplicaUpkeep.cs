@@ -1,0 +1,123 @@
+using Akka.Actor;
+using KvStore.Core.AntiEntropy;
+using KvStore.Core.Calls;
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
+using KvStore.Node.AntiEntropy;
+using KvStore.Node.Transactions;
+using KvStore.Wire;
+using static KvStore.Node.Replication.ReplicaMessages;
+
+namespace KvStore.Node.Replication;
+
+/// <summary>
+/// Passes the messages of background work to the components that do it: handoff, anti-entropy, reaping, fetches and the recovery
+/// of reservations. Most are ignored while the replica is not open. Owned by a <see cref="ReplicaServer"/>; not thread-safe.
+/// </summary>
+internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents parts, ReplicaSession session, ReplicaGate gate)
+{
+    private Replica Replica => parts.Driver.Replica;
+
+    private List<ReplicaEffect> Effects => parts.Driver.Effects;
+
+    public void Handle(object message, Requester from)
+    {
+        var sender = from.ReplyTo;
+        switch (message)
+        {
+            case ReplicaProtocol.AskCells m: OnCellsRequest(m, from); break;
+            case ServeCells m: ServeCellsTo(from, m.Ask); break;
+            case ReplicaProtocol.FenceReplica m: OnFence(m, from); break;
+            case HandoffMessages.PrepareSource m when parts.Lifecycle.IsOpen: parts.Reservations.PrepareSource(m, sender); break;
+            case PartDecided m: WhenOpen(() => parts.Reservations.OnDecided(m)); break;
+            case HandoffMessages.StoreStreamed m: OnStreamed(m, from, () => parts.Fill.Store(m, sender)); break;
+            case HandoffMessages.IngestTable m: OnStreamed(m, from, () => parts.Fill.Ingest(m.Table, sender)); break;
+            case HandoffMessages.BatchArrived: parts.Fill.OnBatchArrived(); break;
+            case HandoffMessages.MarkFilled m: OnMarkFilled(m, from); break;
+            case ReplicaExchanges.Start m: OnStartExchange(m); break;
+            case ReplicaProtocol.ExchangeStep step: WhenOpen(() => parts.Exchanges.OnStep(step)); break;
+            case ReplicaReaping.Start m: OnStartReaping(m); break;
+            case ReplicaProtocol.AskReap ask: WhenOpen(() => parts.Reaping.OnProposed(ask, sender)); break;
+            case ReplicaProtocol.CommitReap commit: WhenOpen(() => parts.Reaping.OnCommitted(commit)); break;
+            case ReplicaProtocol.AskClose m: OnCloseRequest(m, from); break;
+            case DropCopy drop: WhenOpen(() => parts.Retirement.Drop(drop, sender)); break;
+            case ReplicaProtocol.AskSeen ask: WhenOpen(() => parts.Retirement.OnSeenRequest(ask, sender)); break;
+            case ReplicaProtocol.AdoptOrigins adopt: WhenOpen(() => parts.Retirement.OnAdopt(adopt, sender)); break;
+            case Tagged { Tag: < 0 } reply: WhenOpen(() => parts.Fetches.OnAnswer(reply)); break;
+            case Tagged reply: parts.Host.OnReply(reply); break;
+            case ReplicaHost.Due due: WhenOpen(due.Action); break;
+            case AntiEntropyActor.ReportIfIncomplete: WhenOpen(parts.Reporter.RepeatIncomplete); break;
+        }
+    }
+
+    private void OnCellsRequest(ReplicaProtocol.AskCells ask, Requester from)
+    {
+        var requester = from.ReplyTo;
+        if (!parts.Lifecycle.IsOpen) gate.Refuse(from, Refusal.NotReady);
+        // A change may be replicated before it is stored, but a snapshot contains it only afterwards.
+        else if (ask.Hash == 0 && Replica.IsStoring(ask.Key))
+            parts.Host.WritePages(ask.Key, new PageBatch(), () => parts.Slot.Address.Tell(new ServeCells(ask), requester));
+        else ServeCellsTo(from, ask);
+    }
+
+    private void ServeCellsTo(Requester from, ReplicaProtocol.AskCells ask) =>
+        WhenOpen(() => parts.Slot.Pass.Reply(from, parts.Sources.Answer(ask)));
+
+    private void OnFence(ReplicaProtocol.FenceReplica m, Requester from)
+    {
+        var isRoleUnknown = context.Ring.Epoch < m.Epoch;
+        if (parts.Lifecycle.IsClosing || isRoleUnknown) return;
+        if (!parts.Lifecycle.IsOpening) session.ApplyRing(always: true);
+        if (!parts.Lifecycle.IsOpen)
+        {
+            // A joining node's replica is created by its first fence. The move coordinator would retry only at its next tick.
+            if (parts.Lifecycle.HasRoom) parts.Lifecycle.Queue(m, from);
+            return;
+        }
+        Replica.OnFence(parts.Calls.Add(from), m.Epoch, context.Ring.RoleOf(parts.Partition, context.Self), Effects);
+        session.Perform();
+    }
+
+    private void OnStreamed(object request, Requester from, Action store)
+    {
+        if (parts.Lifecycle.IsOpen) session.ApplyRing(always: true);
+        var isAdmitted = gate.AdmitWrite(request, from);
+        if (!isAdmitted) return;
+        store();
+        session.Perform();
+    }
+
+    private void OnMarkFilled(HandoffMessages.MarkFilled m, Requester from)
+    {
+        if (!parts.Lifecycle.IsOpen || Replica.Fence < m.Epoch || Replica.Role != ReplicaRole.Primary) return;
+        var isFilled = Replica.OnFilled(m.Seen, context.Ring.StreamsSuffice(parts.Partition, context.Self), Effects);
+        session.Perform();
+        if (isFilled) parts.Slot.Pass.Reply(from, new HandoffMessages.MarkedFilled(m.Epoch));
+    }
+
+    private void OnStartExchange(ReplicaExchanges.Start start)
+    {
+        var hasBegun = session.IfOpen(() => parts.Exchanges.Begin(start));
+        if (hasBegun) return;
+        var pair = new ExchangePair(parts.Partition, start.Peer);
+        parts.Host.Publish(new ReplicaExchanges.Ended(pair, true, ExchangeEnd.Failed, 0, 0));
+    }
+
+    private void OnStartReaping(ReplicaReaping.Start start)
+    {
+        var hasBegun = session.IfOpen(() => parts.Reaping.Begin(start));
+        if (!hasBegun) start.ReplyTo.Tell(new ReplicaReaping.Ended(parts.Partition, 0, 0));
+    }
+
+    private void OnCloseRequest(ReplicaProtocol.AskClose ask, Requester from)
+    {
+        var isAdmitted = gate.Admit(ask, from);
+        if (isAdmitted) WhenOpen(() => parts.Closing.OnAsked(ask, from.ReplyTo));
+    }
+
+    private void WhenOpen(Action action) => session.WhenOpen(action);
+}
