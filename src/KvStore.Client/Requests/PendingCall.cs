@@ -7,7 +7,7 @@ using KvStore.Wire;
 
 namespace KvStore.Client.Requests;
 
-/// <summary>A call in progress. Owned by the <see cref="ClientActor"/>.</summary>
+/// <summary>A call in progress. Owned by the <see cref="CallRunner"/>.</summary>
 internal sealed class PendingCall(
     ClientCall call, RequestId id, IQuestion requester, TimeSpan began, TimeSpan deadline, RequestRun run)
 {
