@@ -31,8 +31,8 @@ internal sealed class KeyValueGateway(
     IActorRef coordinator, NodeSettings settings, IWorkQueue? queue = null, ListenerRuntime? runtime = null)
 {
     private readonly ulong _session = (runtime ?? ListenerRuntime.Machine).NewSession();
-    private readonly RequestSender _sender = new(coordinator, RequestAttempts.Grace, runtime, queue);
-    private readonly RequestSender _internal = new(coordinator, RequestAttempts.Grace, runtime, queue) { IsInternal = true };
+    private readonly PortSender _sender = new(coordinator, RequestAttempts.Grace, runtime, queue);
+    private readonly PortSender _internal = new(coordinator, RequestAttempts.Grace, runtime, queue) { IsInternal = true };
     private ulong _lastRequest;
 
     internal IActorRef Coordinator => coordinator;
@@ -42,14 +42,14 @@ internal sealed class KeyValueGateway(
     public TimeProvider Time => Runtime.Time;
 
     /// <summary>Runs the listeners' work that follows a reply.</summary>
-    internal IWorkQueue Queue => _sender.Queue;
+    internal IWorkQueue Queue => _sender.Attempts.Queue;
 
     /// <summary>The node's announcements of changes.</summary>
     public NodeAnnouncements Announcements { get; init; } = new();
 
     public BucketUses Sizes { get; init; } = new();
 
-    /// <inheritdoc cref="RequestSender.WriteObserver"/>
+    /// <inheritdoc cref="PortSender.WriteObserver"/>
     public Action<ClientProtocol.ILeaderRequest, CancellationToken>? WriteObserver
     {
         get => _sender.WriteObserver;
@@ -59,13 +59,13 @@ internal sealed class KeyValueGateway(
     /// <summary>The node's admission of requests. If null, all are admitted.</summary>
     public AdmissionGate? Admission
     {
-        get => _sender.Admission;
-        init => _sender.Admission = value;
+        get => _sender.Attempts.Admission;
+        init => _sender.Attempts.Admission = value;
     }
 
     public ByteWindow Window => _sender.Window;
 
-    /// <inheritdoc cref="RequestSender.FirstReplyLimit"/>
+    /// <inheritdoc cref="PortSender.FirstReplyLimit"/>
     public Func<int> FirstReplyLimit
     {
         get => _sender.FirstReplyLimit;
@@ -150,15 +150,15 @@ internal sealed class KeyValueGateway(
         _sender.Send(request, cancelled);
 
     /// <summary>Like <see cref="Ask"/>, but without a task: the reply goes to <paramref name="pending"/>.</summary>
-    internal void Send(ClientProtocol.IClientRequest request, PendingRequest pending, CancellationToken cancelled) =>
+    internal void Send(ClientProtocol.IClientRequest request, PortRequest pending, CancellationToken cancelled) =>
         pending.Start(_sender, request, cancelled);
 
     /// <summary>Sends a command to its key's leader. The reply goes to <paramref name="pending"/>.</summary>
-    internal void Send(BucketKey key, Invocation invocation, PendingRequest pending, CancellationToken cancelled) =>
+    internal void Send(BucketKey key, Invocation invocation, PortRequest pending, CancellationToken cancelled) =>
         Send(_sender.NextCommand(key, InvocationCodec.Encode(invocation), MaxBudget), pending, cancelled);
 
     /// <summary>Sends a command that does not count as a use of its key.</summary>
-    internal void Inspect(BucketKey key, Invocation invocation, PendingRequest pending, CancellationToken cancelled)
+    internal void Inspect(BucketKey key, Invocation invocation, PortRequest pending, CancellationToken cancelled)
     {
         var command = _sender.NextCommand(key, InvocationCodec.Encode(invocation), MaxBudget);
         Send(command with { IsInspection = true }, pending, cancelled);

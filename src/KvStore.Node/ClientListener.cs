@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Client.Connection;
 using KvStore.Node.Actors;
-using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Clients;
 using KvStore.Node.Clocks;
@@ -36,10 +35,10 @@ internal static class ClientListener
         var coordinator = coordinators.Actors[0];
         var cluster = node.Ring.Value!.Cluster;
         var connections = SystemRuntime.Of(system).Connections;
-        var batcher = RequestBatcher.For(system, coordinators);
         var failures = PortFailures.Get(system);
+        var batcher = new RequestBatcher(coordinators.Address, failures.Queue);
         var ports = node.Requests.Ports;
-        var admission = node.Clients = new ClientAdmission(node.Accounts, batcher, NewQueue, ports);
+        var admission = node.Clients = new ClientAdmission(node.Accounts, coordinator, NewQueue, ports);
         ExpireUnanswered(system, ports);
         var clock = NodeClock.Get(system);
         LocalNode.Of(system).Clock = () => clock.Now;
@@ -48,7 +47,7 @@ internal static class ClientListener
         var stopped = coordinator.WatchAsync();
         var text = new TextRequests(system) { Denials = ports.ClientKeys };
         var service = new ClusterClientService(coordinator, cluster, admission, text);
-        if (system.Settings.HasCluster) Receptionist.Offer(system, service, stopped);
+        if (system.Settings.HasCluster) Receptionist.Offer(system, service.Address, stopped);
         if (connections is null) return;
         var log = Logging.GetLogger(system, typeof(ClientListener));
         Answer(ClientHandshake.ForRing, connection => Serve(connection, message => message is ClientProtocol.GetRing));
@@ -77,44 +76,39 @@ internal static class ClientListener
 
         async Task Serve(DirectConnection connection, Func<IWireMessage, bool> accepts)
         {
-            if (await admission.LogIn(connection) is not { } guard) return;
+            if (await admission.LogIn(connection) is not { } session) return;
             await using var revocation =
-                guard.Login.Revoked.Register(() => Retire(connection, GuardedCoordinator.Revoked, system.Scheduler));
+                session.Revoked.Register(() => Retire(connection, ClientGuard.Revoked, system.Scheduler));
             connection.Channel.OnDrain = () => Retire(connection, "The node's certificate has been renewed.", system.Scheduler);
-            var counted = new ClientOutcomes(guard, ports);
             var client = new ClientConnection(
-                connection, counted, accepts, system.Scheduler, () => node.HealthForClients, node.RequestMemory, log)
-            {
-                Requests = ports,
-            };
+                connection, session, accepts, system.Scheduler, () => node.HealthForClients, node.RequestMemory, log);
             await client.Read();
         }
     }
 
     private static void ServeOwnClient(ActorSystem system, NodeContext node, ClientQueue queue)
     {
-        var ports = node.Requests.Ports;
-        var requests = new ClientOutcomes(queue, ports);
+        var session = new ClientSession(queue, node.Requests.Ports, guard: null);
         LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, Connect, node.Settings.Shards));
 
         LocalNode.Send Connect(IActorRef client)
         {
-            var replyTo = new CallbackRef(client, reply => client.Tell(reply, client));
-            return (request, startBy) => SendLocally(request, startBy, replyTo);
+            var channel = new ActorChannel(client, sender: client);
+            return (request, startBy) => SendLocally(request, startBy, channel);
         }
 
-        void SendLocally(IWireMessage request, TimeSpan? startBy, IActorRef client)
+        void SendLocally(IWireMessage request, TimeSpan? startBy, ActorChannel channel)
         {
             // A copy, because the request refers to the application's buffers, which the node would keep.
             var bytes = WireCodec.EncodeNumbered(request);
             request = WireCodec.DecodeNumbered(bytes);
             var now = system.Scheduler.MonotonicClock;
-            if (startBy is not { } deadline) requests.Tell(request, client);
-            else if (now < deadline) requests.Tell(ClientDeadline.Apply(request, deadline, now), client);
+            if (startBy is not { } deadline) session.Submit(request, channel);
+            else if (now < deadline) session.Submit(ClientDeadline.Apply(request, deadline, now), channel);
             else
             {
-                ClientOutcomes.TallyOf(ports, request).Count(hasFailed: true);
-                client.Tell(new ClientConnectionProtocol.Expired(WireCodec.RequestOf(bytes), now));
+                session.CountExpired(request);
+                channel.Deliver(new ClientConnectionProtocol.Expired(WireCodec.RequestOf(bytes), now));
             }
         }
     }

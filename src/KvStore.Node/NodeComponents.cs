@@ -27,6 +27,7 @@ using KvStore.Node.Registers;
 using KvStore.Node.Repair;
 using KvStore.Node.Replication;
 using KvStore.Node.RingOwner;
+using KvStore.Node.Sending;
 using KvStore.Node.Settings;
 using KvStore.Node.SizeLimits;
 using KvStore.Node.SloppyCommit;
@@ -128,16 +129,17 @@ internal sealed class NodeComponents
         StartPart(CleanupActor.Props(moves, hints), "leftovers");
         StartClusterParts(antiEntropy);
         if (!_node.Accounts.IsConfirmed) _supervisor.ActorOf(ConfirmationActor.Props(_node, _ringOwner), "accounts");
-        var coordinator = new Coordinators(context, settings.Shards, settings.Limits.RequestsInFlight, StartPart);
+        var coordinators = new Coordinators(context, settings.Shards, settings.Limits.RequestsInFlight, StartPart);
+        var coordinator = coordinators.Address;
         Dispatcher.Replicas = replicas;
         Dispatcher.Table = replication.Table;
         Dispatcher.Coordinator = coordinator;
         Dispatcher.Handoff = handoff;
         Limits = new LimitActors(new LimitContext(_node, context, Storage, coordinator), _supervisor);
-        Started = new Started(coordinator, _ringOwner, handoff, hints, antiEntropy, replicas)
+        Started = new Started(coordinators, _ringOwner, handoff, hints, antiEntropy, replicas)
         {
             Logs = context.Logs,
-            Tables = new(context, Clients.RequestBatcher.For(_supervisor.System, coordinator), _node.Admission, identity.Process),
+            Tables = new(context, RequestSender.OfNode(_supervisor.System, () => coordinator, _node.Admission), identity.Process),
         };
     }
 
@@ -190,7 +192,7 @@ internal sealed class NodeComponents
         var shards = _node.Settings.Shards;
         Func<IActorRef> coordinator = () => Dispatcher.Coordinator ?? ActorRefs.Nobody;
         var limit = Math.Max(1, _node.Settings.Limits.RequestsInFlight / shards);
-        _transactions = new TransactionShards(requests, [.. Enumerable.Range(0, shards).Select(i => StartPart(
+        _transactions = TransactionShards.AddressOf(requests, [.. Enumerable.Range(0, shards).Select(i => StartPart(
             TransactionsActor.Props(requests, coordinator, _node.Start.Number, limit, i), TransactionShards.NameOf(i)))]);
         StartPart(SloppyRecoveryActor.Props(requests, coordinator, _node.Start.Number), "sloppy-recovery");
     }

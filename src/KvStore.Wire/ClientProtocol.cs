@@ -44,6 +44,9 @@ internal static class ClientProtocol
         /// so that time spent in a queue counts. A request that has started may use its whole budget.
         /// </summary>
         TimeSpan? StartBy { get; set; }
+
+        /// <summary>The ring epoch of the node that has forwarded it; none if it comes from a client.</summary>
+        RingEpoch ForwardedAtEpoch { get; }
     }
 
     /// <summary>Reads a key. The reply is <see cref="GetDone"/>.</summary>

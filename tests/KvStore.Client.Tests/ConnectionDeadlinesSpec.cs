@@ -11,7 +11,9 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.Clients;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Transport;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Client.Tests;
@@ -37,9 +39,12 @@ public sealed class ConnectionDeadlinesSpec : TestKit, IAsyncLifetime
         foreach (var node in _routers.Keys)
         {
             var coordinator = _nodes.ActorOf(Props.Create(() => new Coordinator(_ring, _started)));
+            var work = ThreadPoolQueue.Instance;
+            var gate = new AdmissionGate(_nodes.Scheduler, TimeSpan.FromMinutes(1), ceiling: 0);
+            var session = new ClientSession(new ClientQueue(new RequestBatcher(coordinator, work), gate, work), new(), null);
             SocketTransport.Of(_nodes)!.Connections.Answer(
                 ClientHandshake.For(Rings.Cluster, node), 1 << 20, connection => _ = new ClientConnection(
-                    connection, coordinator, static _ => true, _nodes.Scheduler, static () => default,
+                    connection, session, static _ => true, _nodes.Scheduler, static () => default,
                     new RequestMemory(1 << 20), NoLogger.Instance).Read());
         }
     }

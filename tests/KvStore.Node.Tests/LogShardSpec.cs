@@ -116,7 +116,8 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
     {
         Assert.True(_context.LogSlots.TryTake());
         var partition = _context.Ring.PartitionOf(key);
-        _pass.Tell(new HostedAddress(_shard, partition), new LogRequest(partition, request), TestActor);
+        var run = new LogRequest(partition, new(request, RequestOrigin.Client, TestActor));
+        _pass.Tell(new HostedAddress(_shard, partition), run, TestActor);
     }
 
     private ClientProtocol.StrongKeyRequest PutOf(BucketKey key) =>

@@ -84,7 +84,8 @@ public sealed class FrozenRelaySpec : IDisposable
         var coordinator = typeof(ActorCell).GetProperty("Actor", hidden)!.GetValue(cell)!;
         var context = (RequestContext)coordinator.GetType().GetField("_context", hidden)!.GetValue(coordinator)!;
         Assert.True(context.LogSlots.TryTake());
-        var run = new LogRequest(context.Ring.PartitionOf(Counter), request);
-        return context.Logs.For(run.Partition).Ask<ClientProtocol.CommandDone>(run, Timeout.InfiniteTimeSpan);
+        var partition = context.Ring.PartitionOf(Counter);
+        return context.Logs.For(partition).Ask<ClientProtocol.CommandDone>(
+            client => new LogRequest(partition, new(request, RequestOrigin.Client, client)), Timeout.InfiniteTimeSpan, default);
     }
 }

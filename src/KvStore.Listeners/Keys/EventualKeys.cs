@@ -6,6 +6,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Listeners.Requests;
+using KvStore.Node.Sending;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Keys;

@@ -1,11 +1,12 @@
 using KvStore.Commands;
 using KvStore.Listeners.Requests;
+using KvStore.Node.Sending;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Keys;
 
 /// <summary>The request that a command on one key needs. It converts the coordinator's reply for the caller.</summary>
-internal abstract class KeyRequest(IKeyCaller caller) : PendingRequest
+internal abstract class KeyRequest(IKeyCaller caller) : PortRequest
 {
     protected sealed override bool ResumesOtherWork => caller.IsAwaited;
 

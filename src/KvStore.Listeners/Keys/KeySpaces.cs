@@ -45,7 +45,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
 
     /// <summary>Returns the key spaces of a running node. A null queue selects the thread pool.</summary>
     public static KeySpaces For(KvNode node, ListenerMetrics metrics, IWorkQueue? queue, ListenerRuntime runtime) => new(
-        new KeyValueGateway(node.Coordinators, node.Settings, queue, runtime)
+        new KeyValueGateway(node.Coordinators.Address, node.Settings, queue, runtime)
         {
             Clock = NodeClock.Get(node.Disk.ActorSystem),
             Memory = node.RequestMemory,

@@ -26,9 +26,6 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <summary>The room for the overhead of replies, which the limit on fetched bytes does not count.</summary>
     private const int FetchMarginBytes = 1 << 20;
 
-    private readonly IActorRef _coordinator =
-        gateway.Admission is { } gate ? new CountedCoordinator(gateway.Coordinator, gate) : gateway.Coordinator;
-
     private Handover<TransactionCoordinator>? _open;
     private BucketKey? _shard;
     private BucketName? _internalBucket;
@@ -159,15 +156,21 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     {
         run = run with { Open = _open };
         _open = null;
+        var timeout = Timeouts * run.Timeout;
+        var sentAt = gateway.Admission?.OnSentAlone() ?? default;
         try
         {
-            var ended = await gateway.Time.Ask<TransactionsActor.Ended>(_coordinator, run, Timeouts * run.Timeout, cancelled);
+            var ended = await gateway.Time.Ask<TransactionsActor.Ended>(gateway.Coordinator, run, timeout, cancelled);
             _open = ended.Open;
             return ended;
         }
         catch (AskTimeoutException)
         {
             return null;
+        }
+        finally
+        {
+            gateway.Admission?.OnEnded([sentAt]);
         }
     }
 }

@@ -7,8 +7,10 @@ using KvStore.Core.Identity;
 using KvStore.Node.Calls;
 using KvStore.Node.Clients;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Transport;
 using KvStore.Transport.Connections;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Tests.Requests;
@@ -81,8 +83,10 @@ public sealed class ClientConnectionFailureSpec() : ActorSpec(KvClient.Configura
         connections.Answer("node", Room, served =>
         {
             served.OnFailure = failure => _reported.TrySetResult(failure);
-            var counted = new ClientOutcomes(TestActor, _requests);
-            _ = new ClientConnection(served, counted, accepts, Sys.Scheduler, () => default, _memory, NoLogger.Instance).Read();
+            var work = ThreadPoolQueue.Instance;
+            var gate = new AdmissionGate(Sys.Scheduler, HangGuard.Timeout, ceiling: 0);
+            var session = new ClientSession(new ClientQueue(new RequestBatcher(TestActor, work), gate, work), _requests, null);
+            _ = new ClientConnection(served, session, accepts, Sys.Scheduler, () => default, _memory, NoLogger.Instance).Read();
         });
         var own = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
         var client = (await connections.OpenConnection(own, "node", Room)).DirectConnection!;

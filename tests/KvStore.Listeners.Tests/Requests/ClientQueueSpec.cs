@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Node.Clients;
 using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
@@ -13,11 +14,13 @@ public sealed class ClientQueueSpec : ActorSpec
         const ulong Fitting = 512;
         var (time, value) = (TimeSpan.FromHours(1), new byte[ClientQueue.MaxSmallBytes / (int)Fitting]);
         var gate = new AdmissionGate(Sys.Scheduler, time, ceiling: 0);
-        var (queue, key) = (new ClientQueue(TestActor, gate, ThreadPoolQueue.Instance), Key.Of("k"));
+        var queue = new ClientQueue(new RequestBatcher(TestActor, ThreadPoolQueue.Instance), gate, ThreadPoolQueue.Instance);
+        var client = new ActorChannel(TestActor, sender: null);
+        var key = new BucketKey(BucketName.Default, Key.Of("k"));
         using (new FullGate(gate))
         {
             for (ulong i = 0; i <= Fitting; i++)
-                queue.Tell(new ClientProtocol.Put(new RequestId(1, i), new(BucketName.Default, key), value, time), TestActor);
+                queue.Submit(new ClientProtocol.Put(new RequestId(1, i), key, value, time), new ClientTicket(client));
             Assert.Equal(Fitting, ExpectMsg<ClientProtocol.Busy>().Request.Sequence);
         }
 

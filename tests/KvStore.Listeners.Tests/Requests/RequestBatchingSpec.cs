@@ -25,7 +25,7 @@ public sealed class RequestBatchingSpec : ActorSpec
     [Fact]
     public void Requests_leave_in_order_in_one_message_and_their_replies_share_a_work_item()
     {
-        var sender = new RequestSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
+        var sender = new PortSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
         var replies = Reads(3).ConvertAll(read => sender.Send(read, default));
         Assert.True(_loop.RunOne());
         var entries = ExpectMsg<MessageBatch>().Entries;
@@ -40,7 +40,7 @@ public sealed class RequestBatchingSpec : ActorSpec
     [Fact]
     public void A_reply_that_resumes_other_commands_does_not_delay_the_rest()
     {
-        var sender = new RequestSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
+        var sender = new PortSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
         var awaiting = new AwaitingCaller();
         new LeaderRequest(awaiting, onlyReads: true).Start(sender, Reads(2)[0], default);
         var other = sender.Send(Reads(2)[1], default);
@@ -56,7 +56,7 @@ public sealed class RequestBatchingSpec : ActorSpec
     [Fact]
     public void A_bug_in_the_handling_of_one_reply_fails_only_its_own_request()
     {
-        var sender = new RequestSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
+        var sender = new PortSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
         var failing = new FailingCaller();
         var command = sender.NextCommand(Reads(1)[0].Key, new byte[1], HangGuard.Timeout);
         new LeaderRequest(failing, onlyReads: true).Start(sender, command, default);
@@ -75,7 +75,7 @@ public sealed class RequestBatchingSpec : ActorSpec
     [Fact]
     public void Large_writes_leave_one_at_a_time_and_small_requests_pass_them()
     {
-        var sender = new RequestSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
+        var sender = new PortSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
         using var share = new RequestMemory(1 << 30) { MaxWait = HangGuard.Timeout }.Open();
         ReplyMemory.Current = new ResponseMemory(share);
         var puts = Reads(2).ConvertAll(read => new ClientProtocol.Put(read.Request, read.Key, new byte[2 << 20], read.Budget));
@@ -95,7 +95,7 @@ public sealed class RequestBatchingSpec : ActorSpec
     [Fact]
     public async Task A_command_that_times_out_in_a_burst_is_repeated_once_under_its_id_and_a_refusal_stays_unknown()
     {
-        var sender = new RequestSender(TestActor, HangGuard.Timeout) { FirstReplyLimit = () => 1 };
+        var sender = new PortSender(TestActor, HangGuard.Timeout) { FirstReplyLimit = () => 1 };
         ReplyMemory.Current = new ContendedMemory();
         var reply = sender.Run(Reads(1)[0].Key, new byte[1], TimeSpan.FromSeconds(5), default);
         var first = ExpectMsg<ClientProtocol.RunCommand>();
@@ -112,7 +112,7 @@ public sealed class RequestBatchingSpec : ActorSpec
     public void The_requests_of_NET_clients_form_batches_of_a_limited_size()
     {
         var (batcher, reads) = (new RequestBatcher(new Coordinators(TestActor), _loop), Reads(BatchProtocol.MaxEntries + 1));
-        foreach (var read in reads) batcher.Tell(read, TestActor);
+        foreach (var read in reads) batcher.Send(read, TestActor);
         Assert.Equal<object>(reads[..^1], ExpectMsg<MessageBatch>().Entries.Select(entry => entry.Message));
         Assert.True(_loop.RunOne());
         ExpectMsg(reads[^1]);

@@ -66,12 +66,12 @@ public sealed class RequestSenderSpec : ActorSpec
     [Fact]
     public async Task A_timeout_returns_null() =>
         Assert.Null(
-            await new RequestSender(TestActor, TimeSpan.Zero).Run(Hits, Increment(), TimeSpan.FromMilliseconds(1), default));
+            await new PortSender(TestActor, TimeSpan.Zero).Run(Hits, Increment(), TimeSpan.FromMilliseconds(1), default));
 
     private static ReadOnlyMemory<byte> Increment() =>
         InvocationCodec.Encode(new Invocation("INCR", [Encoding.ASCII.GetBytes("hits")]));
 
-    private Task<IWireMessage?> Send() => new RequestSender(TestActor, Long).Run(Hits, Increment(), Long, default);
+    private Task<IWireMessage?> Send() => new PortSender(TestActor, Long).Run(Hits, Increment(), Long, default);
 
     private ClientProtocol.RunCommand Respond(RequestResult result, CommandFailure failure)
     {

@@ -33,6 +33,7 @@ using KvStore.Listeners.Resp.Tracking;
 using KvStore.Listeners.Security;
 using KvStore.Node.Accounts;
 using KvStore.Node.Announcements;
+using KvStore.Node.Clients;
 using KvStore.Node.Overload;
 using KvStore.Node.Settings;
 using KvStore.Wire;

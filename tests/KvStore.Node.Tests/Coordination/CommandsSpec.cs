@@ -67,7 +67,8 @@ public sealed class CommandsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
     public void A_command_from_a_node_that_this_one_does_not_reach_yet_is_to_be_sent_again()
     {
         _node.Coordinator.Tell(
-            RequestOf(new RequestId(1, 1), settled: 0, "INCR", "hits"), new ReplyRef(TestActor, default) { Node = NodeId.None });
+            new PeerRequest(RequestOrigin.OfPeer(NodeId.None), RequestOf(new RequestId(1, 1), settled: 0, "INCR", "hits")),
+            LinkAddresses.ForReply(TestActor, default, hasShards: false));
         var done = Assert.IsType<ClientProtocol.CommandDone>(ExpectMsg<PeerLinkActor.Answer>(Budget).Message);
         Assert.Equal((RequestResult.NotDone, CommandFailure.Unreachable), (done.Result, done.Failure));
     }

@@ -12,11 +12,11 @@ public sealed class CoordinatorFailureSpec() : ActorSpec(TestNodes.ConfigOf(Test
     {
         var node = await TestNodes.Start(Sys);
         var pass = new MessageBatcher();
-        pass.Tell(node.Coordinators, new FailingRequest(), TestActor);
+        pass.Tell(node.Coordinators.Address, new FailingRequest(), TestActor);
         for (var i = 1UL; i <= 8; i++)
         {
             var key = new BucketKey(BucketName.Default, Key.Of($"k{i}"));
-            pass.Tell(node.Coordinators, new ClientProtocol.Get(new RequestId(1, i), key, HangGuard.Timeout), TestActor);
+            pass.Tell(node.Coordinators.Address, new ClientProtocol.Get(new RequestId(1, i), key, HangGuard.Timeout), TestActor);
         }
         pass.Flush();
         Assert.All(ReceiveN(8), reply => Assert.IsType<ClientProtocol.GetDone>(reply));
@@ -31,5 +31,7 @@ public sealed class CoordinatorFailureSpec() : ActorSpec(TestNodes.ConfigOf(Test
         public TimeSpan Budget => HangGuard.Timeout;
 
         public TimeSpan? StartBy { get; set; }
+
+        public RingEpoch ForwardedAtEpoch => RingEpoch.None;
     }
 }

@@ -186,7 +186,7 @@ public sealed class CoordinatorSpec : ActorSpec
         var calls = new ClientCalls(_context, extension: null, () => TimeSpan.Zero);
         var request = DoOf(bucket => new BucketKey(bucket, Key.Of("k"))) with { Command = new RegisterCommand.Put(new byte[1]) };
         Assert.True(_context.LogSlots.TryTake());
-        var call = calls.Begin(new LogRequest(default, request), client)!;
+        var call = calls.Begin(new LogRequest(default, new(request, RequestOrigin.Client, client)))!;
         call.Identity = call.Identity with { ProposedVersion = isProposed ? 1 : null };
 
         calls.Relay(new LogEffect.Relay(call, other.Id));
@@ -194,7 +194,8 @@ public sealed class CoordinatorSpec : ActorSpec
         LastSender.Tell(new ClientProtocol.Busy(request.Request));
 
         Assert.Equal(isProposed, ((ClientProtocol.StrongKeyRequest)relayed.Request).IsRepeat);
-        Assert.Equal(call.Identity, calls.Begin(new LogRequest(default, relayed.Request, relayed), client)!.Identity);
+        var arrived = new LogRequest(default, new(relayed.Request, RequestOrigin.Client, client), relayed);
+        Assert.Equal(call.Identity, calls.Begin(arrived)!.Identity);
 
         if (isProposed) Assert.IsType<RegisterOutcome.Unknown>(client.ExpectMsg<ClientProtocol.StrongKeyDone>().Outcome);
         else client.ExpectMsg<ClientProtocol.Busy>();

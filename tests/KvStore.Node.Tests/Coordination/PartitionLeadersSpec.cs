@@ -2,6 +2,7 @@ using Akka.Event;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core;
+using KvStore.Core.Calls;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
@@ -78,6 +79,7 @@ public sealed class PartitionLeadersSpec : ActorSpec
             TimeSpan.FromSeconds(30));
         var bucket = ring.Buckets.Find(key.Bucket)!;
         var mandate = new Mandate(new Term(1, _context.Self), list);
-        return _leaders.TryRun(list.Partition, new LeaderRun(command, bucket, TestActor, TimeSpan.Zero, mandate, null));
+        var envelope = new RequestEnvelope(command, RequestOrigin.Client, TestActor) { Mandate = mandate };
+        return _leaders.TryRun(list.Partition, new LeaderRun(envelope, bucket, TimeSpan.Zero));
     }
 }

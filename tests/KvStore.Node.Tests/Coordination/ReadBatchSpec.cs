@@ -97,7 +97,7 @@ public sealed class ReadBatchSpec : ActorSpec
         _time.Advance(Budget);
         ExpectMsg<Terminated>();
         StartTwoReads();
-        _coordinators.Tell(Get(2), TestActor);
+        _coordinators.Address.Tell(Get(2), TestActor);
         ExpectMsg<ClientProtocol.Busy>();
     }
 
@@ -187,8 +187,8 @@ public sealed class ReadBatchSpec : ActorSpec
     private IActorRef StartTwoReads()
     {
         var outbox = new MessageBatcher();
-        outbox.Tell(_coordinators, Get(0), TestActor);
-        outbox.Tell(_coordinators, Get(1), TestActor);
+        outbox.Tell(_coordinators.Address, Get(0), TestActor);
+        outbox.Tell(_coordinators.Address, Get(1), TestActor);
         outbox.Flush();
         foreach (var (_, link) in _primaries[..2]) Assert.Equal(2, link.ExpectMsg<BatchProtocol.ReadKeys>().Count);
         return _primaries[0].Link.LastSender;

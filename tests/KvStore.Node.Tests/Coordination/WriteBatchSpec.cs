@@ -138,9 +138,10 @@ public sealed class WriteBatchSpec : ActorSpec
             var list = _context.Ring.PreferenceList(key, 3);
             var put = new ClientProtocol.Put(new RequestId(1, (ulong)i), key, null, i == 0 ? firstBudget : Hour);
             _mandates.Add(new Mandate(new Term(1, A), list));
-            var write = new QuorumWrite.Write(put, CausalContext.None, BucketDefinition.Default(3)) { Mandate = _mandates[i] };
+            var envelope = new RequestEnvelope(put, RequestOrigin.Client, TestActor) { Mandate = _mandates[i] };
+            var write = new QuorumWrite.Write(envelope, CausalContext.None, BucketDefinition.Default(3));
             _slots.Take();
-            batch.Add(list, Quorum.Default, write, TestActor, _context.Alarms.Now);
+            batch.Add(list, Quorum.Default, write, _context.Alarms.Now);
         }
         Assert.True(requests.TryAdd(batch, Sys.ActorOf(AggregateActor.Props(requests))));
         batch.Self.Tell(batch);

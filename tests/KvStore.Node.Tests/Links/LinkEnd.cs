@@ -19,7 +19,7 @@ internal sealed class LinkEnd
     {
         var (self, other) = (IdentityOf(number), IdentityOf(3 - number));
         (Id, Peer) = (self.Node, new PeerAddress(other.Node, Address.AllSystems));
-        Link = new PeerLink<PendingRequest>(self, other.Node, options ?? new LinkOptions());
+        Link = new PeerLink<LinkRequest>(self, other.Node, options ?? new LinkOptions());
         Link.OnWelcome(other, ClusterVersion.V5, Now, []);
         Dispatcher = new LinkDispatcher { Replicas = Local, Coordinator = Local };
         _messages = new LinkMessages(Id, Peer, Link, Dispatcher, Counters, _actor, NoLogger.Instance);
@@ -29,7 +29,7 @@ internal sealed class LinkEnd
 
     public PeerAddress Peer { get; }
 
-    public PeerLink<PendingRequest> Link { get; }
+    public PeerLink<LinkRequest> Link { get; }
 
     public LinkDispatcher Dispatcher { get; }
 
@@ -49,13 +49,13 @@ internal sealed class LinkEnd
     {
         foreach (var answer in _actor.Take().Select(one => (PeerLinkActor.Answer)one.Message))
             _messages.Answer(answer.To.Request, answer.Message, answer.Encoded);
-        foreach (var overload in _messages.Effects.OfType<LinkEffect<PendingRequest>.Overload>().ToList())
+        foreach (var overload in _messages.Effects.OfType<LinkEffect<LinkRequest>.Overload>().ToList())
             _messages.OnOverload(overload.Request, overload.Item);
         Link.OnFlush(Now, _messages.Effects);
         foreach (var effect in _messages.Effects)
         {
-            if (effect is LinkEffect<PendingRequest>.Failed failed) _messages.OnFailed(failed);
-            if (effect is LinkEffect<PendingRequest>.Send send)
+            if (effect is LinkEffect<LinkRequest>.Failed failed) _messages.OnFailed(failed);
+            if (effect is LinkEffect<LinkRequest>.Send send)
                 other.Receive(WireCodec.EncodeNumbered(new NodeProtocol.Batch(send.Batch)));
         }
         _messages.Effects.Clear();
@@ -67,7 +67,8 @@ internal sealed class LinkEnd
 
     private void Receive(byte[] frame)
     {
-        _messages.Receive(((NodeProtocol.Batch)ConnectionMessage.Decode(frame, pooled: null).Content).Content, Now);
+        var received = ConnectionMessage.Decode(new MuteConnection(), frame, pooled: null);
+        _messages.Receive(((NodeProtocol.Batch)received.Content).Content, Now);
         _messages.Outbox.Flush();
     }
 

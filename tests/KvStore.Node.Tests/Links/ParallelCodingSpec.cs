@@ -1,7 +1,10 @@
 using Akka.Actor;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
+using KvStore.Node.Calls;
 using KvStore.Node.Links;
 using KvStore.Node.Routing;
 using KvStore.Transport.Loop;
@@ -20,7 +23,7 @@ public sealed class ParallelCodingSpec
     [Fact]
     public void Frames_and_the_end_keep_their_order_whichever_slice_is_decoded_first()
     {
-        var decoder = new FrameDecoder(_link, _link, _work, shards: 4);
+        var decoder = new FrameDecoder(_link, new MuteConnection(), _work, shards: 4);
         decoder.OnFrame(FrameOf(ItemOf(partition: 5, 16), ItemOf(partition: 2, 200)), pooled: null);
         decoder.OnFrame(FrameOf(ItemOf(partition: 3, 1)), pooled: null);
         decoder.OnEnd("lost");
@@ -38,7 +41,8 @@ public sealed class ParallelCodingSpec
     [Fact]
     public void An_invalid_item_is_left_for_the_link_to_refuse()
     {
-        new FrameDecoder(_link, _link, _work, shards: 4).OnFrame(FrameOf(ItemOf(0, 16) with { Body = new byte[1] }), null);
+        var decoder = new FrameDecoder(_link, new MuteConnection(), _work, shards: 4);
+        decoder.OnFrame(FrameOf(ItemOf(0, 16) with { Body = new byte[1] }), null);
         Assert.Single(_work.Items).Execute();
         Assert.Null(((ConnectionMessage)Assert.Single(_link.Take()).Message).Items[0].Decoded);
     }
@@ -48,8 +52,9 @@ public sealed class ParallelCodingSpec
     [InlineData(false)]
     public void With_several_shards_senders_encode_even_a_single_entry(bool hasShards)
     {
-        new LinkAddress(_link, hasShards).Tell(Reads(0, 1));
-        new ReplyRef(_link, default, hasShards).Tell(new ReplicaProtocol.ReplicaStored(new NodeId(1, 1), Durable: true));
+        LinkAddresses.ForRequests(_link, hasShards).Tell(Reads(0, 1));
+        LinkAddresses.ForReply(_link, default, hasShards)
+            .Tell(new ReplicaProtocol.ReplicaStored(new NodeId(1, 1), Durable: true));
         var sent = _link.Take();
         Assert.Equal(hasShards, sent[0].Message is EncodedMessage);
         Assert.Equal(hasShards, sent[1].Message is PeerLinkActor.Answer { Encoded: not null });
@@ -59,7 +64,10 @@ public sealed class ParallelCodingSpec
     public void A_link_passes_the_replies_of_leaders_to_their_coordinator_in_one_message()
     {
         var (outbox, coordinator, client) = (new MessageBatcher(), new LinkEnd.Mailbox(), new LinkEnd.Mailbox());
-        for (var i = 0; i < 3; i++) outbox.Tell(new ReplyThroughShard(coordinator, client), "done", ActorRefs.NoSender);
+        var put = new ClientProtocol.Put(default, Name, new byte[1], TimeSpan.MaxValue);
+        var envelope = new RequestEnvelope(put, RequestOrigin.Client, client);
+        var call = new RoutedClientCall(envelope, coordinator, default, TimeSpan.Zero, TimeSpan.MaxValue);
+        for (var i = 0; i < 3; i++) outbox.Tell(new AttemptAddress(call, i, isHandledByOwner: true), "done", ActorRefs.NoSender);
         outbox.Flush();
         Assert.Equal((1, 3, 0), (coordinator.Messages, coordinator.Take().Length, client.Messages));
     }

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using KvStore.Core.Links;
 using KvStore.Node.Links;
 
@@ -10,18 +9,11 @@ public sealed class PeerConnectionSpec
     public void The_end_of_one_connection_leaves_the_other_connections_of_its_link_up()
     {
         var (connected, called) = (new MuteConnection(), new MuteConnection());
-        var routes = new RouteSelector<IActorRef>(ActorRefs.Nobody);
+        var routes = new RouteSelector<ILinkRoute>(new MuteConnection());
         routes.OnConnected(connected);
         routes.OnAccepted(called);
         routes.OnLost(connected);
         routes.OnHandshake(called);
         Assert.Same(called, Assert.Single(routes.Up));
-    }
-
-    private sealed class MuteConnection() : PeerConnection(ActorRefs.Nobody)
-    {
-        public override void End() => throw new NotSupportedException();
-
-        public override void Cut() => throw new NotSupportedException();
     }
 }

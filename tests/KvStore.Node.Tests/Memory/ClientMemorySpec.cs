@@ -1,11 +1,13 @@
-using Akka.Actor;
+using KvStore.Node.Clients;
 using KvStore.Node.Memory;
+using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Memory;
 
 public sealed class ClientMemorySpec : ActorSpec
 {
     private const int Limit = 1 << 20;
+    private static readonly ClientProtocol.Busy Reply = new(Request: default);
     private readonly RequestMemory _memory = new(Limit);
     private readonly ClientMemory _requests;
     private bool _isDisconnected;
@@ -26,8 +28,8 @@ public sealed class ClientMemorySpec : ActorSpec
         var room = _requests.WaitForRoom(0).AsTask();
         Assert.False(room.IsCompleted);
 
-        replyTo.Tell("done");
-        await ExpectMsgAsync("done");
+        replyTo.OnReply(Reply);
+        await ExpectMsgAsync(Reply);
         await room;
         Assert.Equal(0, Held);
     }
@@ -40,7 +42,7 @@ public sealed class ClientMemorySpec : ActorSpec
         Assert.Equal(RequestMemory.CopiesOfWrite * Limit, Held);
         clock.Advance(TimeSpan.FromMinutes(2));
         await room;
-        replyTo.Tell("late");
+        replyTo.OnReply(Reply);
         Assert.Equal(0, Held);
     }
 
@@ -69,5 +71,5 @@ public sealed class ClientMemorySpec : ActorSpec
         Assert.True(_isDisconnected);
     }
 
-    private IActorRef Charge(int bytes) => _requests.Charge((IInternalActorRef)TestActor, bytes);
+    private ClientTicket Charge(int bytes) => new(new ActorChannel(TestActor, sender: null), bytes: _requests.Charge(bytes));
 }

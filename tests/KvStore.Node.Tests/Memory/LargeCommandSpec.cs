@@ -1,4 +1,3 @@
-using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
@@ -7,7 +6,7 @@ using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Memory;
 
-public sealed class LargeCommandSpec : ActorSpec
+public sealed class LargeCommandSpec
 {
     private const int ValueBytes = 4_000_000;
 
@@ -17,35 +16,34 @@ public sealed class LargeCommandSpec : ActorSpec
     [Fact]
     public void A_leader_starts_the_commands_of_one_large_value_and_returns_the_others_to_their_ports()
     {
-        IActorRef[] started = [Admit("a")!, Admit("a")!];
-        foreach (var command in started)
+        ValuesInUse.Use[] started = [Reserve("a").Use!, Reserve("a").Use!];
+        foreach (var use in started)
         {
-            Assert.Null(Admit("b"));
-            var shortage = ReplyShortage.In(ExpectMsg<ClientProtocol.CommandDone>().Answer)!.Value;
-            Assert.Same(TestActor, Admit("b", shortage.NextLimit));
-            command.Tell("reply");
-            ExpectMsg("reply");
+            var refusal = Assert.IsType<ClientProtocol.CommandDone>(Reserve("b").Refusal);
+            Assert.Equal((null, null), Reserve("b", ReplyShortage.In(refusal.Answer)!.Value.NextLimit));
+            _node.InUse.End(use);
         }
-        Assert.NotNull(Admit("b"));
+        Assert.NotNull(Reserve("b").Use);
         _now = TimeSpan.FromMinutes(1);
-        Assert.NotNull(Admit("c"));
+        Assert.NotNull(Reserve("c").Use);
     }
 
     [Fact]
     public void Clients_that_cannot_wait_are_refused_beyond_the_share()
     {
-        Assert.NotNull(Admit("a", replyLimit: 0));
-        Assert.NotNull(Admit("b", replyLimit: 0));
-        Assert.Null(Admit("c", replyLimit: 0));
-        ExpectMsg<ClientProtocol.Busy>();
-        Assert.Same(TestActor, Admit("c", replyLimit: 0, bytes: 100));
+        Assert.NotNull(Reserve("a", replyLimit: 0).Use);
+        Assert.NotNull(Reserve("b", replyLimit: 0).Use);
+        Assert.IsType<ClientProtocol.Busy>(Reserve("c", replyLimit: 0).Refusal);
+        Assert.Equal((null, null), Reserve("c", replyLimit: 0, bytes: 100));
     }
 
-    private IActorRef? Admit(string name, int replyLimit = RequestMemory.MaxFirstReplyBytes, int bytes = ValueBytes)
+    private (IWireMessage? Refusal, ValuesInUse.Use? Use) Reserve(
+        string name, int replyLimit = RequestMemory.MaxFirstReplyBytes, int bytes = ValueBytes)
     {
         var key = new BucketKey(BucketName.Default, Key.Of(name));
         _node.LargeValues.Record(key, bytes);
         var request = new ClientProtocol.RunCommand(default, key, new[] { InvocationFormat.Command }, TimeSpan.FromSeconds(5));
-        return LargeCommand.Admit(_node, request with { ReplyLimit = replyLimit }, TestActor, _now);
+        var refusal = LargeCommand.Reserve(_node, request with { ReplyLimit = replyLimit }, _now, out var use);
+        return (refusal, use);
     }
 }

@@ -2,6 +2,8 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Node.Addresses;
+using KvStore.Node.Calls;
 using KvStore.Node.Routing;
 using KvStore.Wire;
 
@@ -29,7 +31,7 @@ public sealed class RoutedClientCallSpec
         var run = new ClientProtocol.RunCommand(
             new RequestId(1, 1), new(BucketName.Default, Key.Of("k")), new byte[1], TimeSpan.MaxValue);
         var client = new Client(run);
-        var call = new RoutedClientCall(run, new PartitionId(0), client, TimeSpan.Zero, TimeSpan.MaxValue);
+        var call = CallOf(run, client);
         call.BeginAttempt(call.Term.Above(), NodeId.None);
         while (call.Attempts <= abandoned)
         {
@@ -44,16 +46,19 @@ public sealed class RoutedClientCallSpec
 
         Assert.Equal(expectedBytes, Assert.IsType<ClientProtocol.CommandDone>(Assert.Single(client.Replies)).Answer.Length);
 
-        void Answer(int attempt, int bytes) => new AttemptRef(ActorRefs.Nobody, call, attempt).Tell(
+        void Answer(int attempt, int bytes) => new AttemptAddress(call, attempt).Tell(
             new ClientProtocol.CommandDone(run.Request, RequestResult.Done, default, new byte[bytes]), ActorRefs.NoSender);
     }
+
+    private static RoutedClientCall CallOf(ClientProtocol.ILeaderRequest request, IActorRef client) => new(
+        new RequestEnvelope(request, RequestOrigin.Client, client), ActorRefs.Nobody, default, TimeSpan.Zero, TimeSpan.MaxValue);
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static (RoutedClientCall Call, WeakReference Value) Answered()
     {
         var value = new byte[100];
         var put = new ClientProtocol.Put(new RequestId(1, 1), new(BucketName.Default, Key.Of("k")), value, TimeSpan.MaxValue);
-        var call = new RoutedClientCall(put, new PartitionId(0), new Client(put), TimeSpan.Zero, TimeSpan.MaxValue);
+        var call = CallOf(put, new Client(put));
         call.Reply(new ClientProtocol.Busy(put.Request));
         return (call, new WeakReference(value));
     }

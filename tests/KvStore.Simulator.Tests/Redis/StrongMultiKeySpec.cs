@@ -1,7 +1,7 @@
 using KvStore.Core.Calls;
 using KvStore.Node.Actors;
-using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
+using KvStore.Node.Transactions;
 using KvStore.Simulator.Redis;
 using KvStore.Wire;
 using static KvStore.Simulator.Tests.Redis.RedisScript;
@@ -121,7 +121,7 @@ public sealed class StrongMultiKeySpec
     private static long StepReplyBytes(object message) => message switch
     {
         MessageBatch batch => batch.Entries.Sum(entry => StepReplyBytes(entry.Message)),
-        Tagged { Answer: ClientProtocol.CommandDone done } => done.Answer.Length,
+        StepSender.Ended { Reply: ClientProtocol.CommandDone done } => done.Answer.Length,
         _ => 0,
     };
 

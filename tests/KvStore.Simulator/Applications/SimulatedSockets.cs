@@ -85,7 +85,7 @@ internal sealed class SimulatedSockets
                     opened!.TrySetResult(sockets.Open(end, Connector.Preamble));
                     break;
                 case ConnectionMessage segment:
-                    sockets.OnSegment((ConnectionEndpoint)sender, SimulatedStream.BytesOf(segment.Content));
+                    sockets.OnSegment((ConnectionEndpoint)segment.Connection, SimulatedStream.BytesOf(segment.Content));
                     break;
                 case ConnectionEvent.Lost { DirectConnection: ConnectionEndpoint end }
                     when sockets._streams.Remove(end, out var stream):

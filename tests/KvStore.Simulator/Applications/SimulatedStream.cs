@@ -73,7 +73,7 @@ internal sealed class SimulatedStream(ConnectionEndpoint end, SimulationRandom r
         end.Process.Soon("socket", random.NextUInt64(), () =>
         {
             if (_isDisposed) end.Cut();
-            else if (_unsent.Count > 0) end.Tell(new ClientProtocol.Addressed(ClusterId.None, _unsent.ToArray()), null);
+            else if (_unsent.Count > 0) end.Send(new ClientProtocol.Addressed(ClusterId.None, _unsent.ToArray()));
             if (_endsSending) end.End();
             _unsent.Clear();
             _isFlushDue = _isDisposed;

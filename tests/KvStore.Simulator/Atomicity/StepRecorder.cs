@@ -3,11 +3,12 @@ using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
+using KvStore.Node.Transactions;
 using KvStore.Wire;
 
 namespace KvStore.Simulator.Atomicity;
 
-/// <summary>Notes the transaction steps that one process sends, and the results of their attempts, in the timeline.</summary>
+/// <summary>Notes the transaction steps that one process sends, and their results, in the timeline.</summary>
 internal sealed class StepRecorder(string node, Timeline timeline, Func<BucketKey, BucketClient?> clientOf)
 {
     private readonly Dictionary<RequestId, (string Text, BucketClient? Client)> _steps = [];
@@ -25,7 +26,8 @@ internal sealed class StepRecorder(string node, Timeline timeline, Func<BucketKe
                 _steps[sent.Request] = (text, client);
                 timeline.Note(text, client);
                 break;
-            case Tagged { Answer: ClientProtocol.CommandDone done } when _steps.TryGetValue(done.Request, out var step):
+            case StepSender.Ended { Reply: ClientProtocol.CommandDone done }
+                when _steps.TryGetValue(done.Request, out var step):
                 var result = StepResult.Of(done.Result, done.Failure, done.Answer);
                 timeline.Note($"{step.Text} => {result.Outcome} {result.Failure} {result.Stamp:#}", step.Client);
                 break;

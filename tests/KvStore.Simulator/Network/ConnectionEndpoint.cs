@@ -15,10 +15,8 @@ namespace KvStore.Simulator.Network;
 /// receives nothing after it.
 /// </summary>
 internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, SimulatedProcess process, IActorRef link)
-    : PeerConnection(link)
+    : PeerConnection
 {
-    private readonly IActorRef _link = link;
-
     /// <summary>A null frame marks the end of the stream.</summary>
     private readonly Queue<(byte[]? Frame, TimeSpan Ready)> _coming = [];
     private TimeSpan _notBefore;
@@ -63,10 +61,10 @@ internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, 
         network.After(at > world.Now ? at - world.Now : TimeSpan.Zero, process, Arrive);
     }
 
-    protected override void TellInternal(object message, IActorRef sender)
+    public override void Send(IWireMessage message)
     {
-        if (_isShut || message is not IWireMessage reply) return;
-        var frame = WireCodec.EncodeTransient(reply);
+        if (_isShut) return;
+        var frame = WireCodec.EncodeTransient(message);
         using var unmetered = Unmetered.Begin();
         Other.Enqueue(frame.ToArray());
     }
@@ -98,7 +96,7 @@ internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, 
         if (!IsSilent && !_isOver && _coming.TryDequeue(out var next))
         {
             StageMeter.Enter(Stage.Link);
-            if (next.Frame is { } frame) _link.Tell(ConnectionMessage.Decode(frame, pooled: null), this);
+            if (next.Frame is { } frame) link.Tell(ConnectionMessage.Decode(this, frame, pooled: null), ActorRefs.NoSender);
             else Finish();
             StageMeter.Enter(Stage.Other);
         }
@@ -111,6 +109,6 @@ internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, 
         _isOver = true;
         End();
         network.Connections.Forget(this);
-        _link.Tell(new ConnectionEvent.Lost(this, "it has ended"), ActorRefs.NoSender);
+        link.Tell(new ConnectionEvent.Lost(this, "it has ended"), ActorRefs.NoSender);
     }
 }

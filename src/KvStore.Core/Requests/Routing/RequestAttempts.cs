@@ -45,27 +45,29 @@ internal struct RequestAttempts(RequestKind kind, TimeSpan deadline)
     }
 
     /// <summary>Ends the attempt in flight. Returns the pause before the next one, or null if the request has ended.</summary>
-    public TimeSpan? OnReply(ReplyKind reply, TimeSpan now, bool isCancelled = false)
+    public TimeSpan? OnReply(RequestOutcome reply, TimeSpan now, bool isCancelled = false)
     {
         Invariant.Check(IsInFlight);
         IsInFlight = false;
         MayHaveRun |= _kind != RequestKind.IdempotentTableCall
-            && reply is ReplyKind.Interrupted or ReplyKind.Unconfirmed or ReplyKind.Lost;
+            && reply is RequestOutcome.Interrupted or RequestOutcome.Unconfirmed or RequestOutcome.Lost;
         var schedule = _kind == RequestKind.Plain ? Plain : Commands;
         var pause = schedule.PauseAfter(_count);
         HasEnded = isCancelled || !IsRetried(reply) || !schedule.Allows(_count, _deadline - now - pause);
         return HasEnded ? null : pause;
     }
 
-    private readonly bool IsRetried(ReplyKind reply) => reply switch
+    private readonly bool IsRetried(RequestOutcome reply) => reply switch
     {
-        ReplyKind.Unavailable or ReplyKind.Interrupted => true,
+        _ when _kind == RequestKind.SingleAttempt => false,
+        RequestOutcome.Unreachable or RequestOutcome.StaleRing or RequestOutcome.Interrupted => true,
         // An overloaded node sheds new requests, but finishes the work that has begun.
-        ReplyKind.Busy => MayHaveRun || _kind == RequestKind.Step,
+        RequestOutcome.Busy => MayHaveRun || _kind == RequestKind.Step,
         // Tables are called only once this node has their bucket, so the other node's ring is behind.
-        ReplyKind.NoBucket => _kind is RequestKind.RecordedTableCall or RequestKind.IdempotentTableCall,
+        RequestOutcome.NoBucket => _kind is RequestKind.RecordedTableCall or RequestKind.IdempotentTableCall,
         // DynamoDB's API cannot report an unknown outcome as such, so the remaining time is spent on learning it.
-        ReplyKind.NoQuorum or ReplyKind.Unconfirmed => MayHaveRun && _kind == RequestKind.RecordedTableCall,
+        RequestOutcome.Contention or RequestOutcome.NoQuorum or RequestOutcome.Unconfirmed =>
+            MayHaveRun && _kind == RequestKind.RecordedTableCall,
         _ => false,
     };
 }

@@ -3,7 +3,7 @@ namespace KvStore.Core.Routing;
 /// <summary>The kinds of request that a node sends to its own coordinator.</summary>
 internal enum RequestKind : byte
 {
-    /// <summary>A request that is not a command, such as a put.</summary>
+    /// <summary>A get, a put or a listing.</summary>
     Plain,
 
     /// <summary>A listener's command.</summary>
@@ -17,4 +17,7 @@ internal enum RequestKind : byte
 
     /// <summary>A call on a table that may run any number of times, such as a read.</summary>
     IdempotentTableCall,
+
+    /// <summary>A request whose caller decides on another attempt: one on a strong key, or a read at a chosen member.</summary>
+    SingleAttempt,
 }

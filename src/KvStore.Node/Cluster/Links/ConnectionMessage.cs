@@ -10,8 +10,11 @@ namespace KvStore.Node.Links;
 /// A message received on a direct connection. A batch refers to pooled bytes: the receiver copies what it keeps and then calls
 /// <see cref="Release"/>. If the receiver fails, the bytes are garbage collected.
 /// </summary>
-internal sealed class ConnectionMessage(IWireMessage content, byte[]? pooled) : INoSerializationVerificationNeeded, ILocalMessage
+internal sealed class ConnectionMessage(PeerConnection connection, IWireMessage content, byte[]? pooled)
+    : INoSerializationVerificationNeeded, ILocalMessage
 {
+    public PeerConnection Connection => connection;
+
     public IWireMessage Content => content;
 
     public LinkItem[] Items =>
@@ -19,9 +22,9 @@ internal sealed class ConnectionMessage(IWireMessage content, byte[]? pooled) : 
 
     /// <summary>Decodes a frame and the unsplit messages in it, which spares the link's actor that work.</summary>
     /// <exception cref="WireFormatException">The frame is not a valid message.</exception>
-    public static ConnectionMessage Decode(ReadOnlyMemory<byte> frame, byte[]? pooled)
+    public static ConnectionMessage Decode(PeerConnection connection, ReadOnlyMemory<byte> frame, byte[]? pooled)
     {
-        var message = new ConnectionMessage(WireCodec.DecodeNumbered(frame), pooled);
+        var message = new ConnectionMessage(connection, WireCodec.DecodeNumbered(frame), pooled);
         DecodeItems(message.Items, shards: 1);
         return message;
     }

@@ -10,7 +10,7 @@ namespace KvStore.Node.Links;
 /// bounds of the items. The peer's credits limit the frames that wait here. Thread-safe.
 /// <para>Invariant: the link gets the frames, and then the end of the connection, in the order of their arrival.</para>
 /// </summary>
-internal sealed class FrameDecoder(IActorRef link, IActorRef connection, IWorkQueue work, int shards)
+internal sealed class FrameDecoder(IActorRef link, PeerConnection connection, IWorkQueue work, int shards)
 {
     /// <summary>The number of entries that are worth a work item. A frame with fewer is decoded at once.</summary>
     public const int SliceEntries = 16;
@@ -20,8 +20,9 @@ internal sealed class FrameDecoder(IActorRef link, IActorRef connection, IWorkQu
     /// <exception cref="WireFormatException">The frame is not a valid message.</exception>
     public void OnFrame(ReadOnlyMemory<byte> frame, byte[]? pooled)
     {
-        var message = new ConnectionMessage(WireCodec.DecodeNumbered(frame), pooled);
-        var (arrival, items) = (Begin(message, connection), message.Items);
+        var message = new ConnectionMessage(connection, WireCodec.DecodeNumbered(frame), pooled);
+        var arrival = Begin(message);
+        var items = message.Items;
         var (start, entries) = (0, 0);
         for (var end = 1; end <= items.Length; end++)
         {
@@ -34,11 +35,11 @@ internal sealed class FrameDecoder(IActorRef link, IActorRef connection, IWorkQu
         Decode(arrival, items.AsSpan(start));
     }
 
-    public void OnEnd(object lost) => Decode(Begin(lost, ActorRefs.NoSender), []);
+    public void OnEnd(object lost) => Decode(Begin(lost), []);
 
-    private Arrival Begin(object message, IActorRef? sender)
+    private Arrival Begin(object message)
     {
-        var arrival = new Arrival(message, sender);
+        var arrival = new Arrival(message);
         lock (_arrivals) _arrivals.Enqueue(arrival);
         return arrival;
     }
@@ -57,14 +58,13 @@ internal sealed class FrameDecoder(IActorRef link, IActorRef connection, IWorkQu
         lock (_arrivals)
         {
             while (_arrivals.TryPeek(out var first) && Volatile.Read(ref first.OpenSlices) == 0)
-                link.Tell(_arrivals.Dequeue().Message, first.Sender);
+                link.Tell(_arrivals.Dequeue().Message, ActorRefs.NoSender);
         }
     }
 
-    private sealed class Arrival(object message, IActorRef? sender)
+    private sealed class Arrival(object message)
     {
         public readonly object Message = message;
-        public readonly IActorRef? Sender = sender;
         public int OpenSlices = 1;
     }
 

@@ -5,12 +5,13 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Wire;
 
 namespace KvStore.Node.Links;
 
 /// <summary>A request that awaits the peer's reply.</summary>
-internal readonly record struct PendingRequest(IActorRef Requester, IWireMessage Message);
+internal readonly record struct LinkRequest(IActorRef Requester, IWireMessage Message);
 
 /// <summary>
 /// Passes messages between local actors and a <see cref="PeerLink{TAsk}"/>: encodes requests and replies, delivers the peer's
@@ -18,13 +19,14 @@ internal readonly record struct PendingRequest(IActorRef Requester, IWireMessage
 /// <para>Invariant: a request that fails gets one refusal, and no reply after it.</para>
 /// </summary>
 internal sealed class LinkMessages(
-    NodeId self, PeerAddress peer, PeerLink<PendingRequest> link, LinkDispatcher dispatcher, LinkCounters counters,
+    NodeId self, PeerAddress peer, PeerLink<LinkRequest> link, LinkDispatcher dispatcher, LinkCounters counters,
     IActorRef actor, ILoggingAdapter log)
 {
     private readonly HashSet<byte> _undecodableTypes = [];
     private readonly List<LinkItem> _received = [];
+    private readonly RequestOrigin _origin = RequestOrigin.OfPeer(peer.Node);
 
-    public List<LinkEffect<PendingRequest>> Effects { get; } = [];
+    public List<LinkEffect<LinkRequest>> Effects { get; } = [];
 
     public MessageBodies Bodies { get; } = new();
 
@@ -37,7 +39,7 @@ internal sealed class LinkMessages(
     /// <summary>Sends a local actor's message to the peer.</summary>
     public void Send(IWireMessage message, EncodedMessage? encoded, IActorRef? sender, TimeSpan now)
     {
-        var pending = new PendingRequest(sender ?? ActorRefs.Nobody, message);
+        var pending = new LinkRequest(sender ?? ActorRefs.Nobody, message);
         // The connection is about to close, which would leave a command in flight with an unknown outcome.
         if (IsPeerStopping && message is ClientProtocol.RunCommand)
         {
@@ -99,13 +101,13 @@ internal sealed class LinkMessages(
         else RefuseUndecodable(request, item);
     }
 
-    public void OnFailed(LinkEffect<PendingRequest>.Failed failed)
+    public void OnFailed(LinkEffect<LinkRequest>.Failed failed)
     {
         counters.OnLost(failed.OpenEntries);
         Fail(failed.Ask, Refusal.Unreachable, failed.WasSent);
     }
 
-    private void Fail(PendingRequest pending, Refusal refusal, bool wasSent)
+    private void Fail(LinkRequest pending, Refusal refusal, bool wasSent)
     {
         if (LinkTraffic.Refuse(pending.Message, peer.Node, refusal, wasSent) is { } refused)
             Outbox.Tell(pending.Requester, refused, ActorRefs.NoSender);
@@ -114,7 +116,7 @@ internal sealed class LinkMessages(
     private void Deliver(in LinkItem item, LinkRequestId request, TimeSpan now)
     {
         var replyTo = item.Kind == LinkItemKind.Ask
-            ? new ReplyRef(actor, request, dispatcher.Table is { HasShards: true }) { Node = peer.Node }
+            ? LinkAddresses.ForReply(actor, request, dispatcher.Table is { HasShards: true })
             : null;
         if (Decode(item) is not { } message)
         {
@@ -144,7 +146,8 @@ internal sealed class LinkMessages(
             OnNoRecipient(message, replyTo);
             return;
         }
-        TellInOrder(target, message, replyTo);
+        var isForCoordinator = ReferenceEquals(target, dispatcher.Coordinator);
+        TellInOrder(target, isForCoordinator ? new PeerRequest(_origin, message) : message, replyTo);
     }
 
     /// <summary>A message that reaches a replica through its parent must not overtake those that wait in the outbox.</summary>
@@ -167,7 +170,7 @@ internal sealed class LinkMessages(
         var timely = new TimelyStores(stores, age, self, replyTo);
         counters.OnExpired(timely.Refusals.Replies.Length);
         replyTo.Tell(timely.Refusals, ActorRefs.NoSender);
-        DeliverEntries(timely.Batch, timely, summary: null);
+        DeliverEntries(timely.Batch, new ReplyAddress(timely), summary: null);
     }
 
     private void DeliverEntries(BatchProtocol.IReplicaBatch batch, IActorRef replyTo, EntrySummary? summary)
@@ -181,7 +184,7 @@ internal sealed class LinkMessages(
     /// Refuses a client request that arrives before the node has fully started, so that it does not time out with an unknown
     /// outcome.
     /// </summary>
-    private void OnNoRecipient(IWireMessage message, ReplyRef? replyTo)
+    private void OnNoRecipient(IWireMessage message, PeerReplyAddress? replyTo)
     {
         log.Debug("No local actor handles {Message}", message.GetType().Name);
         if (replyTo is not null

@@ -19,8 +19,8 @@ internal sealed class LinkRouter
     private readonly IPeerNetwork _network;
     private readonly IActorRef _link;
     private readonly ILoggingAdapter _log;
-    private readonly IActorRef _remote;
-    private readonly RouteSelector<IActorRef> _routes;
+    private readonly ILinkRoute _remote;
+    private readonly RouteSelector<ILinkRoute> _routes;
     private readonly RemotingCheck _check;
     private readonly HashSet<PeerConnection> _connections = [];
 
@@ -37,8 +37,9 @@ internal sealed class LinkRouter
         PeerIdentity self, PeerAddress peer, IPeerNetwork network, LinkOptions options, IActorRef link, ILoggingAdapter log)
     {
         (_self, _peer, _network, _link, _log) = (self, peer, network, link, log);
-        _remote = network.At(peer.Address, $"/user/kv/{PeerLinkActor.NameOf(self.Node)}");
-        (_routes, _check) = (new RouteSelector<IActorRef>(_remote), new RemotingCheck(options.GreetingsToHangUp));
+        _remote = new RemotingRoute(network.At(peer.Address, $"/user/kv/{PeerLinkActor.NameOf(self.Node)}"), link);
+        _routes = new RouteSelector<ILinkRoute>(_remote);
+        _check = new RemotingCheck(options.GreetingsToHangUp);
     }
 
     /// <summary>Whether any connection to the peer's address exists, even if the peer does not reply.</summary>
@@ -66,45 +67,45 @@ internal sealed class LinkRouter
     public bool CopiesOnSend => _routes.Active is PeerConnection;
 
     /// <summary>Sends a message on the link's active route.</summary>
-    public void Send(IWireMessage message) => (_routes.Active ?? _remote).Tell(message, _link);
+    public void Send(IWireMessage message) => (_routes.Active ?? _remote).Send(message);
 
     /// <summary>Replies on the route that a message arrived on.</summary>
-    /// <param name="sender">The direct connection, or an actor of the peer.</param>
+    /// <param name="connection">The direct connection, or null for Akka.Remote.</param>
     /// <param name="message">The reply.</param>
-    public void Reply(IActorRef sender, IWireMessage message) => RouteOf(sender).Tell(message, _link);
+    public void Reply(PeerConnection? connection, IWireMessage message) => RouteOf(connection).Send(message);
 
     /// <summary>
     /// Records an accepted handshake. If it came over Akka.Remote, also tells the transport to admit the sender's actor system,
     /// which the transport may be unable to identify by itself.
     /// </summary>
-    public void OnHandshake(IActorRef sender)
+    public void OnHandshake(PeerConnection? connection, IActorRef sender)
     {
-        _routes.OnHandshake(RouteOf(sender));
-        if (RouteOf(sender) == _remote) _network.Admit(sender.Path.Address);
+        _routes.OnHandshake(RouteOf(connection));
+        if (connection is null) _network.Admit(sender.Path.Address);
     }
 
-    public void OnOpened(IActorRef sender, ulong process)
+    public void OnOpened(PeerConnection? connection, ulong process)
     {
-        _routes.OnOpened(RouteOf(sender));
-        _remotingProcess = RouteOf(sender) == _remote ? process : null;
+        _routes.OnOpened(RouteOf(connection));
+        _remotingProcess = connection is null ? process : null;
     }
 
-    public void OnReceived(IActorRef sender) => _routes.OnReceived(RouteOf(sender));
+    public void OnReceived(PeerConnection? connection) => _routes.OnReceived(RouteOf(connection));
 
     public void OnClosed() => _routes.OnClosed();
 
     /// <summary>Records a reply to a handshake, and returns whether it came on a route that the link may send on.</summary>
-    public bool OnAnswered(IActorRef sender, ulong process)
+    public bool OnAnswered(PeerConnection? connection, ulong process)
     {
-        if (RouteOf(sender) == _remote) _check.OnAnswer();
-        if (RouteOf(sender) == _remote && process == _remotingProcess) _routes.UseRemoting();
-        return _routes.Counts(RouteOf(sender));
+        if (connection is null) _check.OnAnswer();
+        if (connection is null && process == _remotingProcess) _routes.UseRemoting();
+        return _routes.Counts(RouteOf(connection));
     }
 
     /// <summary>Begins to drain a connection. Returns whether the link must stop sending.</summary>
     public bool Drain(PeerConnection connection)
     {
-        if (_routes.Drain(connection)) connection.Tell(new NodeProtocol.Drain(IsReply: false), _link);
+        if (_routes.Drain(connection)) connection.Send(new NodeProtocol.Drain(IsReply: false));
         return _routes.Active == connection;
     }
 
@@ -113,7 +114,7 @@ internal sealed class LinkRouter
     {
         _routes.OnPeerDrained(connection);
         if (isReply) connection.End();
-        else connection.Tell(new NodeProtocol.Drain(IsReply: true), _link);
+        else connection.Send(new NodeProtocol.Drain(IsReply: true));
         return _routes.Active == connection;
     }
 
@@ -182,14 +183,18 @@ internal sealed class LinkRouter
         return routes.Any(route => route is PeerConnection);
     }
 
-    private void SendHello(IActorRef route) => route.Tell(
+    private void SendHello(ILinkRoute route) => route.Send(
         new NodeProtocol.Hello(
             _self.Cluster, _self.Node, _self.DataSet, _self.Start, _self.Process, _self.MaxClusterVersion, _self.Features,
             NodeProtocol.Runtime)
         {
             LastSeen = _peer.DescribeLastSeen(),
-        },
-        _link);
+        });
 
-    private IActorRef RouteOf(IActorRef sender) => sender as PeerConnection ?? _remote;
+    private ILinkRoute RouteOf(PeerConnection? connection) => connection ?? _remote;
+
+    private sealed class RemotingRoute(IActorRef remoteLink, IActorRef localLink) : ILinkRoute
+    {
+        public void Send(IWireMessage message) => remoteLink.Tell(message, localLink);
+    }
 }

@@ -8,6 +8,7 @@ using KvStore.Core.Links;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Disk;
 using KvStore.Node.Gossip;
 using KvStore.Node.Membership;
@@ -33,18 +34,21 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     private readonly LinkCounters _counters;
     private readonly CurrentRing _ring;
     private readonly LinkMessages _messages;
-    private readonly PeerLink<PendingRequest> _link;
+    private readonly PeerLink<LinkRequest> _link;
     private readonly IPeerNetwork _network;
     private LinkRouter _router;
     private bool _isBlocked;
-    private readonly List<LinkEffect<PendingRequest>> _effects;
+    private readonly List<LinkEffect<LinkRequest>> _effects;
+
+    /// <summary>The direct connection on which the present message has arrived; null for any other message.</summary>
+    private PeerConnection? _arrivedOn;
 
     public PeerLinkActor(
         PeerIdentity self, PeerAddress peer, LinkOptions options, LinkDispatcher dispatcher, LinkCounters counters,
         IPeerNetwork network, CurrentRing ring)
     {
         (_self, _peer, _options, _dispatcher, _counters, _ring) = (self, peer, options, dispatcher, counters, ring);
-        _link = new PeerLink<PendingRequest>(self, peer.Node, options, peer.NextRestart(), peer.Starts);
+        _link = new PeerLink<LinkRequest>(self, peer.Node, options, peer.NextRestart(), peer.Starts);
         _messages = new LinkMessages(self.Node, peer, _link, dispatcher, counters, Self, _log);
         _effects = _messages.Effects;
         (_network, _router) = (network, NewRouter(network));
@@ -84,12 +88,14 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     protected override void OnReceive(object message)
     {
         StageMeter.CountMessage(Stage.Link);
+        var received = message as ConnectionMessage;
+        _arrivedOn = received?.Connection;
         try
         {
             if (message is MessageBatch batch) OnBatch(batch);
             else Handle(message);
             Perform();
-            (message as ConnectionMessage)?.Release();
+            received?.Release();
         }
         finally
         {
@@ -221,13 +227,14 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             case NodeProtocol.Batch m:
                 _disk.Marks?.Adopt(m.Stamp);
                 // The end of a crashed process's connection must not disconnect its successor.
-                if (_messages.Receive(m.Content, Now)) _router.OnReceived(Sender);
+                if (_messages.Receive(m.Content, Now)) _router.OnReceived(_arrivedOn);
                 return true;
             case NodeProtocol.Hello m:
-                if (_link.OnHello(IdentityOf(m), CurrentClusterVersion, Now, _effects)) _router.OnHandshake(Sender);
+                if (_link.OnHello(IdentityOf(m), CurrentClusterVersion, Now, _effects)) _router.OnHandshake(_arrivedOn, Sender);
                 return true;
             case NodeProtocol.Welcome m:
-                if (_router.OnAnswered(Sender, m.Process)) _link.OnWelcome(IdentityOf(m), CurrentClusterVersion, Now, _effects);
+                if (_router.OnAnswered(_arrivedOn, m.Process))
+                    _link.OnWelcome(IdentityOf(m), CurrentClusterVersion, Now, _effects);
                 return true;
             case NodeProtocol.HelloRejected m:
                 // A node of an earlier cluster with equal settings has this peer's id, and would stop every node of this one.
@@ -235,7 +242,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 _link.OnHelloRejected(m.Process, m.IsPermanent && !isFromStranger, m.Reason, _effects);
                 return true;
             case NodeProtocol.Drain m:
-                if (Sender is PeerConnection connection && _router.OnPeerDrained(connection, m.IsReply))
+                if (_arrivedOn is { } connection && _router.OnPeerDrained(connection, m.IsReply))
                     _link.OnDraining(Now, _effects);
                 return true;
             case NodeProtocol.IdentityRequest:
@@ -265,28 +272,28 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         if (oldest is not null) _dispatcher.CurrentHealth.Wake();
     }
 
-    private void Perform(LinkEffect<PendingRequest> effect)
+    private void Perform(LinkEffect<LinkRequest> effect)
     {
         switch (effect)
         {
-            case LinkEffect<PendingRequest>.Send send:
+            case LinkEffect<LinkRequest>.Send send:
                 _counters.OnSent(send.Batch);
                 if (!_router.CopiesOnSend) _messages.Bodies.OnShared();
                 _router.Send(new NodeProtocol.Batch(send.Batch) { Stamp = _disk.Marks?.Stamp() ?? 0 });
                 break;
-            case LinkEffect<PendingRequest>.SendSoon:
+            case LinkEffect<LinkRequest>.SendSoon:
                 _network.TellAfterOthers(Self, Flush.Instance);
                 break;
-            case LinkEffect<PendingRequest>.StartLingerTimer gather:
+            case LinkEffect<LinkRequest>.StartLingerTimer gather:
                 Timers.StartSingleTimer(LingerElapsed.Instance, LingerElapsed.Instance, gather.After);
                 break;
-            case LinkEffect<PendingRequest>.Failed failed:
+            case LinkEffect<LinkRequest>.Failed failed:
                 _messages.OnFailed(failed);
                 break;
-            case LinkEffect<PendingRequest>.Overload overload:
+            case LinkEffect<LinkRequest>.Overload overload:
                 _messages.OnOverload(overload.Request, overload.Item);
                 break;
-            case LinkEffect<PendingRequest>.Expired expired:
+            case LinkEffect<LinkRequest>.Expired expired:
                 _counters.OnExpired(expired.Items);
                 break;
             default:
@@ -295,23 +302,23 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         }
     }
 
-    private void PerformConnectionEffect(LinkEffect<PendingRequest> effect)
+    private void PerformConnectionEffect(LinkEffect<LinkRequest> effect)
     {
         switch (effect)
         {
-            case LinkEffect<PendingRequest>.SendHello or LinkEffect<PendingRequest>.Disconnect when _isBlocked:
+            case LinkEffect<LinkRequest>.SendHello or LinkEffect<LinkRequest>.Disconnect when _isBlocked:
                 break;
-            case LinkEffect<PendingRequest>.SendHello:
+            case LinkEffect<LinkRequest>.SendHello:
                 _router.SendHello();
                 break;
-            case LinkEffect<PendingRequest>.Disconnect:
+            case LinkEffect<LinkRequest>.Disconnect:
                 if (_router.Disconnect())
                     _log.Warning(
                         "Node {Node} at {Address} is connected and does not answer. A new connection is made", _peer.Node,
                         _peer.Address);
                 break;
-            case LinkEffect<PendingRequest>.Welcome:
-                _router.Reply(Sender,
+            case LinkEffect<LinkRequest>.Welcome:
+                _router.Reply(_arrivedOn,
                     new NodeProtocol.Welcome(
                         _self.Cluster, _self.Node, _self.DataSet, _self.Start, _self.Process, _self.MaxClusterVersion,
                         _self.Features)
@@ -319,24 +326,23 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                         LastSeen = _peer.DescribeLastSeen(),
                     });
                 break;
-            case LinkEffect<PendingRequest>.Refuse refuse:
+            case LinkEffect<LinkRequest>.Refuse refuse:
                 _log.Warning("Rejected the node at {Address}: {Reason}", _peer.Address, refuse.Reason);
-                // Reply to the sender: a copy of the peer's data may be running at an address other than the one in the ring.
-                Sender.Tell(
+                ReplyToCaller(
                     new NodeProtocol.HelloRejected(_self.Cluster, _self.Node, refuse.Process, refuse.IsPermanent, refuse.Reason)
                     {
                         LastSeen = refuse.IsClone ? null : _peer.DescribeLastSeen(),
                         DataSet = _self.DataSet,
                     });
                 break;
-            case LinkEffect<PendingRequest>.Rejected rejected:
+            case LinkEffect<LinkRequest>.Rejected rejected:
                 Context.Parent.Tell(new Rejected(_peer.Node, rejected.Reason));
                 break;
-            case LinkEffect<PendingRequest>.RequestIdentity:
-                _router.Reply(Sender, new NodeProtocol.IdentityRequest(_self.Cluster, _self.Node));
+            case LinkEffect<LinkRequest>.RequestIdentity:
+                _router.Reply(_arrivedOn, new NodeProtocol.IdentityRequest(_self.Cluster, _self.Node));
                 break;
-            case LinkEffect<PendingRequest>.Opened opened:
-                _router.OnOpened(Sender, opened.Peer.Process);
+            case LinkEffect<LinkRequest>.Opened opened:
+                _router.OnOpened(_arrivedOn, opened.Peer.Process);
                 _messages.IsPeerStopping = false;
                 (_peer.MaxClusterVersion, _peer.Process) = (opened.Peer.MaxClusterVersion, opened.Peer.Process);
                 _peer.OpenedAt = Now;
@@ -347,7 +353,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                     "Connected to node {Node} at {Address} (its start {Start})", _peer.Node, _peer.Address, opened.Peer.Start);
                 SavePeerStart(new PeerStartRecord(opened.Peer.DataSet, opened.Peer.Start, opened.Peer.Process));
                 break;
-            case LinkEffect<PendingRequest>.Closed closed:
+            case LinkEffect<LinkRequest>.Closed closed:
                 _router.OnClosed();
                 (_peer.IsOpen, _peer.IsAwaited) = (false, false);
                 _dispatcher.PubSub?.Tell(PeersChanged.Instance);
@@ -356,6 +362,13 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             default:
                 throw new UnreachableException();
         }
+    }
+
+    /// <summary>A copy of the peer's data may be running at an address other than the one in the ring.</summary>
+    private void ReplyToCaller(IWireMessage reply)
+    {
+        if (_arrivedOn is { } connection) connection.Send(reply);
+        else Sender.Tell(reply);
     }
 
     /// <summary>
@@ -388,7 +401,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     public sealed record DataSetReported(ulong DataSet) : ILocalMessage;
 
     /// <summary>This node's reply to a request from the peer.</summary>
-    internal sealed record Answer(ReplyRef To, IWireMessage Message, EncodedMessage? Encoded) : ILocalMessage;
+    internal sealed record Answer(PeerReplyAddress To, IWireMessage Message, EncodedMessage? Encoded) : ILocalMessage;
 
     private sealed class Flush : ILocalMessage
     {

@@ -3,6 +3,7 @@ using Akka.Actor;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Node.Addresses;
 using KvStore.Node.Health;
 using KvStore.Wire;
 
@@ -78,7 +79,8 @@ internal sealed class Peers(string systemName, NodeId self)
     {
         _ids[peer.Address] = peer.Node;
         var others = _peers.Where(other => other.Id != peer.Node);
-        _peers = [.. others.Append(new Peer(peer.Node, peer, new LinkAddress(link, hasShards))).OrderBy(one => one.Id)];
+        var added = new Peer(peer.Node, peer, LinkAddresses.ForRequests(link, hasShards));
+        _peers = [.. others.Append(added).OrderBy(one => one.Id)];
     }
 
     /// <summary>Adopts the members' addresses from a ring, and returns the links to the members whose address changed.</summary>
@@ -139,5 +141,5 @@ internal sealed class Peers(string systemName, NodeId self)
     /// <summary>Tells the node supervisor where a peer has answered.</summary>
     internal sealed record Found(NodeId Node, Address Address) : ILocalMessage;
 
-    private sealed record Peer(NodeId Id, PeerAddress State, LinkAddress Link);
+    private sealed record Peer(NodeId Id, PeerAddress State, RouterAddress Link);
 }

@@ -17,7 +17,6 @@ internal sealed class SocketConnection : PeerConnection
     private readonly FrameDecoder? _decoder;
 
     public SocketConnection(DirectConnection connection, IActorRef link, ILoggingAdapter log, EventLoop? loop, int shards)
-        : base(link)
     {
         (_connection, _link, _log) = (connection, link, log);
         if (shards > 1) _decoder = new FrameDecoder(link, this, (IWorkQueue?)loop ?? ThreadPoolQueue.Instance, shards);
@@ -38,16 +37,13 @@ internal sealed class SocketConnection : PeerConnection
         else _decoder.OnEnd(lost);
     }
 
-    protected override void TellInternal(object message, IActorRef sender)
-    {
-        if (message is IWireMessage wireMessage) _connection.Send(WireCodec.EncodeTransient(wireMessage));
-    }
+    public override void Send(IWireMessage message) => _connection.Send(WireCodec.EncodeTransient(message));
 
     private void OnFrame(ArraySegment<byte> frame)
     {
         try
         {
-            if (_decoder is null) _link.Tell(ConnectionMessage.Decode(frame, frame.Array), this);
+            if (_decoder is null) _link.Tell(ConnectionMessage.Decode(this, frame, frame.Array), ActorRefs.NoSender);
             else _decoder.OnFrame(frame, frame.Array);
         }
         catch (WireFormatException problem)

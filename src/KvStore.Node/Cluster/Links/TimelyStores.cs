@@ -1,16 +1,17 @@
 using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Node.Addresses;
 using KvStore.Wire;
 using static KvStore.Wire.BatchProtocol;
 
 namespace KvStore.Node.Links;
 
 /// <summary>
-/// The entries of a <see cref="StoreKeys"/> that arrived before their own deadlines, and their reply address, which restores
-/// the sender's indexes. Immutable and thread-safe.
+/// The entries of a <see cref="StoreKeys"/> that arrived before their own deadlines, and the handler of their replies,
+/// which restores the sender's indexes. Immutable and thread-safe.
 /// </summary>
-internal sealed class TimelyStores : MinimalActorRef
+internal sealed class TimelyStores : IReplyHandler
 {
     private readonly IActorRef _replyTo;
     private readonly int[] _indexes;
@@ -31,13 +32,10 @@ internal sealed class TimelyStores : MinimalActorRef
     /// <summary>The replies to the late entries.</summary>
     public EntryReplies Refusals { get; }
 
-    public override ActorPath Path => _replyTo.Path;
-
-    public override IActorRefProvider Provider => ((IInternalActorRef)_replyTo).Provider;
-
-    protected override void TellInternal(object message, IActorRef? sender) => _replyTo.Tell(
-        message is EntryReplies entries
-            ? entries with { Replies = Array.ConvertAll(entries.Replies, one => one with { Index = _indexes[one.Index] }) }
-            : message,
-        sender);
+    public void OnReply(object reply)
+    {
+        if (reply is EntryReplies entries)
+            reply = entries with { Replies = Array.ConvertAll(entries.Replies, one => one with { Index = _indexes[one.Index] }) };
+        _replyTo.Tell(reply, ActorRefs.NoSender);
+    }
 }

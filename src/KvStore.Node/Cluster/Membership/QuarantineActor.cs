@@ -87,7 +87,7 @@ internal sealed class QuarantineActor : ReceiveActor, IWithTimers
     private void AskForRing(PeerConnection connection)
     {
         _connections.Add(connection);
-        connection.Tell(new ClientProtocol.GetRing(_node.Ring.Value!.Epoch), Self);
+        connection.Send(new ClientProtocol.GetRing(_node.Ring.Value!.Epoch));
         Timers.StartSingleTimer(connection, new Disconnect(connection), AskInterval);
     }
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Cluster.Tools.PublishSubscribe;
+using KvStore.Node.Addresses;
 using KvStore.Node.Settings;
 
 namespace KvStore.Node.Membership;
@@ -32,21 +33,15 @@ internal static class Receptionist
     {
         var mediator = DistributedPubSub.Get(system).Mediator;
         mediator.Tell(new Put(service));
-        var props = ClusterReceptionist.Props(new LocalAffinity(mediator), ClusterReceptionistSettings.Create(system));
+        var props = ClusterReceptionist.Props(WithLocalAffinity(mediator), ClusterReceptionistSettings.Create(system));
         var section = system.Settings.Config.GetConfig("akka.cluster.client.receptionist");
         var dispatcher = section.GetString("use-dispatcher") is { Length: > 0 } named ? named : "akka.actor.internal-dispatcher";
         system.SystemActorOf(props.WithDispatcher(dispatcher), section.GetString("name"));
     }
 
-    private sealed class LocalAffinity(IActorRef mediator) : MinimalActorRef
+    private static RouterAddress WithLocalAffinity(IActorRef mediator) => new(mediator, (ref message, _) =>
     {
-        public override ActorPath Path => mediator.Path;
-
-        public override IActorRefProvider Provider => ((IInternalActorRef)mediator).Provider;
-
-        protected override void TellInternal(object message, IActorRef sender) =>
-            mediator.Tell(
-                message is Send { LocalAffinity: false } send ? new Send(send.Path, send.Message, localAffinity: true) : message,
-                sender);
-    }
+        if (message is Send { LocalAffinity: false } send) message = new Send(send.Path, send.Message, localAffinity: true);
+        return mediator;
+    });
 }

@@ -3,8 +3,8 @@ using KvStore.Core.Identity;
 using KvStore.Core.SloppyCommit;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
-using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
+using KvStore.Node.Sending;
 using KvStore.Node.Transactions;
 
 namespace KvStore.Node.SloppyCommit;
@@ -26,8 +26,8 @@ internal sealed class SloppyRecoveryActor : ReceiveActor
     {
         _context = context;
         var session = TransactionsActor.SessionOf(context.Self, start, Number, context.Alarms.Now);
-        _steps = new StepSender(context.Alarms, coordinator, Self, session);
-        Receive<Tagged>(_steps.OnMessage);
+        _steps = new StepSender(RequestSender.OfNode(Context.System, coordinator), Self, session);
+        Receive<StepSender.Ended>(_steps.OnEnded);
         Receive<TransactionsActor.Overdue>(overdue => Recover(overdue.Reservation));
     }
 

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
+using KvStore.Core.Overload;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.SortedRows;
 using KvStore.Core.Strong;
@@ -11,7 +11,6 @@ using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
-using KvStore.Node.Overload;
 using KvStore.Node.Routing;
 using KvStore.Wire;
 
@@ -32,16 +31,16 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     public PartEffects Parts => field ??= new PartEffects(context);
 
     /// <summary>Returns the call for a request, or null after it has refused the request.</summary>
-    public LogCall? Begin(LogRequest run, IActorRef client)
+    public LogCall? Begin(LogRequest run)
     {
         var (request, now) = (run.Request, clock());
         _open++;
-        if (FunctionOf(request, client, now, out var refusal) is not { } function
+        if (FunctionOf(request, run.Envelope.Ticket?.Meter, now, out var refusal) is not { } function
             || (refusal = WhyFull(request, function)) is not null)
         {
             _open--;
             context.LogSlots.Release(1);
-            client.Tell(new ClientProtocol.BadRequest(request.Request, refusal!));
+            run.Envelope.Reply(new ClientProtocol.BadRequest(request.Request, refusal!));
             return null;
         }
         var identity = request is ClientProtocol.RunCommand command
@@ -53,13 +52,14 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
                 ? identity with { IsRepeat = false, ProposedVersion = version }
                 : identity,
             Origin = run.Relayed is null ? CallOrigin.Client : CallOrigin.Member,
-            Tag = new Requester(client, request, now),
+            Tag = new Caller(run, now),
         };
     }
 
     public void Reply(LogCall call, LogResult result)
     {
-        var (client, request, since) = End(call);
+        var (run, since) = End(call);
+        var request = run.Request;
         context.Announcements.OnLogged(request, result);
         if (result is { Status: RequestResult.Done, Answer: ReplyWithEffects ran })
             context.OnAcknowledged(request.Key.Bucket, ran.Effects);
@@ -71,22 +71,23 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         else if (call.Function is SortedRequest rows) JournalMetrics.OnReplied(rows, result, clock() - since);
         var reply = ReplyTo(request, result);
         if (call.Function.IsRead) reply = ReplyShortage.Limit(request, reply, context.Memory);
-        Messages.Tell(PacedCommand.RecipientOf(client), reply, sender: null);
+        Messages.Tell(run.Envelope.ReplyTo, reply, sender: null);
     }
 
     public void Relay(LogEffect.Relay relay, RelayedCalls.Attempt? attempt = null)
     {
-        var (client, request, _) = End(relay.Call);
+        var run = End(relay.Call).Run;
+        var request = run.Request;
         var identity = relay.Call.Identity;
         var (budget, isRepeat) = (Times.Longest(relay.Call.Deadline - clock(), TimeSpan.Zero), identity.MayHaveRun);
-        var replyTo = RepeatReply.For(client, request, isRepeat && !relay.Call.Function.IsRead);
+        var replyTo = RelayReply.AddressFor(run.Envelope, attempt, mayHaveWritten: isRepeat && !relay.Call.Function.IsRead);
         context.Peers.Link(relay.To).Tell(
             new LogProtocol.RelayedRequest(
                 request is ClientProtocol.RunCommand command
                     ? command with { Budget = budget, IsRepeat = isRepeat }
                     : (ClientProtocol.StrongKeyRequest)request with { Budget = budget, IsRepeat = isRepeat },
                 FirstVersion: identity.IsRepeat ? 0 : identity.ProposedVersion ?? 0),
-            attempt is null ? replyTo : new RelayReply(replyTo, attempt));
+            replyTo);
     }
 
     /// <summary>Takes a slot for a call that has been taken back. If none is free, it fails the call and returns false.</summary>
@@ -97,8 +98,8 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
             _open++;
             return true;
         }
-        var (client, request, _) = (Requester)call.Tag!;
-        client.Tell(RoutedReplies.NoQuorum(request, call.Failure(CommandFailure.TooFewPrimaries).Status));
+        var run = ((Caller)call.Tag!).Run;
+        run.Envelope.Reply(RoutedReplies.NoQuorum(run.Request, call.Failure(CommandFailure.TooFewPrimaries).Status));
         return false;
     }
 
@@ -136,7 +137,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         });
     }
 
-    private IRowFunction? FunctionOf(ClientProtocol.ILeaderRequest request, IActorRef client, TimeSpan now, out string? refusal)
+    private IRowFunction? FunctionOf(ClientProtocol.ILeaderRequest request, IMetered? meter, TimeSpan now, out string? refusal)
     {
         refusal = null;
         if (request is not ClientProtocol.RunCommand run)
@@ -158,7 +159,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         if (command.Keys.Length == 1 || LiveTogether(run.Key, command.Keys))
             return new StrongCommandFunction(command, context, clock, CommandSeed.Of(run.Request, ++_seedCounter))
             {
-                Meter = client as PacedCommand,
+                Meter = meter,
             };
         refusal = "The command's keys do not live together. Nothing was done. Give them the same {tag}.";
         return null;
@@ -205,26 +206,13 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
             ? $"Bucket '{routedBy.Bucket}' has been emptied or created again. Nothing was done."
         : null;
 
-    private Requester End(LogCall call)
+    private Caller End(LogCall call)
     {
         _open--;
         context.LogSlots.Release(1);
         ((call.Function is StrongPart part ? part.Commands : call.Function) as StrongCommandFunction)?.Command.ReleaseMemory();
-        return (Requester)call.Tag!;
+        return (Caller)call.Tag!;
     }
 
-    private sealed record Requester(IActorRef Client, ClientProtocol.ILeaderRequest Request, TimeSpan Since);
-}
-
-/// <summary>The reply address of a relayed call. It drops the reply if the call has been taken back. Thread-safe.</summary>
-internal sealed class RelayReply(IActorRef client, RelayedCalls.Attempt attempt) : MinimalActorRef
-{
-    public override ActorPath Path => client.Path;
-
-    public override IActorRefProvider Provider => ((IInternalActorRef)client).Provider;
-
-    protected override void TellInternal(object message, IActorRef sender)
-    {
-        if (attempt.TryEnd() is not null) client.Tell(message, sender);
-    }
+    private sealed record Caller(LogRequest Run, TimeSpan Since);
 }

@@ -296,7 +296,7 @@ internal sealed class LogDriver : IHostedPart
         CreateIfMissing();
         switch (message)
         {
-            case LogRequest run when _clients.Begin(run, sender) is { } call:
+            case LogRequest run when _clients.Begin(run) is { } call:
                 OnCall(call);
                 break;
             case LogProtocol.LogEnvelope envelope when envelope.Epoch >= _view.Ring.LogsSince:

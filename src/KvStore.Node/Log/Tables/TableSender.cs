@@ -6,13 +6,14 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
 using KvStore.Core.Routing;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
-using KvStore.Node.Clients;
-using KvStore.Node.Overload;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Routing;
+using KvStore.Node.Sending;
 using KvStore.Tables.Calls;
 using KvStore.Tables.Transactions;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tables;
@@ -22,11 +23,9 @@ namespace KvStore.Node.Tables;
 /// decides. Thread-safe; one for each node.
 /// </summary>
 /// <param name="context">The coordinator's context.</param>
-/// <param name="coordinator">The coordinator.</param>
-/// <param name="gate">Counts the calls as load.</param>
+/// <param name="sender">Makes the attempts, and counts them as load.</param>
 /// <param name="process">A number that no other process has.</param>
-internal sealed class TableSender(RequestContext context, RequestBatcher coordinator, AdmissionGate gate, ulong process)
-    : ITableSender
+internal sealed class TableSender(RequestContext context, RequestSender sender, ulong process) : ITableSender
 {
     /// <summary>For callers that start over with a new call, such as after a change of the table.</summary>
     private static readonly RetrySchedule Retries = new(MaxAttempts: int.MaxValue, ImmediateRetries: 2, MaxDoublings: 4);
@@ -37,7 +36,6 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
     /// <summary>Each partition has its own session, so that a stuck one does not make the others keep their replies.</summary>
     private readonly SessionNumbers?[] _sessions = new SessionNumbers?[context.Ring.PartitionCount];
 
-    private readonly CountedCoordinator _counted = new(coordinator, gate);
     private readonly Lock _gate = new();
     private Task? _bucketCreation;
     private ulong _transactions;
@@ -66,17 +64,10 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
         try
         {
             var kind = session is null ? RequestKind.IdempotentTableCall : RequestKind.RecordedTableCall;
-            var attempts = new RequestAttempts(kind, deadline);
-            IWireMessage? reply = null;
-            while (attempts.Begin(Now) is { } budget)
-            {
-                var command = attempts.CommandFor(new(id, key, encoded, budget) { Settled = session?.Settled ?? 0 }, budget);
-                reply = await Ask(_counted, new InternalCommand(command), budget + RequestAttempts.Grace) as IWireMessage;
-                if (attempts.OnReply(RoutedReplies.KindOf(reply), Now) is not { } pause) break;
-                await Delay(pause);
-            }
+            var pending = new PendingTableCall(sender, kind, deadline);
+            var reply = await pending.Run(new(id, key, encoded, deadline - Now) { Settled = session?.Settled ?? 0 });
             if (reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done) return new CallReply(done.Answer);
-            throw attempts.MayHaveRun
+            throw pending.MayHaveRun
                 ? TableFailures.Unknown()
                 : TableFailures.NotDone(reply, SiteIsolation.Describe(context));
         }
@@ -106,10 +97,9 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
         if ((deadline - Now) / 2 is var budget && budget > TimeSpan.Zero)
         {
             var key = PartitionKeys.Of(partition, PartitionCount);
-            var pending = new PendingReply(
-                context.Alarms, coordinator, context.Timeouts.Hedge, () => Now < deadline - budget && context.IsHealthy(member));
-            _counted.Tell(new InternalCommand(new(NearbyRead.Request, key, call.Encode(), budget)) { Member = member }, pending);
-            if (await pending.Reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done
+            var pending = new PendingNearbyRead(sender, deadline - budget, member, context.IsHealthy);
+            var answer = await pending.Run(new(NearbyRead.Request, key, call.Encode(), budget));
+            if (answer is ClientProtocol.CommandDone { Result: RequestResult.Done } done
                 && new CallReply(done.Answer) is { Outcome: CallOutcome.Done or CallOutcome.FilterTooCostly } reply)
                 return reply;
         }
@@ -117,12 +107,12 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
     }
 
     private Task Delay(TimeSpan pause) =>
-        pause > TimeSpan.Zero ? new PendingReply(context.Alarms, coordinator, pause).Reply : Task.CompletedTask;
+        pause > TimeSpan.Zero ? new PendingReply(context.Alarms, sender.Queue, pause).Reply : Task.CompletedTask;
 
     private Task<object> Ask(IActorRef recipient, object request, TimeSpan timeout)
     {
-        var pending = new PendingReply(context.Alarms, coordinator, timeout);
-        recipient.Tell(request, pending);
+        var pending = new PendingReply(context.Alarms, sender.Queue, timeout);
+        recipient.Tell(request, pending.Address);
         return pending.Reply;
     }
 
@@ -162,43 +152,37 @@ internal sealed class TableSender(RequestContext context, RequestBatcher coordin
     }
 
     /// <summary>
-    /// A reply address that completes a task with the first message, or with an alarm after the timeout. The task continues in a
+    /// Completes a task with the first message, or with an alarm after the timeout. The task continues in a
     /// work item of its own: outside the replying actor, but without leaving the event loop.
     /// </summary>
-    private sealed class PendingReply : MinimalActorRef, IThreadPoolWorkItem
+    private sealed class PendingReply : IReplyHandler, IThreadPoolWorkItem
     {
         private readonly TaskCompletionSource<object> _reply = new();
         private readonly Alarms _alarms;
-        private readonly RequestBatcher _coordinator;
-        private readonly TimeSpan _interval;
-        private readonly Func<bool>? _keepsWaiting;
+        private readonly IWorkQueue _queue;
         private Alarm? _timeout;
         private object? _message;
 
-        public PendingReply(Alarms alarms, RequestBatcher coordinator, TimeSpan timeout, Func<bool>? keepsWaiting = null)
+        public PendingReply(Alarms alarms, IWorkQueue queue, TimeSpan timeout)
         {
-            (_alarms, _coordinator, _interval, _keepsWaiting) = (alarms, coordinator, timeout, keepsWaiting);
-            alarms.Set(ref _timeout, timeout, this);
+            _alarms = alarms;
+            _queue = queue;
+            Address = new ReplyAddress(this);
+            alarms.Set(ref _timeout, timeout, Address);
         }
 
         public Task<object> Reply => _reply.Task;
 
-        public override ActorPath Path => _coordinator.Path / "table-call";
-
-        public override IActorRefProvider Provider => _coordinator.Provider;
+        public IActorRef Address { get; }
 
         void IThreadPoolWorkItem.Execute() => _reply.SetResult(_message!);
 
-        protected override void TellInternal(object message, IActorRef? sender)
+        public void OnReply(object reply)
         {
-            if (message is Alarm && Volatile.Read(ref _message) is null && _keepsWaiting?.Invoke() == true)
-            {
-                _alarms.Set(ref _timeout, _interval, this);
-                return;
-            }
-            if (Interlocked.CompareExchange(ref _message, message, null) is not null) return;
+            var isFirst = Interlocked.CompareExchange(ref _message, reply, null) is null;
+            if (!isFirst) return;
             _alarms.Cancel(_timeout);
-            _coordinator.Queue.Post(this);
+            _queue.Post(this);
         }
     }
 }

@@ -81,7 +81,10 @@ internal sealed class ClientRead(
     {
         _hasOutcome = true;
         if (outcome.Result == GetResult.Done && !ReservedBy.IsEmpty && !HasWaited)
-            Node.Transactions().Tell(new TransactionsActor.AwaitRelease(get, new Arrival(client), began + get.Budget));
+        {
+            var envelope = new RequestEnvelope(get, RequestOrigin.ThisNode, client);
+            Node.Transactions().Tell(new TransactionsActor.AwaitRelease(envelope, began + get.Budget));
+        }
         else client.Tell(Conclude(Node, get, outcome, Node.Alarms.Now - began));
     }
 

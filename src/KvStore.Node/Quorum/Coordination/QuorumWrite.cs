@@ -22,8 +22,7 @@ namespace KvStore.Node.Coordination;
 /// Coordinates one plain write of a <see cref="WriteBatch"/>, with its <see cref="OverwriteCheck"/>. A conditional write reads
 /// and starts again only if it ends as not done, which means that no node stores it.
 /// </summary>
-internal sealed class QuorumWrite(
-    PreferenceList preferenceList, Quorum quorum, QuorumWrite.Write write, IActorRef client, TimeSpan deadline)
+internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, QuorumWrite.Write write, TimeSpan deadline)
     : WriteDriver(preferenceList, quorum)
 {
     private ReadBeforeWrite? _read;
@@ -38,7 +37,7 @@ internal sealed class QuorumWrite(
 
     protected override TimeSpan Deadline => deadline;
 
-    protected override NodeId Origin => (client as Links.ReplyRef)?.Node ?? Node.Self;
+    protected override NodeId Origin => write.Envelope.Origin is { IsPeer: true } origin ? origin.Peer : Node.Self;
 
     protected override TimeSpan StartBy => Put.StartBy ?? Deadline;
 
@@ -99,19 +98,15 @@ internal sealed class QuorumWrite(
         // An immediate repeat would lock the key again and begin another term, and so keep the reservation from ending.
         if (_hasMetReservation && outcome.Result != RequestResult.Done && outcome.Reason != PutReason.Timeout)
         {
-            var arrival = new Arrival(client, MayRoute: false)
-            {
-                Mandate = write.Mandate,
-                EarlierAttempts = write.EarlierAttempts,
-            };
+            var envelope = write.Envelope with { IsRouted = true };
             var reply = outcome.Result == RequestResult.Unknown ? ReplyOf(outcome with { Refusal = Refusal.Unreachable }) : null;
-            Node.Transactions().Tell(new TransactionsActor.AwaitRelease(Put, arrival, Deadline) { HeldReply = reply });
+            Node.Transactions().Tell(new TransactionsActor.AwaitRelease(envelope, Deadline) { HeldReply = reply });
             return;
         }
 
         Node.Announcements.OnWrite(Put, outcome, write.Bucket, PreferenceList);
         Owner.OnPutReplied(outcome.Result);
-        Owner.Outbox.Tell(client, ReplyOf(outcome), Owner.Self.Host);
+        Owner.Outbox.Tell(write.Envelope.ReplyTo, ReplyOf(outcome), Owner.Self.Host);
     }
 
     protected override void OnWriteEnded()
@@ -182,12 +177,12 @@ internal sealed class QuorumWrite(
         };
 
     /// <summary>A write with its decoded causal context and the bucket whose rules apply to it.</summary>
-    public readonly record struct Write(ClientProtocol.Put Put, CausalContext Context, BucketDefinition Bucket)
+    public readonly record struct Write(RequestEnvelope Envelope, CausalContext Context, BucketDefinition Bucket)
     {
-        /// <summary>The term in which it runs; null if it runs without one.</summary>
-        public Mandate? Mandate { get; init; }
+        public ClientProtocol.Put Put => (ClientProtocol.Put)Envelope.Request;
 
-        /// <summary>The earlier attempts that may have been applied; null if there are none.</summary>
-        public EarlierAttempts? EarlierAttempts { get; init; }
+        public Mandate? Mandate => Envelope.Mandate;
+
+        public EarlierAttempts? EarlierAttempts => Envelope.EarlierAttempts;
     }
 }

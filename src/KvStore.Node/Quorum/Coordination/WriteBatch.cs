@@ -47,10 +47,10 @@ internal sealed class WriteBatch(RequestContext context, RequestCapacity slots) 
     public WriteMessages Messages { get; private set; } = null!;
 
     /// <summary>Adds a plain write, for which the caller has taken a slot.</summary>
-    public void Add(PreferenceList list, Quorum quorum, in QuorumWrite.Write write, IActorRef client, TimeSpan now)
+    public void Add(PreferenceList list, Quorum quorum, in QuorumWrite.Write write, TimeSpan now)
     {
         _puts++;
-        Append(new QuorumWrite(list, quorum, write, client, now + write.Put.Budget), now);
+        Append(new QuorumWrite(list, quorum, write, now + write.Put.Budget), now);
     }
 
     public void Add(QuorumBatch commands, TimeSpan now) => Append(commands, now);

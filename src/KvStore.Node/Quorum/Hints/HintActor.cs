@@ -110,20 +110,10 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
         // A node that has reported itself as drained can be removed at any moment, and the copy with it.
         if (!IsReady || IsAboutToLeave) Refuse(Core.Calls.Refusal.NotReady);
         else if (kept.All(copy => _table.TryKeep(copy.Hint, copy.Bytes, counts: true, Now, _effects)))
-            _context.Replicas.Tell(request, ReplyAddressOf(kept, Sender, Self));
+            _context.Replicas.Tell(request, new ReplyAddress(new CopyReply(kept, Sender, Self)));
         else Refuse(Core.Calls.Refusal.Busy);
         Perform();
     }
-
-    /// <summary>This actor hears of a stored copy first, so that no consequence of the acknowledgment overtakes that.</summary>
-    private static CallbackRef ReplyAddressOf(CopyStored[] copies, IActorRef requester, IActorRef hints) => new(hints, reply =>
-    {
-        if (reply is ReplicaProtocol.ReplicaStored)
-        {
-            foreach (var stored in copies) hints.Tell(stored, ActorRefs.NoSender);
-        }
-        requester.Tell(reply, ActorRefs.NoSender);
-    });
 
     /// <summary>Records that a copy is stored. A delivery that read the previous state does not cover this copy.</summary>
     private void OnStored(CopyStored stored)
@@ -294,6 +284,19 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     public sealed class GetStatus : ILocalMessage
     {
         public static readonly GetStatus Instance = new();
+    }
+
+    /// <summary>This actor hears of a stored copy first, so that no consequence of the acknowledgment overtakes that.</summary>
+    private sealed class CopyReply(CopyStored[] copies, IActorRef requester, IActorRef hints) : IReplyHandler
+    {
+        public void OnReply(object reply)
+        {
+            if (reply is ReplicaProtocol.ReplicaStored)
+            {
+                foreach (var stored in copies) hints.Tell(stored, ActorRefs.NoSender);
+            }
+            requester.Tell(reply, ActorRefs.NoSender);
+        }
     }
 
     private sealed class Tick : ILocalMessage

@@ -4,14 +4,14 @@ using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Leaders;
 using KvStore.Core.SloppyCommit;
-using KvStore.Node.Overload;
+using KvStore.Node.Calls;
 using KvStore.Wire;
 
 namespace KvStore.Node.Leaders;
 
 /// <summary>A command that is queued at its leader, with the client that awaits the reply.</summary>
-internal sealed class LeaderCall(ClientProtocol.RunCommand request, IKeyFunction function, TimeSpan deadline, IActorRef client)
-    : BatchCall(request.Request, function, deadline)
+internal sealed class LeaderCall(RequestEnvelope envelope, IKeyFunction function, TimeSpan deadline)
+    : BatchCall(envelope.Request.Request, function, deadline)
 {
     /// <summary>The effects of the prepared part that it commits, until a call has taken them.</summary>
     public StrongBox<CommandEffects?>? CommittedEffects { get; init; }
@@ -23,12 +23,12 @@ internal sealed class LeaderCall(ClientProtocol.RunCommand request, IKeyFunction
             ? command.Effects
             : null;
 
-    public IActorRef Client => PacedCommand.RecipientOf(client);
+    public IActorRef Client => envelope.ReplyTo;
 
-    public override IMetered? Meter => client as PacedCommand;
+    public override IMetered? Meter => envelope.Ticket?.Meter;
 
     public ClientProtocol.CommandDone Reply() => new(Request, Result, Failure, Answer);
 
     public void Tell(RequestResult result, CommandFailure failure) =>
-        client.Tell(new ClientProtocol.CommandDone(Request, result, failure, default));
+        envelope.Reply(new ClientProtocol.CommandDone(Request, result, failure, default));
 }

@@ -242,7 +242,7 @@ internal sealed class PartitionLeader : IHostedPart
         }
 
         var request = run.Request;
-        var call = new LeaderCall(request, function, run.Deadline, run.Client)
+        var call = new LeaderCall(run.Envelope, function, run.Deadline)
         {
             IsRepeat = (request.IsRepeat || run.EarlierAttempts is not null) && function is not PartStep,
             // EarlierAttempts lists only the router's attempts. If the client has also retried, its earlier attempts are not
@@ -278,7 +278,7 @@ internal sealed class PartitionLeader : IHostedPart
     private void Reply(in LeaderRun run, StepOutcome outcome)
     {
         _slots.Release(1);
-        run.Client.Tell(
+        run.Envelope.Reply(
             new ClientProtocol.CommandDone(
                 run.Request.Request, RequestResult.Done, CommandFailure.None, StepResult.Encode(outcome)));
     }
@@ -286,7 +286,7 @@ internal sealed class PartitionLeader : IHostedPart
     private void Refuse(in LeaderRun run, string error)
     {
         _slots.Release(1);
-        run.Client.Tell(new ClientProtocol.BadRequest(run.Request.Request, error));
+        run.Envelope.Reply(new ClientProtocol.BadRequest(run.Request.Request, error));
     }
 
     private LeaderView View()

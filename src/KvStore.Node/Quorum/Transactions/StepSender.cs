@@ -1,25 +1,28 @@
+using System.Runtime.ExceptionServices;
 using Akka.Actor;
+using Akka.Event;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Routing;
 using KvStore.Core.Transactions;
-using KvStore.Node.Actors;
-using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Routing;
+using KvStore.Node.Sending;
 using KvStore.Wire;
 
 namespace KvStore.Node.Transactions;
 
 /// <summary>
 /// Sends transaction steps to their leaders through this node's coordinator, as often as <see cref="RequestAttempts"/> decides.
-/// Owned by one actor, which passes it the <see cref="Tagged"/> messages.
-/// <para>Invariant: each step gets one result.</para>
+/// Owned by one actor, which passes it the <see cref="Ended"/> messages.
+/// <para>Invariant: each step gets one result, unless the sender has stopped.</para>
 /// </summary>
-internal sealed class StepSender(Alarms alarms, Func<IActorRef> coordinator, IActorRef self, ulong session)
+internal sealed class StepSender(RequestSender sender, IActorRef self, ulong session)
 {
-    private readonly Dictionary<long, Sent> _sent = [];
+    private readonly RequestSender _sender = sender;
+    private readonly IActorRef _self = self;
     private readonly SessionNumbers _numbers = new();
+    private volatile bool _isStopped;
 
     public void Send(StepRequest request, Action<StepResult> done, int replyLimit = 0, bool isInspection = false) => Send(
         request.Key, request.Step.Encode(), request.Delay, request.Deadline, replyLimit, reply => done(ResultOf(reply)),
@@ -30,72 +33,57 @@ internal sealed class StepSender(Alarms alarms, Func<IActorRef> coordinator, IAc
         bool isInspection = false)
     {
         var number = _numbers.Begin();
-        var command = new ClientProtocol.RunCommand(new(session, number), key, request, default)
+        var now = _sender.Time.GetElapsedTime(0);
+        var command = new ClientProtocol.RunCommand(new(session, number), key, request, deadline - now)
         {
+            Settled = _numbers.Settled,
             ReplyLimit = replyLimit,
             IsInspection = isInspection,
         };
-        var sent = _sent[(long)number] = new Sent(command, deadline, new TaggedRef(self, (long)number), done);
-        if (alarms.Now + delay < deadline) AttemptAfter(sent, delay);
-        else End(sent);
+        if (now + delay < deadline) new Step(this, deadline, done).Start(command, delay);
+        else _self.Tell(new Ended(this, number, RoutedReplies.NoQuorum(command, RequestResult.NotDone), done));
     }
 
-    public void OnMessage(Tagged message)
+    public void OnEnded(Ended ended)
     {
-        if (!_sent.TryGetValue(message.Tag, out var sent) || (message.Answer is Alarm alarm && alarm != sent.Alarm)) return;
-        if (sent.Attempts.IsInFlight) OnReply(sent, message.Answer as IWireMessage);
-        else if (message.Answer is Alarm) Attempt(sent);
+        // The actor has restarted since it sent the step, and has forgotten its transaction.
+        if (ended.Owner != this) return;
+        _numbers.End(ended.Number);
+        ended.Done(ended.Reply);
     }
 
-    public void Stop()
-    {
-        foreach (var sent in _sent.Values) alarms.Cancel(sent.Alarm);
-    }
+    public void Stop() => _isStopped = true;
 
     private static StepResult ResultOf(IWireMessage reply) => reply is ClientProtocol.CommandDone command
         ? StepResult.Of(command.Result, command.Failure, command.Answer)
         : new StepResult(StepOutcome.NotDone, Failure: CommandFailure.TooFewPrimaries);
 
-    private void AttemptAfter(Sent sent, TimeSpan pause)
-    {
-        if (pause > TimeSpan.Zero) alarms.Set(ref sent.Alarm, pause, sent.Address);
-        else Attempt(sent);
-    }
+    /// <summary>To the actor that owns the sender: a step has its result.</summary>
+    public sealed record Ended(StepSender Owner, ulong Number, IWireMessage Reply, Action<IWireMessage> Done)
+        : ILocalMessage, IDeadLetterSuppression;
 
-    private void Attempt(Sent sent)
+    private sealed class Step(StepSender owner, TimeSpan deadline, Action<IWireMessage> done) : PendingRequest
     {
-        if (sent.Attempts.Begin(alarms.Now) is not { } budget)
+        protected override RequestSender Sender => owner._sender;
+
+        protected override bool IsCancelled => owner._isStopped;
+
+        public void Start(ClientProtocol.RunCommand command, TimeSpan delay)
         {
-            End(sent);
-            return;
+            Request = command;
+            SendAfter(delay);
         }
 
-        alarms.Set(ref sent.Alarm, budget + RequestAttempts.Grace, sent.Address);
-        var command = sent.Command with { Budget = budget, Settled = _numbers.Settled };
-        coordinator().Tell(new InternalCommand(sent.Attempts.CommandFor(command, budget)), sent.Address);
-    }
+        protected override RequestAttempts PlanAttempts(TimeSpan now) => new(RequestKind.Step, deadline);
 
-    private void OnReply(Sent sent, IWireMessage? reply)
-    {
-        sent.LastReply = reply;
-        if (sent.Attempts.OnReply(RoutedReplies.KindOf(reply), alarms.Now) is { } pause) AttemptAfter(sent, pause);
-        else End(sent);
-    }
+        protected override object MessageOf(ClientProtocol.RunCommand command) => new InternalCommand(command);
 
-    private void End(Sent sent)
-    {
-        var number = sent.Command.Request.Sequence;
-        _sent.Remove((long)number);
-        _numbers.End(number);
-        alarms.Cancel(sent.Alarm);
-        sent.Done(sent.Attempts.FinalReply(sent.Command, sent.LastReply));
-    }
+        protected override void OnAttemptsEnded(ref ReplyTime time) => End(done);
 
-    private sealed record Sent(
-        ClientProtocol.RunCommand Command, TimeSpan Deadline, IActorRef Address, Action<IWireMessage> Done)
-    {
-        public RequestAttempts Attempts = new(RequestKind.Step, Deadline);
-        public Alarm? Alarm;
-        public IWireMessage? LastReply;
+        /// <summary>The actor throws the failure, so that its supervisor handles it.</summary>
+        protected override void Fail(Exception failure) => End(_ => ExceptionDispatchInfo.Throw(failure));
+
+        private void End(Action<IWireMessage> inActor) =>
+            owner._self.Tell(new Ended(owner, Request.Request.Sequence, FinalReply(), inActor), ActorRefs.NoSender);
     }
 }

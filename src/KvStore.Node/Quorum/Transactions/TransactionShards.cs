@@ -1,20 +1,22 @@
 using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 
 namespace KvStore.Node.Transactions;
 
 /// <summary>The address of a node's transaction actors, which divide the keys as the coordinators do. Thread-safe.</summary>
-internal sealed class TransactionShards(RequestContext context, IActorRef[] actors) : MinimalActorRef
+internal static class TransactionShards
 {
-    public override ActorPath Path => actors[0].Path;
-
-    public override IActorRefProvider Provider => ((IInternalActorRef)actors[0]).Provider;
-
     public static string NameOf(int number) => number == 0 ? "transactions" : $"transactions-{number}";
 
-    protected override void TellInternal(object message, IActorRef? sender)
+    public static IActorRef AddressOf(RequestContext context, IActorRef[] actors)
     {
-        var key = message is TransactionsActor.Run run ? run.Key : ((TransactionsActor.AwaitRelease)message).Request.Key;
-        actors[actors.Length == 1 ? 0 : context.Ring.PartitionOf(key).Value % actors.Length].Tell(message, sender);
+        if (actors is [var only]) return only;
+        return new RouterAddress(
+            actors[0], (ref message, _) => actors[context.Ring.PartitionOf(KeyOf(message)).Value % actors.Length]);
     }
+
+    private static BucketKey KeyOf(object message) =>
+        message is TransactionsActor.Run run ? run.Key : ((TransactionsActor.AwaitRelease)message).Envelope.Request.Key;
 }

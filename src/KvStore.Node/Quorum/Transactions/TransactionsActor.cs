@@ -9,10 +9,10 @@ using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
-using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Health;
 using KvStore.Node.Routing;
+using KvStore.Node.Sending;
 using KvStore.Wire;
 
 namespace KvStore.Node.Transactions;
@@ -56,10 +56,10 @@ internal sealed class TransactionsActor : ReceiveActor
         (_context, _coordinator, _limit, _number) = (context, coordinator, limit, number);
         _start = start;
         _session = CoordinatorMark.Apply(SessionOf(context.Self, start, number, Now), context.Self, start);
-        _steps = new StepSender(context.Alarms, coordinator, Self, _session);
+        _steps = new StepSender(RequestSender.OfNode(Context.System, coordinator), Self, _session);
         _decisions = new DecisionSender(context, _steps);
         _routes = new CommitRoutes(context.Self, context.Reaches, context.IsSlow);
-        Receive<Tagged>(_steps.OnMessage);
+        Receive<StepSender.Ended>(_steps.OnEnded);
         Receive<Run>(run => OnRun(run, Sender));
         Receive<AwaitRelease>(OnAwaitRelease);
         Receive<OverduePart>(OnOverdue);
@@ -172,7 +172,8 @@ internal sealed class TransactionsActor : ReceiveActor
 
     private void OnAwaitRelease(AwaitRelease delayed)
     {
-        var (request, client) = (delayed.Request, delayed.Arrival.ReplyTo);
+        var request = delayed.Envelope.Request;
+        var client = delayed.Envelope.ReplyTo;
         if (_open >= _limit)
         {
             client.Tell(delayed.HeldReply ?? new ClientProtocol.Busy(request.Request));
@@ -274,7 +275,7 @@ internal sealed class TransactionsActor : ReceiveActor
     }
 
     /// <summary>A plain read or write that met a reservation. It is returned to the coordinator once that has ended.</summary>
-    public sealed record AwaitRelease(ClientProtocol.IClientRequest Request, Arrival Arrival, TimeSpan Deadline) : ILocalMessage
+    public sealed record AwaitRelease(RequestEnvelope Envelope, TimeSpan Deadline) : ILocalMessage
     {
         /// <summary>The reply to a write that a primary may have stored. Only its origin can repeat such a write.</summary>
         public IWireMessage? HeldReply { get; init; }

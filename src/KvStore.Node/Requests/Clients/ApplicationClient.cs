@@ -23,8 +23,8 @@ internal sealed class ApplicationClient(DirectConnection connection, ClientAdmis
     public async Task Run(ActorSystem system)
     {
         OnLogin((await admission.LogIn(_origin)).Result.Login);
-        await new ApplicationAssociation(connection, (ExtendedActorSystem)system, service.Path.ToStringWithoutAddress(), Serve)
-            .Run();
+        var path = service.Address.Path.ToStringWithoutAddress();
+        await new ApplicationAssociation(connection, (ExtendedActorSystem)system, path, Serve).Run();
         await _revocation.DisposeAsync();
     }
 
@@ -63,7 +63,7 @@ internal sealed class ApplicationClient(DirectConnection connection, ClientAdmis
     }
 
     private async Task Serve(SerializedMessage message, Action<object> reply) =>
-        OnLogin(await service.Serve(_origin, Decode(message), new ReplyAddress(service, reply)));
+        OnLogin(await service.Serve(_origin, Decode(message), new Channel(reply)));
 
     private void OnLogin(Login? login)
     {
@@ -73,12 +73,12 @@ internal sealed class ApplicationClient(DirectConnection connection, ClientAdmis
         (_login, _revocation) = (login, login.Revoked.Register(connection.Cut));
     }
 
-    private sealed class ReplyAddress(IInternalActorRef service, Action<object> reply) : MinimalActorRef
+    private sealed class Channel(Action<object> send) : IClientChannel
     {
-        public override ActorPath Path => service.Path / "application";
-
-        public override IActorRefProvider Provider => service.Provider;
-
-        protected override void TellInternal(object message, IActorRef sender) => reply(message);
+        public bool Deliver(object reply)
+        {
+            send(reply);
+            return true;
+        }
     }
 }

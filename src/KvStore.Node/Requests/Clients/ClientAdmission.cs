@@ -16,10 +16,10 @@ namespace KvStore.Node.Clients;
 /// </summary>
 /// <param name="accounts">Checks the credentials.</param>
 /// <param name="coordinator">The actor that runs the requests.</param>
-/// <param name="newQueue">Returns the address at which one client's requests wait for their turns.</param>
+/// <param name="newQueue">Returns the queue in which one client's requests wait for their turns.</param>
 /// <param name="requests">Counts the outcomes of the requests that it forwards.</param>
 internal sealed class ClientAdmission(
-    Authenticator accounts, IActorRef coordinator, Func<IActorRef> newQueue, PortRequests requests)
+    Authenticator accounts, IActorRef coordinator, Func<ClientQueue> newQueue, PortRequests requests)
 {
     public const string PortName = "remoting";
 
@@ -35,11 +35,11 @@ internal sealed class ClientAdmission(
             ? new PeerCredentials(PeerKind.Node)
             : PeerCredentials.Unverified);
 
-    /// <summary>Returns the coordinator as the client may use it, or null and the failure.</summary>
+    /// <summary>Returns the client's session, or null and the failure.</summary>
     /// <param name="origin">The client.</param>
     /// <param name="user">The account's name.</param>
     /// <param name="password">Empty if the client has given none.</param>
-    public async ValueTask<(GuardedCoordinator? Guard, LoginResult Result)> LogIn(
+    public async ValueTask<(ClientSession? Session, LoginResult Result)> LogIn(
         ClientOrigin origin, string user = "", string password = "")
     {
         var given = Encoding.UTF8.GetBytes(password);
@@ -50,14 +50,15 @@ internal sealed class ClientAdmission(
         var result = given.Length > 0 ? await accounts.LogIn(caller, user, given)
             : origin.Peer.Kind == PeerKind.Node ? new LoginResult(Login.Node)
             : await accounts.LogIn(caller);
-        return (result.Login is { } login ? new GuardedCoordinator(newQueue(), login, caller, accounts.Audit) : null, result);
+        if (result.Login is not { } login) return (null, result);
+        return (new ClientSession(newQueue(), requests, new ClientGuard(login, caller, accounts.Audit)), result);
     }
 
     /// <summary>
     /// Logs in the client of a new connection, by its first frame if that is a login. Otherwise the frame is left unread. Returns
     /// null if the connection is being closed.
     /// </summary>
-    public async Task<GuardedCoordinator?> LogIn(DirectConnection connection)
+    public async Task<ClientSession?> LogIn(DirectConnection connection)
     {
         var origin = ClientOrigin.Of(connection.Channel);
         using var timeout = new CancellationTokenSource(
@@ -73,8 +74,8 @@ internal sealed class ClientAdmission(
             connection.Abandon();
             return null;
         }
-        var (guard, result) = await LogIn(origin, sent?.User ?? "", sent?.Password ?? "");
-        if (guard is null)
+        var (session, result) = await LogIn(origin, sent?.User ?? "", sent?.Password ?? "");
+        if (session is null)
         {
             connection.Send(
                 WireCodec.EncodeNumbered(new ClientConnectionProtocol.LoginRefused(result.IsTemporary, result.Message)));
@@ -83,25 +84,24 @@ internal sealed class ClientAdmission(
         }
         connection.OnLoggedIn();
         if (sent is not null)
-            connection.Send(WireCodec.EncodeNumbered(new ClientConnectionProtocol.LoggedIn(guard.Login.Account)));
-        return guard;
+            connection.Send(WireCodec.EncodeNumbered(new ClientConnectionProtocol.LoggedIn(result.Login!.Account)));
+        return session;
     }
 
     /// <summary>Logs in and runs one request that Akka.Remote has carried. A refused query for the ring gets no reply.</summary>
-    public async Task Forward(ClientOrigin origin, IWireMessage request, IActorRef client)
+    public async Task Forward(ClientOrigin origin, IWireMessage request, IClientChannel client)
     {
-        var (guard, result) = await LogIn(origin);
-        if (guard is not null)
+        var (session, result) = await LogIn(origin);
+        if (session is not null)
         {
-            new ClientOutcomes(guard, requests).Tell(request, client);
+            session.Submit(request, client);
             return;
         }
-        if (request is ClientProtocol.IClientRequest) ClientOutcomes.TallyOf(requests, request).Count(result.IsTemporary);
+        if (request is ClientProtocol.IClientRequest) ClientSession.TallyOf(requests, request).Count(result.IsTemporary);
         if (ClientFilter.IdOf(request) is { } id)
-            client.Tell(
+            client.Deliver(
                 result.IsTemporary
                     ? ClientProtocol.BadRequest.Temporary(id, result.Message)
-                    : new ClientProtocol.BadRequest(id, DenialText.OfLogin(result.Message)),
-                coordinator);
+                    : new ClientProtocol.BadRequest(id, DenialText.OfLogin(result.Message)));
     }
 }

@@ -12,34 +12,27 @@ using KvStore.Wire;
 namespace KvStore.Node.Clients;
 
 /// <summary>
-/// The node's end of a client's direct connection. Forwards requests to the coordinator, and sends messages told to this ref back
+/// The node's end of a client's direct connection. It passes requests to the client's session, and sends the replies back
 /// to the client. It answers pings itself, and refuses the requests that it reads after their deadline. It reads a large request
 /// only when the node has memory for it. Thread-safe.
 /// </summary>
 /// <param name="connection">The connection.</param>
-/// <param name="coordinator">The actor that handles the requests.</param>
+/// <param name="session">Runs the requests.</param>
 /// <param name="accepts">Selects the messages that are allowed on this connection.</param>
 /// <param name="time">The node's clock and timers.</param>
 /// <param name="storage">Returns the state of the node's storage.</param>
 /// <param name="memory">The node's memory for requests.</param>
 /// <param name="log">The node's log.</param>
 internal sealed class ClientConnection(
-    DirectConnection connection, IActorRef coordinator, Func<IWireMessage, bool> accepts, IScheduler time,
+    DirectConnection connection, ClientSession session, Func<IWireMessage, bool> accepts, IScheduler time,
     Func<StorageHealth> storage, RequestMemory memory, ILoggingAdapter log)
-    : MinimalActorRef
+    : IClientChannel
 {
     /// <summary>The shared pool would keep larger arrays for each thread, outside any budget.</summary>
     private const int MaxPooledBytes = 1 << 20;
 
     private readonly ClientMemory _memory = new(memory.Open(), time.Advanced, connection.Cut);
     private bool _hasWarned;
-
-    public override ActorPath Path { get; } = coordinator.Path / "line";
-
-    public override IActorRefProvider Provider => ((IInternalActorRef)coordinator).Provider;
-
-    /// <summary>Counts the requests that expire here.</summary>
-    public PortRequests Requests { get; init; } = new();
 
     /// <summary>Reads requests until either side closes the connection.</summary>
     public async Task Read()
@@ -50,12 +43,11 @@ internal sealed class ClientConnection(
         _memory.Close();
     }
 
-    /// <summary>Sends a reply. Returns false if the client gets an error instead.</summary>
-    public bool Deliver(object message)
+    public bool Deliver(object reply)
     {
         try
         {
-            return message is IWireMessage reply && Queue(reply);
+            return reply is IWireMessage message && Queue(message);
         }
         catch (Exception failure)
         {
@@ -64,8 +56,6 @@ internal sealed class ClientConnection(
             return false;
         }
     }
-
-    protected override void TellInternal(object message, IActorRef sender) => Deliver(message);
 
     private bool Queue(IWireMessage reply)
     {
@@ -102,13 +92,13 @@ internal sealed class ClientConnection(
             if (message is ClientConnectionProtocol.Ping ping)
                 Reply(new ClientConnectionProtocol.Pong(ping.SentAt, now, storage()));
             else if (!accepts(message)) Drop($"{message.GetType().Name} is not a request");
-            else if (timed is null) coordinator.Tell(message, _memory.Charge(this, bytes.Length));
+            else if (timed is null) session.Submit(message, this, _memory.Charge(bytes.Length));
             else if (now < timed.StartBy)
-                coordinator.Tell(ClientDeadline.Apply(message, timed.StartBy, now), _memory.Charge(this, bytes.Length));
+                session.Submit(ClientDeadline.Apply(message, timed.StartBy, now), this, _memory.Charge(bytes.Length));
             else
             {
                 RequestCounters.OnRefused("expired");
-                ClientOutcomes.TallyOf(Requests, message).Count(hasFailed: true);
+                session.CountExpired(message);
                 Reply(new ClientConnectionProtocol.Expired(WireCodec.RequestOf(bytes), now));
             }
         }

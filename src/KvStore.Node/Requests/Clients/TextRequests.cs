@@ -39,8 +39,19 @@ internal sealed class TextRequests(ActorSystem system)
     public static Status.Failure Failure(string problem) => new(new InvalidOperationException(problem));
 
     /// <summary>Replies with the values of a get as a string array, with "OK" to a change, or with a failure.</summary>
-    public void Serve(Login login, string?[] words, IActorRef requester) =>
-        CallerContext.Without(() => Run(login, words)).PipeTo(requester, failure: problem => Failure(problem.Message));
+    public async Task Serve(Login login, string?[] words, IClientChannel client)
+    {
+        object reply;
+        try
+        {
+            reply = await CallerContext.Without(() => Run(login, words));
+        }
+        catch (Exception problem)
+        {
+            reply = Failure(problem.Message);
+        }
+        client.Deliver(reply);
+    }
 
     /// <summary>Returns the siblings of a key; none if it is absent.</summary>
     /// <exception cref="KvException">The read failed.</exception>

@@ -107,6 +107,13 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
         }
     }
 
+    /// <summary>Like <see cref="OnSent"/>, for one request that was not queued.</summary>
+    public TimeSpan OnSentAlone()
+    {
+        OnQueued();
+        return OnSent(1);
+    }
+
     public void OnEnded(ReadOnlySpan<TimeSpan> sentAt)
     {
         lock (_lock)

@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Overload;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
+using KvStore.Node.Memory;
 using KvStore.Wire;
 
 namespace KvStore.Node.Overload;
@@ -20,8 +21,7 @@ namespace KvStore.Node.Overload;
 /// <param name="context">The coordinator's context.</param>
 /// <param name="coordinator">Receives the alarms and the commands that have yielded.</param>
 /// <param name="start">Handles a released command as if it had just arrived.</param>
-internal sealed class CommandPacer(
-    RequestContext context, IActorRef coordinator, Action<ClientProtocol.RunCommand, Arrival> start)
+internal sealed class CommandPacer(RequestContext context, IActorRef coordinator, Action<RequestEnvelope> start)
 {
     public const int MaxWaiting = 4096, MaxBytes = 8 << 20;
 
@@ -29,37 +29,50 @@ internal sealed class CommandPacer(
         .Where(static command => command.Has(CommandFlags.Fast)).Select(static command => command.Name)
         .Concat(["SET", "SETEX", "PSETEX", "DEL"]).ToFrozenSet(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
 
-    private readonly PriorityQueue<PacedCommand.Waiting, TimeSpan> _waiting = new();
-    private PacedCommand.Waiting? _released;
+    private readonly PriorityQueue<LeaderTicket, TimeSpan> _waiting = new();
     private Alarm? _alarm;
     private long _bytes;
-    private bool _isRepeated;
 
-    /// <summary>Returns the reply address with which a command starts now, or null if it waits or has been refused.</summary>
-    public IActorRef? Admit(ClientProtocol.RunCommand request, in Arrival arrival, TimeSpan now)
+    /// <summary>Returns the envelope with which a command starts now, or null if it waits or has been refused.</summary>
+    public RequestEnvelope? Admit(in RequestEnvelope envelope, TimeSpan now)
     {
-        var isRepeat = request.IsRepeat || arrival.EarlierAttempts is not null;
-        if (isRepeat && _released is null && _waiting.Count > 0) StartAheadOfRepeat(request.Request, now);
-        var client = isRepeat || _released is not null
-            ? arrival.ReplyTo
-            : LargeCommand.Admit(context.Memory, request, arrival.ReplyTo, now);
-        if (client is null || _isRepeated || !MayBeCostly(request)) return client;
-        var command = _released ?? new PacedCommand.Waiting(request, arrival with { ReplyTo = client }, now);
-        if (isRepeat || _released is not null || _waiting.Count == 0)
-            return new PacedCommand(context, coordinator, command, now);
-        Add(command);
-        return null;
+        // This pacer has just released it.
+        if (envelope.Ticket is not null) return envelope;
+
+        var command = (ClientProtocol.RunCommand)envelope.Request;
+        var isRepeat = command.IsRepeat || envelope.EarlierAttempts is not null;
+        if (isRepeat && _waiting.Count > 0) StartAheadOfRepeat(command.Request, now);
+
+        ValuesInUse.Use? value = null;
+        var refusal = isRepeat ? null : LargeCommand.Reserve(context.Memory, command, now, out value);
+        if (refusal is not null)
+        {
+            envelope.Reply(refusal);
+            return null;
+        }
+
+        var needsTurn = MayBeCostly(command);
+        if (!needsTurn && value is null) return envelope;
+        var ticket = new LeaderTicket(context, coordinator, envelope, now, value);
+        var queuesBehindOthers = needsTurn && !isRepeat && _waiting.Count > 0;
+        if (queuesBehindOthers)
+        {
+            Add(ticket);
+            return null;
+        }
+        if (needsTurn) ticket.BeginTurn(now);
+        return envelope with { Ticket = ticket };
     }
 
-    public void Add(PacedCommand.Waiting command)
+    public void Add(LeaderTicket ticket)
     {
         if (_waiting.Count >= MaxWaiting || _bytes >= MaxBytes)
         {
-            Refuse(command);
+            Refuse(ticket);
             return;
         }
-        _waiting.Enqueue(command, command.Until);
-        _bytes += command.Request.Invocation.Length;
+        _waiting.Enqueue(ticket, ticket.WaitsUntil);
+        _bytes += ticket.Command.Invocation.Length;
         if (_alarm is null) context.Alarms.Set(ref _alarm, CommandMeter.Tick, coordinator);
     }
 
@@ -74,11 +87,21 @@ internal sealed class CommandPacer(
     /// <summary>Starts up to a number of commands, and refuses those that have waited too long.</summary>
     public void Release(int room, TimeSpan now)
     {
-        while (_waiting.TryPeek(out var next, out var until) && (until <= now || room-- > 0))
+        while (_waiting.TryPeek(out var next, out var until))
         {
-            _bytes -= _waiting.Dequeue().Request.Invocation.Length;
-            if (until <= now) Refuse(next);
-            else Start(next, now, isRepeated: false);
+            var isOverdue = until <= now;
+            if (!isOverdue && room <= 0) return;
+            _waiting.Dequeue();
+            _bytes -= next.Command.Invocation.Length;
+            if (isOverdue)
+            {
+                Refuse(next);
+                continue;
+            }
+            room--;
+            var envelope = next.EndWait(now);
+            next.BeginTurn(now);
+            start(envelope);
         }
     }
 
@@ -98,23 +121,17 @@ internal sealed class CommandPacer(
     /// <summary>A repeat that overtook its first attempt would not find that attempt's reply.</summary>
     private void StartAheadOfRepeat(RequestId id, TimeSpan now)
     {
-        if (_waiting.UnorderedItems.FirstOrDefault(item => item.Element.Request.Request == id).Element is not { } first) return;
+        if (_waiting.UnorderedItems.FirstOrDefault(item => item.Element.Command.Request == id).Element is not { } first) return;
         _waiting.Remove(first, out _, out _, ReferenceEqualityComparer.Instance);
-        _bytes -= first.Request.Invocation.Length;
-        Start(first, now, isRepeated: true);
+        _bytes -= first.Command.Invocation.Length;
+
+        // It runs without a turn, so that it cannot yield to the repeat.
+        start(first.EndWait(now));
     }
 
-    private void Start(PacedCommand.Waiting command, TimeSpan now, bool isRepeated)
-    {
-        var (request, arrival, since) = command;
-        (_released, _isRepeated) = (command, isRepeated);
-        start(request with { Budget = request.Budget - (now - since), StartBy = command.StartBy }, arrival);
-        (_released, _isRepeated) = (null, false);
-    }
-
-    private void Refuse(PacedCommand.Waiting command)
+    private static void Refuse(LeaderTicket ticket)
     {
         AdmissionGate.CountRefusal();
-        command.Arrival.ReplyTo.Tell(new ClientProtocol.Busy(command.Request.Request), coordinator);
+        ticket.OnReply(new ClientProtocol.Busy(ticket.Command.Request));
     }
 }

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using Akka.Actor;
+using KvStore.Core.Calls;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Calls;
-using KvStore.Node.Links;
 using KvStore.Node.RingOwner;
 using KvStore.Wire;
 
@@ -31,7 +31,7 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
             ? mandate
             : null;
 
-    public void OnLookup(LeaderProtocol.FindLeader lookup, IActorRef sender)
+    public void OnLookup(LeaderProtocol.FindLeader lookup, RequestOrigin origin, IActorRef sender)
     {
         if (lookup.Partition.Value >= context.Ring.PartitionCount) return;
         if (lookup.Candidate != context.Self)
@@ -42,16 +42,16 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
         if (lookup.Epoch > context.Ring.Epoch)
         {
             // The primaries may differ in that ring. Beyond the limit, the sender asks again.
-            if (sender is not ReplyRef peer) return;
-            if (_early.Count < MaxLookups) _early.Add(new Lookup(lookup, sender));
-            context.RingOwner.Tell(new RingCommands.AwaitEpoch(peer.Node, lookup.Epoch), coordinator);
+            if (!origin.IsPeer) return;
+            if (_early.Count < MaxLookups) _early.Add(new Lookup(lookup, origin, sender));
+            context.RingOwner.Tell(new RingCommands.AwaitEpoch(origin.Peer, lookup.Epoch), coordinator);
             return;
         }
         if (TryRedirect(lookup, sender)) return;
         if (!_partitions.TryGetValue(lookup.Partition, out var known))
             _partitions.Add(lookup.Partition, known = (new Election(context.Self), new()));
         if (known.Lookups.Count == MaxLookups) known.Lookups.Dequeue();
-        known.Lookups.Enqueue(new Lookup(lookup, sender));
+        known.Lookups.Enqueue(new Lookup(lookup, origin, sender));
         known.Election.OnLookup(lookup.MinTerm, views.Of(lookup.Partition), _effects);
         Perform(lookup.Partition);
     }
@@ -70,7 +70,7 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
         }
 
         _epoch = ring.Epoch;
-        foreach (var (lookup, sender) in due) OnLookup(lookup, sender);
+        foreach (var (lookup, origin, sender) in due) OnLookup(lookup, origin, sender);
     }
 
     public void OnPreVote(LeaderProtocol.PreVoteCast cast)
@@ -130,5 +130,5 @@ internal sealed class Candidacies(RequestContext context, IActorRef coordinator,
         }
     }
 
-    private readonly record struct Lookup(LeaderProtocol.FindLeader Message, IActorRef Sender);
+    private readonly record struct Lookup(LeaderProtocol.FindLeader Message, RequestOrigin Origin, IActorRef Sender);
 }

@@ -7,10 +7,10 @@ using KvStore.Core.Placement;
 using KvStore.Core.Routing;
 using KvStore.Core.StrongCalls;
 using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Coordination;
 using KvStore.Node.Links;
-using KvStore.Node.Overload;
 using KvStore.Wire;
 
 namespace KvStore.Node.Routing;
@@ -40,19 +40,19 @@ internal sealed class RequestRouter(
     /// <summary>The number of requests that wait for a leader or a retry.</summary>
     public int Waiting { get; private set; }
 
-    public void Route(ClientProtocol.ILeaderRequest request, PartitionId partition, bool isStrong, IActorRef client)
+    public void Route(in RequestEnvelope envelope, PartitionId partition, bool isStrong)
     {
+        var request = (ClientProtocol.ILeaderRequest)envelope.Request;
         var view = ViewOf(partition);
         // A transaction's step may be what the other calls are waiting for.
         if (_routes[partition.Value]?.IsFullSince(view.Now - context.Timeouts.Replica, view.Now) == true
             && !(request is ClientProtocol.RunCommand run && InvocationFormat.AdvancesTransaction(run.Invocation)))
         {
-            AdmissionGate.CountRefusal();
-            client.Tell(new ClientProtocol.Busy(request.Request));
+            envelope.RefuseAsBusy();
             return;
         }
         var deadline = request.StartBy ?? view.Now + request.Budget;
-        var call = new RoutedClientCall(request, partition, client, view.Now, deadline)
+        var call = new RoutedClientCall(envelope, coordinator, partition, view.Now, deadline)
         {
             // A strong key deduplicates a StrongKeyRequest write only against its last RegisterValue.MaxRecent changes, so a
             // delayed attempt could be applied a second time.
@@ -63,7 +63,7 @@ internal sealed class RequestRouter(
         Perform(partition, view.Now);
     }
 
-    public void OnAttemptFailed(AttemptRef.Failed failed)
+    public void OnAttemptFailed(RoutedClientCall.AttemptFailed failed)
     {
         var (partition, view) = (failed.Call.Partition, ViewOf(failed.Call.Partition));
         failed.Call.LastReply = failed.Reply;
@@ -190,9 +190,9 @@ internal sealed class RequestRouter(
     {
         var routed = new LeaderProtocol.RoutedRequest(
             call.Term, call.EarlierLeaders, call.Deadline - call.ArrivedAt, call.Deadline - now, call.Request);
-        var replyTo = new AttemptRef(coordinator, call, call.Attempts);
-        if (call.Via == context.Self) runHere(routed, replyTo);
-        else if (!context.Table.HasShards) outbox.Tell(context.Peers.Link(call.Via), routed, replyTo);
-        else outbox.Tell(context.Peers.Link(call.Via), routed, new ReplyThroughShard(coordinator, replyTo));
+        var isLocal = call.Via == context.Self;
+        var replyTo = new AttemptAddress(call, call.Attempts, isHandledByOwner: !isLocal && context.Table.HasShards);
+        if (isLocal) runHere(routed, replyTo);
+        else outbox.Tell(context.Peers.Link(call.Via), routed, replyTo);
     }
 }

@@ -2,20 +2,28 @@ using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Routing;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Wire;
 
 namespace KvStore.Node.Routing;
 
-/// <summary>A routed request, with the client that awaits the reply.</summary>
+/// <summary>
+/// A routed request, with the client that awaits the reply. A final reply goes straight to the client, without a detour through
+/// the coordinator, so <see cref="OnReply"/> is thread-safe.
+/// </summary>
 internal sealed class RoutedClientCall(
-    ClientProtocol.ILeaderRequest request, PartitionId partition, IActorRef client, TimeSpan arrivedAt, TimeSpan deadline)
-    : RoutedCall(arrivedAt, deadline)
+    in RequestEnvelope envelope, IActorRef coordinator, PartitionId partition, TimeSpan arrivedAt, TimeSpan deadline)
+    : RoutedCall(arrivedAt, deadline), IAttemptHandler
 {
     private volatile ClientProtocol.CommandDone? _lateReply;
 
     /// <summary>The request. It is released with the reply, because the route may keep the call for longer.</summary>
-    public ClientProtocol.ILeaderRequest Request { get; private set; } = request;
+    public ClientProtocol.ILeaderRequest Request { get; private set; } = (ClientProtocol.ILeaderRequest)envelope.Request;
+
+    public RequestOrigin Origin { get; } = envelope.Origin;
+
+    public IActorRef Owner => coordinator;
 
     public PartitionId Partition => partition;
 
@@ -27,15 +35,17 @@ internal sealed class RoutedClientCall(
         || (!IsStrong && Request is ClientProtocol.RunCommand run && !InternalBuckets.OnlyReads(run));
 
     /// <summary>The client. It is released too, because its address may refer to the request.</summary>
-    public IActorRef Client { get; private set; } = client;
+    public IActorRef Client { get; private set; } = envelope.ReplyTo;
 
     /// <summary>The reply to the last attempt that failed.</summary>
     public object? LastReply { get; set; }
 
-    /// <summary>Keeps the reply of an abandoned attempt, because the primaries remember only small ones. Thread-safe.</summary>
-    public void OnLateReply(object reply)
+    public void OnReply(int attempt, object reply)
     {
-        if (Request is not null && reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done) _lateReply = done;
+        var wasAbandoned = !TryEndAttempt(attempt);
+        if (wasAbandoned) KeepLateReply(reply);
+        else if (FailureOf(reply) is { } failure) coordinator.Tell(new AttemptFailed(this, failure, reply), ActorRefs.NoSender);
+        else Reply(reply);
     }
 
     public void Reply(object reply)
@@ -44,6 +54,32 @@ internal sealed class RoutedClientCall(
         if (Interruptions == 1 && reply is ClientProtocol.CommandDone { Result: RequestResult.Done, Answer.IsEmpty: true })
             reply = _lateReply ?? reply;
         Client.Tell(MayHaveRun ? RoutedReplies.AfterUnknown(Request, reply) : reply, ActorRefs.NoSender);
-        (Request, Client, LastReply, _lateReply) = (null!, ActorRefs.Nobody, null, null);
+        Request = null!;
+        Client = ActorRefs.Nobody;
+        LastReply = null;
+        _lateReply = null;
     }
+
+    /// <summary>Returns why the router must make another attempt, or null if the reply is final.</summary>
+    private static AttemptFailure? FailureOf(object reply)
+    {
+        if (reply is LeaderProtocol.NotRouted notRouted) return notRouted.Failure;
+        return RequestOutcomes.Of(reply) switch
+        {
+            RequestOutcome.Unreachable or RequestOutcome.StaleRing => AttemptFailure.Unavailable,
+            RequestOutcome.ReplicaNotReady => AttemptFailure.Unavailable,
+            RequestOutcome.ReplicaBusy => AttemptFailure.Busy,
+            RequestOutcome.Interrupted => AttemptFailure.Interrupted,
+            _ => null,
+        };
+    }
+
+    /// <summary>Keeps the reply of an abandoned attempt, because the primaries remember only small ones.</summary>
+    private void KeepLateReply(object reply)
+    {
+        if (Request is not null && reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done) _lateReply = done;
+    }
+
+    /// <summary>To the coordinator: the attempt has ended without a final reply.</summary>
+    public sealed record AttemptFailed(RoutedClientCall Call, AttemptFailure Failure, object Reply) : ILocalMessage;
 }

@@ -6,53 +6,9 @@ using KvStore.Wire;
 
 namespace KvStore.Node.Routing;
 
-/// <summary>Classifies the replies to routed requests, and builds the failure replies that the origin generates. Pure.</summary>
+/// <summary>Builds the replies with which a node fails a request, in the form that its kind expects. Pure.</summary>
 internal static class RoutedReplies
 {
-    /// <summary>Classifies a reply. Null stands for a timeout.</summary>
-    public static ReplyKind KindOf(object? reply) => reply switch
-    {
-        null => ReplyKind.Lost,
-        ClientProtocol.PutDone put => (put.Result, put.Refusal) switch
-        {
-            (RequestResult.Done, _) => ReplyKind.Answered,
-            (RequestResult.Unknown, Refusal.Unreachable or Refusal.StaleEpoch) => ReplyKind.Interrupted,
-            (RequestResult.Unknown, _) => ReplyKind.Unconfirmed,
-            (_, Refusal.Unreachable or Refusal.StaleEpoch) => ReplyKind.Unavailable,
-            (_, Refusal.None or Refusal.NotReady or Refusal.Busy) => ReplyKind.NoQuorum,
-            _ => ReplyKind.Rejected,
-        },
-        ClientProtocol.CommandDone command => (command.Result, command.Failure) switch
-        {
-            (RequestResult.Done, _) => ReplyKind.Answered,
-            (RequestResult.Unknown, CommandFailure.Unreachable or CommandFailure.StaleRing) => ReplyKind.Interrupted,
-            (RequestResult.Unknown, CommandFailure.Forgotten) => ReplyKind.Lost,
-            (RequestResult.Unknown, _) => ReplyKind.Unconfirmed,
-            (_, CommandFailure.Unreachable or CommandFailure.StaleRing) => ReplyKind.Unavailable,
-            (_, CommandFailure.TooFewPrimaries or CommandFailure.Contention) => ReplyKind.NoQuorum,
-            _ => ReplyKind.Rejected,
-        },
-        ClientProtocol.Busy => ReplyKind.Busy,
-        ClientProtocol.BadRequest bad => bad.Kind == BadRequestKind.NoBucket ? ReplyKind.NoBucket : ReplyKind.Rejected,
-        _ => ReplyKind.Answered,
-    };
-
-    /// <summary>Returns why the router must make another attempt, or null if it passes the reply on.</summary>
-    public static AttemptFailure? FailureOf(object reply) => reply switch
-    {
-        LeaderProtocol.NotRouted notRouted => notRouted.Failure,
-        ClientProtocol.PutDone { Result: RequestResult.NotDone, Refusal: Refusal.NotReady } => AttemptFailure.Unavailable,
-        ClientProtocol.PutDone { Result: RequestResult.NotDone, Refusal: Refusal.Busy } => AttemptFailure.Busy,
-        ClientProtocol.StrongKeyDone { Outcome: RegisterOutcome.NotDone { Reason: RegisterFailure.StaleRing } } =>
-            AttemptFailure.Unavailable,
-        _ => KindOf(reply) switch
-        {
-            ReplyKind.Unavailable => AttemptFailure.Unavailable,
-            ReplyKind.Interrupted => AttemptFailure.Interrupted,
-            _ => null,
-        },
-    };
-
     /// <summary>Returns the reply to a call that gets no further attempt.</summary>
     public static object Failed(RoutedClientCall call) => call.LastReply switch
     {

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using KvStore.Core.StrongCalls;
 using KvStore.Node.Calls;
 using KvStore.Wire;
@@ -34,15 +33,12 @@ internal static class SiteIsolation
         context.Peers.Health.Silent is { IsEmpty: false } silent && Describe(context) is not null
         && (silent.Any(context.Reaches) || silent.Count >= context.Peers.Distances.Links.Count);
 
-    /// <summary>Refuses a client's write during a lasting isolation. Returns false if the message must be handled.</summary>
-    public static bool TryRefuse(RequestContext context, object message, IActorRef sender)
+    /// <summary>Returns the error for a client's write during a lasting isolation, or null if the request must run.</summary>
+    public static string? RefusalOf(RequestContext context, ClientProtocol.ILeaderRequest request)
     {
-        if (!IsLasting(context) || sender is Links.ReplyRef || message is not ClientProtocol.ILeaderRequest request
-            || request is ClientProtocol.StrongKeyRequest { Command: RegisterCommand.Get }
-            || (request is ClientProtocol.RunCommand command && InternalBuckets.OnlyReads(command))
-            || RefusalOf(context) is not { } refusal)
-            return false;
-        sender.Tell(ClientProtocol.BadRequest.Temporary(request.Request, refusal));
-        return true;
+        if (!IsLasting(context)) return null;
+        var onlyReads = request is ClientProtocol.StrongKeyRequest { Command: RegisterCommand.Get }
+            || (request is ClientProtocol.RunCommand command && InternalBuckets.OnlyReads(command));
+        return onlyReads ? null : RefusalOf(context);
     }
 }

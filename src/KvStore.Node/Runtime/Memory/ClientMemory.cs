@@ -38,15 +38,15 @@ internal sealed class ClientMemory(RequestMemory.Share memory, IActionScheduler 
         if (memory.Input > 0) memory.Change(-memory.EndInput());
     }
 
-    /// <summary>Returns the reply address for a request that has arrived.</summary>
-    public IActorRef Charge(IInternalActorRef client, int bytes)
+    /// <summary>Charges a request that has arrived. Returns null for a small one.</summary>
+    public RequestCharge? Charge(int bytes)
     {
-        if (bytes <= RequestMemory.SmallBytes) return client;
-        var address = new ReplyAddress(client, memory, RequestMemory.CopiesOfWrite * bytes);
+        if (bytes <= RequestMemory.SmallBytes) return null;
+        var charge = new RequestCharge(memory, RequestMemory.CopiesOfWrite * bytes);
         memory.Change((RequestMemory.CopiesOfWrite * bytes) - memory.EndInput());
         Volatile.Write(ref _hasGrown, true);
-        address.Timer = scheduler.ScheduleOnceCancelable(AnsweredWithin, address.Release);
-        return address;
+        charge.Timer = scheduler.ScheduleOnceCancelable(AnsweredWithin, charge.Release);
+        return charge;
     }
 
     /// <summary>Charges a reply until <see cref="OnSent"/>. Returns false if it does not fit and may be withheld.</summary>
@@ -129,26 +129,18 @@ internal sealed class ClientMemory(RequestMemory.Share memory, IActionScheduler 
         });
     }
 
-    private sealed class ReplyAddress(IInternalActorRef client, RequestMemory.Share memory, int bytes) : MinimalActorRef
+    /// <summary>The memory of one large request. Only its first release has an effect.</summary>
+    internal sealed class RequestCharge(RequestMemory.Share memory, int bytes)
     {
         private int _bytes = bytes;
 
         public ICancelable? Timer { get; set; }
 
-        public override ActorPath Path => client.Path;
-
-        public override IActorRefProvider Provider => client.Provider;
-
         public void Release()
         {
-            if (Interlocked.Exchange(ref _bytes, 0) is > 0 and var held) memory.Change(-held);
-        }
-
-        protected override void TellInternal(object message, IActorRef sender)
-        {
             Timer?.Cancel();
-            Release();
-            client.Tell(message, sender);
+            var held = Interlocked.Exchange(ref _bytes, 0);
+            if (held > 0) memory.Change(-held);
         }
     }
 }

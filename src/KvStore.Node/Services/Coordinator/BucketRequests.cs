@@ -9,20 +9,22 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordinator;
 
 /// <summary>Starts the requests that concern a whole bucket, each in its own actor. Owned by a coordinator actor.</summary>
-internal sealed class BucketRequests(RequestContext context, RequestCapacity slots, Admission admission)
+internal sealed class BucketRequests(RequestContext context, RequestCapacity slots, RequestChildren children)
 {
-    public void OnList(ClientProtocol.ListKeys request, IActorRef client)
+    public void OnList(in RequestEnvelope envelope)
     {
+        var request = (ClientProtocol.ListKeys)envelope.Request;
+        var client = envelope.ReplyTo;
         if (slots.IsFull) client.Tell(new ClientProtocol.Busy(request.Request));
-        else if (!VersionGate.IsOpen(context.Ring)) admission.Hold(request, client);
+        else if (!VersionGate.IsOpen(context.Ring)) children.Hold(envelope);
         else if (context.Ring.Buckets.Find(request.Bucket) is not { } bucket)
-            Admission.Refuse(request, client, BadRequestCodec.NoBucket(request.Bucket));
-        else if (bucket.IsStrong) admission.StartChild(StrongListing.Props(context, request, client), "list");
+            envelope.Refuse(BadRequestCodec.NoBucket(request.Bucket));
+        else if (bucket.IsStrong) children.Start(StrongListing.Props(context, request, client), "list");
         else
         {
             var ring = context.Ring;
             var preferenceList = ring.PreferenceList(ring.PartitionOf(request.From.First), bucket.Quorum.N);
-            admission.StartChild(
+            children.Start(
                 QuorumList.Props(context, preferenceList, ring.PartitionCount, bucket, new QuorumList.Listing(request, client)),
                 "list");
         }
@@ -34,13 +36,13 @@ internal sealed class BucketRequests(RequestContext context, RequestCapacity slo
         if ((slots.IsFull && !request.IsUrgent) || !VersionGate.IsOpen(ring)
             || ring.Buckets.Find(request.Bucket) is not { } bucket)
             client.Tell(KeysCounted.Nothing(ring.PartitionCount));
-        else if (bucket.IsStrong) admission.StartChild(StrongCount.Props(context, request, client), "list");
-        else admission.StartChild(QuorumCount.Props(context, bucket, request, client), "list");
+        else if (bucket.IsStrong) children.Start(StrongCount.Props(context, request, client), "list");
+        else children.Start(QuorumCount.Props(context, bucket, request, client), "list");
     }
 
     public void OnChangeBucket(ClientProtocol.ChangeBucket request, IActorRef client)
     {
         if (slots.IsFull) client.Tell(new ClientProtocol.Busy(request.Request));
-        else admission.StartChild(BucketRequest.Props(context.RingOwner, request, client), "bucket");
+        else children.Start(BucketRequest.Props(context.RingOwner, request, client), "bucket");
     }
 }

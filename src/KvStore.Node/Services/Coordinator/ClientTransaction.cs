@@ -8,6 +8,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Transactions;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Routing;
 using KvStore.Node.Transactions;
@@ -16,29 +17,29 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordinator;
 
 /// <summary>
-/// A .NET client's transaction on keys that are not colocated, and the address of its outcome. It receives one message.
+/// A .NET client's transaction on keys that are not colocated, and the handler of its outcome. It receives one message.
 /// <para>Invariant: a repeated request does not run, because no node remembers the first.</para>
 /// </summary>
-internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IActorRef client) : MinimalActorRef
+internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IActorRef client) : IReplyHandler
 {
-    public override ActorPath Path => client.Path;
-
-    public override IActorRefProvider Provider => ((IInternalActorRef)client).Provider;
-
     /// <summary>Starts or refuses a transaction.</summary>
-    public static void Start(
-        ClientProtocol.RunCommand request, BucketDefinition bucket, IActorRef client, RequestContext context)
+    public static void Start(in RequestEnvelope envelope, RequestContext context)
     {
-        var (ring, plain) = (context.Ring, request with { Invocation = request.Invocation[1..] });
-        if (request.IsRepeat)
+        var ring = context.Ring;
+        var client = envelope.ReplyTo;
+        var request = (ClientProtocol.RunCommand)envelope.Request;
+        var plain = request with { Invocation = request.Invocation[1..] };
+        if (ring.Buckets.Find(request.Key.Bucket) is not { } bucket)
+            envelope.Refuse(BadRequestCodec.NoBucket(request.Key.Bucket));
+        else if (request.IsRepeat)
             client.Tell(Failed(request.Request, RequestResult.Unknown, CommandFailure.Forgotten));
         else if (!VersionGate.IsOpen(ring)) client.Tell(WaitingRequest.RefusalOf(request, context));
         else if (request.StartBy < context.Alarms.Now) client.Tell(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
         else if (!ReceivedCommand.TryRead(plain, context.Alarms.Now, out var received, out var error))
-            Admission.Refuse(request, client, error);
+            envelope.Refuse(error);
         else if (received.Command is not Transaction { Keys.Count: > 0 } transaction
             || transaction.Commands.Any(step => step.Invocation.Name is not ("SET" or "DEL")))
-            Admission.Refuse(request, client, "The transaction is empty, or has more than SET and DEL. Nothing was done.");
+            envelope.Refuse("The transaction is empty, or has more than SET and DEL. Nothing was done.");
         else
         {
             var divided = transaction.Split(key => ring.PartitionOf(bucket.TokenOf(Key.Create(key))));
@@ -46,14 +47,14 @@ internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IA
                 new BucketKey(bucket.Name, Key.Create(part.Key)), InvocationCodec.Encode(part.Transaction)));
             var timeout = request.Budget < context.Timeouts.Request ? request.Budget : context.Timeouts.Request;
             var run = new TransactionsActor.Run([.. parts], timeout);
-            context.Transactions().Tell(run, new ClientTransaction(request.Request, divided, client));
+            context.Transactions().Tell(run, new ReplyAddress(new ClientTransaction(request.Request, divided, client)));
         }
     }
 
-    protected override void TellInternal(object message, IActorRef sender)
+    public void OnReply(object reply)
     {
-        if (message is not TransactionsActor.Ended ended) return;
-        IWireMessage reply = ended.Outcome switch
+        if (reply is not TransactionsActor.Ended ended) return;
+        IWireMessage result = ended.Outcome switch
         {
             null => new ClientProtocol.Busy(id),
             _ when ended.Refusal is { } refusal => ClientProtocol.BadRequest.Temporary(id, refusal),
@@ -62,7 +63,7 @@ internal sealed class ClientTransaction(RequestId id, SplitTransaction split, IA
             TransactionOutcome.NotDone failed => Failed(id, RequestResult.NotDone, failed.Reason),
             _ => Failed(id, RequestResult.Unknown, CommandFailure.TooFewPrimaries),
         };
-        client.Tell(reply, sender);
+        client.Tell(result, ActorRefs.NoSender);
     }
 
     private static ClientProtocol.CommandDone Failed(RequestId request, RequestResult result, CommandFailure reason) =>

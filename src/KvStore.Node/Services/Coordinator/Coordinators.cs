@@ -1,17 +1,18 @@
 using Akka.Actor;
 using KvStore.Core.Identity;
-using KvStore.Node.Actors;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
+using KvStore.Node.Links;
 using KvStore.Node.Transactions;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordinator;
 
 /// <summary>
-/// The address of a node's coordinators, which divide the partitions among them. A message about no single partition goes to the
+/// A node's coordinators, which divide the partitions among them. A message about no single partition goes to the
 /// first one. Thread-safe.
 /// </summary>
-internal sealed class Coordinators : MinimalActorRef, IBatchedAddress
+internal sealed class Coordinators
 {
     private readonly RequestContext _context;
     private readonly IActorRef[] _actors;
@@ -27,13 +28,13 @@ internal sealed class Coordinators : MinimalActorRef, IBatchedAddress
         // Remote clients know the first one by its path, so it starts when all others exist.
         for (var i = count - 1; i >= 0; i--)
             _actors[i] = start(CoordinatorActor.Props(context, capacity, this, i), i == 0 ? "coordinator" : $"coordinator-{i}");
+        Address = new RouterAddress(_actors[0], (ref message, _) => ActorFor(message));
     }
 
     public IReadOnlyList<IActorRef> Actors => _actors;
 
-    public override ActorPath Path => _actors[0].Path;
-
-    public override IActorRefProvider Provider => ((IInternalActorRef)_actors[0]).Provider;
+    /// <summary>Reaches the coordinator of a message's partition directly.</summary>
+    public IActorRef Address { get; }
 
     public int NumberOf(PartitionId partition) => partition.Value % _actors.Length;
 
@@ -41,21 +42,18 @@ internal sealed class Coordinators : MinimalActorRef, IBatchedAddress
     public int? NumberFor(object message) => _actors.Length == 1 ? null : message switch
     {
         ClientProtocol.Get get => NumberOf(get.Key),
+        PeerRequest fromPeer => NumberFor(fromPeer.Message),
         LeaderProtocol.RoutedRequest routed => NumberOf(routed.Request.Key),
         ClientProtocol.ILeaderRequest request => NumberOf(request.Key),
         InternalCommand own => NumberOf(own.Command.Key),
         LogProtocol.RelayedRequest relayed => NumberOf(relayed.Request.Key),
-        TransactionsActor.AwaitRelease released => NumberOf(released.Request.Key),
+        TransactionsActor.AwaitRelease released => NumberOf(released.Envelope.Request.Key),
         TransactionsActor.Run transaction => NumberOf(transaction.Key),
-        WaitingRequest.Resumed { Request: ClientProtocol.ILeaderRequest resumed } => NumberOf(resumed.Key),
+        WaitingRequest.Resumed { Envelope.Request: ClientProtocol.ILeaderRequest resumed } => NumberOf(resumed.Key),
         LeaderProtocol.FindLeader lookup => NumberOf(lookup.Partition),
         ReplicaProtocol.LeadershipRequest ask => NumberOf(ask.Partition),
         _ => null,
     };
-
-    public IActorRef Resolve(ref object message, ref IActorRef? sender) => ActorFor(message);
-
-    protected override void TellInternal(object message, IActorRef? sender) => ActorFor(message).Tell(message, sender);
 
     private IActorRef ActorFor(object message)
     {

@@ -31,9 +31,9 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
         aggregates.Start(new QuorumRead(read, slots));
     }
 
-    public void AddWrite(PreferenceList preferenceList, Quorum quorum, in QuorumWrite.Write write, IActorRef client)
+    public void AddWrite(PreferenceList preferenceList, Quorum quorum, in QuorumWrite.Write write)
     {
-        (_writes ??= new WriteBatch(context, slots)).Add(preferenceList, quorum, write, client, views.Now);
+        (_writes ??= new WriteBatch(context, slots)).Add(preferenceList, quorum, write, views.Now);
         slots.Take();
         if (_writes.IsFull) StartWrites();
     }

@@ -20,18 +20,20 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
 
     private readonly RequestContext _context;
     private readonly ClientProtocol.IClientRequest _request;
-    private readonly IActorRef _client;
+    private readonly RequestEnvelope _envelope;
     private readonly BucketDefinition? _bucket;
     private readonly TimeSpan _began = Now;
 
-    public WaitingRequest(RequestContext context, ClientProtocol.IClientRequest request, IActorRef client)
+    public WaitingRequest(RequestContext context, RequestEnvelope envelope)
     {
-        (_context, _request, _client) = (context, request, client);
-        _bucket = context.Ring.Buckets.Find(request.Key.Bucket);
+        _context = context;
+        _envelope = envelope;
+        _request = envelope.Request;
+        _bucket = context.Ring.Buckets.Find(_request.Key.Bucket);
         Receive<CurrentRing.RingChanged>(_ => ResumeIfAllowed());
         Receive<ReceiveTimeout>(_ =>
         {
-            client.Tell(RefusalOf(request, context));
+            envelope.Reply(RefusalOf(_request, context));
             Context.Stop(Self);
         });
     }
@@ -40,8 +42,8 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(RequestContext context, ClientProtocol.IClientRequest request, IActorRef client) =>
-        LocalProps.Of(() => new WaitingRequest(context, request, client));
+    public static Props Props(RequestContext context, RequestEnvelope envelope) =>
+        LocalProps.Of(() => new WaitingRequest(context, envelope));
 
     /// <summary>Returns the refusal of a request at a closed gate, with what the node is waiting for.</summary>
     public static ClientProtocol.BadRequest RefusalOf(ClientProtocol.IClientRequest request, RequestContext context)
@@ -72,8 +74,8 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
     {
         if (!VersionGate.IsOpen(_context.Ring) || _context.Ring.Pauses(_request.Key.Bucket)) return;
         var rest = _request.Budget - (Now - _began);
-        if (IsForFormerPolicy()) _client.Tell(PolicyChanged());
-        else Context.Parent.Tell(new Resumed(_request, rest > TimeSpan.Zero ? rest : TimeSpan.Zero), _client);
+        if (IsForFormerPolicy()) _envelope.Reply(PolicyChanged());
+        else Context.Parent.Tell(new Resumed(_envelope, rest > TimeSpan.Zero ? rest : TimeSpan.Zero));
         Context.Stop(Self);
     }
 
@@ -89,5 +91,5 @@ internal sealed class WaitingRequest : ReceiveActor, IWithTimers
         _request.Request, $"Bucket '{_request.Key.Bucket}' has just got another policy; nothing was done. Try again.");
 
     /// <summary>A request that may run now, with its remaining budget.</summary>
-    public sealed record Resumed(ClientProtocol.IClientRequest Request, TimeSpan Budget) : ILocalMessage;
+    public sealed record Resumed(RequestEnvelope Envelope, TimeSpan Budget) : ILocalMessage;
 }

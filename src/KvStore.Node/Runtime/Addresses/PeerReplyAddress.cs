@@ -1,20 +1,20 @@
 using Akka.Actor;
-using KvStore.Core.Identity;
 using KvStore.Core.Links;
 using KvStore.Node.Actors;
 using KvStore.Wire;
 
-namespace KvStore.Node.Links;
+namespace KvStore.Node.Addresses;
 
 /// <summary>
 /// The sender of a request from a peer. A message told to it returns over the link with the request's id. It represents a remote
 /// actor, cannot be watched, and never leaves this node. Immutable and thread-safe.
 /// </summary>
-internal sealed class ReplyRef(IActorRef link, LinkRequestId request, bool hasShards = false) : MinimalActorRef, IBatchedAddress
+/// <param name="link">The actor of the link.</param>
+/// <param name="request">The request's id on that link.</param>
+/// <param name="wrap">Returns the message with which the link sends a reply.</param>
+internal sealed class PeerReplyAddress(IActorRef link, LinkRequestId request, Func<PeerReplyAddress, IWireMessage, object> wrap)
+    : MinimalActorRef, IBatchedAddress
 {
-    /// <summary>The node that sent the request.</summary>
-    public NodeId Node { get; init; }
-
     public override ActorPath Path => link.Path / $"{request.Correlation}";
 
     public override IActorRefProvider Provider => ((IInternalActorRef)link).Provider;
@@ -24,10 +24,14 @@ internal sealed class ReplyRef(IActorRef link, LinkRequestId request, bool hasSh
     public IActorRef? Resolve(ref object message, ref IActorRef? sender)
     {
         if (message is not IWireMessage reply) return null;
-        (message, sender) = (new PeerLinkActor.Answer(this, reply, EncodedMessage.Of(reply, hasShards)), null);
+        message = wrap(this, reply);
+        sender = null;
         return link;
     }
 
-    protected override void TellInternal(object message, IActorRef? sender) =>
-        Resolve(ref message, ref sender)?.Tell(message, sender);
+    protected override void TellInternal(object message, IActorRef? sender)
+    {
+        var recipient = Resolve(ref message, ref sender);
+        recipient?.Tell(message, sender);
+    }
 }

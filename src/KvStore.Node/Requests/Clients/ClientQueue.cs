@@ -1,16 +1,18 @@
-using Akka.Actor;
+using KvStore.Node.Addresses;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
+using KvStore.Wire;
 using static KvStore.Wire.ClientProtocol;
 
-namespace KvStore.Node.Overload;
+namespace KvStore.Node.Clients;
 
 /// <summary>
-/// The coordinator's address for one .NET client, whose requests wait here for the client's turns. They cannot stay in the
+/// The place where the requests of one .NET client wait for the client's turns at the gate. They cannot stay in the
 /// socket, because pings that wait behind them would make the node look slow. Thread-safe.
 /// <para>Invariants: (1) first attempts start in order; (2) a request's deadline and budget keep running while it waits.</para>
 /// </summary>
-internal sealed class ClientQueue(IActorRef coordinator, AdmissionGate gate, IWorkQueue work) : MinimalActorRef
+internal sealed class ClientQueue(RequestBatcher coordinator, AdmissionGate gate, IWorkQueue work)
 {
     /// <summary>Twice what a client has in flight by default.</summary>
     public const int MaxWaiting = 8192;
@@ -19,20 +21,25 @@ internal sealed class ClientQueue(IActorRef coordinator, AdmissionGate gate, IWo
     public const int MaxSmallBytes = 4 << 20;
 
     private readonly Lock _lock = new();
-    private readonly CountedCoordinator _counted = new(coordinator, gate);
-    private readonly Queue<(IClientRequest Request, IActorRef? Client, TimeSpan Since, TimeSpan Until)> _waiting = new();
+    private readonly Queue<(IClientRequest Request, ClientTicket Ticket, TimeSpan Since, TimeSpan Until)> _waiting = new();
     private int _smallBytes;
 
-    public override ActorPath Path => coordinator.Path;
-
-    public override IActorRefProvider Provider => _counted.Provider;
-
-    protected override void TellInternal(object message, IActorRef? sender)
+    public void Submit(IWireMessage message, ClientTicket ticket)
     {
-        if (message is not IClientRequest request) coordinator.Tell(message, sender);
+        if (message is not IClientRequest request)
+        {
+            coordinator.Send(message, new ReplyAddress(ticket));
+            return;
+        }
+
         // Refusing a repeat would leave the outcome of the earlier attempt unknown.
-        else if (request is RunCommand { IsRepeat: true } or StrongKeyRequest { IsRepeat: true }) _counted.Tell(request, sender);
-        else if (Add(request, sender) is { } wait) _ = TakeTurns(wait);
+        if (request is RunCommand { IsRepeat: true } or StrongKeyRequest { IsRepeat: true })
+        {
+            Send(request, ticket);
+            return;
+        }
+        var wait = Add(request, ticket);
+        if (wait is not null) _ = TakeTurns(wait);
     }
 
     private static IClientRequest WithBudget(IClientRequest request, TimeSpan budget) => request switch
@@ -58,19 +65,19 @@ internal sealed class ClientQueue(IActorRef coordinator, AdmissionGate gate, IWo
     }
 
     /// <summary>Starts, refuses or queues a request. Returns how long it may wait if it is the first in the queue.</summary>
-    private TimeSpan? Add(IClientRequest request, IActorRef? client)
+    private TimeSpan? Add(IClientRequest request, ClientTicket ticket)
     {
         lock (_lock)
         {
-            if (_waiting.Count == 0 && gate.TryAdmitSingle()) _counted.Tell(request, client);
-            else if (_waiting.Count == MaxWaiting || _smallBytes >= MaxSmallBytes) Refuse(request, client);
+            if (_waiting.Count == 0 && gate.TryAdmitSingle()) Send(request, ticket);
+            else if (_waiting.Count == MaxWaiting || _smallBytes >= MaxSmallBytes) Refuse(request, ticket);
             else
             {
                 var now = gate.Now;
                 // The reply must arrive before the client abandons the attempt, or the outcome is unknown to it.
                 var wait = ((request as ILeaderRequest)?.StartBy - now ?? request.Budget) * 2 / 3;
                 if (wait > gate.ShortWait) wait = gate.ShortWait;
-                _waiting.Enqueue((request, client, now, now + wait));
+                _waiting.Enqueue((request, ticket, now, now + wait));
                 _smallBytes += SmallBytesOf(request);
                 if (_waiting.Count == 1) return wait;
             }
@@ -90,18 +97,24 @@ internal sealed class ClientQueue(IActorRef coordinator, AdmissionGate gate, IWo
         {
             for (var now = gate.Now; _waiting.TryPeek(out var next); _waiting.Dequeue())
             {
-                if (next.Until <= now) Refuse(next.Request, next.Client);
+                if (next.Until <= now) Refuse(next.Request, next.Ticket);
                 else if (slots-- == 0) return next.Until - now;
-                else _counted.Tell(WithBudget(next.Request, next.Request.Budget - (now - next.Since)), next.Client);
+                else Send(WithBudget(next.Request, next.Request.Budget - (now - next.Since)), next.Ticket);
                 _smallBytes -= SmallBytesOf(next.Request);
             }
             return null;
         }
     }
 
-    private void Refuse(IClientRequest request, IActorRef? client)
+    private void Send(IClientRequest request, ClientTicket ticket)
+    {
+        ticket.TakeTurn(gate);
+        coordinator.Send(request, new ReplyAddress(ticket));
+    }
+
+    private static void Refuse(IClientRequest request, ClientTicket ticket)
     {
         AdmissionGate.CountRefusal();
-        client?.Tell(new Busy(request.Request), coordinator);
+        ticket.OnReply(new Busy(request.Request));
     }
 }

@@ -7,7 +7,7 @@ using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Routing;
 
-public sealed class RoutedRepliesSpec
+public sealed class RequestOutcomesSpec
 {
     private static readonly RequestId Id = new(1, 1);
 
@@ -15,8 +15,8 @@ public sealed class RoutedRepliesSpec
     public void A_missing_bucket_is_told_apart_from_a_permanent_refusal()
     {
         var noBucket = new ClientProtocol.BadRequest(Id, BadRequestCodec.NoBucket(BucketName.Default));
-        Assert.Equal(ReplyKind.NoBucket, RoutedReplies.KindOf(noBucket));
-        Assert.Equal(ReplyKind.Rejected, RoutedReplies.KindOf(new ClientProtocol.BadRequest(Id, "The request is damaged.")));
+        Assert.Equal(RequestOutcome.NoBucket, RequestOutcomes.Of(noBucket));
+        Assert.Equal(RequestOutcome.Invalid, RequestOutcomes.Of(new ClientProtocol.BadRequest(Id, "The request is damaged.")));
     }
 
     [Theory]
@@ -30,11 +30,12 @@ public sealed class RoutedRepliesSpec
             .. Enum.GetValues<Refusal>().Select(
                 why => new ClientProtocol.PutDone(Id, result, PutReason.Refused, why, default, Dot: null)),
         ];
-        foreach (var kind in replies.Select(reply => RoutedReplies.KindOf(reply)))
+        foreach (var kind in replies.Select(reply => RequestOutcomes.Of(reply)))
         {
-            Assert.NotEqual(ReplyKind.Answered, kind);
+            Assert.NotEqual(RequestOutcome.Answered, kind);
             Assert.Equal(
-                result == RequestResult.Unknown, kind is ReplyKind.Interrupted or ReplyKind.Unconfirmed or ReplyKind.Lost);
+                result == RequestResult.Unknown,
+                kind is RequestOutcome.Interrupted or RequestOutcome.Unconfirmed or RequestOutcome.Lost);
         }
     }
 }

@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Requests;
+namespace KvStore.Node.Sending;
 
 /// <summary>
 /// Times out the attempts that get no reply. The coordinator normally reports a timeout itself, so this is a backstop: one coarse
@@ -38,7 +38,7 @@ internal sealed class RequestTimeouts(TimeProvider time, Lock gate)
         {
             foreach (var request in _pending)
             {
-                if (request.Deadline <= now) request.EndAttempt(reply: null);
+                if (request.IsOverdue(now)) request.EndAttempt(reply: null);
             }
             if (_pending.Count > 0) return;
             _timer?.Dispose();

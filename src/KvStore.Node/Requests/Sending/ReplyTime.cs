@@ -1,4 +1,4 @@
-namespace KvStore.Listeners.Requests;
+namespace KvStore.Node.Sending;
 
 /// <summary>The clock readings that the replies of one pass share. Both follow the arrival of all its replies.</summary>
 internal struct ReplyTime(long timestamp)

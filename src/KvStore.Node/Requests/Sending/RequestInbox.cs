@@ -1,6 +1,6 @@
 using KvStore.Transport.Loop;
 
-namespace KvStore.Listeners.Requests;
+namespace KvStore.Node.Sending;
 
 /// <summary>
 /// Collects requests for one pass, which runs behind the work that is queued when the first arrives. It takes no lock and

@@ -1,5 +1,3 @@
-using Akka.Actor;
-using Akka.Remote;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Node.Accounts;
@@ -10,12 +8,12 @@ using static KvStore.Wire.ClientProtocol;
 namespace KvStore.Node.Clients;
 
 /// <summary>
-/// The coordinator as one client may use it. It applies the <see cref="ClientRules"/> to requests and replies, separates the
+/// Limits what one client may do and see. It applies the <see cref="ClientRules"/> to requests and replies, separates the
 /// account's request ids from those of others, and audits bucket changes. Thread-safe.
 /// <para>An admin's request ids are not changed. It may see every reply, and its retries must also be recognized by the nodes of
 /// earlier releases.</para>
 /// </summary>
-internal sealed class GuardedCoordinator(IActorRef coordinator, Login login, Caller caller, AuditLog audit) : MinimalActorRef
+internal sealed class ClientGuard(Login login, Caller caller, AuditLog audit)
 {
     public const string Revoked = "The login of this connection has been revoked. Nothing was changed. Log in again.";
 
@@ -26,20 +24,20 @@ internal sealed class GuardedCoordinator(IActorRef coordinator, Login login, Cal
 
     public Login Login => login;
 
-    public override ActorPath Path => coordinator.Path;
-
-    public override IActorRefProvider Provider => ((IInternalActorRef)coordinator).Provider;
-
-    protected override void TellInternal(object message, IActorRef sender)
+    /// <summary>Returns the request as it may run, or null after it has refused it.</summary>
+    public IWireMessage? Authorize(IWireMessage request, ClientTicket ticket)
     {
-        if (message is not IWireMessage request) return;
         // The reply is filtered by these rights. A revocation meanwhile must not make a page look empty.
         var rights = login.Rights;
+        var refusal = login == Login.Node ? null : ClientRules.Refusal(login, ref request);
+        if (refusal is not null)
+        {
+            Refuse(request, refusal, ticket);
+            return null;
+        }
         var isAdmin = rights.Role == Role.Admin;
-        if (login != Login.Node && ClientRules.Refusal(login, ref request) is { } refusal) Refuse(request, refusal, sender);
-        // The coordinator would filter a request with a remote sender again.
-        else if (isAdmin && request is not ChangeBucket && sender is not RemoteActorRef) coordinator.Tell(request, sender);
-        else coordinator.Tell(isAdmin ? request : WithOwnIds(request), new ReplyAddress(this, request, sender, rights));
+        if (!isAdmin || request is ChangeBucket) ticket.Filter = new ReplyFilter(this, request, rights);
+        return isAdmin ? request : WithOwnIds(request);
     }
 
     private static IWireMessage WithId(IWireMessage reply, RequestId id) => reply switch
@@ -52,13 +50,13 @@ internal sealed class GuardedCoordinator(IActorRef coordinator, Login login, Cal
         _ => reply,
     };
 
-    private void Refuse(IWireMessage request, string refusal, IActorRef client)
+    private void Refuse(IWireMessage request, string refusal, ClientTicket ticket)
     {
         RequestCounters.OnRefused("denied");
         if (request is ChangeBucket change) _ = Audit(change, AuditOutcome.Denied);
         if (ClientFilter.IdOf(request) is not { } id) return;
         // The client may have a new password, with which the request succeeds on its next connection.
-        client.Tell(login.Rights == Rights.None ? BadRequest.Temporary(id, Revoked) : new BadRequest(id, refusal), coordinator);
+        ticket.Finish(login.Rights == Rights.None ? BadRequest.Temporary(id, Revoked) : new BadRequest(id, refusal));
     }
 
     /// <summary>Replaces the ids that a node remembers.</summary>
@@ -87,7 +85,7 @@ internal sealed class GuardedCoordinator(IActorRef coordinator, Login login, Cal
     private Task Audit(ChangeBucket request, AuditOutcome outcome) => audit.Record(
         caller, login, $"bucket {request.Change.GetType().Name.ToLowerInvariant()}", request.Change.Name.Value, outcome);
 
-    private async Task ReplyAfterAudit(ChangeBucket request, BucketChanged reply, IActorRef client)
+    private async Task ReplyAfterAudit(ChangeBucket request, BucketChanged reply, ClientTicket ticket)
     {
         await Audit(request, reply.Outcome switch
         {
@@ -95,27 +93,21 @@ internal sealed class GuardedCoordinator(IActorRef coordinator, Login login, Cal
             BucketOutcome.Refused => AuditOutcome.Refused,
             _ => AuditOutcome.Unknown,
         });
-        client.Tell(reply, coordinator);
+        ticket.Finish(reply);
     }
 
-    /// <summary>The sender of one request. It keeps no written value, because links hold it until a peer replies.</summary>
-    private sealed class ReplyAddress(GuardedCoordinator guard, IWireMessage request, IActorRef client, Rights rights)
-        : MinimalActorRef
+    /// <summary>Prepares the reply to one request for its client. It keeps no written value.</summary>
+    internal sealed class ReplyFilter(ClientGuard guard, IWireMessage request, Rights rights)
     {
         private readonly RequestId _id = ClientFilter.IdOf(request) ?? RequestId.None;
         private readonly IWireMessage? _query = request is ILeaderRequest ? null : request;
 
-        public override ActorPath Path => guard.Path / "client";
-
-        public override IActorRefProvider Provider => guard.Provider;
-
-        protected override void TellInternal(object message, IActorRef sender)
+        public void Pass(IWireMessage reply, ClientTicket ticket)
         {
-            if (message is not IWireMessage reply) return;
             if (rights.Role != Role.Admin)
                 reply = _query is null ? WithId(reply, _id) : ClientRules.Visible(rights, _query, reply);
-            if (_query is ChangeBucket change && reply is BucketChanged done) _ = guard.ReplyAfterAudit(change, done, client);
-            else client.Tell(reply, sender);
+            if (_query is ChangeBucket change && reply is BucketChanged done) _ = guard.ReplyAfterAudit(change, done, ticket);
+            else ticket.Finish(reply);
         }
     }
 }

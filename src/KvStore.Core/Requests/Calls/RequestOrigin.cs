@@ -1,0 +1,25 @@
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Calls;
+
+/// <summary>Who has sent a request to this node's coordinator, which decides what the request may do. Immutable.</summary>
+internal sealed class RequestOrigin
+{
+    /// <summary>A client at one of this node's ports. The port has checked the rights of its account.</summary>
+    public static readonly RequestOrigin Client = new(NodeId.None);
+
+    /// <summary>The store itself, such as the coordinator of a transaction, or the router that has found a leader.</summary>
+    public static readonly RequestOrigin ThisNode = new(NodeId.None);
+
+    private RequestOrigin(NodeId peer) => Peer = peer;
+
+    /// <summary>The node whose link has delivered the request; none unless <see cref="IsPeer"/>.</summary>
+    public NodeId Peer { get; }
+
+    public bool IsPeer => this != Client && this != ThisNode;
+
+    /// <summary>Whether its commands may change internal buckets, and may be the steps of transactions or evictions.</summary>
+    public bool HasNodeRights => this != Client;
+
+    public static RequestOrigin OfPeer(NodeId peer) => new(peer);
+}

@@ -1,0 +1,230 @@
+using KvStore.Core.Calls;
+using KvStore.Core.Routing;
+using KvStore.Node.Calls;
+using KvStore.Node.Memory;
+using KvStore.Node.Routing;
+using KvStore.Node.Sending;
+using KvStore.Wire;
+
+namespace KvStore.Listeners.Requests;
+
+/// <summary>
+/// A listener's request, with the memory that it needs. A large one waits for its turn before it is sent. One whose reply is too
+/// large reserves that memory, and is sent again.
+/// <para>Invariant: <see cref="OnEnded"/> or <see cref="OnFailed"/> is called after its id and its turn are released.</para>
+/// </summary>
+internal abstract class PortRequest : PendingRequest
+{
+    private const int MaxRefusalsInBurst = 3, BytesInBurst = 4 << 20;
+
+    /// <summary>The factor by which a timeout grows while large requests queue, and for heavy commands.</summary>
+    private const int Extension = 4;
+
+    /// <summary>A request that has waited for less is sent even if its client has left, like one that never waits.</summary>
+    private static readonly TimeSpan BriefWait = TimeSpan.FromMilliseconds(100);
+
+    private PortSender _port = null!;
+    private CancellationToken _cancelled;
+    private ByteWindow.Entry? _large;
+    private TimeSpan _budget;
+
+    /// <summary>Whether the sender has been told that the present request id has ended.</summary>
+    private bool _isSettled;
+
+    /// <summary>Whether it has timed out, and is being repeated to learn its outcome.</summary>
+    private bool _isResolving;
+
+    /// <summary>How often it was refused for lack of memory. If positive, its reply limit is reserved.</summary>
+    private byte _refusals;
+
+    protected sealed override RequestSender Sender => _port.Attempts;
+
+    protected sealed override bool IsCancelled => _cancelled.IsCancellationRequested;
+
+    protected virtual bool HasMemory => Memory is not null;
+
+    /// <summary>The memory for a large reply; null if none is reserved.</summary>
+    protected virtual ReplyMemory? Memory => null;
+
+    private bool IsInBurst => Memory is { IsPatient: true } memory && (memory.IsContended || _port.Window.HasWaiting);
+
+    /// <summary>Queues the first attempt. After <paramref name="cancelled"/>, no further attempt is made.</summary>
+    internal void Start(PortSender sender, ClientProtocol.IClientRequest request, CancellationToken cancelled)
+    {
+        _port = sender;
+        Request = request;
+        _cancelled = cancelled;
+        _budget = request.Budget;
+        // Several clients may await one read of an internal bucket, so it must not wait for the memory of any.
+        if (request is ClientProtocol.ILimitedRequest limited && HasMemory && !request.Key.Bucket.IsReserved)
+            limited.ReplyLimit = sender.FirstReplyLimit();
+        try
+        {
+            if (request is ClientProtocol.ILeaderRequest write) sender.WriteObserver?.Invoke(write, cancelled);
+            Send(reserved: 0);
+        }
+        catch
+        {
+            Release(isServed: false);
+            throw;
+        }
+    }
+
+    /// <summary>Handles the final reply, or null after a timeout.</summary>
+    protected abstract void OnEnded(IWireMessage? reply, ref ReplyTime time);
+
+    /// <summary>Passes a bug to the connection that waits for the reply. It must not throw.</summary>
+    protected abstract void OnFailed(Exception failure);
+
+    /// <summary>Each attempt of a request that is not a command has the full budget.</summary>
+    protected sealed override RequestAttempts PlanAttempts(TimeSpan now) => Request switch
+    {
+        ClientProtocol.RunCommand command => new RequestAttempts(RequestKind.Command, now + command.Budget),
+        ClientProtocol.StrongKeyRequest => new RequestAttempts(RequestKind.SingleAttempt, TimeSpan.MaxValue),
+        _ => new RequestAttempts(RequestKind.Plain, TimeSpan.MaxValue),
+    };
+
+    protected sealed override object MessageOf(ClientProtocol.RunCommand command) =>
+        _port.IsInternal ? new InternalCommand(command) : command;
+
+    /// <summary>Queues the first attempt under its present id. A large request to a leader first waits for its turn.</summary>
+    private void Send(int reserved)
+    {
+        var bytes = Request switch
+        {
+            ClientProtocol.Put put => put.Value?.Length ?? 0,
+            ClientProtocol.RunCommand command => Math.Max(command.Invocation.Length, reserved),
+            ClientProtocol.StrongKeyRequest strong => strong.Command.NewData?.Length ?? reserved,
+            _ => 0,
+        };
+        if (bytes < ByteWindow.MinRequestBytes || !HasMemory || Request.Key.Bucket.IsReserved) Sender.Enqueue(this);
+        else _port.Window.Add(_large = new ByteWindow.Entry(bytes, _budget, TryStart));
+    }
+
+    private bool TryStart(TimeSpan waited)
+    {
+        if (waited < BriefWait || Memory!.StartsAfter(waited))
+        {
+            if (IsInBurst || (waited >= BriefWait && Memory!.IsPatient)) ExtendTimeout();
+            Sender.Enqueue(this);
+            return true;
+        }
+        _large = null;
+        LastReply = new ClientProtocol.Busy(Request.Request);
+        Sender.Queue.Post(this);
+        return false;
+    }
+
+    private void ExtendTimeout()
+    {
+        var budget = Extension * _budget < WireLimits.MaxBudget ? Extension * _budget : WireLimits.MaxBudget;
+        if (Request is ClientProtocol.RunCommand command) Request = command with { Budget = budget, StartBy = null };
+        else if (Request is ClientProtocol.Put put) put.Budget = budget;
+    }
+
+    /// <summary>Repeats a command that has timed out in a burst. It keeps its id, so it takes effect at most once.</summary>
+    private bool TryResolve()
+    {
+        if (_isResolving || Request is not ClientProtocol.RunCommand { ReplyLimit: > 0 } command
+            || (LastReply is not null && RequestOutcomes.Of(LastReply) is RequestOutcome.Answered or RequestOutcome.Lost)
+            || IsCancelled || !IsInBurst || !Memory!.StartsAfter(_budget))
+            return false;
+        StartOver(command with { IsRepeat = true });
+        _isResolving = true;
+        ExtendTimeout();
+        Sender.Enqueue(this);
+        return true;
+    }
+
+    protected sealed override void OnAttemptsEnded(ref ReplyTime time)
+    {
+        var isRepeated = MayHaveRun && TryResolve();
+        if (isRepeated) return;
+        if (_isResolving && LastReply is not null) LastReply = (IWireMessage)RoutedReplies.AfterUnknown(Request, LastReply);
+        var lacks = HasBegun ? ShortageOf(LastReply) : null;
+        Release(isServed: _large is not null && lacks is null && RequestOutcomes.Of(LastReply) == RequestOutcome.Answered);
+        if (lacks is { } shortage && Request is ClientProtocol.ILimitedRequest { ReplyLimit: > 0 } limited)
+        {
+            _ = Guard(RepeatWithMemory(limited, shortage));
+            return;
+        }
+        if (_refusals > 0) Memory!.Settle(((ClientProtocol.ILimitedRequest)Request).ReplyLimit, MayBeLarge(LastReply));
+        var hasTimedOut = LastReply is null && (MayHaveRun || _isResolving);
+        OnEnded(hasTimedOut ? null : FinalReply(), ref time);
+    }
+
+    /// <summary>Ends the request's id, which would otherwise keep all later replies cached, and its turn.</summary>
+    private void Release(bool isServed)
+    {
+        if (!_isSettled) _port.OnEnded(Request);
+        _isSettled = true;
+        if (_large is not { } large) return;
+        _large = null;
+        _port.Window.End(large, isServed);
+    }
+
+    protected sealed override void Fail(Exception failure)
+    {
+        Release(isServed: false);
+        OnFailed(failure);
+    }
+
+    /// <summary>Fails the request if its continuation throws.</summary>
+    private async Task Guard(Task continuation)
+    {
+        try
+        {
+            await continuation;
+        }
+        catch (Exception failure)
+        {
+            Fail(failure);
+        }
+    }
+
+    /// <summary>In a burst of large requests, even finding their sizes can take too long. They then join the queue.</summary>
+    private ReplyShortage? ShortageOf(IWireMessage? reply) => reply switch
+    {
+        ClientProtocol.CommandDone { Result: RequestResult.Done } done => ReplyShortage.In(done.Answer),
+        ClientProtocol.Busy or ClientProtocol.GetDone { Result: GetResult.Timeout }
+            or ClientProtocol.CommandDone
+            {
+                Result: RequestResult.NotDone, Failure: CommandFailure.TooFewPrimaries or CommandFailure.Unreachable,
+            }
+            when !MayHaveRun && _refusals < MaxRefusalsInBurst && IsInBurst =>
+            new ReplyShortage(BytesInBurst),
+        _ => null,
+    };
+
+    private static bool MayBeLarge(IWireMessage? reply) => reply is ClientProtocol.GetDone or ClientProtocol.StrongKeyDone
+        or ClientProtocol.CommandDone { Answer.Length: > RequestMemory.MinRequestBytes };
+
+    /// <summary>Starts again, with a new timeout. A command gets a new id, because its leader remembers the refusal.</summary>
+    private async Task RepeatWithMemory(ClientProtocol.ILimitedRequest refused, ReplyShortage shortage)
+    {
+        var (memory, limit) = (Memory!, Math.Max(refused.ReplyLimit, shortage.NextLimit));
+        if (_refusals > 0) memory.Settle(refused.ReplyLimit, isUsed: false);
+        if (_refusals < byte.MaxValue) _refusals++;
+        if (!await memory.Reserve(limit, _refusals, Sender.Time) || IsCancelled)
+        {
+            var time = new ReplyTime(Sender.Time.GetTimestamp());
+            OnEnded(new ClientProtocol.Busy(refused.Request), ref time);
+            return;
+        }
+        var next = refused switch
+        {
+            ClientProtocol.RunCommand command => _port.NextCommand(command.Key, command.Invocation, _budget),
+            ClientProtocol.StrongKeyRequest strong => strong with { StartBy = null },
+            _ => refused,
+        };
+        next.ReplyLimit = limit;
+        StartOver(next);
+        _isResolving = false;
+        _isSettled = false;
+        // A script with tens of thousands of keys needs seconds to read them.
+        var isHeavy = next is ClientProtocol.RunCommand && limit >= CommandMemory.HeavyLimit;
+        if (isHeavy && memory.IsPatient) ExtendTimeout();
+        if (next is ClientProtocol.ILeaderRequest write) _port.WriteObserver?.Invoke(write, _cancelled);
+        Send(reserved: limit);
+    }
+}

@@ -1,0 +1,35 @@
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Node.Calls;
+using KvStore.Node.Memory;
+using KvStore.Wire;
+
+namespace KvStore.Node.Clients;
+
+/// <summary>
+/// Takes the requests of one .NET client to the coordinator: it gives each a <see cref="ClientTicket"/>, checks its rights, and
+/// queues it for the client's turn. Thread-safe.
+/// </summary>
+/// <param name="queue">The client's queue.</param>
+/// <param name="requests">Counts the outcomes.</param>
+/// <param name="guard">The client's rights; null for the client in the node's own actor system, which needs no login.</param>
+internal sealed class ClientSession(ClientQueue queue, PortRequests requests, ClientGuard? guard)
+{
+    /// <summary>Is cancelled when the client's login is revoked.</summary>
+    public CancellationToken Revoked => guard?.Login.Revoked ?? CancellationToken.None;
+
+    /// <summary>The only rows that a client may use are those of journals.</summary>
+    public static RequestTally TallyOf(PortRequests requests, IWireMessage request) =>
+        request is ClientProtocol.RunCommand { Kind: InvocationKind.Rows } ? requests.ClientJournals : requests.ClientKeys;
+
+    public void Submit(IWireMessage request, IClientChannel client, ClientMemory.RequestCharge? bytes = null)
+    {
+        var tally = request is ClientProtocol.IClientRequest ? TallyOf(requests, request) : null;
+        var ticket = new ClientTicket(client, tally, bytes);
+        var allowed = guard is null ? request : guard.Authorize(request, ticket);
+        if (allowed is not null) queue.Submit(allowed, ticket);
+    }
+
+    /// <summary>Counts a request that has arrived after its deadline.</summary>
+    public void CountExpired(IWireMessage request) => TallyOf(requests, request).Count(hasFailed: true);
+}

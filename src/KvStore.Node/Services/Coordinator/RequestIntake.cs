@@ -1,0 +1,103 @@
+using Akka.Actor;
+using KvStore.Core.Calls;
+using KvStore.Core.Identity;
+using KvStore.Core.PartitionLogs;
+using KvStore.Node.Calls;
+using KvStore.Node.Routing;
+using KvStore.Node.Transactions;
+using KvStore.Wire;
+
+namespace KvStore.Node.Coordinator;
+
+/// <summary>
+/// The first stage of a coordinator: checks that a request's origin may send it, and passes it on by its kind. Requests that were
+/// delayed return here too. Owned by a coordinator actor.
+/// <para>Invariant: no client changes an internal bucket, or sends a command that is only for nodes.</para>
+/// </summary>
+internal sealed class RequestIntake(
+    CoordinatorShard shard, RequestValidator validator, LeaderRouting routing, RequestRunner runner, BucketRequests buckets)
+{
+    private readonly RequestContext _context = shard.Context;
+
+    /// <summary>A read needs no leader, so it runs on the node that has received it.</summary>
+    public void OnGet(in RequestEnvelope envelope, bool hasWaited = false)
+    {
+        var target = validator.Validate(envelope);
+        if (target is not null) runner.Read(envelope, target.Value, hasWaited);
+    }
+
+    /// <summary>Handles a put, a command or a request on a strong key, from a port or forwarded by another node.</summary>
+    public void OnLeaderRequest(ClientProtocol.ILeaderRequest request, RequestOrigin origin, IActorRef sender)
+    {
+        var envelope = new RequestEnvelope(request, origin, sender);
+        var command = request as ClientProtocol.RunCommand;
+
+        // The node at which the client is connected has checked a forwarded request, and explains its refusal.
+        if (!origin.HasNodeRights)
+        {
+            if (SiteIsolation.RefusalOf(_context, request) is { } isolation)
+            {
+                envelope.Reply(ClientProtocol.BadRequest.Temporary(request.Request, isolation));
+                return;
+            }
+            if (command is not null && WhyOnlyForNodes(command) is { } refusal)
+            {
+                envelope.Refuse(refusal);
+                return;
+            }
+        }
+
+        if (command is { Kind: InvocationKind.Spanning }) ClientTransaction.Start(envelope, _context);
+        else if (origin.HasNodeRights) routing.Route(envelope);
+        else routing.Route(envelope with { Client = ExplainedRefusal.For(sender, _context, request) });
+    }
+
+    public void OnInternal(InternalCommand own, IActorRef sender)
+    {
+        var envelope = new RequestEnvelope(own.Command, RequestOrigin.ThisNode, sender);
+        if (own.Member.IsNone)
+        {
+            routing.Route(envelope);
+            return;
+        }
+        var relayed = new LogProtocol.RelayedRequest(own.Command);
+        if (own.Member == _context.Self) runner.RunOnLog(envelope, relayed);
+        else shard.Outbox.Tell(_context.Peers.Link(own.Member), relayed, sender);
+    }
+
+    /// <summary>Repeats a plain read or write whose key was reserved.</summary>
+    public void OnReleased(TransactionsActor.AwaitRelease released)
+    {
+        var envelope = released.Envelope;
+        var budget = Times.Longest(released.Deadline - shard.Now, TimeSpan.Zero);
+        if (envelope.Request is ClientProtocol.Put put) routing.RouteWithin(envelope, put.StartBy ?? released.Deadline, budget);
+        else OnGet(envelope with { Request = (ClientProtocol.Get)envelope.Request with { Budget = budget } }, hasWaited: true);
+    }
+
+    /// <summary>Repeats a request that has waited for a ring.</summary>
+    public void OnResumed(WaitingRequest.Resumed resumed)
+    {
+        var (envelope, budget) = resumed;
+        switch (envelope.Request)
+        {
+            case ClientProtocol.Get get:
+                OnGet(envelope with { Request = get with { Budget = budget } });
+                break;
+            case ClientProtocol.ListKeys list:
+                buckets.OnList(envelope with { Request = list with { Budget = budget } });
+                break;
+            case ClientProtocol.ILeaderRequest request:
+                routing.RouteWithin(envelope, request.StartBy ?? shard.Now + budget, budget);
+                break;
+        }
+    }
+
+    private static string? WhyOnlyForNodes(ClientProtocol.RunCommand command)
+    {
+        if (command.Key.Bucket.IsReserved && !InternalBuckets.OnlyReads(command))
+            return InternalBuckets.Refusal(command.Key.Bucket);
+        var isInternalKind = command.Kind is InvocationKind.TransactionStep or InvocationKind.Evict
+            || (command.Kind == InvocationKind.Rows && !RowRequest.IsOpenToClients(command.Invocation));
+        return isInternalKind ? "The command is damaged. Nothing was done." : null;
+    }
+}
