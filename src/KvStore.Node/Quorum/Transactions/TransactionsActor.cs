@@ -151,7 +151,9 @@ internal sealed class TransactionsActor : ReceiveActor
 
     private void Serve(TransactionCoordinator transaction, Run run, TransactionCall call, IActorRef client, TimeSpan deadline)
     {
-        var (isContended, hasReplied) = (false, false);
+        var isContended = false;
+        var hasReplied = false;
+        var hasSentSteps = false;
         foreach (var part in call.Parts) isContended |= (_users[part.Key] = _users.GetValueOrDefault(part.Key) + 1) > 1;
         transaction.Accept(isContended ? call with { IsContended = true } : call, deadline);
         Drive(transaction, _ =>
@@ -163,11 +165,16 @@ internal sealed class TransactionsActor : ReceiveActor
                 if (--_users[part.Key] == 0) _users.Remove(part.Key);
             }
 
-            if (run.Call is null && outcome is TransactionOutcome.NotDone { Reason: CommandFailure.Contention }
-                && Now + RestartAfter < deadline)
+            var mayRestart = run.Call is null && outcome is TransactionOutcome.NotDone { Reason: CommandFailure.Contention };
+
+            // The bucket's placement has changed since the parts were divided, so they conflict with each other. Every restart
+            // would end at once in the same way, until the stack overflowed.
+            if (mayRestart && !hasSentSteps) Reply(client, new TransactionOutcome.NotDone(CommandFailure.StaleRing));
+            else if (mayRestart && Now + RestartAfter < deadline)
                 Begin(run, call with { Delay = RestartAfter }, client, deadline);
             else Reply(client, outcome, transaction.IsOpen ? transaction : null);
         }, run);
+        hasSentSteps = true;
     }
 
     private void OnAwaitRelease(AwaitRelease delayed)
