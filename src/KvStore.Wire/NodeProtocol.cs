@@ -148,7 +148,7 @@ internal static class NodeProtocol
     public sealed record RangeMarked(NodeId From) : IWireMessage;
 
     /// <summary>
-    /// Asks in which of these buckets the receiver holds writes as a fallback. The reply is <see cref="HintsFound"/>. From
+    /// Asks in which of these buckets the receiver holds live keys as a fallback. The reply is <see cref="HintsFound"/>. From
     /// cluster version 6.
     /// </summary>
     public sealed record FindHints(ImmutableArray<BucketName> Buckets) : IWireMessage;

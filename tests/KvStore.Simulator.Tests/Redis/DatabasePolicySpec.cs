@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Node.RingOwner;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Redis;
@@ -28,6 +29,40 @@ public sealed class DatabasePolicySpec
         Assert.Equal(RingCommands.Outcome.Done, await ChangePolicy(cluster, via: 0));
     });
 
+    [Theory]
+    [InlineData("FLUSHDB", "+OK")]
+    [InlineData("DEL key", ":1")]
+    public void The_hint_of_a_removed_key_does_not_prevent_the_change(string removal, string reply) =>
+        Run(nodes: 5, async (world, cluster) =>
+        {
+            var order = PreferenceOrder(cluster);
+            cluster.Nodes.Crash(order[2], CrashKind.Reset);
+            await world.Delay(Detection);
+            var client = await cluster.Connect(order[0], Database);
+            await client.Expect("SET key value", "+OK");
+            await client.Expect(removal, reply);
+            await world.Delay(Second);
+
+            Assert.Equal(RingCommands.Outcome.Done, await ChangePolicy(cluster, via: order[0]));
+        });
+
+    /// <summary>The transaction is divided into parts that the new placement puts into one partition.</summary>
+    [Fact]
+    public void A_transaction_that_waits_through_a_change_of_placement_is_refused() => Run(async (world, cluster) =>
+    {
+        var client = await cluster.Connect(node: 0, Database);
+        await client.Expect("MULTI", "+OK");
+        await client.Expect("INCR a", "+QUEUED");
+        await client.Expect("INCR b", "+QUEUED");
+        var change = ChangePolicy(cluster, via: 0, KeyPlacement.Together);
+        while (cluster.Nodes.Ring(0)!.Paused.IsEmpty) await world.Delay(Second / 10_000);
+
+        Assert.StartsWith("-TRYAGAIN", $"{await client.Ask("EXEC")}", StringComparison.Ordinal);
+
+        Assert.Equal(RingCommands.Outcome.Done, await change);
+        await client.Expect("EXISTS a b", ":0");
+    });
+
     /// <summary>With R = 1, the majority can count every partition, whichever two nodes are missing.</summary>
     [Fact]
     public void A_write_on_the_other_side_of_a_network_partition_is_kept() => Run(nodes: 5, async (world, cluster) =>
@@ -49,13 +84,16 @@ public sealed class DatabasePolicySpec
         var order = PreferenceOrder(cluster);
         await WriteOnMinority(cluster, order[returning], order[absent]);
 
-        // Only the node that makes the change reaches the one that returns, so that the other primaries stay empty.
+        cluster.Nodes.Isolate(order[absent]);
+        await world.Delay(Detection);
+
+        // The node that returns reaches only the one that makes the change, so two primaries stay empty.
+        var via = absent == 4 ? order[2] : order[4];
+        var others = order.Where(node => node != via && node != order[returning]);
         cluster.Nodes.HealAll();
         cluster.Nodes.Isolate(order[absent]);
-        var via = absent == 4 ? order[2] : order[4];
-        var cutOff = order.Take(3).Where(node => node != via && node != order[returning]);
-        world.Network.Partition([cluster.Nodes.Machine(order[returning])], cutOff.Select(cluster.Nodes.Machine));
-        await world.Delay(Detection);
+        world.Network.Partition([cluster.Nodes.Machine(order[returning])], others.Select(cluster.Nodes.Machine));
+        await world.Delay(5 * Detection);
 
         Assert.Equal(RingCommands.Outcome.Refused, await ChangePolicy(cluster, via));
         await HealAndExpectWrite(cluster);
@@ -77,11 +115,11 @@ public sealed class DatabasePolicySpec
         await client.Expect("SET key value", "+OK");
     }
 
-    private static async Task<RingCommands.Outcome> ChangePolicy(RedisCluster cluster, int via)
+    private static async Task<RingCommands.Outcome> ChangePolicy(RedisCluster cluster, int via, KeyPlacement? placement = null)
     {
         var change = new BucketChange.Create(BucketName.Create(Database), BucketPolicy.LastWriterWins, Quorum.Default);
         var answer = await cluster.Nodes.Node(via)!.RingOwner.Ask<RingCommands.Answered>(
-            new RingCommands.ChangeBucket(change), Timeout.InfiniteTimeSpan);
+            new RingCommands.ChangeBucket(change with { Placement = placement }), Timeout.InfiniteTimeSpan);
         return answer.Outcome;
     }
 

@@ -65,7 +65,7 @@ public sealed partial class BucketCatalogue
             : Refusal(
                 BucketProblem.Exists,
                 $"{what}. It has keys, or too few nodes answered to tell. Another policy, N or placement would lose them.",
-                $"Empty it first (kv bucket empty {change.Name}), or use another name.");
+                $"Check that all nodes are up. To delete its keys, run kv bucket empty {change.Name}; or use another name.");
     }
 
     /// <summary>Returns the index of the drop record to evict next. No evicted record is later than this one.</summary>

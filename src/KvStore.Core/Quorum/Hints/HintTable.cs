@@ -108,9 +108,8 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         return true;
     }
 
-    /// <summary>Returns the buckets in which a quorum has counted a copy that is still undelivered.</summary>
-    public IEnumerable<BucketName> BucketsWithCountedCopies() =>
-        _copies.Where(copy => copy.Value.Counted).Select(copy => copy.Key.Bucket).Distinct();
+    /// <summary>Returns one hint for each undelivered copy that a quorum has counted.</summary>
+    public IEnumerable<HintId> CountedCopies() => _entries.Keys.Where(id => _copies[id.Key].Counted).DistinctBy(id => id.Key);
 
     /// <summary>Whether any hint exists for the key.</summary>
     public bool IsKept(BucketKey key) => _copies.ContainsKey(key);

@@ -161,8 +161,13 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     private void OnFindHints(NodeProtocol.FindHints find)
     {
         // Until the hints are loaded, any bucket may have some.
-        var found = _isLoaded ? find.Buckets.Intersect(_table.BucketsWithCountedCopies()) : find.Buckets;
-        Sender.Tell(new NodeProtocol.HintsFound(_context.Self, [.. found]));
+        if (!_isLoaded)
+        {
+            Sender.Tell(new NodeProtocol.HintsFound(_context.Self, find.Buckets));
+            return;
+        }
+        var copies = _table.CountedCopies().Where(hint => find.Buckets.Contains(hint.Key.Bucket));
+        Context.ActorOf(HintSearch.Props(_context, [.. copies], Sender));
     }
 
     private void OnGranted(NodeProtocol.HintQuota quota)
