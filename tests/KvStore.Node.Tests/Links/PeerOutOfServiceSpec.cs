@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Node.Links;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Links;
@@ -42,8 +43,9 @@ public sealed class PeerOutOfServiceSpec
 
     private sealed class AnsweringOnce : ReceiveActor
     {
-        public AnsweringOnce() => Receive<ClientProtocol.RunCommand>(command =>
+        public AnsweringOnce() => Receive<PeerRequest>(request =>
         {
+            var command = (ClientProtocol.RunCommand)request.Message;
             Sender.Tell(new ClientProtocol.CommandDone(command.Request, RequestResult.NotDone, CommandFailure.Stopping, default));
             Context.Stop(Self);
         });
