@@ -36,6 +36,7 @@ internal sealed class RingAdoption(
     {
         if (components.Started is null)
         {
+            if (_isStopping) return;
             var isRecorded = TryRecordCluster(ring);
             if (!isRecorded) return;
         }

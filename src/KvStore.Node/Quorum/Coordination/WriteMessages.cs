@@ -66,12 +66,21 @@ internal sealed class WriteMessages(RequestContext context, IActorRef self, Mess
     public void Flush()
     {
         if (_pending.Count == 0) return;
-        if (_mints > 0) SendHere<ReplicaMessages.MintReplica>(_mints, static all => new ReplicaMessages.MintKeys(all));
-        if (_runs > 0) SendHere<ReplicaMessages.RunBatch>(_runs, static all => new ReplicaMessages.RunBatches(all));
-        foreach (var node in _peers) SendTo(node);
-        _pending.Clear();
-        _peers.Clear();
-        (_mints, _runs, _bytes) = (0, 0, 0);
+        try
+        {
+            if (_mints > 0) SendHere<ReplicaMessages.MintReplica>(_mints, static all => new ReplicaMessages.MintKeys(all));
+            if (_runs > 0) SendHere<ReplicaMessages.RunBatch>(_runs, static all => new ReplicaMessages.RunBatches(all));
+            foreach (var node in _peers) SendTo(node);
+        }
+        finally
+        {
+            // If encoding fails, the next flush must not send the same batch of commands to the local replica again.
+            _pending.Clear();
+            _peers.Clear();
+            _mints = 0;
+            _runs = 0;
+            _bytes = 0;
+        }
     }
 
     private static long SizeOf(BucketKey key, SiblingSet state) =>

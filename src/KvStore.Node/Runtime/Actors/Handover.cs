@@ -7,7 +7,8 @@ namespace KvStore.Node.Actors;
 /// Carries mutable state through a mailbox (docs/internals/event-loop.md#handovers). The sender stops changing the state when it
 /// sends the handover, and the receiver owns it from <see cref="Take"/> on. The state returns in a new handover. A message may
 /// derive from this class, so that it costs no second object.
-/// <para>Invariant: the state is taken at most once, so a repeated or misrouted message cannot give it two owners.</para>
+/// <para>Invariant: a handover is taken at most once, so a repeated or misrouted message cannot give the state to two receivers.
+/// It cannot stop a sender that has kept a reference.</para>
 /// </summary>
 internal class Handover<TState>(TState state) : ILocalMessage
     where TState : class

@@ -7,8 +7,8 @@ namespace KvStore.Node.Actors;
 /// <summary>
 /// One partition's place in a <see cref="PartitionHost{TPart}"/>: its address, timers and backlog, and the supervision of its
 /// part. Used by one actor at a time: the host, or the worker to which the host has lent it.
-/// <para>Invariants: (1) a part that throws is stopped and replaced; (2) its successor gets none of its timers or postponed
-/// messages; (3) a stopped slot handles no message.</para>
+/// <para>Invariants: (1) a part that throws is stopped and replaced; (2) its successor gets none of its timers, and no message
+/// that is still postponed; (3) a stopped slot handles no message.</para>
 /// </summary>
 internal sealed class PartitionSlot<TPart>
     where TPart : class, IHostedPart
@@ -28,7 +28,7 @@ internal sealed class PartitionSlot<TPart>
 
     public PartitionId Partition { get; }
 
-    /// <summary>Each part gets a new, equal instance, so that replies to a failed part can be recognized.</summary>
+    /// <summary>Each part gets a new, equal instance, by which a leader recognizes replies to its predecessor.</summary>
     public HostedAddress Address { get; private set; }
 
     public PartitionTimers Timers { get; private set; }
@@ -88,10 +88,10 @@ internal sealed class PartitionSlot<TPart>
 
         // The part may have stopped its slot before it threw.
         if (IsStopped) return;
-        StopPart();
 
-        // If the start throws, the actor fails and stops all slots. The failed part must not release its resources twice.
+        // If this throws, the actor fails and stops all slots. The failed part must not release its resources twice.
         IsStopped = true;
+        StopPart();
         Address = new HostedAddress(_host.Actor, Partition);
         Timers = new PartitionTimers(_host.Scheduler, Address);
         Part = _host.Start(this, failed: Part);

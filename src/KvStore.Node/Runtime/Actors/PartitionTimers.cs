@@ -24,7 +24,10 @@ internal sealed class PartitionTimers(IScheduler scheduler, IActorRef address)
         _running.Add(key, (fired, scheduler.ScheduleTellOnceCancelable(after, address, fired, ActorRefs.NoSender)));
     }
 
-    /// <summary>Sets or replaces the partition's one <see cref="Alarm"/>, which is cheap enough for each request.</summary>
+    /// <summary>
+    /// Sets or replaces the partition's one <see cref="Alarm"/>, which is cheap enough for each request. Any other alarm at the
+    /// partition's address is dropped.
+    /// </summary>
     public void SetAlarm(Alarms wheel, TimeSpan after)
     {
         _wheel = wheel;

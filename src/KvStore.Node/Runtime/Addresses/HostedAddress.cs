@@ -6,8 +6,9 @@ using KvStore.Wire;
 namespace KvStore.Node.Addresses;
 
 /// <summary>
-/// The address of a replica, log, leader or quorum request, which runs inside an actor, its host. The host receives each message
-/// as a <see cref="HostedMessage"/>, with its original sender. Addresses of the same host and number are equal. Thread-safe.
+/// The address of a replica, log, leader or quorum request, which runs inside an actor, its host. The host receives a message
+/// as a <see cref="HostedMessage"/>, unless it names its addressees itself. Addresses of the same host and number are equal.
+/// Thread-safe.
 /// <para>It does not refer to the addressee. A link keeps an address until the peer replies, and the ended requests of a hung
 /// peer would otherwise survive garbage collections and lengthen their pauses.</para>
 /// </summary>
