@@ -4,6 +4,7 @@ using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
+using KvStore.Node.Links;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;
 using KvStore.Wire;
@@ -132,7 +133,7 @@ public sealed class FailoverSpec : IDisposable
 
         var sentAt = _world.Now;
         var done = await _cluster.Coordinator(A)!.Ask<ClientProtocol.PutDone>(
-            new LeaderProtocol.RoutedRequest(term, [term.Leader], budget, budget, put), Timeout.InfiniteTimeSpan);
+            FromRouter(new LeaderProtocol.RoutedRequest(term, [term.Leader], budget, budget, put)), Timeout.InfiniteTimeSpan);
         Assert.Equal(RequestResult.Done, done.Result);
         Assert.InRange((_world.Now - sentAt).TotalSeconds, 0.2, 0.5);
     });
@@ -154,7 +155,7 @@ public sealed class FailoverSpec : IDisposable
         (await _client.Run(next, key, "STRLEN")).Done();
 
         var repeat = new LeaderProtocol.RoutedRequest(await PromisedBy(next, key), [earlier.Leader], budget, budget, put);
-        var second = await _cluster.Coordinator(next)!.Ask<ClientProtocol.PutDone>(repeat, Timeout.InfiniteTimeSpan);
+        var second = await _cluster.Coordinator(next)!.Ask<ClientProtocol.PutDone>(FromRouter(repeat), Timeout.InfiniteTimeSpan);
         Assert.Equal((RequestResult.Done, first.Dot), (second.Result, second.Dot));
         Assert.Equal(["2"], (await _client.Get(next, key)).Done());
     });
@@ -181,7 +182,7 @@ public sealed class FailoverSpec : IDisposable
 
         var term = await PromisedBy(A, key);
         var repeat = new LeaderProtocol.RoutedRequest(term, [term.Leader], _world.Now - sentAt + budget, budget, put);
-        var second = await _cluster.Coordinator(A)!.Ask<ClientProtocol.PutDone>(repeat, Timeout.InfiniteTimeSpan);
+        var second = await _cluster.Coordinator(A)!.Ask<ClientProtocol.PutDone>(FromRouter(repeat), Timeout.InfiniteTimeSpan);
         Assert.Empty((await _client.Get(A, key)).Done());
         Assert.Equal(RequestResult.NotDone, second.Result);
     });
@@ -327,4 +328,6 @@ public sealed class FailoverSpec : IDisposable
         _cluster.Machine(A).Resume();
         _cluster.HealAll();
     }
+
+    private static PeerRequest FromRouter(LeaderProtocol.RoutedRequest attempt) => new(RequestOrigin.ThisNode, attempt);
 }

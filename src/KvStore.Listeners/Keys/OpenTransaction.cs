@@ -156,13 +156,18 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     {
         run = run with { Open = _open };
         _open = null;
-        var timeout = Timeouts * run.Timeout;
+        var ended = await AskAsLoad(run).WaitAsync(cancelled);
+        _open = ended?.Open;
+        return ended;
+    }
+
+    /// <summary>A call counts as load until it ends, even if its client has left.</summary>
+    private async Task<TransactionsActor.Ended?> AskAsLoad(TransactionsActor.Run run)
+    {
         var sentAt = gateway.Admission?.OnSentAlone() ?? default;
         try
         {
-            var ended = await gateway.Time.Ask<TransactionsActor.Ended>(gateway.Coordinator, run, timeout, cancelled);
-            _open = ended.Open;
-            return ended;
+            return await gateway.Time.Ask<TransactionsActor.Ended>(gateway.Coordinator, run, Timeouts * run.Timeout);
         }
         catch (AskTimeoutException)
         {

@@ -82,7 +82,7 @@ internal sealed class ClientRead(
         _hasOutcome = true;
         if (outcome.Result == GetResult.Done && !ReservedBy.IsEmpty && !HasWaited)
         {
-            var envelope = new RequestEnvelope(get, RequestOrigin.ThisNode, client);
+            var envelope = new RequestEnvelope(get, RequestOrigin.Client, client);
             Node.Transactions().Tell(new TransactionsActor.AwaitRelease(envelope, began + get.Budget));
         }
         else client.Tell(Conclude(Node, get, outcome, Node.Alarms.Now - began));

@@ -76,7 +76,9 @@ internal sealed class StepSender(RequestSender sender, IActorRef self, ulong ses
 
         protected override RequestAttempts PlanAttempts(TimeSpan now) => new(RequestKind.Step, deadline);
 
-        protected override object MessageOf(ClientProtocol.RunCommand command) => new InternalCommand(command);
+        /// <summary>A delayed step of a forgotten transaction would reserve its keys until recovery.</summary>
+        protected override object? MessageOf(ClientProtocol.RunCommand command) =>
+            IsCancelled ? null : new InternalCommand(command);
 
         protected override void OnAttemptsEnded(ref ReplyTime time) => End(done);
 

@@ -63,10 +63,12 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
     public virtual bool IsOverdue(TimeSpan now) => _timesOutAt <= now;
 
     /// <summary>Returns the message for the coordinator, or null if the request must end without it.</summary>
-    internal object? BeginAttempt(TimeSpan now)
+    internal object? BeginAttempt(TimeSpan now, RequestTimeouts timeouts)
     {
         try
         {
+            // A scheduler that has shut down throws.
+            timeouts.Add(this);
             return NextMessage(now);
         }
         catch (Exception failure)
@@ -125,8 +127,8 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
     /// <summary>Returns the rule for a series of attempts that begins now.</summary>
     protected abstract RequestAttempts PlanAttempts(TimeSpan now);
 
-    /// <summary>Returns the message that takes a command to the coordinator, and so decides its rights.</summary>
-    protected abstract object MessageOf(ClientProtocol.RunCommand command);
+    /// <summary>Returns the message that takes a command to the coordinator, and so decides its rights; null for none.</summary>
+    protected abstract object? MessageOf(ClientProtocol.RunCommand command);
 
     protected abstract void OnAttemptsEnded(ref ReplyTime time);
 
@@ -165,8 +167,9 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
         if (!MayHaveRun) _firstSentAt = now;
         Request = RequestOfAttempt(budget, now);
         _timesOutAt = now + Request.Budget + Sender.Grace;
-        Volatile.Write(ref _isAwaiting, true);
-        return Request is ClientProtocol.RunCommand command ? MessageOf(command) : Request;
+        var message = Request is ClientProtocol.RunCommand command ? MessageOf(command) : Request;
+        Volatile.Write(ref _isAwaiting, message is not null);
+        return message;
     }
 
     /// <summary>Gives a command its remaining time, and marks a repeat. The request is copied only if it differs.</summary>

@@ -77,8 +77,7 @@ internal sealed class RequestSender
                 next = request.Next;
                 request.Next = null;
                 request.SentAt = sentAt;
-                _timeouts.Add(request);
-                var message = request.BeginAttempt(now);
+                var message = request.BeginAttempt(now, _timeouts);
                 if (message is not null) _batcher.Tell(coordinator, message, new ReplyAddress(request));
                 else Answered.Add(request);
                 if (count % BatchProtocol.MaxEntries == 0) _batcher.Flush();

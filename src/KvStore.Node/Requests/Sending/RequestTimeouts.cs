@@ -1,7 +1,7 @@
 namespace KvStore.Node.Sending;
 
 /// <summary>
-/// Times out the attempts that get no reply. The coordinator normally reports a timeout itself, so this is a backstop: one coarse
+/// Times out the attempts that get no reply. The coordinator normally reports a timeout itself, so one coarse
 /// timer scans all attempts, and only while there are any. Callers hold the gate.
 /// </summary>
 internal sealed class RequestTimeouts(TimeProvider time, Lock gate)

@@ -5,6 +5,7 @@ namespace KvStore.Node.Addresses;
 /// <summary>
 /// The sender of a request whose reply goes to an object instead of an actor. Unlike an ask, it needs no task, timer or
 /// registered path. It cannot be watched or asked, and never leaves this node. Immutable and thread-safe.
+/// <para>All have one path, and so are equal: do not use one as a key.</para>
 /// </summary>
 internal sealed class ReplyAddress(IReplyHandler handler) : MinimalActorRef
 {

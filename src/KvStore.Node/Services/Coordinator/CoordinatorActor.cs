@@ -157,10 +157,14 @@ internal sealed class CoordinatorActor : UntypedActor
         switch (message)
         {
             case ClientProtocol.Get get: _intake.OnGet(new RequestEnvelope(get, origin, sender)); break;
-            case LeaderProtocol.RoutedRequest attempt: _routing.OnAttempt(attempt, origin, sender); break;
+            case LeaderProtocol.RoutedRequest attempt when origin.HasNodeRights:
+                _routing.OnAttempt(attempt, origin, sender);
+                break;
             case ClientProtocol.ILeaderRequest request: _intake.OnLeaderRequest(request, origin, sender); break;
             case InternalCommand own: _intake.OnInternal(own, sender); break;
-            case LogProtocol.RelayedRequest relayed: _runner.RunOnLog(new(relayed.Request, origin, sender), relayed); break;
+            case LogProtocol.RelayedRequest relayed when origin.HasNodeRights:
+                _runner.RunOnLog(new RequestEnvelope(relayed.Request, origin, sender), relayed);
+                break;
             case WaitingRequest.Resumed resumed: _intake.OnResumed(resumed); break;
             case TransactionsActor.AwaitRelease released: _intake.OnReleased(released); break;
             case TransactionsActor.Run transaction: _context.Transactions().Tell(transaction, sender); break;
