@@ -108,8 +108,9 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         return true;
     }
 
-    /// <summary>Returns one hint for each undelivered copy that a quorum has counted.</summary>
-    public IEnumerable<HintId> CountedCopies() => _entries.Keys.Where(id => _copies[id.Key].Counted).DistinctBy(id => id.Key);
+    /// <summary>Returns one hint for each undelivered copy in these buckets that a quorum has counted.</summary>
+    public IEnumerable<HintId> CountedCopiesIn(IReadOnlyCollection<BucketName> buckets) =>
+        _entries.Keys.Where(id => buckets.Contains(id.Key.Bucket) && _copies[id.Key].Counted).DistinctBy(id => id.Key);
 
     /// <summary>Whether any hint exists for the key.</summary>
     public bool IsKept(BucketKey key) => _copies.ContainsKey(key);

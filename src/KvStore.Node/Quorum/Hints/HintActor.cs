@@ -166,8 +166,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
             Sender.Tell(new NodeProtocol.HintsFound(_context.Self, find.Buckets));
             return;
         }
-        var copies = _table.CountedCopies().Where(hint => find.Buckets.Contains(hint.Key.Bucket));
-        Context.ActorOf(HintSearch.Props(_context, [.. copies], Sender));
+        Context.ActorOf(HintSearch.Props(_context, [.. _table.CountedCopiesIn(find.Buckets)], Sender));
     }
 
     private void OnGranted(NodeProtocol.HintQuota quota)

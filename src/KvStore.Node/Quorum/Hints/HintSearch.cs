@@ -11,11 +11,12 @@ namespace KvStore.Node.Hints;
 /// <summary>
 /// Answers one <see cref="NodeProtocol.FindHints"/>. It reads the hinted copies, because a hint stays until its primary returns,
 /// even if its key has been deleted or flushed. Parent: the hint actor.
-/// <para>Invariant: a copy that cannot be read counts as live.</para>
+/// <para>Invariant: a copy that cannot be read in time counts as live.</para>
 /// </summary>
-internal sealed class HintSearch : ReceiveActor
+internal sealed class HintSearch : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
+    /// <summary>Half of the time for which the requester waits, with the buckets paused.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
 
     private readonly HintContext _context;
     private readonly IActorRef _requester;
@@ -29,15 +30,17 @@ internal sealed class HintSearch : ReceiveActor
         _unread = new Queue<HintId>(copies);
         Receive<ReplicaProtocol.ReplicaRead>(read => OnRead(MayBeLive(read.Answer)));
         Receive<ReplicaProtocol.ReplicaRefused>(_ => OnRead(mayBeLive: true));
-        Receive<ReceiveTimeout>(_ => Context.Stop(Self));
+        Receive<ReceiveTimeout>(_ => End());
     }
+
+    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(HintContext context, HintId[] copies, IActorRef requester) =>
         LocalProps.Of(() => new HintSearch(context, copies, requester));
 
     protected override void PreStart()
     {
-        Context.SetReceiveTimeout(ReadTimeout);
+        Timers.StartSingleTimer(nameof(Timeout), ReceiveTimeout.Instance, Timeout);
         ReadNext();
     }
 
@@ -61,12 +64,19 @@ internal sealed class HintSearch : ReceiveActor
     private void ReadNext()
     {
         while (_unread.TryPeek(out var skipped) && _found.Contains(skipped.Key.Bucket)) _unread.Dequeue();
-        if (_unread.TryPeek(out var next))
+        if (!_unread.TryPeek(out var next))
         {
-            _context.Replicas.Tell(new ReplicaProtocol.ReadReplica(_context.Ring.Epoch, next.Partition, next.Key, ReadTimeout));
+            End();
             return;
         }
-        _requester.Tell(new NodeProtocol.HintsFound(_context.Self, [.. _found]));
+        _context.Replicas.Tell(
+            new ReplicaProtocol.ReadReplica(_context.Ring.Epoch, next.Partition, next.Key, Timeout) { IsInspection = true });
+    }
+
+    private void End()
+    {
+        var buckets = _found.Union(_unread.Select(copy => copy.Key.Bucket));
+        _requester.Tell(new NodeProtocol.HintsFound(_context.Self, [.. buckets]));
         Context.Stop(Self);
     }
 }
