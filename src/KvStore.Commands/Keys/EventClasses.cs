@@ -12,10 +12,10 @@ internal enum EventClasses
     Hashes = 1 << 4,
     SortedSets = 1 << 5,
     Expired = 1 << 6,
-
-    /// <summary>Accepted for compatibility, like <see cref="Modules"/>. There are no such events.</summary>
     Evicted = 1 << 7,
     Streams = 1 << 8,
+
+    /// <summary>Accepted for compatibility. There are no such events.</summary>
     Modules = 1 << 9,
     NewKeys = 1 << 10,
     KeyspaceChannel = 1 << 11,
