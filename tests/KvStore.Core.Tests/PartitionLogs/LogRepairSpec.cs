@@ -89,4 +89,19 @@ public sealed class LogRepairSpec : LogScenario
         World.Run(5);
         Assert.Equal(204, Add(A, 2));
     }
+
+    [Fact]
+    public void A_change_that_no_majority_can_store_does_not_fail_the_read_that_waits_with_it()
+    {
+        Settle(A, 2);
+        B.IsDiskFull = true;
+        Settle(A, 2, times: 100);
+        C.Crash();
+
+        // The first read occupies the leader, so that the next two calls wait for the same batch.
+        A.Call(new Transfer(0), identity: default, _ => { });
+        A.Call(new Transfer(2), identity: default, _ => { });
+
+        Assert.Equal(202, Add(A, 0));
+    }
 }
