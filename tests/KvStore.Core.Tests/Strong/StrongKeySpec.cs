@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
+using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.PartitionLogs;
@@ -165,6 +166,57 @@ public sealed class StrongKeySpec
         Assert.Equal(expected.Order(), listed.Order());
     }
 
+    [Fact]
+    public void A_costly_request_that_must_yield_changes_nothing()
+    {
+        var result = _rows.Run(new Transfer(2) { Meter = new ExhaustedMeter() });
+
+        Assert.Equal(LogResult.NotDone(CommandFailure.Contention), result);
+        Assert.Empty(_rows.Written);
+    }
+
+    [Fact]
+    public void A_write_of_a_key_that_belongs_to_another_partition_is_refused()
+    {
+        var elsewhere = new BucketKey(LogWorld.Bucket.Name, Key.Of("untagged"));
+
+        var result = _rows.Run(new StrongCommand(elsewhere, new RegisterCommand.Put(new byte[1])));
+
+        Assert.Equal(LogResult.NotDone(CommandFailure.StaleRing), result);
+    }
+
+    [Fact]
+    public void A_paused_bucket_serves_reads_and_refuses_writes()
+    {
+        _rows.Ring = _rows.Ring.NextPausing([LogWorld.Bucket.Name]);
+
+        Assert.Equal(RequestResult.Done, _rows.Run(new Transfer(0)).Status);
+        Assert.Equal(LogResult.NotDone(CommandFailure.StaleRing), _rows.Run(new Transfer(2)));
+    }
+
+    [Fact]
+    public void A_request_for_a_key_that_may_have_expired_waits_until_the_other_clocks_are_known()
+    {
+        _rows.Put("k", 1, expiresAt: _rows.Wall + 1000);
+        _rows.Wall += 1000;
+        _rows.Majority = MajorityTime.Unknown;
+
+        Assert.IsType<Postponed.UntilClocksAreKnown>(_rows.Do("k", new RegisterCommand.Get()));
+    }
+
+    [Fact]
+    public void A_delayed_first_attempt_has_no_effect_after_its_repetition_has_changed_nothing()
+    {
+        var attempt = new CallIdentity(new RequestId(1, 1), Settled: 0);
+        var conditional = new Transfer(2, expected: 4);
+        _rows.Run(conditional, attempt with { IsRepeat = true });
+        _rows.Run(new Transfer(4));
+
+        _rows.Run(conditional, attempt);
+
+        Assert.Equal(4, Transfer.ReadReply(_rows.Run(new Transfer(0))).Number);
+    }
+
     private static byte[] NameOf(int number) => Encoding.ASCII.GetBytes($"member-{number:D6}");
 
     private static List<string> NamesOf(StrongValue value) =>
@@ -191,5 +243,14 @@ public sealed class StrongKeySpec
                 : set.Without(name));
             return [members.Count == 0 ? default : new StrongValue(0, true) { Members = members }];
         });
+    }
+
+    private sealed class ExhaustedMeter : IMetered
+    {
+        public bool IsRepeat => false;
+
+        public bool TryBegin() => false;
+
+        public void End() => Assert.Fail("The request has run.");
     }
 }

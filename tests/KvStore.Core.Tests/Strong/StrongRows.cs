@@ -19,6 +19,8 @@ internal sealed class StrongRows
 
     public long Wall { get; set; } = LogWorld.Epoch;
 
+    public MajorityTime Majority { get; set; }
+
     public MemoryLog Disk { get; set; } = MemoryLog.Empty;
 
     public LogAgenda Agenda { get; private set; }
@@ -32,7 +34,8 @@ internal sealed class StrongRows
 
     public LogResult[] Run(IEnumerable<(IRowFunction Function, CallIdentity? Identity)> calls)
     {
-        var view = new LogView(Ring, Ring.PartitionOf(LogWorld.KeyOf("a")), new ReplicaTime(default, Wall), 1, _ => true);
+        var time = new ReplicaTime(default, Wall) { Majority = Majority };
+        var view = new LogView(Ring, Ring.PartitionOf(LogWorld.KeyOf("a")), time, 1, _ => true);
         var batch = new BatchContext(new RowDraft(Disk), view, Agenda, new LogOptions());
         var results = calls
             .Select(call =>
