@@ -1,3 +1,4 @@
+using KvStore.Core.Causality;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -338,6 +339,44 @@ public sealed class ElectionSpec
         Vote(B, OfA, slow: A);
         Vote(C, OfA, slow: A);
         Assert.Equal(new Term(3, B), _effects.OfType<ElectionEffect.RequestPromise>().First().Term);
+    }
+
+    [Fact]
+    public void A_new_leader_learns_the_latest_timestamp_of_its_voters()
+    {
+        var ahead = HybridTimestamp.AtMilliseconds(2000);
+        Propose();
+
+        _election.OnPromised(C, OfB, _view, _effects, ahead);
+        _election.OnPromised(B, OfB, _view, _effects, HybridTimestamp.AtMilliseconds(1000));
+
+        Assert.Equal(ahead, _election.Mandate!.Latest);
+    }
+
+    [Fact]
+    public void A_vote_that_arrives_after_the_poll_discards_no_promise()
+    {
+        Propose();
+        Promise(OfB, B);
+
+        Vote(A, OfA, slow: A);
+        Promise(OfB, C);
+
+        Assert.Equal(OfB, _election.Mandate?.Term);
+    }
+
+    [Fact]
+    public void A_leader_that_reaches_no_majority_yields_to_a_candidate_that_finds_it_healthy()
+    {
+        var fivePrimaries = new PreferenceList(RingEpoch.First, Partition, 5, MovePhase.None, [A, B, C, D, E], [A, B, C, D, E]);
+        _view = _view with { PreferenceList = fivePrimaries };
+        LookUp();
+
+        Vote(A, new PreVote(OfA, Unreachable: [C, D, E], Slow: []));
+        Vote(B, OfA);
+        Vote(C, OfA);
+
+        Assert.Equal([A], Asked());
     }
 
     private void PollUnderC()

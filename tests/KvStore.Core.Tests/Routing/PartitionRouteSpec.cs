@@ -382,6 +382,52 @@ public sealed class PartitionRouteSpec
         Assert.Equal([B], Candidates());
     }
 
+    [Fact]
+    public void No_call_is_sent_to_a_leader_that_has_declined()
+    {
+        InFlightAtA();
+        Result(A, A, new ElectionResult(Candidacy.Declined));
+
+        Call();
+
+        Assert.Empty(Sent());
+    }
+
+    [Fact]
+    public void Only_the_first_refusal_of_a_candidate_causes_a_lookup_at_once()
+    {
+        Call();
+
+        Result(A, A, new ElectionResult(Candidacy.Declined));
+        Assert.Equal([B], Candidates());
+
+        Result(A, A, new ElectionResult(Candidacy.Declined));
+        Assert.Empty(Candidates());
+    }
+
+    [Fact]
+    public void A_late_result_over_a_bad_link_does_not_replace_the_relay()
+    {
+        Slow(A);
+        Leads(OfA, via: C);
+
+        Leads(OfA, via: A);
+
+        Assert.Equal(C, Call().Via);
+    }
+
+    [Fact]
+    public void An_attempt_at_a_slow_former_leader_stays_open_while_there_is_no_other_route()
+    {
+        var call = InFlightAtA();
+        Leads(OfB);
+        Fail(Call(), AttemptFailure.NotLeader);
+
+        Slow(A);
+
+        Assert.True(call.IsOpen(call.Attempts));
+    }
+
     private TestCall InFlightAtA(bool concurrent = true)
     {
         var call = Call(concurrent: concurrent);
