@@ -162,6 +162,36 @@ public sealed class HandoffSpec
         Assert.Contains(_effects, effect => effect is MoveEffect.AskFence);
     }
 
+    [Fact]
+    public void A_move_is_not_done_before_its_second_phase_is_fenced()
+    {
+        var (director, _) = Begin();
+        var filling = Decide(director, Proposed());
+        Answer(director, filling.Epoch);
+
+        Decide(director, Proposed());
+
+        Assert.Empty(_effects.OfType<MoveEffect.Propose>());
+    }
+
+    [Fact]
+    public void A_change_whose_moves_are_done_is_settled_only_when_it_may_end()
+    {
+        var (director, _) = Begin();
+        director.MayEnd = false;
+        for (var phase = MovePhase.WriteBothReadOld; phase <= MovePhase.Done; phase++)
+        {
+            var ring = Decide(director, Proposed());
+            Answer(director, ring.Epoch);
+        }
+        Assert.Empty(_effects.OfType<MoveEffect.Propose>());
+
+        director.MayEnd = true;
+        director.OnTick(_ => true, _effects);
+
+        Assert.False(Proposed().IsChanging);
+    }
+
     private static BucketKey Name(string key) => new(BucketName.Default, Key.Of(key));
 
     private HandoffReceiver Receiving()

@@ -240,6 +240,119 @@ public sealed class RingLogSpec
         Assert.True(staged.Contains(join));
     }
 
+    [Fact]
+    public void A_ring_that_was_built_on_an_earlier_one_is_not_proposed()
+    {
+        var earlier = Rings.Of(3, 64);
+        var log = Log(1, earlier.Next());
+
+        Assert.False(log.Propose(RingSteps.Relocate(earlier, Rings.Node(2), "elsewhere:4053"), _effects));
+        Assert.Empty(_effects);
+    }
+
+    [Fact]
+    public void The_refusal_of_another_cluster_is_not_refused_in_turn()
+    {
+        var log = Log(1, Rings.Of(3, 64));
+
+        log.OnMessage(Rings.Node(2), new RingLogMessage.OtherCluster(new ClusterId(4, 4)), 0, _effects);
+
+        Assert.Empty(_effects);
+    }
+
+    [Fact]
+    public void A_later_ring_of_an_earlier_cluster_with_the_same_id_is_ignored()
+    {
+        var self = Rings.Node(1);
+        var ring = Rings.Of(3, 64).WithIdentity([1, 2, 3]);
+        var log = new RingLog(self, ring.Cluster, new BallotSource(self, 1), new RegisterOptions())
+        {
+            Identity = new ClusterIdentity(() => ring, self, own: 1, _ => null),
+        };
+        log.Recover(ring, RingEpoch.None, AcceptorState<Ring>.Empty);
+
+        log.OnMessage(Rings.Node(2), new RingLogMessage.Learned(ring.Next().WithIdentity([7, 8, 9])), 0, _effects);
+
+        Assert.Same(ring, log.Current);
+    }
+
+    [Fact]
+    public void A_joining_node_does_not_store_a_ring_from_before_its_admission()
+    {
+        var joining = Rings.Node(4);
+        var log = new RingLog(joining, ClusterId.None, new BallotSource(joining, 1), new RegisterOptions());
+
+        log.OnMessage(Rings.Node(1), new RingLogMessage.Learned(Rings.Of(3, 64)), 0, _effects);
+
+        Assert.Null(log.Current);
+        Assert.Empty(_effects.OfType<RingLogEffect.PersistRing>());
+    }
+
+    [Fact]
+    public void The_progress_of_a_rival_restarts_the_pause_after_a_lost_round()
+    {
+        var log = Proposing(out var ballot);
+        var rival = ballot with { Round = 9, Node = Rings.Node(2) };
+        Answer(log, new AcceptorReply<Ring>.Rejected(ballot, rival), 2, 3);
+        var firstPause = LastTimer();
+        log.OnMessage(rival.Node, new RingLogMessage.Prepare(log.Cluster, rival.Epoch, rival), 0, _effects);
+        var secondPause = LastTimer();
+        _effects.Clear();
+
+        log.OnTimer(firstPause, _effects);
+        Assert.Empty(_effects);
+
+        log.OnTimer(secondPause, _effects);
+        Assert.Contains(_effects, effect => effect is RingLogEffect.Send { Message: RingLogMessage.Prepare });
+    }
+
+    [Fact]
+    public void A_further_reply_to_a_lost_round_does_not_restart_its_pause()
+    {
+        var log = Proposing(out var ballot);
+        var rejection = new AcceptorReply<Ring>.Rejected(ballot, ballot with { Round = 9, Node = Rings.Node(2) });
+        Answer(log, rejection, 2, 3);
+        _effects.Clear();
+
+        Answer(log, rejection, 1);
+
+        Assert.Empty(_effects);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_decided_ring_may_be_an_earlier_equal_proposal_only_if_a_voter_had_accepted_one(bool hadAccepted)
+    {
+        var log = Proposing(out var ballot);
+        var equal = PartitionEpochs.Carry(log.Current!, log.Current!.Next());
+        var promise = hadAccepted
+            ? new AcceptorReply<Ring>.Promised(ballot, ballot with { Start = 0 }, equal)
+            : new AcceptorReply<Ring>.Promised(ballot, Ballot.None, null);
+
+        Answer(log, promise, 2, 3);
+        Answer(log, new AcceptorReply<Ring>.Accepted(ballot), 2, 3);
+
+        Assert.Equal(hadAccepted, Assert.Single(_effects.OfType<RingLogEffect.ProposalSettled>()).MayBeEarlier);
+    }
+
+    private RingLog Proposing(out Ballot ballot)
+    {
+        var ring = Rings.Of(3, 64);
+        var log = Log(1, ring);
+        Assert.True(log.Propose(ring.Next(), _effects));
+        ballot = Assert.IsType<RingLogMessage.Prepare>(_effects.OfType<RingLogEffect.Send>().First().Message).Ballot;
+        return log;
+    }
+
+    private void Answer(RingLog log, AcceptorReply<Ring> reply, params int[] voters)
+    {
+        foreach (var voter in voters)
+            log.OnMessage(Rings.Node(voter), new RingLogMessage.Answer(log.Cluster, reply.Ballot.Epoch, reply), 0, _effects);
+    }
+
+    private int LastTimer() => _effects.OfType<RingLogEffect.StartTimer>().Last().Number;
+
     private static RingLog Log(int node, Ring ring)
     {
         var log = new RingLog(Rings.Node(node), ring.Cluster, new BallotSource(Rings.Node(node), 1), new RegisterOptions());

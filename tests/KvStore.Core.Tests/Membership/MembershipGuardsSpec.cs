@@ -1,0 +1,71 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Membership;
+using KvStore.Core.Placement;
+using KvStore.Core.Tests.Placement;
+
+namespace KvStore.Core.Tests.Membership;
+
+/// <summary>Tests single objections. <see cref="MembershipPolicySpec"/> tests the decisions that combine them.</summary>
+public sealed class MembershipGuardsSpec
+{
+    private static readonly Ring Four = Rings.Of(4, 64).Next(level: ClusterVersion.V5);
+
+    [Fact]
+    public void No_node_leaves_while_strong_keys_are_being_migrated()
+    {
+        var migrating = Four.Next(strongEpochs: Four.StrongEpochs with { Migration = Four.Epoch });
+        var plan = Leave() with { Base = migrating };
+
+        Assert.Equal("the cluster is being upgraded.", MembershipGuards.ForbidsLeaving(plan, Nodes.AllReachable));
+    }
+
+    [Fact]
+    public void No_node_leaves_while_the_cluster_version_is_too_low_to_serve_requests()
+    {
+        var plan = Leave() with { Base = Four.Next(level: ClusterVersion.Lowest - 1) };
+
+        Assert.Equal("the cluster is being upgraded.", MembershipGuards.ForbidsLeaving(plan, Nodes.AllReachable));
+    }
+
+    [Fact]
+    public void A_node_leaves_only_while_all_members_are_reachable()
+    {
+        var plan = Leave();
+
+        var objection = MembershipGuards.ForbidsLeaving(plan, Nodes.Without(Rings.Node(1)));
+
+        Assert.Equal($"node {Rings.Node(1).Short()} is unreachable. Start it.", objection);
+        Assert.Null(MembershipGuards.ForbidsLeaving(plan, Nodes.AllReachable));
+    }
+
+    [Fact]
+    public void A_low_write_quorum_does_not_keep_a_lost_node_that_has_served_no_partition()
+    {
+        var weak = new BucketChange.Create(BucketName.Create("weak"), BucketPolicy.Siblings, Quorum.Create(3, 3, 1));
+        Assert.Null(RingSteps.ChangeBucket(Four, weak, out var ring));
+        var joining = PlanOf(ring!, new RingChange.Join(Rings.Member(5)) { Level = ClusterVersion.V5 }).Next;
+
+        Assert.NotNull(MembershipGuards.HasWeakWrites(joining, lost: [Rings.Node(1)]));
+        Assert.Null(MembershipGuards.HasWeakWrites(joining, lost: [Rings.Node(5)]));
+    }
+
+    [Fact]
+    public void A_removal_does_not_wait_for_hints_while_partitions_move()
+    {
+        var holder = new NodeDescription { HintsFor = [Rings.Node(2)] };
+        var facts = new MembershipFacts(Four, _ => holder, _ => null, [], MembershipPolicy.DefaultRemoveAfter);
+
+        Assert.NotNull(MembershipGuards.AwaitsHints(facts, lost: [Rings.Node(1)]));
+        Assert.Null(MembershipGuards.AwaitsHints(facts with { Ring = Leave().Next }, lost: [Rings.Node(1)]));
+    }
+
+    private static RingPlan Leave() => PlanOf(Four, new RingChange.Leave(Rings.Node(4)));
+
+    private static RingPlan PlanOf(Ring ring, RingChange change)
+    {
+        Assert.Null(RingPlanner.Plan(ring, [change], null, out var plan));
+        return plan!;
+    }
+}
