@@ -3,7 +3,9 @@ using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Core.Tests.Transactions;
 using static KvStore.Core.Tests.Nodes;
 
 namespace KvStore.Core.Tests.Coordination;
@@ -358,6 +360,102 @@ public sealed class GetOperationSpec
         Assert.Equal([B, C], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
         get.OnRefused(B, Refusal.Busy, new RingEpoch(1, 1), _effects);
         Assert.Equal([B, C, A], _effects.OfType<GetEffect.SendRead>().Select(ask => ask.Node));
+    }
+
+    [Fact]
+    public void A_fallback_supplies_the_rest_of_an_R_above_the_majority()
+    {
+        var get = Started(Quorum.Create(3, 3, 1), Without(C));
+
+        get.OnAnswer(A, Found(New), _effects);
+        get.OnAnswer(B, Found(New), _effects);
+        get.OnAnswer(D, ReadReply.NoInformation, _effects);
+
+        Assert.Equal(GetResult.Done, Assert.Single(Replies()).Result);
+    }
+
+    [Fact]
+    public void The_empty_reply_of_a_fallback_does_not_replace_a_primary_that_may_still_reply()
+    {
+        var get = Started(Quorum.Create(3, 3, 1));
+        get.OnAnswer(A, ReadReply.NotFound, _effects);
+        get.OnAnswer(B, ReadReply.NotFound, _effects);
+        get.OnHedge(_effects);
+
+        get.OnAnswer(D, ReadReply.NoInformation, _effects);
+        get.OnAnswer(C, Found(New), _effects);
+
+        Assert.True(Assert.Single(Replies()).State.StateEquals(New));
+    }
+
+    [Fact]
+    public void An_unreadable_copy_does_not_count_toward_a_sloppy_quorum()
+    {
+        var get = Started(Quorum.Default, Without(C, D, E));
+
+        get.OnAnswer(A, ReadReply.NotFound, _effects);
+        get.OnAnswer(B, ReadReply.Unreadable, _effects);
+
+        Assert.Equal(GetResult.QuorumImpossible, Assert.Single(Replies()).Result);
+    }
+
+    [Fact]
+    public void R_does_not_shrink_with_the_ring_if_the_read_could_then_miss_a_write()
+    {
+        var get = Started(Quorum.Create(3, 3, 1));
+        get.OnAnswer(A, ReadReply.NotFound, _effects);
+        get.OnAnswer(B, ReadReply.NotFound, _effects);
+
+        get.OnPreferenceList(Few(5, MovePhase.None, [A, B], [A, B]), _effects);
+
+        Assert.Equal(GetResult.QuorumImpossible, Assert.Single(Replies()).Result);
+    }
+
+    [Fact]
+    public void A_monotonic_read_of_an_absent_key_needs_no_second_primary()
+    {
+        var get = Started(Quorum.Default, Without(B, C), Plain with { Monotonic = true });
+
+        get.OnAnswer(A, ReadReply.NotFound, _effects);
+        get.OnAnswer(D, ReadReply.NoInformation, _effects);
+
+        Assert.Equal(GetResult.Done, Assert.Single(Replies()).Result);
+    }
+
+    [Fact]
+    public void A_monotonic_read_does_not_return_a_newer_state_that_arrives_during_its_repair()
+    {
+        var get = Started(Quorum.Default, options: Plain with { Monotonic = true });
+        get.OnAnswer(A, Found(New), _effects);
+        get.OnAnswer(B, Found(Old), _effects);
+
+        get.OnAnswer(C, Found(New.Update(New.Context, Value(C, 1))), _effects);
+        get.OnRepaired(B, _effects);
+
+        Assert.True(Assert.Single(Replies()).State.StateEquals(New));
+    }
+
+    [Fact]
+    public void A_replica_that_is_sent_two_large_states_does_not_confirm_a_monotonic_read_with_one()
+    {
+        var get = Started(Quorum.Create(3, 3, 1), options: Plain with { Monotonic = true });
+        get.OnAnswer(A, Found(LargeSetOf(A)), _effects);
+        get.OnAnswer(B, Found(LargeSetOf(B)), _effects);
+        get.OnAnswer(C, ReadReply.NotFound, _effects);
+
+        get.OnRepaired(C, _effects);
+        Assert.Empty(Replies());
+
+        get.OnRepaired(A, _effects);
+        Assert.Equal(GetResult.Done, Assert.Single(Replies()).Result);
+    }
+
+    private static SiblingSet LargeSetOf(NodeId writer)
+    {
+        var members = Enumerable.Range(0, 1000).Aggregate(Members.Empty(ObjectType.Set), (all, i) => all.With(Counter.TextOf(i)));
+        var replica = new PartReplica(writer);
+        replica.Run(new TestPart(_ => new KeyContent(true, default, 0) { Members = members }));
+        return replica.State;
     }
 
     private static ReadReply Found(SiblingSet set) => ReadReply.Found(set, provisional: false);

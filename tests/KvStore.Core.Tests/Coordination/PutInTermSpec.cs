@@ -18,6 +18,7 @@ public sealed class PutInTermSpec
     private readonly HashSet<NodeId> _unreachable = [];
     private readonly HashSet<NodeId> _slow = [];
     private readonly HashSet<NodeId> _overdue = [];
+    private NodeId _origin = A;
     private bool _mayBeResent;
 
     [Fact]
@@ -266,6 +267,55 @@ public sealed class PutInTermSpec
         AssertEndedWithoutSpreading();
     }
 
+    [Fact]
+    public void A_write_whose_term_check_has_failed_is_sent_to_no_primary()
+    {
+        var put = Started(Quorum.Default, primariesFirst: false);
+
+        put.OnMinted(Dot(A, 1), Set, _effects, isOutdated: true);
+
+        Assert.Empty(Recipients());
+        Assert.Equal([ProposalVerdict.Rejected], Verdicts());
+    }
+
+    [Fact]
+    public void Fallbacks_do_not_bypass_a_primary_that_has_reported_a_newer_ring_and_is_now_unreachable()
+    {
+        var put = Proposed();
+        put.OnRefused(B, Refusal.StaleEpoch, Epoch.Next(), _effects);
+        _unreachable.UnionWith([B, C]);
+
+        put.OnHedge(_effects);
+
+        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
+        Assert.Equal([B, C], Recipients());
+    }
+
+    [Fact]
+    public void Fallbacks_do_not_get_a_write_whose_origin_may_repeat_it_on_the_other_side()
+    {
+        _origin = B;
+        _unreachable.UnionWith([B, C]);
+
+        Proposed();
+
+        Assert.Equal([ProposalVerdict.Rejected], Verdicts());
+        Assert.Empty(Recipients());
+    }
+
+    [Fact]
+    public void A_fallback_supplies_the_rest_of_a_W_above_the_majority()
+    {
+        var put = Proposed(Quorum.Create(3, 2, 3));
+        put.OnAck(B, durable: true, _effects);
+        put.OnAck(A, durable: true, _effects);
+
+        put.OnRefused(C, Refusal.Unreachable, Epoch, _effects);
+        put.OnAck(D, durable: true, _effects);
+
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
+    }
+
     private void AssertEndedWithoutSpreading()
     {
         Assert.Equal([B, C], Recipients());
@@ -279,7 +329,7 @@ public sealed class PutInTermSpec
             A, Settled(), quorum, node => !_unreachable.Contains(node), TimeSpan.FromSeconds(5), TimeSpan.FromMilliseconds(50))
         {
             HasTerm = true,
-            Origin = A,
+            Origin = _origin,
             MayBeResent = () => _mayBeResent,
             IsSlow = _slow.Contains,
             IsOverdue = _overdue.Contains,

@@ -84,6 +84,19 @@ public sealed class ReadRoundSpec
         Assert.All(new[] { B, C, D }, node => Assert.False(round.OnReplied(0, node)));
     }
 
+    [Fact]
+    public void A_difference_before_the_last_reply_is_left_to_a_full_read()
+    {
+        var older = Single(B, 1);
+        var newer = older.Update(older.Context, Value(B, 2));
+        var round = new ReadRound(A);
+        Assert.True(round.TryAdd(Settled(), Quorum.Create(3, 3, 2), AllReachable));
+        round.OnState(0, A, BytesOf(older), isChanging: true);
+
+        Assert.Equal(ReadRound.Progress.Differs, round.OnState(0, B, BytesOf(newer)));
+        Assert.Equal(BytesOf(older), round.StateOf(0).ToArray());
+    }
+
     private static byte[] BytesOf(SiblingSet state)
     {
         var buffer = new byte[SiblingSetCodec.MaxSize(state)];
