@@ -113,6 +113,32 @@ public sealed class IncarnationClosingSpec
         Assert.Empty(_effects);
     }
 
+    [Fact]
+    public void A_confirmation_from_the_old_epoch_does_not_count_in_the_new_one()
+    {
+        Pass(times: 3);
+        var earlier = _effects.OfType<CloseEffect.Ask>().Last(ask => ask.Node == Fallback);
+        _ring = _ring.Next();
+        _silent.Add(Fallback);
+        Pass();
+
+        _closing.OnConfirmed(earlier.Turn, Fallback, CurrentOf(Fallback), _now, _effects);
+
+        Assert.Empty(_effects.OfType<CloseEffect.Compare>());
+    }
+
+    [Fact]
+    public void An_exchange_does_not_replace_the_last_confirmation_of_a_primary()
+    {
+        ReachExchanges();
+        _silent.Add(_primaries[1]);
+        Exchange(_closing.Turn);
+
+        Exchange(_closing.Turn);
+
+        Assert.Empty(Closed);
+    }
+
     private Incarnation CurrentOf(NodeId node) => Incarnation.Of(node, _starts.GetValueOrDefault(node, 2u), 1);
 
     private void ReachExchanges()

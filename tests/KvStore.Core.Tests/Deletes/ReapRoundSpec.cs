@@ -39,6 +39,17 @@ public sealed class ReapRoundSpec
         Assert.DoesNotContain(_effects, effect => effect is ReapEffect.Reap or ReapEffect.Commit or ReapEffect.End);
     }
 
+    [Fact]
+    public void The_reply_of_another_node_does_not_replace_that_of_a_primary()
+    {
+        var round = Started();
+
+        round.OnAgreed(B, [SomeKey], _effects);
+        round.OnAgreed(D, [SomeKey], _effects);
+
+        Assert.DoesNotContain(_effects, effect => effect is ReapEffect.Reap);
+    }
+
     private ReapRound Started()
     {
         var round = new ReapRound(RingEpoch.First, [B, C], [new KeyHash(SomeKey, 1), new KeyHash(Other, 2)]);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
@@ -8,6 +9,7 @@ using KvStore.Core.Elections;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Replication;
+using KvStore.Core.Tests.Transactions;
 using static KvStore.Core.Tests.Nodes;
 
 namespace KvStore.Core.Tests.Leaders;
@@ -220,6 +222,81 @@ public sealed class CommandBatchSpec
         Assert.False(batch.IsUnconfirmed(acknowledged: 2, primaries: 3));
     }
 
+    [Fact]
+    public void A_repeated_read_runs_again_without_a_cached_reply()
+    {
+        var read = new BatchCall(new RequestId(1, 1), new NoChange { OnlyReads = true }, TimeSpan.MaxValue) { IsRepeat = true };
+
+        Run(Ready(A), [read]);
+
+        Assert.Equal(RequestResult.Done, read.Result);
+    }
+
+    [Fact]
+    public void A_script_that_misses_a_key_postpones_all_calls_and_nothing_is_stored()
+    {
+        var script = new NoChange { MissingKeys = [SomeKey with { Key = Key.Of("undeclared") }] };
+
+        var batch = Run(Ready(A), [CallOf(script), .. Calls(2)]);
+
+        Assert.All(batch.Calls, call => Assert.NotNull(call.Postponement));
+        Assert.Empty(_effects.OfType<ReplicaEffect.Store>());
+    }
+
+    [Fact]
+    public void A_reply_without_effect_is_not_cached_after_its_mandate_is_revoked()
+    {
+        var replica = Ready(A);
+        var pop = new BatchCall(new RequestId(1, 1), new NoChange(), TimeSpan.MaxValue) { Mandate = _mandate };
+        var batch = Run(replica, [pop]);
+
+        _mandate.Revoke();
+        batch.OnAcknowledged();
+
+        Assert.False(replica.CachedReplies.TryFind(pop.Request, out _));
+    }
+
+    [Fact]
+    public void Unchanged_keys_above_the_size_limit_go_to_a_second_site_one_at_a_time()
+    {
+        var replica = Ready(A);
+        var large = Sibling.OfValue(Dot(B, 1), new byte[BatchLimits.MaxWrittenBytes]);
+        _held[replica] = SiblingSet.Empty.Update(VersionVector.Empty, large);
+        var other = SomeKey with { Key = Key.Of("other") };
+        var call = new BatchCall(new RequestId(1, 1), new NoChange(), TimeSpan.MaxValue) { KeyIndexes = [0, 1] };
+
+        var batch = Run(replica, new CommandBatch([new(SomeKey), new(other)], Bucket, [call]) { HasSites = true });
+
+        Assert.Equal(SomeKey, Assert.Single(batch.States).Key);
+    }
+
+    [Fact]
+    public void A_command_whose_change_is_too_large_is_refused_and_stores_nothing()
+    {
+        var tooLarge = CallOf(new TestPart(_ => new KeyContent(true, new byte[BatchLimits.MaxWrittenBytes], 0)));
+
+        Run(Ready(A), [tooLarge]);
+
+        Assert.Equal(RequestResult.NotDone, tooLarge.Result);
+        Assert.Equal(CommandFailure.OverBudget, tooLarge.Failure);
+        Assert.Empty(_effects.OfType<ReplicaEffect.Store>());
+    }
+
+    [Fact]
+    public void The_default_time_to_live_applies_to_a_key_but_not_to_the_record_of_a_transaction()
+    {
+        var expiring = Bucket with { DefaultTtl = TimeSpan.FromSeconds(1) };
+        var record = TestPart.Prepare(1, TestPart.Increment).Record;
+
+        Run(Ready(A), new CommandBatch([new(SomeKey)], expiring, Calls(1)));
+        Assert.Equal(Now.WallMilliseconds + 1000, Minted().Siblings[0].ExpiresAt);
+
+        Run(Ready(A), new CommandBatch([new(record)], expiring, Calls(2)));
+        Assert.Equal(0, Minted().Siblings[0].ExpiresAt);
+    }
+
+    private static BatchCall CallOf(IKeyFunction function) => new(new RequestId(1, 1), function, TimeSpan.MaxValue);
+
     private static BatchCall[] Calls(params ulong[] numbers) =>
         [.. numbers.Select(number => new BatchCall(new RequestId(1, number), Count.One, TimeSpan.MaxValue))];
 
@@ -273,6 +350,10 @@ public sealed class CommandBatchSpec
     private sealed class NoChange : IKeyFunction
     {
         public bool Publishes { get; init; }
+
+        public bool OnlyReads { get; init; }
+
+        public ImmutableArray<BucketKey> MissingKeys { get; init; } = [];
 
         public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> made, ReplicaTime time) => new byte[1];
     }

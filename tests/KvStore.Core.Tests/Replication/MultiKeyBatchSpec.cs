@@ -105,6 +105,32 @@ public sealed class MultiKeyBatchSpec
         Assert.Equal(2, _replica.Tree.Keys);
     }
 
+    [Fact]
+    public void A_batch_of_an_older_epoch_changes_no_key()
+    {
+        _replica.OnFence(CallId.None, Epoch.Next(), ReplicaRole.Primary, _effects);
+
+        Move(0, 1);
+        Settle();
+
+        Assert.Equal(Refusal.StaleEpoch, Assert.Single(_effects.OfType<ReplicaEffect.Refused>()).Refusal);
+        Assert.Empty(_disk);
+    }
+
+    [Fact]
+    public void A_merge_of_an_older_epoch_changes_no_key()
+    {
+        var first = new KeyState(KeyOf(0), Single(B, 1));
+        var second = new KeyState(KeyOf(1), Single(B, 2));
+        _replica.OnFence(CallId.None, Epoch.Next(), ReplicaRole.Primary, _effects);
+
+        _replica.OnMergeMultiKey(new CallId(1), Epoch, [first, second], null, new Replicated(Term.None, []), Now, _effects);
+        Settle();
+
+        Assert.Equal(Refusal.StaleEpoch, Assert.Single(_effects.OfType<ReplicaEffect.Refused>()).Refusal);
+        Assert.Empty(_disk);
+    }
+
     private static BucketKey KeyOf(int key) => new(BucketName.Default, Key.Of($"k{key}"));
 
     private static int NumberOf(KeyContent content) => content.Exists ? BitConverter.ToInt32(content.Bytes.Span) : 0;

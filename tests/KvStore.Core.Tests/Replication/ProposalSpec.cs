@@ -234,6 +234,24 @@ public sealed class ProposalSpec
         a.AssertTidy();
     }
 
+    [Fact]
+    public void A_discarded_proposal_does_not_forget_the_stored_write_whose_retry_has_shared_it()
+    {
+        var leader = new ReplicaInTerm();
+        var request = new RequestId(4, 1);
+        var original = leader.Put(0, ReplicaInTerm.First, request);
+        var other = leader.Put(0, ReplicaInTerm.First);
+        var retry = leader.Put(0, ReplicaInTerm.First, request);
+        leader.Decide(original, ProposalVerdict.Accepted);
+        leader.CompleteStores();
+
+        leader.Decide(other, ProposalVerdict.Rejected);
+        leader.Decide(retry, ProposalVerdict.Rejected);
+
+        var stored = leader.Minted(original);
+        Assert.Equal(stored.Dot, leader.Replica.DotOf(request, stored.Set));
+    }
+
     private static ReplicaEffect.Minted Propose(TestReplica leader, Func<KeyContent, KeyContent?> command)
     {
         leader.Batch(new Mandate(First, Settled()), command);

@@ -427,6 +427,126 @@ public sealed class ReplicaSpec
         Assert.Equal(1UL, replica.Origins[FirstOf(A)]);
     }
 
+    [Fact]
+    public void A_timestamp_that_is_far_ahead_does_not_affect_later_writes()
+    {
+        var replica = Ready();
+        var nextDay = HybridTimestamp.AtMilliseconds(Now.WallMilliseconds + TimeSpan.MillisecondsPerDay);
+        var ahead = SiblingSet.Empty.Update(VersionVector.Empty, Value(B, 1).With(default, nextDay, 0));
+        replica.OnMerge(NextCall(), Epoch, SomeKey, ahead, null, Now, _effects);
+        Settle(replica, SiblingSet.Empty);
+
+        var written = Write(replica, new WriteRequest { Mode = WriteMode.Overwrite });
+
+        Assert.Equal(HybridTimestamp.AtMilliseconds(Now.WallMilliseconds), written.Siblings[0].Timestamp);
+    }
+
+    [Fact]
+    public void An_overwrite_supersedes_a_version_that_only_other_primaries_have_reported()
+    {
+        var missed = Single(B, 1);
+
+        var deleted = Write(Ready(), new WriteRequest { IsDelete = true, Mode = WriteMode.Overwrite, VersionsRead = missed });
+
+        Assert.False(SiblingSet.Sync(deleted, missed).Contains(Dot(B, 1)));
+    }
+
+    [Fact]
+    public void A_write_is_refused_while_the_durable_lease_is_exhausted()
+    {
+        var replica = Ready();
+        replica.OnIncarnationBegun(Incarnation.Of(A, 2, 1), leaseEnd: 1, Now, _effects);
+        var held = Write(replica, new WriteRequest());
+        _effects.Clear();
+
+        Coordinate(replica, new WriteRequest());
+        Settle(replica, held);
+
+        Assert.Equal(Refusal.NotReady, Assert.Single(Of<ReplicaEffect.Refused>()).Refusal);
+        Assert.Empty(Of<ReplicaEffect.Store>());
+    }
+
+    [Fact]
+    public void An_unreadable_record_is_not_deleted_while_a_merge_may_restore_it()
+    {
+        var replica = Ready();
+        var idle = SomeKey with { Key = Key.Of("idle") };
+        replica.OnDamageFound(SomeKey, _effects);
+        replica.OnDamageFound(idle, _effects);
+        replica.OnMerge(NextCall(), Epoch, SomeKey, Single(B, 1), null, Now, _effects);
+
+        replica.OnExchangeCompleted(B, new SeenClaim(VersionVector.Empty, VersionVector.Empty), [B], _effects);
+
+        Assert.Equal(idle, Assert.Single(Of<ReplicaEffect.Store>()).Key);
+    }
+
+    [Fact]
+    public void A_changing_key_without_its_encoding_is_not_read_as_absent()
+    {
+        var replica = Ready();
+        Coordinate(replica, new WriteRequest());
+        replica.OnLoaded(SomeKey, new LoadResult(Single(B, 1)), Now, _effects);
+
+        Assert.False(replica.TryReadChanging(Epoch, SomeKey, out _));
+    }
+
+    [Fact]
+    public void A_read_of_a_changing_key_at_an_older_epoch_is_only_refused()
+    {
+        var replica = Ready();
+        Coordinate(replica, new WriteRequest());
+        replica.OnLoaded(SomeKey, LoadResult.Absent, Now, _effects);
+        replica.OnFence(NextCall(), Epoch.Next(), ReplicaRole.Primary, _effects);
+        _effects.Clear();
+
+        replica.OnRead(NextCall(), Epoch, SomeKey, Now, _effects);
+
+        Assert.Equal(Refusal.StaleEpoch, Assert.IsType<ReplicaEffect.Refused>(Assert.Single(_effects)).Refusal);
+    }
+
+    [Fact]
+    public void Keys_are_not_listed_for_a_ring_that_the_replica_has_yet_to_learn()
+    {
+        var replica = Ready();
+
+        Assert.Equal(Refusal.None, replica.RefusesListing(Epoch));
+        Assert.Equal(Refusal.NotReady, replica.RefusesListing(Epoch.Next()));
+    }
+
+    [Fact]
+    public void Requests_for_a_promise_do_not_pile_up_while_the_disk_hangs()
+    {
+        var replica = Ready();
+
+        for (var request = 0; request < 2000; request++)
+            replica.OnPromise(NextCall(), new Term(1, B), _effects);
+
+        Assert.Equal(Refusal.Busy, Assert.IsType<ReplicaEffect.Refused>(_effects[^1]).Refusal);
+    }
+
+    [Fact]
+    public void An_exchange_raises_no_watermark_of_a_fallback()
+    {
+        var replica = Ready(ReplicaRole.Fallback, isWhole: false);
+
+        replica.OnExchangeCompleted(B, new SeenClaim(VersionVector.Of(Dot(B, 5)), VersionVector.Empty), [B], _effects);
+
+        Assert.True(replica.Meta.Watermarks.IsEmpty);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_exchange_that_raises_no_watermark_is_saved_only_by_an_incomplete_replica(bool isWhole)
+    {
+        var replica = Ready(isWhole: isWhole);
+
+        replica.OnExchangeCompleted(B, new SeenClaim(VersionVector.Empty, VersionVector.Empty), [B], _effects);
+
+        Assert.True(replica.Meta.IsWhole);
+        Assert.Equal(isWhole, _effects.Count == 0);
+    }
+
     private Replica Ready(ReplicaRole role = ReplicaRole.Primary, bool isWhole = true, ReplicaOptions? options = null)
     {
         var meta = ReplicaMeta.New with { Role = role, IsWhole = isWhole, Fence = Epoch };

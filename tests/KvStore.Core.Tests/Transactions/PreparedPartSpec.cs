@@ -1,5 +1,6 @@
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
+using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
@@ -214,6 +215,59 @@ public sealed class PreparedPartSpec
         Assert.Equal(
             Quorum.Create(3, needed, needed, sloppy: false),
             Quorum.Create(3, configured, configured, sloppy: sloppy).ForPreparedPart(reachable));
+
+    [Fact]
+    public void A_plain_write_passes_a_part_whose_end_is_still_being_stored()
+    {
+        PrepareOnTwo(Increment);
+        var part = Assert.Single(_b.Parts);
+
+        _b.Replica.Reserved.Parts.OnEnded(part.Name.Id, part.Round);
+
+        Assert.Equal(Refusal.None, _b.Receive([new(SomeKey, Single(C, 1))], new Term(2, C)));
+    }
+
+    [Fact]
+    public void A_replica_that_has_missed_a_commit_accepts_a_plain_write_that_builds_on_its_result()
+    {
+        var commit = PrepareOnTwo(Increment);
+        _a.Finish(1, commit);
+        _a.Run(new TestPart(Increment));
+
+        Assert.Equal(Refusal.None, _b.Receive([new(SomeKey, _a.State)], new Term(1, A)));
+        Assert.Equal(2, CountIn(_b.State));
+    }
+
+    [Fact]
+    public void A_key_stays_reserved_when_the_earlier_of_its_two_parts_ends()
+    {
+        var earlier = HoldTwoPartsOnB();
+
+        _b.Receive(PartRecords.EndOf(earlier, TransactionDecision.Abort));
+
+        Assert.Single(_b.Replica.Reserved.RecordsOf(SomeKey));
+    }
+
+    [Fact]
+    public void A_claim_stops_below_the_earliest_of_the_parts_of_an_incarnation()
+    {
+        var earlier = HoldTwoPartsOnB();
+
+        var claim = _b.Replica.Reserved.Parts.Limit(VersionVector.Of(Dot(A, 100)));
+
+        Assert.False(claim.Covers(earlier.FirstDot));
+    }
+
+    /// <summary>B misses the abort of one part, and stores the next one for the same key. Returns the first.</summary>
+    private PreparedPart HoldTwoPartsOnB()
+    {
+        PrepareOnTwo(Increment);
+        var earlier = Assert.Single(_b.Parts);
+        _a.Finish(1, TransactionDecision.Abort);
+        _b.Receive(_a.Prepare(2, Increment).States);
+        Assert.Equal(2, _b.Parts.Length);
+        return earlier;
+    }
 
     private static KeyContent WithFields(KeyContent found, int from, int count) => new(true, default, 0)
     {
