@@ -144,6 +144,48 @@ public class SegmentReaderSpec
         GoldenFiles.AreAsWritten("commit-log-v1.log", segment);
     }
 
+    [Fact]
+    public void A_destroyed_header_is_damage_only_if_a_record_marks_it_as_durable()
+    {
+        byte[] unsynced = ThreeRecords(syncBetween: false, out _, out _);
+        byte[] synced = ThreeRecords(syncBetween: true, out _, out _);
+
+        unsynced.AsSpan(0, CommitLogFormat.HeaderSize).Clear();
+        synced.AsSpan(0, CommitLogFormat.HeaderSize).Clear();
+
+        Assert.Equal(0, Read(unsynced).Batches);
+        Assert.Equal(0, Assert.Throws<CorruptionException>(() => Read(synced)).Offset);
+    }
+
+    [Fact]
+    public void A_flipped_bit_in_the_header_is_damage_before_any_record_marks_it_as_durable()
+    {
+        byte[] segment = ThreeRecords(syncBetween: false, out _, out _);
+
+        segment[0] ^= 1;
+
+        Assert.Throws<CorruptionException>(() => Read(segment));
+    }
+
+    [Fact]
+    public void A_header_of_another_kind_of_file_with_a_valid_checksum_is_refused()
+    {
+        byte[] segment = Write(_ => { });
+        "ANOTHER"u8.CopyTo(segment);
+        System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(
+            segment.AsSpan(28), Crc32C.Mask(Crc32C.Of(segment.AsSpan(0, 28))));
+
+        Assert.Throws<UnsupportedFormatException>(() => Read(segment));
+    }
+
+    [Fact]
+    public void A_segment_that_was_renamed_to_a_lower_number_is_not_taken_for_a_recycled_one()
+    {
+        byte[] segment = Write(writer => writer.AppendOne(new SequenceNumber(1), ValueKind.Put, "a"u8, "1"u8), new FileNumber(8));
+
+        Assert.Contains("names segment 8", Assert.Throws<CorruptionException>(() => Read(segment)).Message);
+    }
+
     private static byte[] ThreeRecords(bool syncBetween, out long second, out long third)
     {
         long secondAt = 0, thirdAt = 0;

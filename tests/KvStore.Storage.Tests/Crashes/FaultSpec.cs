@@ -87,6 +87,22 @@ public class FaultSpec
         Assert.IsType<StoreFailedException>(task.Exception!.InnerException);
     }
 
+    [Fact]
+    public void After_a_failed_sync_the_log_is_neither_synced_again_nor_marked_as_closed()
+    {
+        using var workload = new SmallWorkload(Durability.Group);
+        workload.Faulty.Plan = call => call.Operation == FileOperation.Sync ? Fault.IOError : Fault.None;
+        Assert.Throws<StoreFailedException>(() => workload.Store.Put("a"u8, "1"u8));
+        var calls = new List<FileCall>();
+        workload.Faulty.Plan = null;
+        workload.Faulty.Done = calls.Add;
+
+        Assert.Throws<StoreFailedException>(workload.Store.Sync);
+        workload.Store.Dispose();
+
+        Assert.DoesNotContain(calls, call => call.Changes);
+    }
+
     private static bool FailCall(long k, Fault fault, Step[] steps)
     {
         bool fired = false;

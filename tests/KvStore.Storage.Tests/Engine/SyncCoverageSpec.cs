@@ -56,5 +56,21 @@ public sealed class SyncCoverageSpec : IDisposable
         }
     }
 
+    [Fact]
+    public void The_end_record_of_a_full_segment_is_synced_although_all_its_writes_are_durable()
+    {
+        var files = new FaultyFileSystem(_memory);
+        using LsmStore store = LsmStore.Open(Home, SmallWorkload.Options(files, _scheduler));
+        var calls = new List<FileCall>();
+        files.Done = calls.Add;
+        store.Put("a"u8, "1"u8).ThrowIfRefused();
+        string segment = calls.Single(call => call.Operation == FileOperation.Sync).Path;
+        calls.Clear();
+
+        store.Flush();
+
+        Assert.Contains(calls, call => call.Operation == FileOperation.Sync && call.Path == segment);
+    }
+
     private static bool IsLog(string path) => path.EndsWith(".log", StringComparison.Ordinal);
 }

@@ -1,0 +1,154 @@
+using KvStore.Storage.CommitLog;
+using KvStore.Storage.Format;
+using KvStore.Storage.Manifests;
+using KvStore.Storage.Scheduling;
+using KvStore.Storage.Tests.Crashes;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Storage.Tests.CommitLog;
+
+/// <summary>Tests which segments recovery replays, refuses, seals and keeps for the readers of the log.</summary>
+public sealed class LogRecoverySpec
+{
+    private const string Home = SmallWorkload.Home;
+    private const string Reader = "backup";
+
+    private readonly List<string> _discardedTails = [];
+    private readonly MemoryFileSystem _files = new();
+
+    [Fact]
+    public void A_missing_segment_is_damage_if_a_later_one_marks_it_as_durable()
+    {
+        Open().Dispose();
+        AddSegment(100, writes: [1]);
+        AddSegment(102, writes: [3]);
+
+        Assert.Contains("writes are missing", Assert.Throws<CorruptionException>(Open).Message);
+    }
+
+    [Fact]
+    public void A_gap_between_two_valid_records_of_a_segment_is_damage()
+    {
+        Open().Dispose();
+        AddSegment(100, writes: [1, 3], earlierAreDurable: false);
+
+        Assert.Contains("was expected", Assert.Throws<CorruptionException>(Open).Message);
+    }
+
+    [Fact]
+    public void A_torn_tail_is_reported_only_once()
+    {
+        Open().Dispose();
+        string segment = AddSegment(100, writes: [1, 2]);
+        CutLastByte(segment);
+
+        Open().Dispose();
+        Open().Dispose();
+
+        Assert.Single(_discardedTails);
+    }
+
+    [Fact]
+    public void Batches_that_are_already_in_a_table_are_not_stored_again()
+    {
+        using (LsmStore store = Open())
+            FlushOneWrite(store);
+        AddSegment(100, writes: [1]);
+
+        using LsmStore recovered = Open();
+        recovered.Flush();
+
+        Assert.Equal(0, recovered.Statistics().Flushes);
+    }
+
+    [Fact]
+    public void A_segment_whose_batches_are_all_in_tables_is_kept_for_a_reader()
+    {
+        using (LsmStore store = Open())
+        {
+            store.Feed.Register(Reader, isDurable: true);
+            FlushOneWrite(store);
+        }
+        string segment = AddSegment(100, writes: [1]);
+
+        Open().Dispose();
+
+        Assert.True(_files.Exists(segment));
+    }
+
+    [Fact]
+    public void A_reader_still_gets_a_flushed_write_after_a_restart()
+    {
+        using (LsmStore store = Open())
+        {
+            store.Feed.Register(Reader, isDurable: true);
+            FlushOneWrite(store);
+        }
+        var read = new List<ulong>();
+
+        using LsmStore recovered = Open();
+        recovered.Feed.Read(Reader, after: 0, through: 1, maxBytes: 4096, (first, _, _) => read.Add(first));
+
+        Assert.Equal([1UL], read);
+    }
+
+    [Fact]
+    public void A_new_store_does_not_inherit_the_readers_of_a_deleted_one()
+    {
+        using (LsmStore deleted = Open())
+            deleted.Feed.Register(Reader, isDurable: true);
+        foreach (string name in _files.List(Home).Where(name => !name.Contains(Reader, StringComparison.Ordinal)))
+            _files.Delete($"{Home}/{name}");
+
+        using LsmStore created = Open();
+
+        Assert.False(created.Feed.Retention.HasReaders);
+    }
+
+    [Fact]
+    public void A_table_whose_edit_is_torn_is_discarded_while_the_first_segment_still_exists()
+    {
+        using (LsmStore store = Open())
+        {
+            FlushOneWrite(store);
+            FlushOneWrite(store);
+        }
+        string manifest = _files.List(Home).Single(name => name.StartsWith("MANIFEST", StringComparison.Ordinal));
+        CutLastByte($"{Home}/{manifest}");
+
+        // The power has failed before the second write reached its segment.
+        ManifestState state = ManifestReader.Read(_files, Home, ManifestReader.ReadCurrent(_files, Home)!.Value);
+        _files.Put($"{Home}/{FileNames.CommitLog(state.FirstLog)}", []);
+
+        using LsmStore recovered = Open();
+
+        Assert.Equal(1UL, recovered.LastSequence.Value);
+    }
+
+    private static void FlushOneWrite(LsmStore store)
+    {
+        store.Put("key"u8, "value"u8).ThrowIfRefused();
+        store.Flush();
+    }
+
+    private LsmStore Open() =>
+        LsmStore.Open(Home, SmallWorkload.Options(_files, new ManualScheduler()) with { OnDiscardedTail = _discardedTails.Add });
+
+    /// <summary>Writes a segment with one batch for each sequence number, and returns its path.</summary>
+    private string AddSegment(ulong number, ulong[] writes, bool earlierAreDurable = true)
+    {
+        string path = $"{Home}/{FileNames.CommitLog(new FileNumber(number))}";
+        using var writer = new SegmentWriter(_files.Create(path), new FileNumber(number));
+        if (earlierAreDurable)
+            writer.EarlierAreDurable();
+        foreach (ulong sequence in writes)
+            writer.AppendOne(new SequenceNumber(sequence), ValueKind.Put, "key"u8, "value"u8);
+        return path;
+    }
+
+    private void CutLastByte(string path)
+    {
+        using IWritableFile file = _files.OpenWrite(path);
+        file.SetLength(_files.LengthOf(path) - 1);
+    }
+}
