@@ -38,7 +38,7 @@ internal static class ClientListener
         var failures = PortFailures.Get(system);
         var batcher = new RequestBatcher(coordinators.Address, failures.Queue);
         var ports = node.Requests.Ports;
-        var admission = node.Clients = new ClientAdmission(node.Accounts, coordinator, NewQueue, ports);
+        var admission = node.Clients = new ClientLogins(node.Accounts, coordinator, NewQueue, ports);
         ExpireUnanswered(system, ports);
         var clock = NodeClock.Get(system);
         LocalNode.Of(system).Clock = () => clock.Now;

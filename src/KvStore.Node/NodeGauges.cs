@@ -113,5 +113,5 @@ internal static class NodeGauges
 
     private static long Unreachable(NodeContext node) =>
         node.Ring.Value?.Members.Count(member => member.Id != node.Self.Id
-            && !(node.Peers.IsLinked(member.Id) && node.Reachability.IsReachable(member.Id))) ?? 0;
+            && !(node.Peers.IsLinked(member.Id) && node.Reachability.IsUnsuspected(member.Id))) ?? 0;
 }

@@ -46,7 +46,7 @@ public sealed class LimitsDocumentSpec
         ("one object in an RDB export, or one stream in any export", "the free space in `TMPDIR`; twice for a stream in RDB",
             "the export stops"),
         ("errors listed", Number(ReadDiagnostics.Most), "the rest of the file is not checked"),
-        ("keys in flight", $"{InFlight<int>.MaxRequests}, and about {Bytes(InFlight<int>.MaxBytes)}",
+        ("keys in flight", $"{RequestWindow<int>.MaxRequests}, and about {Bytes(RequestWindow<int>.MaxBytes)}",
             "later keys wait"),
     ]);
 

@@ -99,7 +99,7 @@ public sealed class StoredContentsSpec : IDisposable
         StoredCluster.Fourth.UnpackContinuousBackupTo(_directory);
         var folder = BackupFolder.Open(_directory);
         Assert.Empty(BackupVerification.Run(folder, folder.Names()).Damaged);
-        Assert.Empty(LogVerification.Run(folder).Damaged);
+        Assert.Empty(ArchiveVerification.Run(folder).Damaged);
 
         var catalog = folder.ReadCatalog();
         var interval = Assert.Single(catalog.Intervals);

@@ -52,7 +52,7 @@ internal static class ContinuousBackup
     {
         Log($"following the cluster into {writer.Folder.Path}");
         var logged = options with { Backup = options.Backup with { Remark = Log }, EventsIn = LogEvents.In };
-        var follower = new LogFollower(source, writer, logged, LogEvents.RingIn);
+        var follower = new ArchiveFollower(source, writer, logged, LogEvents.RingIn);
         try
         {
             await follower.Run(context.Cancelled);

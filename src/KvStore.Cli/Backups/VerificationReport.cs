@@ -30,7 +30,7 @@ internal static class VerificationReport
             using var progress = new ByteProgress("reading");
             var found = BackupVerification.Run(folder, only is null ? folder.Names() : [lease.Name], progress.Show);
             if (only is not null) return found;
-            var logs = LogVerification.Run(folder, progress.Show);
+            var logs = ArchiveVerification.Run(folder, progress.Show);
             return new(found.Files + logs.Files, found.Bytes + logs.Bytes, [.. found.Damaged, .. logs.Damaged], found.Backups);
         }
         catch (Exception problem) when (problem is BackupException or StorageException)

@@ -22,7 +22,7 @@ internal sealed class Export(
 
     public async Task<ExportPosition> Run(KeyFilter filter, int? rate, CancellationToken cancelled)
     {
-        var reads = new InFlight<(ScanPosition Position, IAsyncEnumerable<Row> Rows)>(
+        var reads = new RequestWindow<(ScanPosition Position, IAsyncEnumerable<Row> Rows)>(
             rate, read => Take(read.Position, read.Rows));
         while (_place.Bucket < buckets.Count)
         {
@@ -63,6 +63,6 @@ internal sealed class Export(
                 progress.Show($"exporting: {_place.Keys:N0} keys, {_place.Rows + values:N0} values");
         }
         _place = _place with { Keys = _place.Keys + Math.Sign(values), Rows = _place.Rows + values };
-        _expectedBytes = Math.Max(_expectedBytes - _expectedBytes / 32, Math.Min(bytes, InFlight<Row>.MaxBytes));
+        _expectedBytes = Math.Max(_expectedBytes - _expectedBytes / 32, Math.Min(bytes, RequestWindow<Row>.MaxBytes));
     }
 }

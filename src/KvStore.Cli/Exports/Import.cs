@@ -47,7 +47,7 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
         using var progress = new ProgressLine();
         if (Place.Done == 0) Place = Place with { Sorted = rate is null ? BucketsToSort() : null };
         folder.Save(Place);
-        var writes = new InFlight<Written>(rate, result =>
+        var writes = new RequestWindow<Written>(rate, result =>
         {
             if (result.IsLast) Count(result);
             if (folder.IsDue) folder.Save(Place);

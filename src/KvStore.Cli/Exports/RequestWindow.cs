@@ -6,7 +6,7 @@ namespace KvStore.Cli.Exports;
 /// </summary>
 /// <param name="rate">The maximum number of requests started per second, or null for no limit.</param>
 /// <param name="take">Receives each result.</param>
-internal sealed class InFlight<T>(int? rate, Func<T, Task> take)
+internal sealed class RequestWindow<T>(int? rate, Func<T, Task> take)
 {
     public const int MaxRequests = 256;
 

@@ -18,7 +18,7 @@ internal sealed record TableImportPosition(string Tables, long Written, long Kep
 internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, WorkFolder folder, bool keepsExisting)
 {
     /// <summary>Each batch takes this part of the window, whatever its size.</summary>
-    private const long BatchWeight = InFlight<int>.MaxBytes * ItemBatch.MaxItems / InFlight<int>.MaxRequests;
+    private const long BatchWeight = RequestWindow<int>.MaxBytes * ItemBatch.MaxItems / RequestWindow<int>.MaxRequests;
 
     public TableImportPosition Place { get; private set; } = new("", 0, 0);
 
@@ -44,7 +44,7 @@ internal sealed class TableImportRun(TableImportPlan plan, TableClient cluster, 
     {
         using var progress = new ProgressLine();
         var pace = new Pace(rate);
-        var writes = new InFlight<(int Count, int Kept)>(rate: null, batch =>
+        var writes = new RequestWindow<(int Count, int Kept)>(rate: null, batch =>
         {
             Place = Place with { Written = Place.Written + batch.Count - batch.Kept, Kept = Place.Kept + batch.Kept };
             if (folder.IsDue) folder.Save(Place);

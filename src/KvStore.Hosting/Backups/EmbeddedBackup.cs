@@ -116,7 +116,7 @@ internal sealed class EmbeddedBackup
                 EventsIn = LogEvents.In,
                 Warning = message => _log.Warning("Backup: {0}", message),
             };
-            await new LogFollower(new RemotingBackupSource(_system, node), writer, options, LogEvents.RingIn).Run(cancelled);
+            await new ArchiveFollower(new RemotingBackupSource(_system, node), writer, options, LogEvents.RingIn).Run(cancelled);
         }
         catch (Exception problem)
         {

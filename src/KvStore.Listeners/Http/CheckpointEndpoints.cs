@@ -49,7 +49,7 @@ internal sealed class CheckpointEndpoints
         {
             if (pace is not null && request.GetTypedHeaders().Range?.Ranges.FirstOrDefault() is { From: { } from, To: { } to })
                 await ListenerRuntime.Machine.Time.Delay(
-                    pace.Take(BackgroundWork.Backup, Math.Clamp(to - from, 0, int.MaxValue)));
+                    pace.Take(PacedWork.Backup, Math.Clamp(to - from, 0, int.MaxValue)));
             return await listener.AtDisk(all =>
                 all.PathOf(id, name) is { } path ? Results.File(OpenShared(path), enableRangeProcessing: true) : Gone());
         }).Needs(RouteRule.Admin);
@@ -64,7 +64,7 @@ internal sealed class CheckpointEndpoints
         })).Needs(RouteRule.Change("checkpoint drop", "id"));
 
 #pragma warning disable RS0030 // Paces the thread that reads the files.
-        void Yield(int bytes) => Thread.Sleep(pace?.Take(BackgroundWork.Backup, bytes / ChecksumsPerCopy) ?? TimeSpan.Zero);
+        void Yield(int bytes) => Thread.Sleep(pace?.Take(PacedWork.Backup, bytes / ChecksumsPerCopy) ?? TimeSpan.Zero);
 #pragma warning restore RS0030
     }
 

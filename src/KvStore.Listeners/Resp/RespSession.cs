@@ -103,7 +103,7 @@ internal sealed class RespSession(
     internal int DatabaseCount => Slots is null ? Databases.Count : 1;
 
     /// <summary>Null before the first subscription.</summary>
-    internal Subscriptions? Subscriptions { get; set; }
+    internal ChannelSubscriptions? Subscriptions { get; set; }
 
     public bool IsSubscribed => Subscriptions is { IsEmpty: false };
 

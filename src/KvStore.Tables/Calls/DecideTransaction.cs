@@ -77,7 +77,7 @@ internal sealed record DecideTransaction(
             else rest.Add(action);
         }
         if (rest.Count == 0) return;
-        Intents.Prepare(fragment, new PreparedPart(Own.Transaction, batch.Partition, Own.TokenTag), rest);
+        Intents.Prepare(fragment, new FragmentLocks(Own.Transaction, batch.Partition, Own.TokenTag), rest);
         foreach (var action in rest)
             batch.Outbox.Add(batch.Partition, new CommitIntent(Own.Table, Own.Transaction, action.Number));
     }

@@ -22,7 +22,7 @@ internal sealed record PrepareItems(PartActions Part, PartitionId Decider) : Rec
         {
             if (fragment.State.Prepared.Sum(part => part.Locks.Count) + actions.Count > ItemLimits.LockedItems)
                 return Reply(CallOutcome.TooManyLocks);
-            Intents.Prepare(fragment, new PreparedPart(Part.Transaction, Decider, Part.TokenTag), actions);
+            Intents.Prepare(fragment, new FragmentLocks(Part.Transaction, Decider, Part.TokenTag), actions);
         }
         return Reply(tables, CallOutcome.Done, result);
     }

@@ -70,7 +70,7 @@ internal sealed class Fragment
 
     /// <summary>Replaces the stored item, and returns the outbox entries for its global indexes and its stream.</summary>
     public IReadOnlyList<OutboxMark> Replace(
-        byte[] position, Item? before, Item? after, bool isExpiry = false, PreparedPart? committing = null)
+        byte[] position, Item? before, Item? after, bool isExpiry = false, FragmentLocks? committing = null)
     {
         if (Item.AreEqual(before, after)) return [];
         Invariant.Check(Schema is not null, "a fragment without a schema has no items");
@@ -81,12 +81,12 @@ internal sealed class Fragment
         else Tables.Rows.Put([.. ItemPrefix, .. position], after.Bytes);
         State.Counts.Replace(0, before, after);
         State.Changes.Add(position);
-        var updates = new IndexUpdates(this);
+        var updates = new SecondaryIndexUpdates(this);
         foreach (var index in Schema.Indexes)
         {
             if (State.Covers(index.Id, position)) updates.Replace(index, before, after);
         }
-        if (State.Covers(FragmentState.ExpiryIndex, position)) ExpiryIndex.Replace(this, position, before, after);
+        if (State.Covers(FragmentState.ExpiryIndex, position)) ItemExpiryIndex.Replace(this, position, before, after);
         return StreamSource.Send(this, before, after, isExpiry) is { } record ? [record, .. updates.Send()] : updates.Send();
     }
 

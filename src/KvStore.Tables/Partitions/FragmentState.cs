@@ -17,7 +17,7 @@ internal sealed class FragmentState
 
     public RecentChanges Changes { get; private init; } = new();
 
-    public List<PreparedPart> Prepared { get; private init; } = [];
+    public List<FragmentLocks> Prepared { get; private init; } = [];
 
     /// <summary>The time in the key of the fragment's task row, in milliseconds since 1970 (UTC).</summary>
     public long TaskAt { get; set; }
@@ -44,7 +44,7 @@ internal sealed class FragmentState
         {
             Counts = TableCounts.Read(ref reader), TaskAt = reader.Time(), FirstExpiry = reader.Count(),
             ChangingSince = reader.Time(), Changes = RecentChanges.Read(ref reader),
-            Prepared = [.. reader.List(PreparedPart.Read)],
+            Prepared = [.. reader.List(FragmentLocks.Read)],
         };
         for (var left = reader.Items(); left > 0; left--)
             state.Backfills.Add(((uint)reader.Count(uint.MaxValue), reader.Bytes().ToArray()));

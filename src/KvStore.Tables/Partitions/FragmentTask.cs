@@ -32,7 +32,7 @@ internal static class FragmentTask
             var fragment = tables.FragmentOf(table);
             fragment.Reschedule(time: null);
             SchemaChange.Continue(fragment);
-            ExpiryIndex.Continue(fragment);
+            ItemExpiryIndex.Continue(fragment);
             Intents.Recover(fragment);
         }
     }

@@ -43,7 +43,7 @@ internal static class SchemaChange
         var added = schema.Indexes.Select(index => index.Id).Where(id => id > previous.LastIndexId).ToList();
         if (schema.TimeToLiveAttribute != previous.TimeToLiveAttribute)
         {
-            ExpiryIndex.Clear(fragment);
+            ItemExpiryIndex.Clear(fragment);
             state.Backfills.RemoveAll(backfill => backfill.Index == FragmentState.ExpiryIndex);
             if (schema.TimeToLiveAttribute is not null) added.Add(FragmentState.ExpiryIndex);
         }
@@ -104,10 +104,11 @@ internal static class SchemaChange
             bytes += row.Key.Length + row.Value.Length;
         }
         batch.BytesRead += bytes;
-        var (index, updates) = (fragment.Schema!.Indexes.FirstOrDefault(one => one.Id == id), new IndexUpdates(fragment));
+        var index = fragment.Schema!.Indexes.FirstOrDefault(one => one.Id == id);
+        var updates = new SecondaryIndexUpdates(fragment);
         foreach (var (key, value) in rows)
         {
-            if (index is null) ExpiryIndex.Replace(fragment, key[prefix.Length..], before: null, Item.FromStored(value));
+            if (index is null) ItemExpiryIndex.Replace(fragment, key[prefix.Length..], before: null, Item.FromStored(value));
             else updates.Replace(index, before: null, Item.FromStored(value));
         }
         updates.Send();

@@ -22,7 +22,7 @@ internal static class Intents
     public static int Action(this ref FieldReader reader) => (int)reader.Count(ItemLimits.TransactionActions - 1);
 
     /// <summary>Returns the part that has locked an item, or null.</summary>
-    public static PreparedPart? LockOn(Fragment fragment, byte[] position)
+    public static FragmentLocks? LockOn(Fragment fragment, byte[] position)
     {
         if (fragment.State.Prepared.Count == 0) return null;
         var item = StableHash.Of(position);
@@ -37,14 +37,14 @@ internal static class Intents
     }
 
     /// <summary>Like <see cref="LockOn"/>, for a request that the lock blocks. It also recovers overdue locks.</summary>
-    public static PreparedPart? FindConflict(Fragment fragment, byte[] position)
+    public static FragmentLocks? FindConflict(Fragment fragment, byte[] position)
     {
         var holder = LockOn(fragment, position);
         if (holder is not null) Recover(fragment);
         return holder;
     }
 
-    public static void Prepare(Fragment fragment, PreparedPart part, List<EvaluatedAction> actions)
+    public static void Prepare(Fragment fragment, FragmentLocks part, List<EvaluatedAction> actions)
     {
         Invariant.Check(fragment.Schema is not null, "only an enrolled fragment has locks");
         var written = fragment.Tables.Rows.Bytes;
@@ -122,7 +122,7 @@ internal static class Intents
     }
 
     /// <summary>Uncontended locks wait for a regular sweep, because an earlier one would cost more than the prepare.</summary>
-    private static void Schedule(Fragment fragment, PreparedPart part)
+    private static void Schedule(Fragment fragment, FragmentLocks part)
     {
         var tables = fragment.Tables;
         var timeLeft = part.AskAt - tables.Now;
@@ -130,7 +130,7 @@ internal static class Intents
     }
 
     /// <summary>The fragment is gone if its table has been deleted, and reading its state would create it again.</summary>
-    private static PreparedPart? Find(Fragment fragment, TransactionId transaction) =>
+    private static FragmentLocks? Find(Fragment fragment, TransactionId transaction) =>
         fragment.Schema is null ? null : fragment.State.Prepared.Find(part => part.Transaction == transaction);
 
     private static byte[] KeyOf(Fragment fragment, TransactionId transaction, int action) =>

@@ -21,7 +21,7 @@ public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
 
     private readonly DiskCluster _cluster = new(3);
     private readonly BackupWriter _writer;
-    private readonly LogFollower _follower;
+    private readonly ArchiveFollower _follower;
     private uint _writes;
 
     public CutReplaySpec()
@@ -36,7 +36,7 @@ public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
             () => [.. _cluster.Nodes.Where(node => !node.IsAway).Select(node => node.Id)],
             id => Task.FromResult(_cluster.Nodes.First(node => node.Id == id).Checkpoints), _ => RealFileSystem.Instance);
         _writer = BackupWriter.Open(DiskCluster.FolderPath, _cluster.Ring.Cluster, _cluster.Disk);
-        _follower = new LogFollower(
+        _follower = new ArchiveFollower(
             source, _writer, new FollowOptions(new BackupOptions(_cluster.Time)) { EventsIn = LogEvents.In }, LogEvents.RingIn);
     }
 

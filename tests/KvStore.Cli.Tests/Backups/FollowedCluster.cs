@@ -52,7 +52,7 @@ internal sealed class FollowedCluster : IDisposable
 
     public BackupWriter Writer { get; private set; } = null!;
 
-    public LogFollower Follower { get; private set; } = null!;
+    public ArchiveFollower Follower { get; private set; } = null!;
 
     public BackupFolder Folder => Writer.Folder;
 
@@ -69,7 +69,7 @@ internal sealed class FollowedCluster : IDisposable
         Writer = _objects is null
             ? BackupWriter.Open("/archive", Ring.Cluster, disk ?? Disk)
             : BackupWriter.Open(_objects, Ring.Cluster, $"writer-{_starts}");
-        Follower = new LogFollower(Source, Writer, Options, LogEvents.RingIn);
+        Follower = new ArchiveFollower(Source, Writer, Options, LogEvents.RingIn);
     }
 
     /// <summary>Writes the value, and runs rounds with their background jobs. Returns the time of the last.</summary>

@@ -77,7 +77,7 @@ public sealed class ObjectArchiveSpec : IDisposable
     {
         await _cluster.Round("a");
         _objects.All[Catalog.Name][^9] ^= 1;
-        Assert.Single(LogVerification.Run(_cluster.Folder).Damaged);
+        Assert.Single(ArchiveVerification.Run(_cluster.Folder).Damaged);
         Assert.Equal("a a a", FollowedCluster.ValuesOf(_cluster.Folder, CutPlan.Of(_cluster.Folder.Read())));
     }
 

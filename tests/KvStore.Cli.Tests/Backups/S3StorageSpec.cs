@@ -32,7 +32,7 @@ public sealed class S3StorageSpec
         Assert.Single(cluster.Writer.Prune(keep: 1, kept).Removed);
         Assert.Equal("b b b", cluster.ValuesAt(kept));
         Assert.Equal(cluster.Folder.Read().Files.Select(file => file.StoredAs).Order(), storage.List("files").Order());
-        Assert.Empty(LogVerification.Run(cluster.Folder).Damaged);
+        Assert.Empty(ArchiveVerification.Run(cluster.Folder).Damaged);
 
         using var many = Open($"{server.Url}/many");
         var names = Enumerable.Range(0, 1001).Select(i => $"{i:D4}").ToList();

@@ -90,7 +90,7 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
         exchanges.OnStep(new(peer, Partition, 1, new ExchangeMessage.Pull(keys) { Step = 2, Responder = 1 }));
         while (host.Calls.TryDequeue(out var read))
         {
-            host.Pace.Take(BackgroundWork.Transfer, 1 << 30);
+            host.Pace.Take(PacedWork.Transfer, 1 << 30);
             read(new ReplicaEffect.Answered(CallId.None, ReadReply.NotFound));
             if (host.LastTimer.After == settings.Timeout) continue;
             waited += host.LastTimer.After;

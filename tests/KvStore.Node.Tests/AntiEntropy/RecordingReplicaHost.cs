@@ -10,7 +10,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Tests.AntiEntropy;
 
 /// <summary>Records the listing requests, calls, timers and messages. The test supplies their results.</summary>
-internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IReplicaHost
+internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRequests
 {
     public static readonly PartitionId OnlyPartition = new(7);
 

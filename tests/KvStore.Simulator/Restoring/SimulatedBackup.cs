@@ -38,7 +38,7 @@ internal sealed class SimulatedBackup(World world, SimulatedCluster cluster)
         {
             Remark = remark => _remarks.Add($"    {world.Now.TotalSeconds,8:0.000} {remark}"),
         };
-        _following = new LogFollower(source, _writer, new FollowOptions(options) { BaseEvery = BaseEvery }, LogEvents.RingIn)
+        _following = new ArchiveFollower(source, _writer, new FollowOptions(options) { BaseEvery = BaseEvery }, LogEvents.RingIn)
             .Run(CancellationToken.None);
     }
 

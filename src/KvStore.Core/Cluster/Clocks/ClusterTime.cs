@@ -36,10 +36,11 @@ internal sealed record ClusterTime
     public int Clocks { get; private init; } = 1;
 
     /// <summary>The last reading of each member, whether or not it can be reached now.</summary>
-    private ImmutableDictionary<NodeId, ClockReading> Readings { get; init; } = ImmutableDictionary<NodeId, ClockReading>.Empty;
+    private ImmutableDictionary<NodeId, RemoteClockReading> Readings { get; init; } =
+        ImmutableDictionary<NodeId, RemoteClockReading>.Empty;
 
     /// <summary>A wall clock outside of these bounds is outvoted.</summary>
-    private ClockReading? Median { get; init; }
+    private RemoteClockReading? Median { get; init; }
 
     private long Allowed => State == ClockState.Ok ? Tolerance : Tolerance / 2;
 
@@ -59,7 +60,7 @@ internal sealed record ClusterTime
         if (stamp is null) return Knows(peer) ? this with { Readings = Readings.Remove(peer) } : this;
         // An echo from the future belongs to a request of an earlier process of this node.
         if (stamp.Echo is not { } askedAt || askedAt > now) return this;
-        var reading = ClockReading.Of(stamp.Wall, askedAt, now);
+        var reading = RemoteClockReading.Of(stamp.Wall, askedAt, now);
         return this with
         {
             Readings = Readings.SetItem(peer, Readings.TryGetValue(peer, out var known) ? known.Refine(reading) : reading),
@@ -103,14 +104,14 @@ internal sealed record ClusterTime
         return new MajorityTime { Reached = now + offsets[Math.Max(0, known - needed)] };
     }
 
-    private static ClockReading MedianOf(List<ClockReading> others, long now)
+    private static RemoteClockReading MedianOf(List<RemoteClockReading> others, long now)
     {
         var majority = (others.Count + 1) / 2 + 1;
         var low = others.Select(other => other.Low).OrderDescending().ElementAt(majority - 1);
-        return new ClockReading(low, others.Select(other => other.High).Order().ElementAt(majority - 1), now);
+        return new RemoteClockReading(low, others.Select(other => other.High).Order().ElementAt(majority - 1), now);
     }
 
-    private ClockReading? KeptCorrection(List<ClockReading> others, long wall, long now) =>
+    private RemoteClockReading? KeptCorrection(List<RemoteClockReading> others, long wall, long now) =>
         Correct(wall, now) == wall || (others is [var only] && Math.Abs(only.OffsetOf(wall, now)) <= Allowed) ? null : Median;
 }
 

@@ -32,7 +32,7 @@ internal sealed class Subscribers(PubSubHub hub, long maxBytes, Func<Rights, Pub
     {
         if (session.Subscriptions is not { } own)
         {
-            own = session.Subscriptions = new Subscriptions();
+            own = session.Subscriptions = new ChannelSubscriptions();
             var allowed = session.Login.Require(rights => AreAllowed(own, rights));
             session.AddCleanup(allowed.Dispose);
             session.AddCleanup(() => RemoveAll(session));
@@ -107,7 +107,7 @@ internal sealed class Subscribers(PubSubHub hub, long maxBytes, Func<Rights, Pub
         return accepted;
     }
 
-    private bool AreAllowed(Subscriptions own, Rights rights)
+    private bool AreAllowed(ChannelSubscriptions own, Rights rights)
     {
         lock (_lock)
             return Enum.GetValues<TopicKind>().All(kind => own[kind].All(topic => ChannelRights.MaySubscribe(rights, topic)));

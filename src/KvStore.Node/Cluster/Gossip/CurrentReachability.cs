@@ -22,7 +22,11 @@ public sealed class CurrentReachability
         set => _absent = value;
     }
 
-    public bool IsReachable(NodeId node) => _current.IsReachable(node);
+    /// <summary>Whether the failure detector considers a node alive. Its link may still be closed.</summary>
+    public bool IsReachable(NodeId node) => IsUnsuspected(node);
+
+    /// <summary>The same as <see cref="IsReachable"/>, whose name is public and elsewhere also implies an open link.</summary>
+    internal bool IsUnsuspected(NodeId node) => _current.IsReachable(node);
 
     internal void Publish(Reachability opinion) => _current = opinion;
 }

@@ -61,5 +61,5 @@ internal record ClusterContext(
     public StorageHealth HealthForClients => Peers.Health.IsCutOff ? StorageHealth.CutOff : Disk.Health;
 
     /// <summary>Whether a node is this one, or is linked and not suspected by the failure detector.</summary>
-    public bool IsReachable(NodeId node) => node == Settings.Id || (Peers.IsLinked(node) && Reachability.IsReachable(node));
+    public bool IsReachable(NodeId node) => node == Settings.Id || (Peers.IsLinked(node) && Reachability.IsUnsuspected(node));
 }

@@ -163,7 +163,7 @@ internal sealed class ClusterJoinActor : ReceiveActor, IWithTimers
     private IEnumerable<NodeId> NodesOf(IEnumerable<Member> members) =>
         members.Select(member => _node.Peers.NodeAt(member.Address)).OfType<NodeId>();
 
-    private bool IsReachable(NodeId node) => _node.Peers.IsLinked(node) && _node.Reachability.IsReachable(node);
+    private bool IsReachable(NodeId node) => _node.Peers.IsLinked(node) && _node.Reachability.IsUnsuspected(node);
 
     private void Do(Action step)
     {

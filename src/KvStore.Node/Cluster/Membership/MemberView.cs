@@ -13,11 +13,12 @@ internal sealed class MemberView(RingOwnerContext context, RingLog rings)
 {
     public NodeId Self => context.Self.Id;
 
-    public bool IsReachable(NodeId node) => node == Self || context.Reachability.IsReachable(node);
+    /// <summary>Whether the failure detector considers a node alive. Its link may still be closed.</summary>
+    public bool IsUnsuspected(NodeId node) => node == Self || context.Reachability.IsUnsuspected(node);
 
     /// <summary>Returns whether a member is reachable. One that an operator has declared lost never counts as live.</summary>
     public bool IsLive(NodeId node) =>
-        rings.Current?.Member(node) is { Status: not RingMemberStatus.Removing } && IsReachable(node);
+        rings.Current?.Member(node) is { Status: not RingMemberStatus.Removing } && IsUnsuspected(node);
 
     public NodeDescription? DescriptionOf(NodeId node) => context.Descriptions.Of(node);
 

@@ -89,7 +89,7 @@ internal sealed class AutomaticMembership(
     }
 
     /// <summary>With manual membership, a node that has not gossiped yet must not be replaced at once.</summary>
-    private NodeDescription? DescriptionOf(NodeId node) => !members.IsReachable(node)
+    private NodeDescription? DescriptionOf(NodeId node) => !members.IsUnsuspected(node)
         ? null
         : context.Descriptions.Of(node) ?? (_wasAutomatic ? null : NodeDescription.None);
 }

@@ -76,7 +76,7 @@ internal sealed class AutomaticRingChanges(
         var effects = new List<MoveEffect>();
         moves.Observe(clock.MonotonicClock, context.LongestRoundTrip());
         moves.MayEnd = rings.Current is { } ring && RingSteps.CanSettle(ring)
-            && StalledChange.MayEnd(ring, node => !members.IsReachable(node), members.DescriptionOf);
+            && StalledChange.MayEnd(ring, node => !members.IsUnsuspected(node), members.DescriptionOf);
         step(effects);
         foreach (var effect in effects) Perform(effect);
     }

@@ -28,7 +28,7 @@ internal sealed class RingCommandHandler(
 {
     private const int MaxLostPauses = 2;
 
-    private readonly StagedChanges _staged = new(members.IsReachable);
+    private readonly StagedChanges _staged = new(members.IsUnsuspected);
 
     /// <summary>The disks of the nodes whose join is staged. Each of their repeated requests renews it.</summary>
     private readonly Dictionary<NodeId, DiskUse> _joinerDisks = [];
@@ -174,7 +174,7 @@ internal sealed class RingCommandHandler(
         else if (ring.Member(members.Self) is not { Stays: true }) requester.Tell(ReplyOf(null));
         else if (RingPlanner.Plan(ring, [new RingChange.Leave(members.Self)], partitionBytes: null, out var plan) is { } refusal)
             requester.Tell(ReplyOf(refusal));
-        else if ((MembershipGuards.ForbidsLeaving(plan!, members.IsReachable) ?? FillsDisk(plan!)) is { } objection)
+        else if ((MembershipGuards.ForbidsLeaving(plan!, members.IsUnsuspected) ?? FillsDisk(plan!)) is { } objection)
             requester.Tell(Refused(
                 $"This node does not leave: {objection} Nothing was changed. "
                 + $"To decide yourself, run kv leave {members.Self.Short()} and kv plan."));

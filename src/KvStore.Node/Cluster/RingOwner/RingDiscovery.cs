@@ -54,7 +54,7 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
     public void QueryUnreachable(Ring ring)
     {
         var unreachable =
-            ring.Members.Where(member => member.Id != context.Self.Id && !context.Reachability.IsReachable(member.Id)).ToList();
+            ring.Members.Where(member => member.Id != context.Self.Id && !context.Reachability.IsUnsuspected(member.Id)).ToList();
         _unreachableTicks = unreachable.Count == 0 ? 0 : _unreachableTicks + 1;
         if (_unreachableTicks <= TicksBeforeQuery) return;
         RequestRing(context.Routes.RingAt(unreachable[_unreachableTicks % unreachable.Count].Address), ring.Epoch);

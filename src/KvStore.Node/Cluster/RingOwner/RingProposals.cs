@@ -122,7 +122,7 @@ internal sealed class RingProposals(
     {
         Abandon();
         var ring = rings.Current!;
-        var reachable = ring.Voters().Count(members.IsReachable);
+        var reachable = ring.Voters().Count(members.IsUnsuspected);
         _operator?.Requester.Tell(
             new RingCommands.Answered(RingCommands.Outcome.Unknown, RingRefusalMessages.Undecided(ring, reachable), Epoch));
         _operator = null;

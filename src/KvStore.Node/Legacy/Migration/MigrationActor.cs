@@ -108,7 +108,7 @@ internal sealed class MigrationActor : ReceiveActor, IWithTimers
     private void Continue()
     {
         var (ring, requests) = (Ring, _context.Requests);
-        var first = ring.Members.First(member => member.Id == requests.Self || requests.Reachability.IsReachable(member.Id));
+        var first = ring.Members.First(member => member.Id == requests.Self || requests.Reachability.IsUnsuspected(member.Id));
         if (!ring.IsMigrating || first.Id != requests.Self) return;
         if (_done.Count == ring.PartitionCount || !ring.Buckets.HasStrong)
         {

@@ -48,7 +48,7 @@ internal sealed class DecisionsActor : ReceiveActor, IWithTimers
     {
         var (requests, ring) = (_context.Requests, _context.Requests.Ring);
         _review = DecisionReview.Begin(
-            ring, node => node == requests.Self || requests.Reachability.IsReachable(node), _waiting, _firstInAbsence);
+            ring, node => node == requests.Self || requests.Reachability.IsUnsuspected(node), _waiting, _firstInAbsence);
         _waiting.Clear();
         if (_review is null) return;
         _round = _context.Disk.NextLife();

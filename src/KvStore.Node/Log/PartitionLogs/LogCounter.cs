@@ -64,7 +64,7 @@ internal sealed class LogCounter(LogContext context, PartitionId partition, IAct
     {
         if (reply.Tag != _awaited) return false;
         Schedule(PartitionRequests.ReplyIn(reply.Answer) is { } bytes && CountJournal.ReadReply(bytes)
-            ? ShortestPause + context.Disk.Pace.Take(BackgroundWork.Scan, JournalTotals.PageBytes)
+            ? ShortestPause + context.Disk.Pace.Take(PacedWork.Scan, JournalTotals.PageBytes)
             : RetryAfter);
         return true;
     }

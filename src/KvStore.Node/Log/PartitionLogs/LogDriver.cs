@@ -89,7 +89,7 @@ internal sealed class LogDriver : IHostedPart
             Messages = shard.Messages,
         };
         // Reachability comes from gossip, not from link state, so that a reconnecting link does not fail requests.
-        _isReachable = node => node == requests.Self || requests.Reachability.IsReachable(node);
+        _isReachable = node => node == requests.Self || requests.Reachability.IsUnsuspected(node);
         _isFull = node => requests.Peers.Health.Slow.GetValueOrDefault(node) == SlowReason.DiskFull;
         _repairs = new LogRepairs(shard, partition);
         _random = requests.Self.Low ^ (ulong)scheduler.Now.UtcTicks ^ ((ulong)partition.Value << 48);

@@ -45,7 +45,7 @@ internal static class EmptyCatalogue
         }
         return needed == 0;
 
-        bool IsPeer(NodeId node) => node != context.Self && context.Reachability.IsReachable(node);
+        bool IsPeer(NodeId node) => node != context.Self && context.Reachability.IsUnsuspected(node);
     }
 
     private static CallReply Done(params byte[] fields) => new((byte[])[(byte)CallOutcome.Done, .. fields]);

@@ -127,7 +127,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 
     private void Begin()
     {
-        while (_schedule.TakeDue(Now, _reachability.IsReachable) is { } pair)
+        while (_schedule.TakeDue(Now, _reachability.IsUnsuspected) is { } pair)
             _replicas.Tell(new ReplicaExchanges.Start(pair.Partition, pair.Peer, _firstSession + ++_sessions));
     }
 

@@ -17,10 +17,10 @@ internal static class PartTransfer
     /// Calls back once each part that is stored now has reached the peer or has ended here. After a failure it does not, and the
     /// exchange or stream times out.
     /// </summary>
-    public static void SendPartsFirst(this IReplicaHost host, NodeId peer, Action then) =>
+    public static void SendPartsFirst(this IUpkeepRequests host, NodeId peer, Action then) =>
         SendNext(host, peer, new Queue<PreparedPart>(host.Replica.Reserved.Parts.All), then);
 
-    private static void SendNext(IReplicaHost host, NodeId peer, Queue<PreparedPart> left, Action then)
+    private static void SendNext(IUpkeepRequests host, NodeId peer, Queue<PreparedPart> left, Action then)
     {
         while (left.TryDequeue(out var part))
         {

@@ -15,7 +15,7 @@ namespace KvStore.Node.AntiEntropy;
 /// Performs the effects of one replica's <see cref="IncarnationClosing"/>, and answers the questions of other primaries. Owned by
 /// that replica; not thread-safe.
 /// </summary>
-internal sealed class ReplicaClosing(IReplicaHost host, AntiEntropySettings settings, CurrentRing ring)
+internal sealed class ReplicaClosing(IUpkeepRequests host, AntiEntropySettings settings, CurrentRing ring)
 {
     private IncarnationClosing? _closing;
 

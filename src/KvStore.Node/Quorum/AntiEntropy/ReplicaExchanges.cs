@@ -15,7 +15,7 @@ namespace KvStore.Node.AntiEntropy;
 /// Runs one replica's exchanges, as initiator and as responder, by performing the effects of <see cref="ExchangeSession"/> and
 /// <see cref="ExchangeResponder"/>. Owned by the replica whose hash tree they compare; not thread-safe.
 /// </summary>
-internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings settings, Peers? peers = null)
+internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings settings, Peers? peers = null)
 {
     private const int MaxResponding = 16;
 
@@ -23,7 +23,7 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
     private readonly Dictionary<(NodeId From, ulong Session), Side> _responding = [];
 
     /// <summary>Exchanges yield to the streams of a fill.</summary>
-    public ReplicaFill? Fill { get; init; }
+    public FillWriter? Fill { get; init; }
 
     /// <summary>Learns of the exchanges that this replica begins and completes.</summary>
     public ReplicaClosing? Closing { get; init; }
@@ -161,7 +161,7 @@ internal sealed class ReplicaExchanges(IReplicaHost host, AntiEntropySettings se
     /// <summary>Continues the exchange with the states that it is about to send, once the node's pace allows them.</summary>
     private void SendPaced(Side side, IReadOnlyList<KeyState>? states)
     {
-        var delay = host.Pace.Take(BackgroundWork.Transfer, states?.Sum(StateBatchLimit.SizeOf) ?? 0);
+        var delay = host.Pace.Take(PacedWork.Transfer, states?.Sum(StateBatchLimit.SizeOf) ?? 0);
         // One message to another site takes many reads, and the peer's timeout covers them all.
         side.PacedFor += delay;
         if (delay == TimeSpan.Zero || side.PacedFor >= settings.Timeout / 2) Continue();

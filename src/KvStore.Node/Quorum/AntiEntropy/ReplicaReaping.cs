@@ -20,7 +20,7 @@ namespace KvStore.Node.AntiEntropy;
 /// adds missing entries after the start and once in <see cref="ScanEvery"/>; (3) no round is started or responded to while
 /// removals wait for the disk, so the slowest primary sets the pace.</para>
 /// </summary>
-internal sealed class ReplicaReaping(IReplicaHost host, AntiEntropySettings settings)
+internal sealed class ReplicaReaping(IUpkeepRequests host, AntiEntropySettings settings)
 {
     private static readonly TimeSpan ScanEvery = TimeSpan.FromHours(24);
 

@@ -21,7 +21,7 @@ namespace KvStore.Node.AntiEntropy;
 /// beyond <see cref="MaxWaiting"/>, and those lost in a restart, are left to <c>CleanupActor</c>. The replica enforces the
 /// second invariant when the drop runs.</para>
 /// </summary>
-internal sealed class ReplicaRetirement(IReplicaHost host, AntiEntropySettings settings)
+internal sealed class ReplicaRetirement(IUpkeepRequests host, AntiEntropySettings settings)
 {
     private const int MaxWaiting = 100_000;
     private static readonly TimeSpan PushBudget = TimeSpan.FromSeconds(5);

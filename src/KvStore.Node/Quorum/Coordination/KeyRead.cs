@@ -17,7 +17,7 @@ namespace KvStore.Node.Coordination;
 /// <summary>
 /// Reads one key before a batch runs. The result is the merged state of R complete primaries or, if fewer are reachable, of a
 /// sloppy quorum where the bucket allows one. There is no read repair, because the batch's change is sent to every primary. Owned
-/// by a <see cref="BatchRead"/>.
+/// by a <see cref="CommandReadPhase"/>.
 /// <para>
 /// After a failover, R replies may not settle whether a repeated command has run (<see cref="EarlierAttempts"/>). The read then
 /// waits briefly for the other healthy primaries, as it does for <see cref="CommandBatch.ReadsAllPrimaries"/>.
@@ -133,7 +133,7 @@ internal sealed class KeyRead(
             node => witnesses.Exists(witness => witness.Node == node) || !IsAwaited(node));
     }
 
-    private bool IsAwaited(NodeId primary) => Node.IsReachable(primary) && !Node.IsSlow(primary);
+    private bool IsAwaited(NodeId primary) => Node.IsRoutable(primary) && !Node.IsSlow(primary);
 
     private void AddStates(List<SiblingSet> states)
     {

@@ -22,7 +22,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// Runs one batch: reads from R primaries if necessary (<see cref="BatchRead"/>), has the local replica run the commands,
+/// Runs one batch: reads from R primaries if necessary (<see cref="CommandReadPhase"/>), has the local replica run the commands,
 /// replicates the change, and replies to all callers after W acknowledgments.
 /// <para>Where it may, it skips the read and sends a <see cref="ConditionalChange"/>. It reads and runs the commands again only
 /// if that write ends as not done, which means that no node stores it.</para>
@@ -33,7 +33,7 @@ internal sealed class QuorumBatch : WriteDriver
     private readonly CommandBatch _batch;
     private readonly IActorRef _leader;
     private readonly bool _reads;
-    private BatchRead? _read;
+    private CommandReadPhase? _read;
     private BatchMemory? _memory;
 
     /// <summary>The charges that last until every primary has the change, so that the slowest gathers no backlog.</summary>
@@ -191,12 +191,12 @@ internal sealed class QuorumBatch : WriteDriver
     {
         _confirmedAt = Now;
         _memory ??= BatchMemory.Of(_batch, Node.Memory);
-        var quorum = NeedsMajority ? MajorityRule.ForRead(Quorum, PreferenceList.Primaries.Count(Node.IsReachable)) : Quorum;
-        _read = new BatchRead(Node, PreferenceList, quorum, _batch, Self, Owner.Outbox, _memory);
+        var quorum = NeedsMajority ? MajorityRule.ForRead(Quorum, PreferenceList.Primaries.Count(Node.IsRoutable)) : Quorum;
+        _read = new CommandReadPhase(Node, PreferenceList, quorum, _batch, Self, Owner.Outbox, _memory);
         ContinueRead(_read);
     }
 
-    private void ContinueRead(BatchRead read)
+    private void ContinueRead(CommandReadPhase read)
     {
         if (Mandate is { IsRevoked: true })
         {
@@ -218,7 +218,7 @@ internal sealed class QuorumBatch : WriteDriver
     {
         if (failure != CommandFailure.TooFewPrimaries || !NeedsMajority) return failure;
         // The origin waits for links to reconnect, and then gives up the term.
-        var isCutOff = !new PartitionView(PreferenceList, Node.IsReachable, Node.IsSlow, Now).ReachesMajority;
+        var isCutOff = !new PartitionView(PreferenceList, Node.IsRoutable, Node.IsSlow, Now).ReachesMajority;
         // Such a call would have succeeded in a batch of its own.
         var hasAvailableCall = _batch.Calls.Any(static call => !call.Function.NeedsMajority);
         return isCutOff || hasAvailableCall ? CommandFailure.Unreachable : failure;

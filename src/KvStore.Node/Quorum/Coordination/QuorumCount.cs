@@ -28,7 +28,7 @@ internal sealed class QuorumCount : ReceiveActor, IWithTimers
     public QuorumCount(RequestContext context, BucketDefinition bucket, CountKeys request, IActorRef client)
     {
         (_context, _request, _client) = (context, request, client);
-        var isAsked = request.RequiredMembers is { } members ? members.Contains : context.Reaches;
+        var isAsked = request.RequiredMembers is { } members ? members.Contains : context.IsRoutable;
         _operation = new CountOperation(() => context.Ring, bucket.Quorum, request.IsEstimate, isAsked, request.Among)
         {
             NeedsEveryPrimary = request.RequiredMembers is not null,

@@ -29,7 +29,7 @@ internal sealed class QuorumList : ReceiveActor, IWithTimers
         RequestContext context, PreferenceList preferenceList, int partitionCount, BucketDefinition bucket, Listing listing)
     {
         (_context, _preferenceList, _request, _client) = (context, preferenceList, listing.Request, listing.Client);
-        _operation = new ListOperation(preferenceList, bucket, partitionCount, bucket.Quorum, context.IsReachable);
+        _operation = new ListOperation(preferenceList, bucket, partitionCount, bucket.Quorum, context.IsRoutable);
         Receive<ReplicaProtocol.ReplicaListed>(m => Do(() => _operation.OnPage(m.Node, m.Page, _effects)));
         Receive<ReplicaProtocol.ReplicaRefused>(m => Do(() => OnRefused(m)));
         Receive<CurrentRing.RingChanged>(m => Do(() => OnRing(m.Ring)));

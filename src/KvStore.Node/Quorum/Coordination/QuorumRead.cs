@@ -2,7 +2,7 @@ using KvStore.Node.Calls;
 
 namespace KvStore.Node.Coordination;
 
-/// <summary>Runs a plain read that cannot join a <see cref="ReadBatch"/>. It holds a request slot until it ends.</summary>
+/// <summary>Runs a plain read that cannot join a <see cref="QuorumReadBatch"/>. It holds a request slot until it ends.</summary>
 internal sealed class QuorumRead(ClientRead read, RequestCapacity slots) : QuorumRequest
 {
     public override void OnStart()

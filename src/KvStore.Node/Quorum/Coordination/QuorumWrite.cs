@@ -19,8 +19,8 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// Coordinates one plain write of a <see cref="WriteBatch"/>, with its <see cref="OverwriteCheck"/>. A conditional write reads
-/// and starts again only if it ends as not done, which means that no node stores it.
+/// Coordinates one plain write of a <see cref="QuorumWriteBatch"/>, with its <see cref="OverwriteCheck"/>. A conditional write
+/// reads and starts again only if it ends as not done, which means that no node stores it.
 /// </summary>
 internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, QuorumWrite.Write write, TimeSpan deadline)
     : WriteDriver(preferenceList, quorum)
@@ -125,7 +125,7 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
     private OverwriteCheck ChooseCheck()
     {
         if (!WriteRequest.Overwrites(Put.Mode, write.Bucket.Conflicts)) return OverwriteCheck.None;
-        var view = new PartitionView(PreferenceList, Node.Reaches, Node.IsSlow, Now);
+        var view = new PartitionView(PreferenceList, Node.IsRoutable, Node.IsSlow, Now);
         return OverwriteChecks.Choose(view, Quorum, hasTerm: Mandate is not null, Owner.IsHealthy(PreferenceList));
     }
 

@@ -38,7 +38,7 @@ internal sealed class ReadBeforeWrite(
     /// <inheritdoc cref="OverwriteRead.Versions"/>
     public SiblingSet? Versions => _overwrite?.Versions;
 
-    private PartitionView View => new(preferenceList, context.Reaches, context.IsSlow, context.Alarms.Now);
+    private PartitionView View => new(preferenceList, context.IsRoutable, context.IsSlow, context.Alarms.Now);
 
     /// <param name="earlier">The attempts to search for, or null.</param>
     /// <param name="quorum">The write's quorum.</param>

@@ -157,7 +157,7 @@ internal abstract class ReadDriver(RequestContext context, PreferenceList prefer
             IsSlow = context.IsSlow,
             Distances = context.Peers.Distances,
         };
-        (Self, _operation) = (self, new GetOperation(PreferenceList, quorum, context.Reaches, options));
+        (Self, _operation) = (self, new GetOperation(PreferenceList, quorum, context.IsRoutable, options));
         _effects.Clear();
     }
 

@@ -18,7 +18,7 @@ internal sealed class TermCheckDriver(RequestContext context, PreferenceList pre
 
     public void Start()
     {
-        foreach (var node in _check.Others.Where(context.IsReachable))
+        foreach (var node in _check.Others.Where(context.IsRoutable))
             context.ReplicasOf(node).Tell(new LeaderProtocol.PromiseTerm(preferenceList.Partition, mandate.Term), self);
         Review();
     }
@@ -45,7 +45,7 @@ internal sealed class TermCheckDriver(RequestContext context, PreferenceList pre
     /// <summary>Stops waiting for unreachable primaries. A silent network failure sends no refusal.</summary>
     private void Review()
     {
-        foreach (var node in _check.Others.Where(node => !context.IsReachable(node))) _check.OnRefused(node);
+        foreach (var node in _check.Others.Where(node => !context.IsRoutable(node))) _check.OnRefused(node);
         context.Alarms.Set(ref _review, context.Timeouts.SlowNode, self);
     }
 }

@@ -20,7 +20,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// An entry of a <see cref="WriteBatch"/> that runs a quorum write. While all goes well, it only counts acknowledgments
+/// An entry of a <see cref="QuorumWriteBatch"/> that runs a quorum write. While all goes well, it only counts acknowledgments
 /// (<see cref="WriteCount"/>). Otherwise it passes replica replies, ring changes and timeouts to a <see cref="PutOperation"/>,
 /// and performs the resulting effects in order. A subclass supplies the data to write and replies to the clients.
 /// </summary>
@@ -48,7 +48,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     /// <summary>The preference list with which the write starts.</summary>
     public PreferenceList PreferenceList { get; protected set; } = preferenceList;
 
-    protected WriteBatch Owner { get; private set; } = null!;
+    protected QuorumWriteBatch Owner { get; private set; } = null!;
 
     protected TimeSpan Now => Owner.Now;
 
@@ -84,7 +84,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     /// <summary>The deadline of the client's attempt.</summary>
     protected virtual TimeSpan StartBy => Deadline;
 
-    public void Join(WriteBatch owner, int index) => (Owner, Index) = (owner, index);
+    public void Join(QuorumWriteBatch owner, int index) => (Owner, Index) = (owner, index);
 
     public abstract void OnStart();
 
@@ -196,7 +196,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
     }
 
     private Tracking BeginTracking() => _tracking = new Tracking(
-        new PutOperation(Node.Self, PreferenceList, quorum, Node.Reaches, Deadline - Now, ReplicaTimeout)
+        new PutOperation(Node.Self, PreferenceList, quorum, Node.IsRoutable, Deadline - Now, ReplicaTimeout)
         {
             PrimariesFirst = PrimariesFirst,
             OnlyReads = OnlyReads,

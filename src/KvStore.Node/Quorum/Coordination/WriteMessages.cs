@@ -13,8 +13,8 @@ using KvStore.Wire;
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// Combines what the counted entries of a <see cref="WriteBatch"/> send in one pass: one message for each kind of write to the
-/// local replicas, and one to each peer. Their replies have negative tags. Owned by the batch.
+/// Combines what the counted entries of a <see cref="QuorumWriteBatch"/> send in one pass: one message for each kind of write to
+/// the local replicas, and one to each peer. Their replies have negative tags. Owned by the batch.
 /// </summary>
 internal sealed class WriteMessages(RequestContext context, IActorRef self, MessageBatcher outbox, int entries)
 {

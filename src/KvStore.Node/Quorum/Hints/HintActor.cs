@@ -172,7 +172,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     private void OnGranted(NodeProtocol.HintQuota quota)
     {
         _quotaRequestedAt.Remove(quota.From);
-        _table.OnGranted(quota.From, quota.Hints, quota.Bytes, _context.Ring, _context.Reachability.IsReachable, _effects);
+        _table.OnGranted(quota.From, quota.Hints, quota.Bytes, _context.Ring, _context.Reachability.IsUnsuspected, _effects);
         Perform();
     }
 
@@ -202,7 +202,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     {
         if (!IsReady) return;
         _table.Distances = _context.Peers.Distances;
-        _table.OnTick(Now, _context.Ring, _context.Reachability.IsReachable, _effects);
+        _table.OnTick(Now, _context.Ring, _context.Reachability.IsUnsuspected, _effects);
         Perform();
     }
 

@@ -52,7 +52,7 @@ internal sealed class PartitionLeader : IHostedPart
         _start = start;
         Self = slot.Address;
         _slots = context.LeaderCapacity.NewShare();
-        _isReachable = context.Reaches;
+        _isReachable = context.IsRoutable;
         _clock = () => context.Alarms.Now;
         _termless = new TermlessBatchScheduler(context.Self);
     }

@@ -15,7 +15,7 @@ namespace KvStore.Node.Replication;
 /// Serves other nodes' fetches of large objects. Each fetch reads from an engine snapshot, so the object can keep changing
 /// meanwhile. Owned by one replica; not thread-safe.
 /// </summary>
-internal sealed class CellSources(IReplicaHost host, LsmStore store)
+internal sealed class CellSources(IUpkeepRequests host, LsmStore store)
 {
     private const int MaxSnapshots = 32 * ReplicaFetches.MaxConcurrent;
 

@@ -27,7 +27,7 @@ namespace KvStore.Node.Replication;
 /// <param name="record">The key under which the counts are saved at shutdown.</param>
 /// <param name="write">Writes a record, in order with the replica's other writes.</param>
 internal sealed class PartitionCounts(
-    ReplicaContext context, PartitionId partition, ReplicaSlot slot, byte[] record, Action<StorageProtocol.DataWrite> write)
+    ReplicaContext context, PartitionId partition, ReplicaShardView slot, byte[] record, Action<StorageProtocol.DataWrite> write)
 {
     /// <summary>The maximum number of queries that wait for a recount. Beyond it, the oldest is rejected.</summary>
     private const int MaxWaiting = 256;

@@ -11,7 +11,7 @@ namespace KvStore.Node.Replication;
 /// <para>Invariants: (1) an id is a serial number followed by the call's index in the table, so an ended call's id does not match
 /// the call that takes its place; (2) a call is completed at most once.</para>
 /// </summary>
-internal sealed class ReplicaCalls(ReplicaSlot slot)
+internal sealed class ReplicaCalls(ReplicaShardView slot)
 {
     private const int IndexBits = 24;
 

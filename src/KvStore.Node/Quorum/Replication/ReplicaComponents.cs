@@ -12,7 +12,8 @@ namespace KvStore.Node.Replication;
 /// <summary>Creates and connects the components of one replica. Owned by a <see cref="ReplicaServer"/>.</summary>
 internal sealed class ReplicaComponents
 {
-    public ReplicaComponents(ReplicaContext context, ReplicaSlot slot, ActorSystem system, IActorRef parent, ILoggingAdapter log)
+    public ReplicaComponents(
+        ReplicaContext context, ReplicaShardView slot, ActorSystem system, IActorRef parent, ILoggingAdapter log)
     {
         var partition = slot.Address.Partition;
         var events = system.EventStream;
@@ -27,9 +28,9 @@ internal sealed class ReplicaComponents
         Names = new NameIndex(context, partition, Disk.Send, Disk.ReadNames, (records, done) => Host!.Write(records, done));
         Driver = new ReplicaDriver(context, slot, Disk, Counts, Names, Calls, clock, Session.BeginFetch, log);
         Reporter = new ReplicaReporter(partition, context.Disk, parent, events);
-        var owner = new ReplicaHost.Owner(slot.Address, slot.Timers, events, Session.Perform, Session.WhenOpen);
-        Host = new ReplicaHost(context, partition, Driver, Disk, Calls, owner);
-        Fill = new ReplicaFill(context, partition, Driver, Calls, Counts, Names);
+        var owner = new UpkeepRequests.Owner(slot.Address, slot.Timers, events, Session.Perform, Session.WhenOpen);
+        Host = new UpkeepRequests(context, partition, Driver, Disk, Calls, owner);
+        Fill = new FillWriter(context, partition, Driver, Calls, Counts, Names);
         Closing = new ReplicaClosing(Host, context.Settings.AntiEntropy, context.Current);
         Exchanges = new ReplicaExchanges(Host, context.Settings.AntiEntropy, context.Peers) { Fill = Fill, Closing = Closing };
         Reaping = new ReplicaReaping(Host, context.Settings.AntiEntropy) { Closing = Closing };
@@ -43,7 +44,7 @@ internal sealed class ReplicaComponents
 
     public PartitionId Partition { get; }
 
-    public ReplicaSlot Slot { get; }
+    public ReplicaShardView Slot { get; }
 
     public ReplicaSession Session { get; }
 
@@ -61,7 +62,7 @@ internal sealed class ReplicaComponents
 
     public ReplicaReporter Reporter { get; }
 
-    public ReplicaHost Host { get; }
+    public UpkeepRequests Host { get; }
 
     public ReplicaExchanges Exchanges { get; }
 
@@ -73,7 +74,7 @@ internal sealed class ReplicaComponents
 
     public ReplicaFetches Fetches { get; }
 
-    public ReplicaFill Fill { get; }
+    public FillWriter Fill { get; }
 
     public CellSources Sources { get; }
 

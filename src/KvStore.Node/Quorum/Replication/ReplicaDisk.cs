@@ -23,7 +23,7 @@ namespace KvStore.Node.Replication;
 /// new session, which ignores replies to the previous one; (3) a synced metadata write (an incarnation, a lease of dot counters
 /// or a fence) either becomes durable or is written again in the next session.</para>
 /// </summary>
-internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition, ReplicaSlot slot)
+internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition, ReplicaShardView slot)
 {
     /// <summary>
     /// A placeholder for the keys in unreadable blocks, whose names are unknown. No client can write it, because its bucket is

@@ -31,7 +31,7 @@ namespace KvStore.Node.Replication;
 /// <param name="beginFetch">Starts the fetch of a large object.</param>
 /// <param name="log">The shard's log.</param>
 internal sealed class ReplicaDriver(
-    ReplicaContext context, ReplicaSlot slot, ReplicaDisk disk, PartitionCounts counts, NameIndex names, ReplicaCalls calls,
+    ReplicaContext context, ReplicaShardView slot, ReplicaDisk disk, PartitionCounts counts, NameIndex names, ReplicaCalls calls,
     PartitionClock clock, Action<CellFetch> beginFetch, ILoggingAdapter log)
 {
     private readonly StoreReports _reports = new(context.Announcements);

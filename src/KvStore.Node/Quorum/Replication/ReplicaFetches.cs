@@ -17,7 +17,7 @@ namespace KvStore.Node.Replication;
 /// <param name="self">Receives the sources' replies, <see cref="Tagged"/> with negative numbers.</param>
 /// <param name="write">Writes pages, and calls back when they are readable.</param>
 internal sealed class ReplicaFetches(
-    IReplicaHost host, ReplicaContext context, IActorRef self, Action<BucketKey, PageBatch, Action> write)
+    IUpkeepRequests host, ReplicaContext context, IActorRef self, Action<BucketKey, PageBatch, Action> write)
 {
     public const int MaxConcurrent = 8;
 

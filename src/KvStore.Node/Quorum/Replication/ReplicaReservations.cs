@@ -10,7 +10,7 @@ namespace KvStore.Node.Replication;
 /// <summary>
 /// Reports a replica's overdue reservations, and ends those whose decision it learns. Owned by one replica; not thread-safe.
 /// </summary>
-internal sealed class ReplicaReservations(IReplicaHost host, ReplicaContext context, IActorRef self)
+internal sealed class ReplicaReservations(IUpkeepRequests host, ReplicaContext context, IActorRef self)
 {
     private HeldParts Parts => host.Replica.Reserved.Parts;
 

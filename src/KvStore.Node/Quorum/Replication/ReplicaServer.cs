@@ -30,7 +30,7 @@ internal sealed class ReplicaServer : IHostedPart
 
     public ReplicaRequests Requests { get; }
 
-    public ReplicaSlot Slot => _parts.Slot;
+    public ReplicaShardView Slot => _parts.Slot;
 
     private long WriterId => _parts.Disk.WriterId;
 

@@ -218,7 +218,7 @@ internal sealed class ReplicaShardActor : UntypedActor
     private ReplicaServer StartReplica(PartitionSlot<ReplicaServer> hosted, ReplicaServer? failed)
     {
         // A replica that fails on a worker restarts there, and must not use the shard's pass.
-        var slot = new ReplicaSlot(hosted, failed?.Slot.Pass ?? _pass);
+        var slot = new ReplicaShardView(hosted, failed?.Slot.Pass ?? _pass);
         var replica = new ReplicaServer(_context, new ReplicaComponents(_context, slot, _system, _parent, _log));
         replica.Open();
         return replica;

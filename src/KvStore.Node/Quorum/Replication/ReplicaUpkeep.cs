@@ -49,7 +49,7 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
             case ReplicaProtocol.AdoptOrigins adopt: WhenOpen(() => parts.Retirement.OnAdopt(adopt, sender)); break;
             case Tagged { Tag: < 0 } reply: WhenOpen(() => parts.Fetches.OnAnswer(reply)); break;
             case Tagged reply: parts.Host.OnReply(reply); break;
-            case ReplicaHost.Due due: WhenOpen(due.Action); break;
+            case UpkeepRequests.Due due: WhenOpen(due.Action); break;
             case AntiEntropyActor.ReportIfIncomplete: WhenOpen(parts.Reporter.RepeatIncomplete); break;
         }
     }

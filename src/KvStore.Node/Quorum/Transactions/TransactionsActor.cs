@@ -58,7 +58,7 @@ internal sealed class TransactionsActor : ReceiveActor
         _session = CoordinatorMark.Apply(SessionOf(context.Self, start, number, Now), context.Self, start);
         _steps = new StepSender(RequestSender.OfNode(Context.System, coordinator), Self, _session);
         _decisions = new DecisionSender(context, _steps);
-        _routes = new CommitRoutes(context.Self, context.Reaches, context.IsSlow);
+        _routes = new CommitRoutes(context.Self, context.IsRoutable, context.IsSlow);
         Receive<StepSender.Ended>(_steps.OnEnded);
         Receive<Run>(run => OnRun(run, Sender));
         Receive<AwaitRelease>(OnAwaitRelease);
@@ -198,7 +198,7 @@ internal sealed class TransactionsActor : ReceiveActor
     }
 
     private bool IsCoordinatorRunning(TransactionName name) => _context.Ring.Members.Any(member =>
-        _context.IsReachable(member.Id) && StartOf(member.Id) is { } start && CoordinatorMark.IsOn(name, member.Id, start));
+        _context.IsRoutable(member.Id) && StartOf(member.Id) is { } start && CoordinatorMark.IsOn(name, member.Id, start));
 
     private ulong? StartOf(NodeId node) => node == _context.Self ? _start : _context.Peers.Find(node)?.Start;
 

@@ -83,7 +83,7 @@ internal sealed record RequestContext(
     internal Func<string?> WhyNotServing { get; init; } = static () => null;
 
     /// <summary>Returns what logs in the clients that use Akka.Remote; null until the node has started.</summary>
-    public Func<Clients.ClientAdmission?> Clients { get; init; } = static () => null;
+    public Func<Clients.ClientLogins?> Clients { get; init; } = static () => null;
 
     /// <summary>The cursors of scans, such as HSCAN, over the collections whose leader is this node.</summary>
     internal MemberCursors Cursors { get; } = new();
@@ -130,14 +130,15 @@ internal sealed record RequestContext(
     /// <summary>Tests whether a request to a peer has been unanswered for longer than the replica timeout.</summary>
     public Func<NodeId, bool> IsOverdue { get; private init; } = null!;
 
-    /// <summary><see cref="IsReachable"/> as a delegate, so that requests need not allocate one.</summary>
-    public Func<NodeId, bool> Reaches { get; } =
-        node => node == Peers.Self || (Peers.IsLinkUsable(node) && Reachability.IsReachable(node));
+    /// <summary>
+    /// Tests whether a request may be sent to a node: the failure detector does not suspect it, and its link is open or is still
+    /// being opened for the first time. A delegate, so that requests need not allocate one.
+    /// </summary>
+    public Func<NodeId, bool> IsRoutable { get; } =
+        node => node == Peers.Self || (Peers.IsLinkUsable(node) && Reachability.IsUnsuspected(node));
 
-    public bool IsReachable(NodeId node) => Reaches(node);
-
-    /// <summary>Tests whether a node is reachable and not slow.</summary>
-    public Func<NodeId, bool> IsHealthy => field ??= node => Reaches(node) && !IsSlow(node);
+    /// <summary>Tests whether a node is routable and not slow.</summary>
+    public Func<NodeId, bool> IsHealthy => field ??= node => IsRoutable(node) && !IsSlow(node);
 
     /// <summary>Returns the time to add to a wait for all healthy primaries.</summary>
     public TimeSpan AllowanceForAll(PreferenceList list) =>

@@ -13,7 +13,7 @@ namespace KvStore.Node.Clients;
 /// <para>Each request logs in by itself, because a <c>ClusterClient</c> changes connections without notice. The connection closes
 /// when its latest login is revoked.</para>
 /// </summary>
-internal sealed class ApplicationClient(DirectConnection connection, ClientAdmission admission, ClusterClientService service)
+internal sealed class ApplicationClient(DirectConnection connection, ClientLogins admission, ClusterClientService service)
 {
     private readonly ClientOrigin _origin = ClientOrigin.Of(connection.Channel);
     private CancellationTokenRegistration _revocation;

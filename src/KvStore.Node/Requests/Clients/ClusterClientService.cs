@@ -10,7 +10,7 @@ namespace KvStore.Node.Clients;
 /// The service behind <c>/user/kv/coordinator</c> for <c>ClusterClient</c>. At its address it serves the receptionist,
 /// whose requests are filtered as remote although their sender is a local actor. Thread-safe.
 /// </summary>
-internal sealed class ClusterClientService(IActorRef coordinator, ClusterId cluster, ClientAdmission admission, TextRequests text)
+internal sealed class ClusterClientService(IActorRef coordinator, ClusterId cluster, ClientLogins admission, TextRequests text)
 {
     public IActorRef Address => field ??= new RouterAddress(coordinator, ServeReceptionist);
 

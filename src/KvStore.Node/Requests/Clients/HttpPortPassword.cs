@@ -12,7 +12,7 @@ namespace KvStore.Node.Clients;
 /// <param name="needsCertificate">Whether the HTTP port also requires a client certificate.</param>
 internal sealed class HttpPortPassword(string password, bool isOnLoopback, bool needsCertificate)
 {
-    public LoginPort Port { get; } = new(ClientAdmission.PortName, password, admitsAnonymous: false);
+    public LoginPort Port { get; } = new(ClientLogins.PortName, password, admitsAnonymous: false);
 
     public bool Admits(ClientOrigin origin, ReadOnlySpan<byte> given) =>
         (!isOnLoopback || (origin.Remote is { } remote && IPAddress.IsLoopback(remote.Address)))

@@ -86,7 +86,7 @@ internal sealed class PubSubActor : ReceiveActor, IWithTimers
                let peer = _node.Peers.Find(member.Id)
                where peer is not null
                let isLinked = peer.IsOpen
-               select new PubSubPeer(member.Id, peer.Process, isLinked, isLinked && _node.Reachability.IsReachable(member.Id)),
+               select new PubSubPeer(member.Id, peer.Process, isLinked, isLinked && _node.Reachability.IsUnsuspected(member.Id)),
         ]);
         Send();
     }

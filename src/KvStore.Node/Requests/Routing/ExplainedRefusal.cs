@@ -42,7 +42,7 @@ internal sealed class ExplainedRefusal(IActorRef client, RequestId id, string re
         var (full, writable) = (NodeId.None, 0);
         foreach (var primary in preferenceList.Primaries)
         {
-            if (!context.IsReachable(primary)) continue;
+            if (!context.IsRoutable(primary)) continue;
             if (slow.GetValueOrDefault(primary) == SlowReason.DiskFull) full = primary;
             else writable++;
         }

@@ -52,7 +52,7 @@ internal sealed class PartitionViews
         {
             if (known.Node == node) return known.IsReachable;
         }
-        var isReachable = _context.IsReachable(node);
+        var isReachable = _context.IsRoutable(node);
         if (_known.Count < MaxRemembered) _known.Add((node, isReachable));
         return isReachable;
     }

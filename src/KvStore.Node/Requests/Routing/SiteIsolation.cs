@@ -17,7 +17,7 @@ internal static class SiteIsolation
         if (ring.SiteOf(context.Self) is not { Length: > 0 } site) return null;
         foreach (var member in ring.Members)
         {
-            if (member.Rack != site && context.IsReachable(member.Id) && !silent.Contains(member.Id)) return null;
+            if (member.Rack != site && context.IsRoutable(member.Id) && !silent.Contains(member.Id)) return null;
         }
 
         return $"Site '{site}' reaches no other site, and a write must be stored in two.";
@@ -31,7 +31,7 @@ internal static class SiteIsolation
     /// <summary>Whether it is isolated, and not merely by links that have closed and may be about to reconnect.</summary>
     public static bool IsLasting(RequestContext context) =>
         context.Peers.Health.Silent is { IsEmpty: false } silent && Describe(context) is not null
-        && (silent.Any(context.Reaches) || silent.Count >= context.Peers.Distances.Links.Count);
+        && (silent.Any(context.IsRoutable) || silent.Count >= context.Peers.Distances.Links.Count);
 
     /// <summary>Returns the error for a client's write during a lasting isolation, or null if the request must run.</summary>
     public static string? RefusalOf(RequestContext context, ClientProtocol.ILeaderRequest request)

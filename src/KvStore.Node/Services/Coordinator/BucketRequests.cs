@@ -43,6 +43,6 @@ internal sealed class BucketRequests(RequestContext context, RequestCapacity slo
     public void OnChangeBucket(ClientProtocol.ChangeBucket request, IActorRef client)
     {
         if (slots.IsFull) client.Tell(new ClientProtocol.Busy(request.Request));
-        else children.Start(BucketRequest.Props(context.RingOwner, request, client), "bucket");
+        else children.Start(BucketChangeActor.Props(context.RingOwner, request, client), "bucket");
     }
 }

@@ -102,7 +102,7 @@ internal sealed class LeaderRouting
         var startBy = routed.StartBy ?? _shard.Now + routed.StartTimeLeft;
         var timeLeft = TimeUntil(startBy);
         var leader = routed.Term.Leader;
-        if (leader != _context.Self && _context.IsReachable(leader))
+        if (leader != _context.Self && _context.IsRoutable(leader))
         {
             _context.Peers.Link(leader).Tell(routed with { StartTimeLeft = timeLeft }, replyTo);
             return;
@@ -183,12 +183,12 @@ internal sealed class LeaderRouting
 
         // A command reads the value, and only a primary can hold all acknowledged writes.
         var needsPrimary = request is ClientProtocol.RunCommand && !target.Bucket.IsStrong;
-        if (!needsPrimary) return isFromNewerRing ? _context.Self : CoordinatorChoice.Of(list, _context.Reaches);
+        if (!needsPrimary) return isFromNewerRing ? _context.Self : CoordinatorChoice.Of(list, _context.IsRoutable);
 
         if (isFromNewerRing && list.IsPrimary(_context.Self)) return _context.Self;
         foreach (var primary in list.Candidates)
         {
-            if (_context.IsReachable(primary)) return primary;
+            if (_context.IsRoutable(primary)) return primary;
         }
         return null;
     }

@@ -14,8 +14,8 @@ namespace KvStore.Node.Coordinator;
 /// </summary>
 internal sealed class OpenBatches(RequestContext context, RequestCapacity slots, Aggregates aggregates, PartitionViews views)
 {
-    private ReadBatch? _reads;
-    private WriteBatch? _writes;
+    private QuorumReadBatch? _reads;
+    private QuorumWriteBatch? _writes;
 
     public bool IsEmpty => _reads is null && _writes is null;
 
@@ -33,14 +33,14 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
 
     public void AddWrite(PreferenceList preferenceList, Quorum quorum, in QuorumWrite.Write write)
     {
-        (_writes ??= new WriteBatch(context, slots)).Add(preferenceList, quorum, write, views.Now);
+        (_writes ??= new QuorumWriteBatch(context, slots)).Add(preferenceList, quorum, write, views.Now);
         slots.Take();
         if (_writes.IsFull) StartWrites();
     }
 
     public void AddCommands(QuorumBatch commands)
     {
-        (_writes ??= new WriteBatch(context, slots)).Add(commands, views.Now);
+        (_writes ??= new QuorumWriteBatch(context, slots)).Add(commands, views.Now);
         if (_writes.IsFull) StartWrites();
     }
 
@@ -58,11 +58,11 @@ internal sealed class OpenBatches(RequestContext context, RequestCapacity slots,
     }
 
     /// <summary>Returns null if the local replica must be created first.</summary>
-    private ReadBatch? ReadsFor(PreferenceList list)
+    private QuorumReadBatch? ReadsFor(PreferenceList list)
     {
         if (context.Table.Find(list.Partition, list.Epoch) is null && list.IsPrimary(context.Self)) return null;
         if (_reads is { } open && (open.IsFull || open.Epoch != list.Epoch)) StartReads();
-        return _reads ??= new ReadBatch(context, slots, list.Epoch, Math.Clamp(ExpectedReads, 1, BatchProtocol.MaxEntries));
+        return _reads ??= new QuorumReadBatch(context, slots, list.Epoch, Math.Clamp(ExpectedReads, 1, BatchProtocol.MaxEntries));
     }
 
     private void StartReads()

@@ -137,7 +137,7 @@ internal sealed class RequestRunner(CoordinatorShard shard, OpenBatches batches,
 
         // A restarted node receives requests shortly before it can reach its peers. The command would fail with too few
         // primaries, whereas the sender retries this failure.
-        if (origin.IsPeer && !_context.IsReachable(origin.Peer))
+        if (origin.IsPeer && !_context.IsRoutable(origin.Peer))
         {
             FailCommand(envelope, CommandFailure.Unreachable);
             return;
@@ -167,7 +167,7 @@ internal sealed class RequestRunner(CoordinatorShard shard, OpenBatches batches,
     private bool MayRunWithoutTerm(in RequestTarget target)
     {
         if (target.Bucket.IsStrong || !Mandate.IsRequired(_context.Ring, target.PreferenceList, target.Quorum)) return true;
-        return target.Quorum.Sloppy && target.PreferenceList.Fallbacks.Any(_context.Reaches);
+        return target.Quorum.Sloppy && target.PreferenceList.Fallbacks.Any(_context.IsRoutable);
     }
 
     private bool TryTakeLogSlot(ClientProtocol.ILeaderRequest request)

@@ -85,7 +85,7 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
         else
             Timers.StartSingleTimer(
                 Step.Instance, Step.Instance,
-                isBehind ? WhileBehind : _context.Disk.Pace.Take(BackgroundWork.Cleanup, MaxAtOnce));
+                isBehind ? WhileBehind : _context.Disk.Pace.Take(PacedWork.Cleanup, MaxAtOnce));
     }
 
     private bool IsNoLongerOwned(Ring ring, PartitionId partition) =>

@@ -87,8 +87,8 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
                     new HandoffMessages.PrepareSource(_handoff.Partition, _handoff.Epoch, take.Generation, _handoff.Receiver));
                 break;
             case HandoffEffect.Read read:
-                var bytes = Math.Max(MinBatchBytes, _context.Disk.Pace.StepOf(BackgroundWork.Transfer, read.Bytes));
-                var delay = _context.Disk.Pace.Take(BackgroundWork.Transfer, bytes);
+                var bytes = Math.Max(MinBatchBytes, _context.Disk.Pace.StepOf(PacedWork.Transfer, read.Bytes));
+                var delay = _context.Disk.Pace.Take(PacedWork.Transfer, bytes);
                 Timers.StartSingleTimer(nameof(ReadNext), new ReadNext(read.Generation, read.After, bytes), delay);
                 break;
             case HandoffEffect.ReleaseSnapshot:

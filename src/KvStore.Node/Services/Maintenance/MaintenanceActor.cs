@@ -86,7 +86,7 @@ internal sealed class MaintenanceActor : ReceiveActor, IWithTimers
         partition.Value < Ring.PartitionCount ? Ring.PreferenceList(partition, Ring.Replicas).Primaries : [];
 
     private bool IsReachable(NodeId node) =>
-        node == _node.Self.Id || (_node.Peers.IsLinked(node) && _node.Reachability.IsReachable(node));
+        node == _node.Self.Id || (_node.Peers.IsLinked(node) && _node.Reachability.IsUnsuspected(node));
 
     private NodeId? NodeOf(IActorRef region) =>
         region.Path.Address.HasLocalScope || region.Path.Address.Equals(_address)

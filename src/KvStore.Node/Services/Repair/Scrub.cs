@@ -44,7 +44,7 @@ internal sealed class Scrub(NodeDisk disk, ScrubRecord start, bool isRequested)
         ReadBytes += bytes;
         if (_tables.Position is { } next && next != table) Save(disk.Store, start with { NextTable = next });
         return isRequested
-            ? disk.Pace.Take(BackgroundWork.Scan, bytes)
+            ? disk.Pace.Take(PacedWork.Scan, bytes)
             : TimeSpan.FromSeconds(bytes / (BytesPerSecond * Math.Max(MinShare, disk.Pace.Share)));
     }
 

@@ -50,7 +50,7 @@ internal sealed class Evictor(LimitContext context, BucketUse use, SizeControl c
         return _partitions =
         [
             .. ring.Partitions.Where(partition => ring.PreferenceList(partition, use.Bucket.Quorum.N).ServingCandidates
-                .Where(Requests.Reaches).OrderBy(Requests.IsSlow).FirstOrDefault() == Requests.Self),
+                .Where(Requests.IsRoutable).OrderBy(Requests.IsSlow).FirstOrDefault() == Requests.Self),
         ];
     }
 

@@ -94,7 +94,7 @@ internal sealed class SizeLimitActor : ReceiveActor, IWithTimers
         _evictor?.Continue();
     }
 
-    private bool IsFull(NodeId node) => _context.Requests.IsReachable(node) && SizeControl.IsNearlyFull(
+    private bool IsFull(NodeId node) => _context.Requests.IsRoutable(node) && SizeControl.IsNearlyFull(
         node == _context.Requests.Self ? _context.Node.Descriptions.OwnDisk : _context.Node.Descriptions.Of(node)?.Disk);
 
     private sealed class Tick : ILocalMessage;

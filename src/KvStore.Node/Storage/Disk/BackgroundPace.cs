@@ -20,7 +20,7 @@ internal sealed class BackgroundPace(ITimeProvider clock)
 
     private readonly Lock _gate = new();
     private readonly BackgroundShare _share = new();
-    private readonly TimeSpan[] _freeAt = new TimeSpan[Enum.GetValues<BackgroundWork>().Length];
+    private readonly TimeSpan[] _freeAt = new TimeSpan[Enum.GetValues<PacedWork>().Length];
     private readonly TimeSpan _startedAt = clock.MonotonicClock;
     private long _requests, _latencyTicks;
 
@@ -42,11 +42,11 @@ internal sealed class BackgroundPace(ITimeProvider clock)
     private TimeSpan Now => clock.MonotonicClock - _startedAt;
 
     /// <summary>Returns the rate at the full share: keys per second for cleanup, and bytes per second otherwise.</summary>
-    public static long FullRateOf(BackgroundWork work) => work switch
+    public static long FullRateOf(PacedWork work) => work switch
     {
-        BackgroundWork.Transfer => 32 << 20,
-        BackgroundWork.Cleanup => 8192,
-        BackgroundWork.Backup => 64 << 20,
+        PacedWork.Transfer => 32 << 20,
+        PacedWork.Cleanup => 8192,
+        PacedWork.Backup => 64 << 20,
         _ => 512 << 20,
     };
 
@@ -57,17 +57,17 @@ internal sealed class BackgroundPace(ITimeProvider clock)
     }
 
     /// <summary>Limits the size of a step, so that a low rate means short steps instead of rare long ones.</summary>
-    public int StepOf(BackgroundWork work, int max) => (int)Math.Clamp(FullRateOf(work) * Share * StepTime.TotalSeconds, 1, max);
+    public int StepOf(PacedWork work, int max) => (int)Math.Clamp(FullRateOf(work) * Share * StepTime.TotalSeconds, 1, max);
 
     /// <summary>Reserves an amount of work, and returns how long to wait.</summary>
-    public TimeSpan Take(BackgroundWork work, long amount)
+    public TimeSpan Take(PacedWork work, long amount)
     {
         lock (_gate)
         {
             var now = Now;
             var share = ShareAt(now);
             // Local work needs no limit on an idle node. The other kinds also load a peer or a mailbox.
-            if (share >= 1 && work is not (BackgroundWork.Transfer or BackgroundWork.Cleanup)) return TimeSpan.Zero;
+            if (share >= 1 && work is not (PacedWork.Transfer or PacedWork.Cleanup)) return TimeSpan.Zero;
             ref var freeAt = ref _freeAt[(int)work];
             var delay = (freeAt > now ? freeAt - now : TimeSpan.Zero) + TimeSpan.FromSeconds(amount / (FullRateOf(work) * share));
             if (delay > MaxDelay) delay = MaxDelay;

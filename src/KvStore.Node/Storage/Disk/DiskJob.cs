@@ -41,7 +41,7 @@ internal abstract class DiskJob(IActorRef replyTo, PartitionId partition) : ILoc
             if (result != this) Snapshot?.Dispose();
         }
         var recipient = result == this ? self : replyTo;
-        var delay = backgroundBytes == 0 ? TimeSpan.Zero : disk.Pace.Take(BackgroundWork.Scan, backgroundBytes);
+        var delay = backgroundBytes == 0 ? TimeSpan.Zero : disk.Pace.Take(PacedWork.Scan, backgroundBytes);
         if (delay == TimeSpan.Zero) recipient.Tell(result, ActorRefs.NoSender);
         else disk.ActorSystem.Scheduler.ScheduleTellOnce(delay, recipient, result, ActorRefs.NoSender);
     }

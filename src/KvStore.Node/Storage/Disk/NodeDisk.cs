@@ -164,7 +164,7 @@ public sealed class NodeDisk : IExtension
         (Settings, HasShards) = (settings.Storage, settings.Shards > 1);
         var options = settings.Storage.EngineOptions(startup) with
         {
-            CompactionDelay = bytes => Pace.Take(BackgroundWork.Compaction, bytes),
+            CompactionDelay = bytes => Pace.Take(PacedWork.Compaction, bytes),
             OnDamage = Damage.WakeHealer,
             OnDiscardedTail = OnDiscardedTail,
         };

@@ -74,14 +74,14 @@ internal sealed class ScannerActor : ReceiveActor
             TellPaced(Self, (new ContinueScan(scan), bytes));
             return;
         }
-        _disk.Pace.Take(BackgroundWork.Scan, bytes);
+        _disk.Pace.Take(PacedWork.Scan, bytes);
         BeginNext();
     }
 
     /// <summary>Delays the message that leads to the next part of the work.</summary>
     private void TellPaced(IActorRef recipient, (object Message, long BytesRead) step)
     {
-        var delay = _disk.Pace.Take(BackgroundWork.Scan, step.BytesRead);
+        var delay = _disk.Pace.Take(PacedWork.Scan, step.BytesRead);
         if (delay == TimeSpan.Zero) recipient.Tell(step.Message);
         else Context.System.Scheduler.ScheduleTellOnce(delay, recipient, step.Message, Self);
     }

@@ -7,7 +7,7 @@ namespace KvStore.Core.Clocks;
 /// <param name="Low">The lower bound of the remote wall clock minus the local monotonic clock.</param>
 /// <param name="High">The upper bound.</param>
 /// <param name="At">The local monotonic time at which the bounds held.</param>
-internal readonly record struct ClockReading(long Low, long High, long At)
+internal readonly record struct RemoteClockReading(long Low, long High, long At)
 {
     /// <summary>Clocks are read in whole milliseconds on both sides.</summary>
     private const long Rounding = 2;
@@ -18,22 +18,22 @@ internal readonly record struct ClockReading(long Low, long High, long At)
     /// <summary>
     /// Returns the reading of a clock that showed <paramref name="wall"/> at some time between request and reply.
     /// </summary>
-    public static ClockReading Of(long wall, long askedAt, long answeredAt) =>
+    public static RemoteClockReading Of(long wall, long askedAt, long answeredAt) =>
         new(wall - answeredAt - Rounding, wall - askedAt + Rounding, answeredAt);
 
     /// <summary>Returns this reading at a later time, widened by the possible drift.</summary>
-    public ClockReading AsOf(long now)
+    public RemoteClockReading AsOf(long now)
     {
         var drift = (Math.Max(0, now - At) + DriftEvery - 1) / DriftEvery;
-        return new ClockReading(Low - drift, High + drift, now);
+        return new RemoteClockReading(Low - drift, High + drift, now);
     }
 
     /// <summary>Intersects two readings. If they are disjoint, the remote clock was set, and the newer reading wins.</summary>
-    public ClockReading Refine(ClockReading newer)
+    public RemoteClockReading Refine(RemoteClockReading newer)
     {
         var older = AsOf(newer.At);
         var (low, high) = (Math.Max(older.Low, newer.Low), Math.Min(older.High, newer.High));
-        return low <= high ? new ClockReading(low, high, newer.At) : newer;
+        return low <= high ? new RemoteClockReading(low, high, newer.At) : newer;
     }
 
     /// <summary>

@@ -12,7 +12,7 @@ namespace KvStore.Node.AntiEntropy;
 /// The services that a replica provides to the exchanges and reap rounds that it hosts. All calls and callbacks run in the
 /// actor that has the partition.
 /// </summary>
-internal interface IReplicaHost
+internal interface IUpkeepRequests
 {
     NodeId Self { get; }
 

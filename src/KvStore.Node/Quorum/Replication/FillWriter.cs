@@ -14,7 +14,7 @@ namespace KvStore.Node.Replication;
 /// <para>Invariants: (1) a batch or table gets one reply; (2) a table is added within one message, while no call is in flight and
 /// no count or name index exists that would miss its keys.</para>
 /// </summary>
-internal sealed class ReplicaFill(
+internal sealed class FillWriter(
     ReplicaContext context, PartitionId partition, ReplicaDriver driver, ReplicaCalls calls, PartitionCounts counts,
     NameIndex names)
 {

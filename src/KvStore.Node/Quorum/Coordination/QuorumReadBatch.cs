@@ -16,7 +16,8 @@ namespace KvStore.Node.Coordination;
 /// that meets a refusal, a difference, a reservation or the timer continues as a <see cref="ClientRead"/>, with the replies that
 /// it has. Each read holds a request slot until it ends.
 /// </summary>
-internal sealed class ReadBatch(RequestContext context, RequestCapacity slots, RingEpoch epoch, int capacity) : QuorumRequest
+internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity slots, RingEpoch epoch, int capacity)
+    : QuorumRequest
 {
     private const int MaxKeyBytes = 32 << 10;
 

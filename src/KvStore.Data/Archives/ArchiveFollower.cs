@@ -11,7 +11,7 @@ namespace KvStore.Data.Archives;
 /// <para>Invariants: (1) a node is told to release only what the committed catalog has, so a successor can always continue;
 /// (2) a node has at most one uncommitted pull; (3) no node delays a round by more than the waits below.</para>
 /// </summary>
-internal sealed class LogFollower(ILogSource source, BackupWriter writer, FollowOptions options, RingReader ringIn)
+internal sealed class ArchiveFollower(ILogSource source, BackupWriter writer, FollowOptions options, RingReader ringIn)
 {
     private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan PullWait = TimeSpan.FromSeconds(2);

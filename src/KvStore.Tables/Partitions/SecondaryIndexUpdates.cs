@@ -10,7 +10,7 @@ namespace KvStore.Tables.Partitions;
 /// Maintains the secondary indexes for changes of a fragment's items. It writes local entries at once, and collects global ones
 /// for the outbox. An entry belongs to one item, so it comes from one partition and nothing is merged. Not thread-safe.
 /// </summary>
-internal sealed class IndexUpdates(Fragment fragment)
+internal sealed class SecondaryIndexUpdates(Fragment fragment)
 {
     private SortedDictionary<PartitionId, List<IndexEntryWrite>>? _global;
 

@@ -7,7 +7,7 @@ namespace KvStore.Tables.Transactions;
 /// <param name="transaction">The attempt.</param>
 /// <param name="decider">The partition whose <see cref="Ledger"/> decides it.</param>
 /// <param name="tokenTag">The <see cref="RequestToken.Tag"/>; 0 if it has no token.</param>
-internal sealed class PreparedPart(TransactionId transaction, PartitionId decider, ulong tokenTag)
+internal sealed class FragmentLocks(TransactionId transaction, PartitionId decider, ulong tokenTag)
 {
     public TransactionId Transaction => transaction;
 
@@ -21,9 +21,9 @@ internal sealed class PreparedPart(TransactionId transaction, PartitionId decide
     /// <summary>The number of each action in its transaction, and the hash of its item's position.</summary>
     public List<(int Action, ulong Item)> Locks { get; } = [];
 
-    public static PreparedPart Read(ref FieldReader reader)
+    public static FragmentLocks Read(ref FieldReader reader)
     {
-        var part = new PreparedPart(TransactionId.Read(ref reader), reader.Partition(), reader.Number())
+        var part = new FragmentLocks(TransactionId.Read(ref reader), reader.Partition(), reader.Number())
         {
             AskAt = reader.Time(),
         };

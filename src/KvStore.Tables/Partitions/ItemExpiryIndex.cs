@@ -9,7 +9,7 @@ namespace KvStore.Tables.Partitions;
 /// Lists a fragment's items by their time to live, and deletes those that have expired. An item is visible until then. Its entry
 /// changes in the same batch as the item, and is read in the batch that deletes it, so a renewed item is never deleted.
 /// </summary>
-internal static class ExpiryIndex
+internal static class ItemExpiryIndex
 {
     private const int MaxDeletes = 256;
 

@@ -8,7 +8,7 @@ namespace KvStore.Node.Replication;
 /// What the components of one replica see of its shard. Used by one actor at a time: the shard, or the worker to which the shard
 /// has lent the partition.
 /// </summary>
-internal sealed class ReplicaSlot(PartitionSlot<ReplicaServer> hosted, ReplicaPass pass)
+internal sealed class ReplicaShardView(PartitionSlot<ReplicaServer> hosted, ReplicaPass pass)
 {
     public HostedAddress Address { get; } = hosted.Address;
 

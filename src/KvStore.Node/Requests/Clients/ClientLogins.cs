@@ -18,7 +18,7 @@ namespace KvStore.Node.Clients;
 /// <param name="coordinator">The actor that runs the requests.</param>
 /// <param name="newQueue">Returns the queue in which one client's requests wait for their turns.</param>
 /// <param name="requests">Counts the outcomes of the requests that it forwards.</param>
-internal sealed class ClientAdmission(
+internal sealed class ClientLogins(
     Authenticator accounts, IActorRef coordinator, Func<ClientQueue> newQueue, PortRequests requests)
 {
     public const string PortName = "remoting";

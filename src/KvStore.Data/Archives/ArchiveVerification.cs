@@ -4,11 +4,11 @@ using KvStore.Data.Backups;
 namespace KvStore.Data.Archives;
 
 /// <summary>The result of reading the catalog, the index and every chunk of a continuous backup.</summary>
-internal sealed record LogVerification(int Files, long Bytes, IReadOnlyList<DamagedFile> Damaged)
+internal sealed record ArchiveVerification(int Files, long Bytes, IReadOnlyList<DamagedFile> Damaged)
 {
     /// <param name="folder">The archive, which may be written and pruned meanwhile.</param>
     /// <param name="progress">Called after each page with the bytes read so far and an estimate of the total.</param>
-    public static LogVerification Run(BackupFolder folder, Action<long, long>? progress = null)
+    public static ArchiveVerification Run(BackupFolder folder, Action<long, long>? progress = null)
     {
         List<(string Name, string Problem, NodeId? Node)> found = [];
         var (files, bytes) = (0, 0L);
@@ -27,7 +27,7 @@ internal sealed record LogVerification(int Files, long Bytes, IReadOnlyList<Dama
         }
         var names = catalog.Runs.Count == 0 ? [] : folder.Names();
         var now = catalog.Runs.Count == 0 ? catalog : folder.ReadCatalog();
-        return new LogVerification(files, bytes,
+        return new ArchiveVerification(files, bytes,
         [
             .. found.Where(one => !LogIndex.IsPruned(now, one.Name))
                 .Select(one => new DamagedFile($"{folder.Path}/{one.Name}", one.Problem, one.Node, [])),

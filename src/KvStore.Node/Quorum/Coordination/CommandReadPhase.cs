@@ -13,7 +13,7 @@ namespace KvStore.Node.Coordination;
 /// The read phase of a batch: runs a <see cref="KeyRead"/> for each key that needs one, with limited concurrency. Owned by the
 /// batch's actor, which passes it the <see cref="Tagged"/> messages until it has an outcome.
 /// </summary>
-internal sealed class BatchRead(
+internal sealed class CommandReadPhase(
     RequestContext context, PreferenceList preferenceList, Quorum quorum, CommandBatch batch, IActorRef self,
     MessageBatcher outbox, BatchMemory? memory)
 {

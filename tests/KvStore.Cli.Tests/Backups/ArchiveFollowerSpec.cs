@@ -5,7 +5,7 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Cli.Backups;
 
 /// <summary>Every time that the catalog offers can be restored, whatever happens to the nodes and to the follower.</summary>
-public sealed class LogFollowerSpec : IDisposable
+public sealed class ArchiveFollowerSpec : IDisposable
 {
     private readonly FollowedCluster _cluster = new();
 
@@ -41,7 +41,7 @@ public sealed class LogFollowerSpec : IDisposable
         var second = await _cluster.Round("b");
         foreach (var folder in crashes.Select(disk => BackupFolder.Open("/archive", disk)))
         {
-            Assert.Empty(LogVerification.Run(folder).Damaged);
+            Assert.Empty(ArchiveVerification.Run(folder).Damaged);
             Assert.True(folder.ReadCatalog().LastRestorable?.Time >= first);
         }
         var last = BackupFolder.Open("/archive", _cluster.Disk.AfterCrash(new CrashPlan(0, 64, 0)));
@@ -169,7 +169,7 @@ public sealed class LogFollowerSpec : IDisposable
         Assert.DoesNotContain(
             _cluster.Folder.Objects.List("files").Concat(_cluster.Folder.Objects.List("logs")),
             name => name.Split('-').Intersect([$"{_cluster.Nodes[0].Id}", _cluster.Nodes[0].Id.Short()]).Any());
-        Assert.Empty(LogVerification.Run(_cluster.Folder).Damaged);
+        Assert.Empty(ArchiveVerification.Run(_cluster.Folder).Damaged);
     }
 
     [Fact]
@@ -208,7 +208,7 @@ public sealed class LogFollowerSpec : IDisposable
         Refused(node with { Base = node.Base with { Log = node.Base.Log! with { DataSet = 99 } } });
         _cluster.Disk.FlipBit($"/archive/{chunks[1].Name}", 9);
         Refused(node);
-        Assert.Equal(node.Base.Node, Assert.Single(LogVerification.Run(_cluster.Folder).Damaged).Node);
+        Assert.Equal(node.Base.Node, Assert.Single(ArchiveVerification.Run(_cluster.Folder).Damaged).Node);
 
         void Refused(NodeHistory history) => Assert.Throws<BackupException>(() => history.Read(_cluster.Folder).ToList());
     }

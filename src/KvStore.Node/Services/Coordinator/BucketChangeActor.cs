@@ -10,12 +10,12 @@ namespace KvStore.Node.Coordinator;
 /// Handles a client's request to change a bucket: has this node's ring owner propose the change, and sends the outcome to the
 /// client. A child of the coordinator that lives for one request.
 /// </summary>
-internal sealed class BucketRequest : ReceiveActor
+internal sealed class BucketChangeActor : ReceiveActor
 {
     /// <summary>Longer than the ring owner waits for a majority, and then for the other nodes to apply the change.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
-    public BucketRequest(IActorRef ringOwner, ClientProtocol.ChangeBucket request, IActorRef client)
+    public BucketChangeActor(IActorRef ringOwner, ClientProtocol.ChangeBucket request, IActorRef client)
     {
         Receive<RingCommands.Answered>(answer =>
         {
@@ -29,7 +29,7 @@ internal sealed class BucketRequest : ReceiveActor
     }
 
     public static Props Props(IActorRef ringOwner, ClientProtocol.ChangeBucket request, IActorRef client) =>
-        LocalProps.Of(() => new BucketRequest(ringOwner, request, client));
+        LocalProps.Of(() => new BucketChangeActor(ringOwner, request, client));
 
     protected override void PostStop() => Context.Parent.Tell(RequestEnded.Instance);
 

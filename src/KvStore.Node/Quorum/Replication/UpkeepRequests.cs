@@ -27,9 +27,9 @@ namespace KvStore.Node.Replication;
 /// <param name="disk">Receives the writes.</param>
 /// <param name="calls">Assigns the ids of calls.</param>
 /// <param name="owner">The server that runs the callbacks.</param>
-internal sealed class ReplicaHost(
+internal sealed class UpkeepRequests(
     ReplicaContext context, PartitionId partition, ReplicaDriver driver, ReplicaDisk disk, ReplicaCalls calls,
-    ReplicaHost.Owner owner) : IReplicaHost
+    UpkeepRequests.Owner owner) : IUpkeepRequests
 {
     private readonly Dictionary<long, Action<StorageProtocol.Listed>> _listings = [];
     private readonly Dictionary<long, Action<StorageProtocol.DueListed>> _dueListings = [];

@@ -18,7 +18,7 @@ namespace KvStore.Node.Coordination;
 /// <para>Invariants: (1) an entry has its own term, deadline and outcome, and never waits for another; (2) an entry that throws
 /// ends alone; (3) a plain write holds one slot until it ends.</para>
 /// </summary>
-internal sealed class WriteBatch(RequestContext context, RequestCapacity slots) : QuorumRequest
+internal sealed class QuorumWriteBatch(RequestContext context, RequestCapacity slots) : QuorumRequest
 {
     private static readonly object Begin = new();
 
@@ -96,7 +96,7 @@ internal sealed class WriteBatch(RequestContext context, RequestCapacity slots) 
         foreach (var node in list.Primaries)
         {
             if (IsKnownHealthy(node)) continue;
-            if (!context.Reaches(node) || context.IsSlow(node)) return false;
+            if (!context.IsRoutable(node) || context.IsSlow(node)) return false;
             _healthy.Add(node);
         }
         return true;

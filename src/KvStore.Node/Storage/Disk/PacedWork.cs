@@ -1,7 +1,7 @@
 namespace KvStore.Node.Disk;
 
 /// <summary>The kinds of work that yield to requests. Each has its own rate in <see cref="BackgroundPace"/>.</summary>
-internal enum BackgroundWork
+internal enum PacedWork
 {
     /// <summary>States that are sent to another node, by a move or a repair.</summary>
     Transfer,

@@ -3,7 +3,7 @@ using KvStore.Core.PubSub;
 namespace KvStore.Listeners.Resp.PubSub;
 
 /// <summary>One connection's subscriptions. Only <see cref="Subscribers"/> changes them; any thread may read a count.</summary>
-internal sealed class Subscriptions
+internal sealed class ChannelSubscriptions
 {
     private readonly HashSet<Topic>[] _byKind = [[], [], []];
 

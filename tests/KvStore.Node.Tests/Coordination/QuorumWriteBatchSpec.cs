@@ -20,7 +20,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Tests.Coordination;
 
 /// <summary>Tests three writes in three partitions and terms. The test plays the client, the replicas and both links.</summary>
-public sealed class WriteBatchSpec : ActorSpec
+public sealed class QuorumWriteBatchSpec : ActorSpec
 {
     private static readonly NodeId A = new(1, 1), B = new(1, 2), C = new(1, 3);
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
@@ -29,7 +29,7 @@ public sealed class WriteBatchSpec : ActorSpec
     private readonly List<Mandate> _mandates = [];
     private readonly RequestContext _context;
 
-    public WriteBatchSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
+    public QuorumWriteBatchSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
     {
         var (settings, current, peers) = (NodeSettings.Read(Sys.Settings.Config), new CurrentRing(), new Peers("kv", A));
         RingMember[] members = [RingMember.Of(A, "a:1"), RingMember.Of(B, "b:1"), RingMember.Of(C, "c:1")];
@@ -131,7 +131,7 @@ public sealed class WriteBatchSpec : ActorSpec
     /// <summary>Returns the address for the replies of the local replicas.</summary>
     private IActorRef Start(TimeSpan firstBudget)
     {
-        var (batch, requests) = (new WriteBatch(_context, _slots), new AggregateRequests());
+        var (batch, requests) = (new QuorumWriteBatch(_context, _slots), new AggregateRequests());
         for (var i = 0; i < 3; i++)
         {
             var key = new BucketKey(BucketName.Default, Key.Of($"k{i}"));

@@ -24,7 +24,7 @@ namespace KvStore.Node.Tests.Coordination;
 /// Tests a batch of two reads at a node that is no primary, and has two request slots. The test plays the three primaries, of
 /// which the first two are asked, and advances the clock.
 /// </summary>
-public sealed class ReadBatchSpec : ActorSpec
+public sealed class QuorumReadBatchSpec : ActorSpec
 {
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
 
@@ -35,7 +35,7 @@ public sealed class ReadBatchSpec : ActorSpec
     private readonly (NodeId Node, TestProbe Link)[] _primaries;
     private readonly IActorRef _batch;
 
-    public ReadBatchSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
+    public QuorumReadBatchSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
         NodeId[] nodes = [settings.Id, new(1, 1), new(1, 2), new(1, 3)];
