@@ -323,6 +323,25 @@ public sealed class PutOperationSpec
         Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_fallback_completes_a_W_above_the_majority_while_a_primary_is_down(bool hasTerm)
+    {
+        var put = new PutOperation(A, Settled(), Quorum.Create(3, 2, 3), Without(C), Deadline, TimeSpan.Zero)
+        {
+            HasTerm = hasTerm,
+        };
+        put.Start(_effects);
+        put.OnMinted(Dot(A, 1), Single(A, 1), _effects);
+
+        put.OnAck(B, durable: true, _effects);
+        put.OnAck(A, durable: true, _effects);
+        put.OnAck(D, durable: true, _effects);
+
+        Assert.Equal(RequestResult.Done, Assert.Single(Replies()).Result);
+    }
+
     [Fact]
     public void A_write_that_lacks_durable_primaries_gets_a_reply()
     {

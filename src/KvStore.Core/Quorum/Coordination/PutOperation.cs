@@ -692,7 +692,12 @@ internal sealed class PutOperation
     /// </summary>
     private bool IsFilled(WriteSlot slot) => CountsFallbacks ? slot.Filled : slot.PrimaryAcked;
 
-    private bool MayBeFilled(WriteSlot slot) => IsFilled(slot) || (CountsFallbacks ? slot.Pending : slot.PrimaryPending);
+    private bool MayBeFilled(WriteSlot slot) =>
+        IsFilled(slot) || (MayCountFallbacks ? slot.Filled || slot.Pending : slot.PrimaryPending);
+
+    /// <summary>Whether fallbacks count now, or will once the pending primaries have acknowledged.</summary>
+    private bool MayCountFallbacks => CountsFallbacks
+        || (_quorum.Sloppy && MeetsQuorum(static (_, slot) => slot.PrimaryAcked || slot.PrimaryPending, RequiredPrimaries));
 
     private bool SpansSites(bool orPending) =>
         !_preferenceList.HasSites || WriteSlot.SpanSites(_slots, _preferenceList, _quorum, orPending);
