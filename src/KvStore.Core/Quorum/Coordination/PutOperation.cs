@@ -508,10 +508,6 @@ internal sealed class PutOperation
         if (proposal.IsOutdated)
             return false;
 
-        // The local replica has already been told to discard the write.
-        if (proposal.IsWithdrawn)
-            return false;
-
         // The origin loses A and repeats the write at B, where another client deletes it. If A and D stored the first attempt,
         // their hints would bring the value back.
         var isOriginOnThisSide = Origin == _self || IsHealthy(Origin);

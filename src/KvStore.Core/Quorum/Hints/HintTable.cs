@@ -135,7 +135,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         foreach (var (target, quota) in _granted.ToList())
             OnGranted(target, quota.Hints, quota.Bytes, ring, isReachable, effects);
 
-        // A quota that cannot be used now would still be taken from the share of the other senders.
+        // There is no room for any quota, so the search for deliverable hints would be wasted.
         if (_windows.IsFull)
             return;
         foreach (var (target, hints) in Deliverable(ring, isReachable))
