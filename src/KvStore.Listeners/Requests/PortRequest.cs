@@ -185,6 +185,7 @@ internal abstract class PortRequest : PendingRequest
     /// <summary>In a burst of large requests, even finding their sizes can take too long. They then join the queue.</summary>
     private ReplyShortage? ShortageOf(IWireMessage? reply) => reply switch
     {
+        ClientProtocol.GetDone { Result: GetResult.Done } or ClientProtocol.PutDone => null, // the most frequent replies
         ClientProtocol.CommandDone { Result: RequestResult.Done } done => ReplyShortage.In(done.Answer),
         ClientProtocol.Busy or ClientProtocol.GetDone { Result: GetResult.Timeout }
             or ClientProtocol.CommandDone

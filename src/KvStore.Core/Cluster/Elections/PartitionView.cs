@@ -30,8 +30,12 @@ internal readonly record struct PartitionView(
 
     private static bool IsMajority(ImmutableArray<NodeId> primaries, Func<NodeId, bool> matches)
     {
-        var count = 0;
-        foreach (var primary in primaries) count += matches(primary) ? 1 : 0;
-        return count > primaries.Length / 2;
+        var missing = (primaries.Length / 2) + 1;
+        foreach (var primary in primaries)
+        {
+            if (matches(primary)) missing--;
+            if (missing == 0) return true;
+        }
+        return false;
     }
 }

@@ -11,6 +11,11 @@ namespace KvStore.Core.Causality;
 /// <param name="Counter">1 for an incarnation's first write; 0 is no event.</param>
 public readonly record struct Dot(Incarnation Incarnation, ulong Counter) : IComparable<Dot>
 {
+    // Written out for the same reason as in NodeId.
+    public bool Equals(Dot other) => Incarnation == other.Incarnation && Counter == other.Counter;
+
+    public override int GetHashCode() => unchecked((Incarnation.GetHashCode() * -1521134295) + Counter.GetHashCode());
+
     /// <summary>By incarnation, then by counter: the order in which a set keeps its siblings.</summary>
     public int CompareTo(Dot other)
     {

@@ -21,6 +21,11 @@ public readonly record struct Incarnation(NodeId Node, ulong Tenure) : IComparab
     /// <summary>The node's start number when this incarnation began.</summary>
     public uint Start => (uint)(Tenure >> 32);
 
+    // Written out for the same reason as in NodeId.
+    public bool Equals(Incarnation other) => Node == other.Node && Tenure == other.Tenure;
+
+    public override int GetHashCode() => unchecked((Node.GetHashCode() * -1521134295) + Tenure.GetHashCode());
+
     public int CompareTo(Incarnation other) =>
         Node != other.Node ? Node.CompareTo(other.Node) : Tenure.CompareTo(other.Tenure);
 

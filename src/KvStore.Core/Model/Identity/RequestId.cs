@@ -16,6 +16,11 @@ public readonly record struct RequestId(ulong Session, ulong Sequence) : ICompar
     /// <summary>Whether this is the absent id.</summary>
     public bool IsNone => Session == 0 && Sequence == 0;
 
+    // Written out for the same reason as in NodeId.
+    public bool Equals(RequestId other) => Session == other.Session && Sequence == other.Sequence;
+
+    public override int GetHashCode() => unchecked((Session.GetHashCode() * -1521134295) + Sequence.GetHashCode());
+
     public int CompareTo(RequestId other) =>
         Session != other.Session ? Session.CompareTo(other.Session) : Sequence.CompareTo(other.Sequence);
 

@@ -22,6 +22,11 @@ public readonly record struct RingEpoch(uint Generation, ulong Number) : ICompar
     /// <summary>The epoch that follows this one in the same generation.</summary>
     public RingEpoch Next() => this with { Number = Number + 1 };
 
+    // Written out for the same reason as in NodeId.
+    public bool Equals(RingEpoch other) => Generation == other.Generation && Number == other.Number;
+
+    public override int GetHashCode() => unchecked((Generation.GetHashCode() * -1521134295) + Number.GetHashCode());
+
     public int CompareTo(RingEpoch other) =>
         Generation != other.Generation ? Generation.CompareTo(other.Generation) : Number.CompareTo(other.Number);
 

@@ -18,6 +18,11 @@ internal readonly record struct Term(ulong Number, NodeId Leader) : IComparable<
 
     public static Term Max(Term a, Term b) => a > b ? a : b;
 
+    // Written out for the same reason as in NodeId.
+    public bool Equals(Term other) => Number == other.Number && Leader == other.Leader;
+
+    public override int GetHashCode() => unchecked((Number.GetHashCode() * -1521134295) + Leader.GetHashCode());
+
     public int CompareTo(Term other) => Number != other.Number ? Number.CompareTo(other.Number) : Leader.CompareTo(other.Leader);
 
     public static bool operator <(Term a, Term b) => a.CompareTo(b) < 0;

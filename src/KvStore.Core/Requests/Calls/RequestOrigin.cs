@@ -6,20 +6,22 @@ namespace KvStore.Core.Calls;
 internal sealed class RequestOrigin
 {
     /// <summary>A client at one of this node's ports. The port has checked the rights of its account.</summary>
-    public static readonly RequestOrigin Client = new(NodeId.None);
+    public static readonly RequestOrigin Client = new();
 
     /// <summary>The store itself, such as the coordinator of a transaction, or the router that has found a leader.</summary>
-    public static readonly RequestOrigin ThisNode = new(NodeId.None);
+    public static readonly RequestOrigin ThisNode = new() { HasNodeRights = true };
 
-    private RequestOrigin(NodeId peer) => Peer = peer;
+    private RequestOrigin()
+    {
+    }
 
     /// <summary>The node whose link has delivered the request; none unless <see cref="IsPeer"/>.</summary>
-    public NodeId Peer { get; }
+    public NodeId Peer { get; private init; }
 
-    public bool IsPeer => this != Client && this != ThisNode;
+    public bool IsPeer { get; private init; }
 
     /// <summary>Whether its commands may change internal buckets, and may be the steps of transactions or evictions.</summary>
-    public bool HasNodeRights => this != Client;
+    public bool HasNodeRights { get; private init; }
 
-    public static RequestOrigin OfPeer(NodeId peer) => new(peer);
+    public static RequestOrigin OfPeer(NodeId peer) => new() { Peer = peer, IsPeer = true, HasNodeRights = true };
 }

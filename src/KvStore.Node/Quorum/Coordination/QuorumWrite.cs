@@ -179,7 +179,7 @@ internal sealed class QuorumWrite(PreferenceList preferenceList, Quorum quorum, 
     /// <summary>A write with its decoded causal context and the bucket whose rules apply to it.</summary>
     public readonly record struct Write(RequestEnvelope Envelope, CausalContext Context, BucketDefinition Bucket)
     {
-        public ClientProtocol.Put Put => (ClientProtocol.Put)Envelope.Request;
+        public ClientProtocol.Put Put { get; } = (ClientProtocol.Put)Envelope.Request;
 
         public Mandate? Mandate => Envelope.Mandate;
 

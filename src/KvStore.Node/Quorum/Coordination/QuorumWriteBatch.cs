@@ -27,6 +27,7 @@ internal sealed class QuorumWriteBatch(RequestContext context, RequestCapacity s
 
     /// <summary>The nodes that were found healthy since the present message arrived.</summary>
     private readonly List<NodeId> _healthy = [];
+    private PreferenceList? _lastHealthy;
 
     private Alarm? _alarm;
     private TimeSpan _began;
@@ -93,12 +94,15 @@ internal sealed class QuorumWriteBatch(RequestContext context, RequestCapacity s
     /// <summary>Whether all primaries are reachable, and none is slow.</summary>
     public bool IsHealthy(PreferenceList list)
     {
+        // A write asks twice as it starts: for its overwrite check, and for its count.
+        if (ReferenceEquals(list, _lastHealthy)) return true;
         foreach (var node in list.Primaries)
         {
             if (IsKnownHealthy(node)) continue;
             if (!context.IsRoutable(node) || context.IsSlow(node)) return false;
             _healthy.Add(node);
         }
+        _lastHealthy = list;
         return true;
     }
 
@@ -189,6 +193,7 @@ internal sealed class QuorumWriteBatch(RequestContext context, RequestCapacity s
         if (_endedPuts > 0) slots.Release(_endedPuts);
         (_donePuts, _doneCommands, _endedPuts) = (0, 0, 0);
         _healthy.Clear();
+        _lastHealthy = null;
         IsFinished = _ended == _entries.Count;
         if (!IsFinished && _reviewAt < (_alarm?.Due ?? TimeSpan.MaxValue)) context.Alarms.SetAt(ref _alarm, _reviewAt, Self);
     }

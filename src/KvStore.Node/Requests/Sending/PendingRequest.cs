@@ -165,19 +165,26 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
         var timeLeft = _attempts.Begin(now);
         if (timeLeft is not { } budget) return null;
         if (!MayHaveRun) _firstSentAt = now;
-        Request = RequestOfAttempt(budget, now);
+        var message = Request is ClientProtocol.RunCommand command ? AttemptOf(command, budget) : PlainAttempt(now);
         _timesOutAt = now + Request.Budget + Sender.Grace;
-        var message = Request is ClientProtocol.RunCommand command ? MessageOf(command) : Request;
         Volatile.Write(ref _isAwaiting, message is not null);
         return message;
     }
 
     /// <summary>Gives a command its remaining time, and marks a repeat. The request is copied only if it differs.</summary>
-    private ClientProtocol.IClientRequest RequestOfAttempt(TimeSpan budget, TimeSpan now) => Request switch
+    private object? AttemptOf(ClientProtocol.RunCommand command, TimeSpan budget)
     {
-        ClientProtocol.RunCommand command when MayHaveRun => command with { Budget = budget, IsRepeat = true },
-        ClientProtocol.RunCommand command when budget != command.Budget => command with { Budget = budget },
-        ClientProtocol.Put put when MayHaveRun => put with { SinceFirstAttempt = now + put.Budget - _firstSentAt },
-        _ => Request,
-    };
+        if (MayHaveRun) command = command with { Budget = budget, IsRepeat = true };
+        else if (budget != command.Budget) command = command with { Budget = budget };
+        Request = command;
+        return MessageOf(command);
+    }
+
+    /// <summary>A repeated put tells its leader how far back to look for an earlier attempt.</summary>
+    private ClientProtocol.IClientRequest PlainAttempt(TimeSpan now)
+    {
+        if (MayHaveRun && Request is ClientProtocol.Put put)
+            Request = put with { SinceFirstAttempt = now + put.Budget - _firstSentAt };
+        return Request;
+    }
 }

@@ -39,7 +39,9 @@ internal sealed class Coordinators
     public int NumberOf(PartitionId partition) => partition.Value % _actors.Length;
 
     /// <summary>Returns the number of the coordinator that must handle a message, or null if any of them can.</summary>
-    public int? NumberFor(object message) => _actors.Length == 1 ? null : message switch
+    public int? NumberFor(object message) => _actors.Length == 1 ? null : NumberAmongSeveral(message);
+
+    private int? NumberAmongSeveral(object message) => message switch
     {
         ClientProtocol.Get get => NumberOf(get.Key),
         PeerRequest fromPeer => NumberFor(fromPeer.Message),
