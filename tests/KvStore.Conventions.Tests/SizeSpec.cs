@@ -14,7 +14,7 @@ public sealed partial class SizeSpec
     private const int MaxColumns = 130;
 
     /// <summary>Lower it when you unpack some, and never raise it.</summary>
-    private const int MaxTupleAssignments = 1514;
+    private const int MaxTupleAssignments = 1410;
 
     /// <summary>A shipped facade: its many small methods are public API, so they cannot move to other types.</summary>
     private const string ExemptType = "KvStore.Client.KvClient";
