@@ -27,6 +27,7 @@ internal sealed class SizeControl(BucketUse use)
 
     private long? _countedAt, _behindSince;
     private long _writtenAtCount, _freedSinceCount, _completeAt;
+    private long _counts;
     private bool _isCounted;
     private double _fraction, _fruitlessLaps;
     private uint _protectedColdness;
@@ -46,12 +47,17 @@ internal sealed class SizeControl(BucketUse use)
         var written = (double)(use.Written - _writtenAtCount) * nodes;
         // A node that has freed its share waits for the others, which may have seen no write, and count less often.
         var mayCross = (written > 0 || (_freedSinceCount > 0 && _behindSince is not null)) && use.Bytes + 4 * written > Limit;
+
+        // Nodes learn of a lower limit at different ticks. A late one counts after the others have evicted, and so takes too
+        // small a share. All of them therefore count again soon.
+        mayCross |= _counts == 1 && _freedSinceCount > 0;
         var period = mayCross && written >= Burst * Limit && use.WhyFull is null ? Tick
             : mayCross || !_isCounted ? BusyPeriod
             : written > 0 || use.Bytes > (use.Bucket.Evicts ? 0 : NearlyFull * Limit) ? UsualPeriod
             : IdlePeriod;
         if (now / period == _countedAt / period) return false;
         (_countedAt, _writtenAtCount, _freedSinceCount, _isCounted) = (now, use.Written, 0, false);
+        _counts++;
         return true;
     }
 
