@@ -250,6 +250,36 @@ public sealed class PartitionRouteSpec
     }
 
     [Fact]
+    public void A_late_reply_ends_a_call_that_waits_for_its_repetition()
+    {
+        var stuck = InFlightAtA();
+        Slow(A);
+        Leads(OfA, via: C);
+
+        Assert.True(stuck.TryAnswerLate(attempt: 1));
+        Assert.False(stuck.TryAnswerLate(attempt: 1));
+
+        Leads(new Term(3, A), via: C);
+        Assert.Empty(Sent());
+        Assert.Equal(0, _route.Waiting);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_late_reply_does_not_end_a_call_that_has_been_repeated_or_has_failed(bool isRepeated)
+    {
+        var stuck = InFlightAtA();
+        Slow(A);
+        Leads(OfA, via: C);
+
+        if (isRepeated) Leads(new Term(3, A), via: C);
+        else Tick(seconds: 600);
+
+        Assert.False(stuck.TryAnswerLate(attempt: 1));
+    }
+
+    [Fact]
     public void Only_the_referral_of_the_preferred_candidate_is_followed()
     {
         Call();

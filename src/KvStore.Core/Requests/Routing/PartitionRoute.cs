@@ -9,7 +9,7 @@ namespace KvStore.Core.Routing;
 /// asks the preferred one to stand for election (a lookup), and keeps using the current leader. When the route changes, it
 /// retries the attempts that are stuck at an unhealthy node. If this node finds the leader slow or unreachable but the other
 /// primaries refuse to replace it, one of them relays the requests. Owned by the coordinator; not thread-safe.
-/// <para>Invariants: (1) a call has at most one open attempt, and the replies to others are ignored; (2) after an attempt with
+/// <para>Invariants: (1) a call has at most one open attempt, and only its last attempt can end it; (2) after an attempt with
 /// an unknown outcome, the next one has a higher term, in which the earlier one can no longer take effect; (3) an attempt is
 /// abandoned only when there is another route, so a slow cluster is not slowed further by repetitions; (4) an attempt whose
 /// repetition would have an unknown outcome, because the primaries have just changed, is abandoned only at an unreachable
@@ -289,6 +289,7 @@ internal sealed class PartitionRoute
 
             // The attempt may still run. Even if only the relay has changed, the repetition needs a higher term.
             call.OnInterrupted();
+            call.AwaitsRepetition = true;
             AbandonTerm(call.Term);
             _waiting.Enqueue(call);
         }
@@ -393,11 +394,22 @@ internal sealed class PartitionRoute
         {
             var call = _waiting.Dequeue();
 
+            // Its client has the reply, and may have written since.
+            if (call.IsAnsweredLate) continue;
+
+            var isDue = isUsable && call.NotBefore <= view.Now;
+            var keepsWaiting = call.Deadline > view.Now && mayElect && !isDue;
+            if (keepsWaiting)
+            {
+                _waiting.Enqueue(call);
+                continue;
+            }
+            call.AwaitsRepetition = false;
+
             // After its deadline, a call could overwrite what its client has written since.
             if (call.Deadline <= view.Now) effects.Add(new RouteEffect.Fail(call));
             else if (!mayElect) effects.Add(new RouteEffect.NoLeader(call));
-            else if (isUsable && call.NotBefore <= view.Now) Send(call, effects);
-            else _waiting.Enqueue(call);
+            else Send(call, effects);
         }
     }
 

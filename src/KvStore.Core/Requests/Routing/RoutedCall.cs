@@ -47,6 +47,24 @@ internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
     /// <summary>The time before which the next attempt is not sent.</summary>
     public TimeSpan NotBefore { get; set; }
 
+    /// <summary>Whether its last attempt was abandoned, and it has been neither repeated nor ended since.</summary>
+    public bool AwaitsRepetition { get; set; }
+
+    /// <summary>Whether the reply to an abandoned attempt has ended it.</summary>
+    public bool IsAnsweredLate { get; private set; }
+
+    /// <summary>
+    /// Ends the call with the result of an abandoned attempt. Returns false once the call has been repeated, because only the
+    /// repetition then knows what has taken effect.
+    /// </summary>
+    public bool TryAnswerLate(int attempt)
+    {
+        if (!AwaitsRepetition || attempt != Attempts) return false;
+        AwaitsRepetition = false;
+        IsAnsweredLate = true;
+        return true;
+    }
+
     public bool IsOpen(int attempt) => Volatile.Read(ref _openAttempt) == attempt;
 
     /// <summary>
@@ -58,6 +76,7 @@ internal class RoutedCall(TimeSpan arrivedAt, TimeSpan deadline)
     public void BeginAttempt(Term term, NodeId via)
     {
         Invariant.Check(Volatile.Read(ref _openAttempt) == 0, "a call has at most one open attempt");
+        Invariant.Check(!IsAnsweredLate, "an answered call is not repeated");
         Invariant.Check(!_isInterrupted || term > Term, "an attempt with an unknown outcome is repeated in a higher term");
         (Term, Via, _isInterrupted) = (term, via, false);
         Volatile.Write(ref _openAttempt, ++Attempts);

@@ -74,6 +74,13 @@ internal sealed class RequestRouter(
         Perform(partition, view.Now);
     }
 
+    /// <summary>On a slow network, the election for a repetition can take longer than the request has left.</summary>
+    public static void OnAnsweredLate(RoutedClientCall.AnsweredLate late)
+    {
+        var isAccepted = late.Call.TryAnswerLate(late.Attempt);
+        if (isAccepted) late.Call.Reply(late.Reply);
+    }
+
     public void OnLeaderFound(LeaderProtocol.LeaderFound found)
     {
         if (_routes.ElementAtOrDefault(found.Partition.Value) is not { } route) return;

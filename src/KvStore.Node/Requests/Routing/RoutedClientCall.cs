@@ -43,7 +43,7 @@ internal sealed class RoutedClientCall(
     public void OnReply(int attempt, object reply)
     {
         var wasAbandoned = !TryEndAttempt(attempt);
-        if (wasAbandoned) KeepLateReply(reply);
+        if (wasAbandoned) OnLateReply(attempt, reply);
         else if (FailureOf(reply) is { } failure) coordinator.Tell(new AttemptFailed(this, failure, reply), ActorRefs.NoSender);
         else Reply(reply);
     }
@@ -74,11 +74,18 @@ internal sealed class RoutedClientCall(
         };
     }
 
-    /// <summary>Keeps the reply of an abandoned attempt, because the primaries remember only small ones.</summary>
-    private void KeepLateReply(object reply)
+    private void OnLateReply(int attempt, object reply)
     {
-        if (Request is not null && reply is ClientProtocol.CommandDone { Result: RequestResult.Done } done) _lateReply = done;
+        var isResult = FailureOf(reply) is null && RequestOutcomes.Of(reply) == RequestOutcome.Answered;
+        if (!isResult || Request is null) return;
+
+        // A repetition may lack the reply, because the primaries remember only small ones.
+        if (reply is ClientProtocol.CommandDone done) _lateReply = done;
+        coordinator.Tell(new AnsweredLate(this, attempt, reply), ActorRefs.NoSender);
     }
+
+    /// <summary>To the coordinator: an abandoned attempt has succeeded after all.</summary>
+    public sealed record AnsweredLate(RoutedClientCall Call, int Attempt, object Reply) : ILocalMessage;
 
     /// <summary>To the coordinator: the attempt has ended without a final reply.</summary>
     public sealed record AttemptFailed(RoutedClientCall Call, AttemptFailure Failure, object Reply) : ILocalMessage;

@@ -185,6 +185,7 @@ internal sealed class CoordinatorActor : UntypedActor
             case HostedMessage led: _leaders.OnMessage(led, _shard.Now); break;
             case AttemptAddress.Replied replied: replied.To.Tell(replied.Reply, ActorRefs.NoSender); break;
             case RoutedClientCall.AttemptFailed failed: _routing.Router.OnAttemptFailed(failed); break;
+            case RoutedClientCall.AnsweredLate late: RequestRouter.OnAnsweredLate(late); break;
             case LeaderTicket.Yielded yielded: _pacer.Add(yielded.Ticket); break;
             case RequestEnded: _shard.Slots.Release(); break;
             case BatchProtocol.KeysUsed used: _context.Sizes.RecentIn(used.Bucket)?.Touch(used.Hashes.AsSpan()); break;
