@@ -5,7 +5,7 @@ using KvStore.Node.Coordination;
 
 namespace KvStore.Node.Tests.Coordination;
 
-public sealed class RequestAddressSpec
+public sealed class HostedAddressSpec
 {
     [Fact]
     public void An_address_does_not_keep_an_ended_request_alive()
