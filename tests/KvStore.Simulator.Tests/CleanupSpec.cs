@@ -2,7 +2,10 @@ using System.Text;
 using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Data;
 using KvStore.Simulator.Worlds;
+using KvStore.Storage;
 using KvStore.Wire;
 
 namespace KvStore.Simulator.Tests;
@@ -39,6 +42,28 @@ public sealed class CleanupSpec
         });
         Assert.True(moved > 3 * Keys, "nothing has moved");
         Assert.Equal(3 * Keys, held);
+    }
+
+    /// <summary>A write that replaces an unreadable copy cannot delete the entry of that copy's expiry.</summary>
+    [Fact]
+    public void A_fallback_deletes_a_due_entry_that_has_outlived_its_copy()
+    {
+        using var world = new World(new SimulationOptions());
+        var cluster = new SimulatedCluster(world, nodes: 4);
+        world.Run(async () =>
+        {
+            await cluster.StartAll();
+            var key = new BucketKey(BucketName.Default, Key.Of("k"));
+            var list = cluster.Ring(0)!.PreferenceList(key, 3);
+            var fallback = Enumerable.Range(0, cluster.Count).Single(node => !list.IsPrimary(cluster.Id(node)));
+            var store = cluster.Node(fallback)!.Disk.Store;
+            var entry = DataKeys.Due(list.Partition, new DueKey(Key: key, Second: 1));
+            store.Write(new WriteBatch().Put(entry, [])).ThrowIfRefused();
+
+            await world.Delay(TimeSpan.FromSeconds(30));
+
+            Assert.False(store.Contains(entry));
+        });
     }
 
     private static long Held(SimulatedCluster cluster) =>

@@ -71,6 +71,21 @@ internal sealed class ReplicaReaping(IUpkeepRequests host, AntiEntropySettings s
     /// <summary>Reaps the keys on which all primaries agreed.</summary>
     public void OnCommitted(ReplicaProtocol.CommitReap commit) => Reap(commit.Epoch, commit.Keys);
 
+    public void OnRemoveOrphans(RemoveOrphans request)
+    {
+        foreach (var entry in request.Entries)
+        {
+            var call = host.Call(answer =>
+            {
+                // The key may have been written since the entry was listed, with the same expiry.
+                var isAbsent =
+                    answer is ReplicaEffect.Answered { Answer.Kind: ReadReplyKind.NotFound or ReadReplyKind.NoInformation };
+                if (isAbsent && !host.Replica.IsStoring(entry.Key)) host.RemoveDue(entry);
+            });
+            host.Replica.OnRead(call, host.Replica.Fence, entry.Key, host.Now, host.Effects);
+        }
+    }
+
     private void Scan(ReapPass pass, byte[]? from) => host.ListDue(dueBy: null, from, page =>
     {
         if (pass != _pass) return;
@@ -221,6 +236,9 @@ internal sealed class ReplicaReaping(IUpkeepRequests host, AntiEntropySettings s
         if (_removing == 0) action();
         else _afterRemovals.Enqueue(action);
     }
+
+    /// <summary>Deletes those of these entries whose keys have no record. There is no reply.</summary>
+    public sealed record RemoveOrphans(PartitionId Partition, IReadOnlyList<DueKey> Entries) : ILocalMessage;
 
     /// <summary>Starts a pass in this partition. The reply is <see cref="Ended"/>.</summary>
     public sealed record Start(PartitionId Partition, IActorRef ReplyTo) : ILocalMessage;

@@ -44,6 +44,7 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
             case ReplicaProtocol.AskReap ask: WhenOpen(() => parts.Reaping.OnProposed(ask, sender)); break;
             case ReplicaProtocol.CommitReap commit: WhenOpen(() => parts.Reaping.OnCommitted(commit)); break;
             case ReplicaProtocol.AskClose m: OnCloseRequest(m, from); break;
+            case ReplicaReaping.RemoveOrphans orphans: OnRemoveOrphans(orphans, from); break;
             case DropCopy drop: WhenOpen(() => parts.Retirement.Drop(drop, sender)); break;
             case ReplicaProtocol.AskSeen ask: WhenOpen(() => parts.Retirement.OnSeenRequest(ask, sender)); break;
             case ReplicaProtocol.AdoptOrigins adopt: WhenOpen(() => parts.Retirement.OnAdopt(adopt, sender)); break;
@@ -105,6 +106,13 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
         if (hasBegun) return;
         var pair = new ExchangePair(parts.Partition, start.Peer);
         parts.Host.Publish(new ReplicaExchanges.Ended(pair, true, ExchangeEnd.Failed, 0, 0));
+    }
+
+    /// <summary>The message may have created this replica, and then waits until it has opened.</summary>
+    private void OnRemoveOrphans(ReplicaReaping.RemoveOrphans orphans, Requester from)
+    {
+        var isAdmitted = gate.Admit(orphans, from);
+        if (isAdmitted) WhenOpen(() => parts.Reaping.OnRemoveOrphans(orphans));
     }
 
     private void OnStartReaping(ReplicaReaping.Start start)

@@ -68,6 +68,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<HandoffMessages.IngestTable>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<HandoffMessages.BatchArrived>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<HandoffMessages.MarkFilled>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaReaping.RemoveOrphans>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaMessages.DropCopy>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaExchanges.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaRepair.Suspend>(request => ReplicaOf(request.Partition).Forward(request));

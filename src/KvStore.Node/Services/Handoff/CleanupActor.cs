@@ -2,9 +2,11 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Actors;
+using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
 using KvStore.Node.Hints;
 using KvStore.Node.Membership;
@@ -102,6 +104,8 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
                 new IterateOptions { Prefix = DataKeys.States(partition), FillCache = false });
             if (_after is { } after) states.Seek([.. DataKeys.State(partition, after), 0]);
             else states.SeekToFirst();
+            var hasNoCopies = _after is null && !states.Valid;
+            if (hasNoCopies) OfferDueEntries(partition);
             for (; states.Valid && offered < budget; states.Next())
             {
                 if (!DataKeys.TryReadState(states.Key, out _, out var name)
@@ -116,6 +120,22 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
             _log.Warning("Old data in partition {0} cannot be read, and stays there: {1}", partition, e.Message);
         }
         return offered;
+    }
+
+    /// <summary>
+    /// A write that replaces an unreadable copy cannot delete that copy's entry in the due index, and only primaries run the reap
+    /// passes that correct it. Such entries are rare, so those beyond the limit wait for the next scan.
+    /// </summary>
+    private void OfferDueEntries(PartitionId partition)
+    {
+        var entries = new List<DueKey>();
+        using var index = _context.Disk.Store.NewIterator(
+            new IterateOptions { Prefix = DataKeys.DueIndex(partition), FillCache = false });
+        for (index.SeekToFirst(); index.Valid && entries.Count < MaxAtOnce; index.Next())
+        {
+            if (DataKeys.TryReadDue(index.Key, out var entry)) entries.Add(entry);
+        }
+        if (entries.Count > 0) _context.Replicas.Tell(new ReplicaReaping.RemoveOrphans(partition, entries), ActorRefs.Nobody);
     }
 
     private sealed class StartScan : ILocalMessage
