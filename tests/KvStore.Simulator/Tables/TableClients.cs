@@ -201,8 +201,10 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
             {
                 var log = LogCheck.LogOf(cluster.Node(node)!, partition);
                 var hasDeletedTable = keys.TablesIn(log, from: table.Id + 1).Except(others).Any();
-                if (hasDeletedTable || deleted.Any(range => log.Scan(range).Any()))
-                    yield return $"n{node + 1} keeps outbox entries, intents or rows of a deleted table or index in {partition}";
+                if (hasDeletedTable) yield return $"n{node + 1} keeps rows of a deleted table in {partition}";
+                foreach (var row in deleted.SelectMany(range => log.Scan(range)).Take(1))
+                    yield return $"n{node + 1} keeps an outbox entry, an intent or a row of a deleted index in {partition}: "
+                        + Convert.ToHexString(row.Key);
             }
         }
     }
