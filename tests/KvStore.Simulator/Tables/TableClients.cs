@@ -53,6 +53,9 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
     /// <summary>Checks the history and the end state, after all faults are healed.</summary>
     public async Task<IEnumerable<string>> Check()
     {
+        // This read recovers abandoned locks. The disks show that only after the log's commit, so it precedes the pause.
+        var ofTransfers = await _transfers.Check();
+
         // No item may expire between the scans of the table and of its indexes.
         await _session.Until(one => one.SetTimeToLive(null));
         await world.Delay(TimeSpan.FromSeconds(5));
@@ -83,7 +86,7 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
         var others = await Task.WhenAll((OtherTables ?? []).Select(name => _session.Until(one => one.Find(), table: name)));
         return
         [
-            .. _violations, .. _mirror.Violations, .. await _transfers.Check(), .. CounterChecker.Check(_history),
+            .. _violations, .. _mirror.Violations, .. ofTransfers, .. CounterChecker.Check(_history),
             .. Leftovers(table, [.. others.OfType<TableDefinition>().Select(other => other.Id)]),
         ];
     }
