@@ -153,12 +153,22 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
         for (var round = 0; round < 2; round++)
         {
             await Think(3000);
-            // A change whose outcome is unknown cannot take effect after a later one, because it names a version.
-            await _session.Until(table => table.DropIndex(Late));
+            await Change(table => table with { Indexes = [.. table.Indexes.Where(index => index.Name != Late.Name)] });
             await _session.Until(table => table.Find(), table => table!.FindIndex(Late.Name) is null);
-            await Task.WhenAll(_session.Until(table => table.AddIndex(Late)), PutDuringBackfill(round));
+            await Task.WhenAll(Change(table => WithIndex(table, Late)), PutDuringBackfill(round));
             await _session.Until(table => table.Find(), table => table!.FindIndex(Late.Name)!.Status == IndexStatus.Active);
         }
+    }
+
+    /// <summary>
+    /// Repeats a change until it is done. A stopping node still runs an attempt that the client has abandoned, and may read the
+    /// definition only after the next change. Such an attempt leaves the definition as it is, or it would undo that change.
+    /// </summary>
+    private async Task Change(Func<TableDefinition, TableDefinition> change)
+    {
+        var isDone = false;
+        await _session.Until(requests => requests.Change(table => isDone ? table : change(table)));
+        isDone = true;
     }
 
     /// <summary>The items sort before the stable ones, so behind the cursor. No later write repairs their entries.</summary>

@@ -78,12 +78,13 @@ internal sealed class TableRequests(ITableService service, string name = TableRe
 
     public Task<TableDefinition?> Drop() => service.DeleteTable(name, _ => { });
 
-    /// <summary>Does nothing if the table has an index of that name.</summary>
-    public Task<TableDefinition?> AddIndex(IndexDefinition index) => service.UpdateTable(
-        name, table => table.FindIndex(index.Name) is null ? table with { Indexes = [.. table.Indexes, index] } : table);
+    public Task<TableDefinition?> AddIndex(IndexDefinition index) => Change(table => WithIndex(table, index));
 
-    public Task<TableDefinition?> DropIndex(IndexDefinition index) =>
-        service.UpdateTable(name, table => table with { Indexes = [.. table.Indexes.Where(one => one.Name != index.Name)] });
+    /// <summary>Changes nothing if the table has an index of that name.</summary>
+    public static TableDefinition WithIndex(TableDefinition table, IndexDefinition index) =>
+        table.FindIndex(index.Name) is null ? table with { Indexes = [.. table.Indexes, index] } : table;
+
+    public Task<TableDefinition?> Change(Func<TableDefinition, TableDefinition> change) => service.UpdateTable(name, change);
 
     public Task<TableDefinition?> SetTimeToLive(string? attribute) =>
         service.UpdateTable(name, table => table with { TimeToLiveAttribute = attribute });
