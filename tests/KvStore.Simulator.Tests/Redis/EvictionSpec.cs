@@ -120,6 +120,25 @@ public sealed partial class EvictionSpec : IDisposable
         nodes: 5);
 
     [Fact]
+    public void Nodes_that_consider_each_other_slow_evict_the_excess_once() => Run(
+        "10m allkeys-lru",
+        async () =>
+        {
+            await Write("page", 400);
+            Nodes.Split([3, 4]);
+            await Wait(25);
+            Nodes.HealAll();
+            await Nodes.Connected();
+            Assert.NotEqual(default, Nodes.Node(0)!.SlowReasonOf(Nodes.Node(3)!.Settings.Id));
+            Assert.NotEqual(default, Nodes.Node(3)!.SlowReasonOf(Nodes.Node(0)!.Settings.Id));
+
+            await _client.Expect("CONFIG SET maxmemory 250k", "+OK");
+            await Wait(12);
+            Assert.InRange(await Info("used_memory_dataset"), 225_000, 250_000);
+        },
+        nodes: 5);
+
+    [Fact]
     public void One_partition_may_use_the_whole_limit() => Run("100k allkeys-lru", async () =>
     {
         await Nodes.Node(0)!.RingOwner.Ask(

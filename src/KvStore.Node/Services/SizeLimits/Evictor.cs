@@ -43,14 +43,17 @@ internal sealed class Evictor(LimitContext context, BucketUse use, SizeControl c
 
     private RequestContext Requests => context.Requests;
 
-    /// <summary>Updates and returns the partitions whose first healthy primary is this node.</summary>
+    /// <summary>
+    /// Updates and returns the partitions whose first reachable primary is this node. A slow primary keeps its partitions: after
+    /// a network partition, each side considers the other slow, and both would evict the same excess.
+    /// </summary>
     public PartitionId[] FindPartitions()
     {
         var ring = Requests.Ring;
         return _partitions =
         [
             .. ring.Partitions.Where(partition => ring.PreferenceList(partition, use.Bucket.Quorum.N).ServingCandidates
-                .Where(Requests.IsRoutable).OrderBy(Requests.IsSlow).FirstOrDefault() == Requests.Self),
+                .FirstOrDefault(Requests.IsRoutable) == Requests.Self),
         ];
     }
 
