@@ -3,7 +3,7 @@ using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Tests.Redis;
 
-/// <summary>A flush removes the writes before it, even at a node that has missed the previous flush.</summary>
+/// <summary>A flush removes the writes before it, even if a node is behind.</summary>
 public sealed class StaleFlushSpec
 {
     /// <summary>Both flushes propose the same ring for the same epoch.</summary>
@@ -31,5 +31,40 @@ public sealed class StaleFlushSpec
             await nodes.Settled();
             Assert.Equal("_", $"{await current.Ask("GET key")}");
         }));
+    }
+
+    /// <summary>The first attempts wait at a frozen leader, while their repetitions are acknowledged and flushed.</summary>
+    [Theory]
+    [InlineData(RedisCluster.Default, "SET")]
+    [InlineData(RedisCluster.Default, "RPUSH")]
+    [InlineData(RedisCluster.Strong, "SET")]
+    [InlineData(RedisCluster.Strong, "RPUSH")]
+    public void A_delayed_attempt_does_not_bring_back_a_flushed_key(string bucket, string command)
+    {
+        const int Keys = 30;
+        using var world = new World(new SimulationOptions());
+        var nodes = new SimulatedCluster(world, nodes: 3);
+        var cluster = new RedisCluster(world, nodes);
+        world.Run(() => ClusterSimulation.Bounded(world, nodes, TimeSpan.FromMinutes(1), isSound: true, async () =>
+        {
+            await cluster.Start();
+            var client = await cluster.Connect(node: 0, bucket);
+            await WriteAll(client);
+            nodes.Machine(2).Pause();
+            await WriteAll(client);
+
+            var flush = client.Ask("FLUSHDB");
+            await world.Delay(TimeSpan.FromMilliseconds(500));
+            nodes.Machine(2).Resume();
+            Assert.Equal("+OK", $"{await flush}");
+            await world.Delay(TimeSpan.FromSeconds(5));
+            Assert.Empty((await client.Ask("KEYS *")).Texts);
+        }));
+
+        async Task WriteAll(RedisConnection client)
+        {
+            client.Send(Enumerable.Range(0, Keys).Select(key => $"{command} key{key} value"));
+            Assert.All(await client.Receive(Keys), reply => Assert.Matches(@"^(\+OK|:[12])$", $"{reply}"));
+        }
     }
 }

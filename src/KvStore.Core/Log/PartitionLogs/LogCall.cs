@@ -1,3 +1,4 @@
+using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 
@@ -50,7 +51,13 @@ internal readonly record struct CallIdentity(RequestId Request, ulong? Settled =
     /// <summary>The lowest <see cref="LogResult.Version"/> that this leader, or one that relayed it, has proposed.</summary>
     public ulong? ProposedVersion { get; init; }
 
+    /// <summary>The partition's epoch at the node that has sent this attempt; none if it is unknown.</summary>
+    public RingEpoch SentAt { get; init; }
+
     public bool MayHaveRun => IsRepeat || ProposedVersion is not null;
+
+    /// <summary>Whether the attempt was sent before its node knew that the bucket had been emptied or created again.</summary>
+    public bool Predates(BucketDefinition bucket) => SentAt != RingEpoch.None && SentAt < bucket.CreatedAt;
 }
 
 /// <summary>The outcome of a call.</summary>

@@ -29,11 +29,16 @@ internal abstract record SortedRequest(BucketKey PartitionKey) : RowRequest
 
     public bool IsFor(BucketDefinition bucket) => BucketEpoch is null || BucketEpoch == bucket.CreatedAt;
 
-    public sealed override LogResult Run(BatchContext batch, in CallIdentity call) =>
-        batch.Keys.In(PartitionKey.Bucket) is { } bucket && IsFor(bucket.Rows.Bucket)
-        && batch.Ring.PartitionOf(PartitionKey) == batch.Partition
-            ? Run(batch, bucket.Rows, call)
-            : LogResult.NotDone(CommandFailure.StaleRing);
+    public sealed override LogResult Run(BatchContext batch, in CallIdentity call)
+    {
+        if (batch.Keys.In(PartitionKey.Bucket)?.Rows is not { } rows) return LogResult.NotDone(CommandFailure.StaleRing);
+
+        // A delayed attempt would bring back the rows that its repetition wrote before the bucket was emptied.
+        if (!IsRead && call.Predates(rows.Bucket)) return LogResult.NotDone(CommandFailure.StaleRing);
+
+        var belongsHere = IsFor(rows.Bucket) && batch.Ring.PartitionOf(PartitionKey) == batch.Partition;
+        return belongsHere ? Run(batch, rows, call) : LogResult.NotDone(CommandFailure.StaleRing);
+    }
 
     protected static BucketKey ReadPartitionKey(ref FieldReader reader) => new(reader.Bucket(), reader.Key());
 

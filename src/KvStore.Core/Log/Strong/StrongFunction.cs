@@ -66,6 +66,11 @@ internal abstract class StrongFunction(BucketName bucket, IReadOnlyList<Key> nam
     private LogResult Evaluate(BatchContext batch, in CallIdentity call)
     {
         if (batch.Keys.In(bucket) is not { } stored) return LogResult.NotDone(CommandFailure.StaleRing);
+
+        // An attempt waits at a frozen node while its repetition is acknowledged. A flush then deletes the key together with the
+        // record of the request, so this attempt would bring the key back.
+        if (!IsRead && call.Predates(stored.Rows.Bucket)) return LogResult.NotDone(CommandFailure.StaleRing);
+
         var wanted = names;
         var readBefore = batch.BytesRead;
         for (var evaluation = 1; ; evaluation++)

@@ -46,6 +46,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         var identity = request is ClientProtocol.RunCommand command
             ? new CallIdentity(command.Request, command.Settled, command.IsRepeat)
             : new CallIdentity(request.Request, Settled: null, ((ClientProtocol.StrongKeyRequest)request).IsRepeat);
+        identity = identity with { SentAt = request.ForwardedAtEpoch };
         return new LogCall(function, now + request.Budget)
         {
             Identity = run.Relayed is { FirstVersion: > 0 and var version }

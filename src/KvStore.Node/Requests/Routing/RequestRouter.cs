@@ -196,10 +196,26 @@ internal sealed class RequestRouter(
     private void Send(RoutedClientCall call, TimeSpan now)
     {
         var routed = new LeaderProtocol.RoutedRequest(
-            call.Term, call.EarlierLeaders, call.Deadline - call.ArrivedAt, call.Deadline - now, call.Request);
+            call.Term, call.EarlierLeaders, call.Deadline - call.ArrivedAt, call.Deadline - now, RequestToSend(call));
         var isLocal = call.Via == context.Self;
         var replyTo = new AttemptAddress(call, call.Attempts, isHandledByOwner: !isLocal && context.Table.HasShards);
         if (isLocal) runHere(routed, replyTo);
         else outbox.Tell(context.Peers.Link(call.Via), routed, replyTo);
+    }
+
+    /// <summary>
+    /// An attempt in a strong bucket carries this node's epoch, so that the log can refuse it after a flush. In other buckets,
+    /// the replicas refuse a delayed attempt because of its term.
+    /// </summary>
+    private ClientProtocol.ILeaderRequest RequestToSend(RoutedClientCall call)
+    {
+        if (!call.IsStrong || _ring.Level < ClusterVersion.V6) return call.Request;
+        var epoch = _ring.EpochOf(call.Partition);
+        return call.Request switch
+        {
+            ClientProtocol.RunCommand command => command with { ForwardedAtEpoch = epoch },
+            ClientProtocol.StrongKeyRequest strong => strong with { ForwardedAtEpoch = epoch },
+            _ => call.Request,
+        };
     }
 }
