@@ -153,7 +153,7 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
         for (var round = 0; round < 2; round++)
         {
             await Think(3000);
-            await Change(table => table with { Indexes = [.. table.Indexes.Where(index => index.Name != Late.Name)] });
+            await Change(table => WithoutIndex(table, Late));
             await _session.Until(table => table.Find(), table => table!.FindIndex(Late.Name) is null);
             await Task.WhenAll(Change(table => WithIndex(table, Late)), PutDuringBackfill(round));
             await _session.Until(table => table.Find(), table => table!.FindIndex(Late.Name)!.Status == IndexStatus.Active);

@@ -80,6 +80,11 @@ internal sealed class TableRequests(ITableService service, string name = TableRe
 
     public Task<TableDefinition?> AddIndex(IndexDefinition index) => Change(table => WithIndex(table, index));
 
+    public Task<TableDefinition?> DropIndex(IndexDefinition index) => Change(table => WithoutIndex(table, index));
+
+    public static TableDefinition WithoutIndex(TableDefinition table, IndexDefinition index) =>
+        table with { Indexes = [.. table.Indexes.Where(one => one.Name != index.Name)] };
+
     /// <summary>Changes nothing if the table has an index of that name.</summary>
     public static TableDefinition WithIndex(TableDefinition table, IndexDefinition index) =>
         table.FindIndex(index.Name) is null ? table with { Indexes = [.. table.Indexes, index] } : table;
