@@ -4,7 +4,7 @@ using KvStore.Node.Memory;
 namespace KvStore.Listeners.Tests.Resp;
 
 /// <summary>Tests large replies while other clients hold the node's memory.</summary>
-public sealed class ReservedRepliesSpec(RespNode node) : IClassFixture<RespNode>
+public sealed class ReservedRepliesSpec(LargeValueNode node) : IClassFixture<LargeValueNode>
 {
     private static readonly string Value = new('v', 1_100_000);
 

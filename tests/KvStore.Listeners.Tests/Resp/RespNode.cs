@@ -6,7 +6,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Listeners.Tests.Resp;
 
 /// <summary>A single-node cluster with its Redis listener on a free port, for real connections.</summary>
-public sealed class RespNode : NodeFixture
+public class RespNode : NodeFixture
 {
     /// <summary>The buckets in addition to the default one.</summary>
     public const string Strong = "strong", Together = "together";
