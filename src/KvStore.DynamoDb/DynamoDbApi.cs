@@ -9,6 +9,7 @@ using KvStore.DynamoDb.Streams;
 using KvStore.Node;
 using KvStore.Node.Accounts;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Node.Tables;
 using KvStore.Tables.Errors;
 using KvStore.Tables.Transactions;
@@ -25,6 +26,9 @@ internal interface IRequestGuard
 
     /// <summary>Reads the body within the size limit and the node's memory budget.</summary>
     ValueTask<ReadOnlyMemory<byte>> ReadBody(HttpRequest request, RequestMemory.Share share);
+
+    /// <summary>Waits until the cluster has room for a large write. Returns its ticket, or null if it needs none.</summary>
+    ValueTask<PortTicket?> AdmitWrite(int bytes) => default;
 }
 
 /// <summary>
@@ -161,7 +165,9 @@ internal sealed class DynamoDbApi(
                 ? RequestToken.OfInvocation(login.Account, id, operation.Name, body.Span)
                 : null,
         };
+        using var ticket = operation.Role == Role.Write ? await guard.AdmitWrite(body.Length) : null;
         var reply = await (operation.Role == Role.Admin ? RunAudited(call, caller) : operation.Run(call));
+        ticket?.EndAttempt(isServed: reply.Error is null);
         return (reply, call.IsRead);
     }
 

@@ -63,8 +63,6 @@ internal sealed class KeyValueGateway(
         init => _sender.Attempts.Admission = value;
     }
 
-    public ByteWindow Window => _sender.Window;
-
     /// <inheritdoc cref="PortSender.FirstReplyLimit"/>
     public Func<int> FirstReplyLimit
     {
@@ -75,7 +73,10 @@ internal sealed class KeyValueGateway(
     public int MaxValueBytes => settings.Limits.ValueBytes;
 
     /// <summary>The memory that the requests of all listeners share.</summary>
-    public RequestMemory Memory { get; init; } = new(settings.Memory.RequestBytes);
+    public RequestMemory Memory => LeaderGate.Memory;
+
+    /// <summary>Limits the commands that the ports evaluate themselves, together with those of this node's leaders.</summary>
+    public LeaderGate LeaderGate { get; init; } = new(new RequestMemory(settings.Memory.RequestBytes));
 
     /// <summary>The node's entry to publish/subscribe.</summary>
     public PubSubHub PubSub { get; init; } = new();
@@ -93,6 +94,8 @@ internal sealed class KeyValueGateway(
 
     /// <summary>The time for expiry, in milliseconds since 1970 (UTC).</summary>
     public long Now => Clock?.Now ?? Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public PortTicket NewTicket() => _sender.Attempts.NewTicket();
 
     /// <summary>Waits for a turn for further requests of a command that has begun. It is never refused.</summary>
     public Task NextWindow(int requests) =>

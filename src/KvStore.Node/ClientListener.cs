@@ -36,7 +36,7 @@ internal static class ClientListener
         var cluster = node.Ring.Value!.Cluster;
         var connections = SystemRuntime.Of(system).Connections;
         var failures = PortFailures.Get(system);
-        var batcher = new RequestBatcher(coordinators.Address, failures.Queue);
+        var sender = ClientSender.Of(system, coordinators.Address, node.Admission, node.RequestMemory);
         var ports = node.Requests.Ports;
         var admission = node.Clients = new ClientLogins(node.Accounts, coordinator, NewQueue, ports);
         ExpireUnanswered(system, ports);
@@ -58,7 +58,7 @@ internal static class ClientListener
         Answer(Connector.ForAssociations, connection => new ApplicationClient(connection, admission, service).Run(system));
         SocketTransport.Of(system)?.Tls?.AdmitsApplications = true;
 
-        ClientQueue NewQueue() => new(batcher, node.Admission, failures.Queue);
+        ClientQueue NewQueue() => new(sender, node.Admission, failures.Queue);
 
         // The transport outlives an embedded node. Closing the connection makes the client turn to another node without waiting
         // for a timeout.

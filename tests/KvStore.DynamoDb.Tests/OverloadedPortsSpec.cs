@@ -1,4 +1,6 @@
 using System.Net;
+using KvStore.Node.Overload;
+using KvStore.Transport.Loop;
 
 namespace KvStore.DynamoDb.Tests;
 
@@ -21,5 +23,23 @@ public sealed class OverloadedPortsSpec(PortNode node)
         }
         Assert.Null((await node.Port.Do("GetItem", "{'TableName':'overloaded','Key':{'id':{'S':'a'}}}"))["Item"]);
         Assert.Equal(HttpStatusCode.NotFound, (await node.Http.GetAsync("/v1/keys/overloaded")).StatusCode);
+    }
+
+    [Fact]
+    [Trait("Run", "Release")]
+    public async Task A_large_item_waits_behind_the_large_requests_of_other_ports_and_a_small_one_passes()
+    {
+        await node.Port.CreateTable("large-items");
+        var large = "{'TableName':'large-items','Item':{'id':{'S':'a'},'text':{'S':'" + new string('x', 100_000) + "'}}}";
+        using (var others = new PortTicket(node.Node.Admission, ThreadPoolQueue.Instance))
+        {
+            Assert.True(await others.TakeBytes(64 << 20));
+            var refusal = node.Port.Refuse("PutItem", large);
+            await node.Port.Do("PutItem", "{'TableName':'large-items','Item':{'id':{'S':'b'}}}");
+
+            Assert.StartsWith("ThrottlingException: This node is overloaded", await refusal, StringComparison.Ordinal);
+        }
+        Assert.Null((await node.Port.Do("GetItem", "{'TableName':'large-items','Key':{'id':{'S':'a'}}}"))["Item"]);
+        await node.Port.Do("PutItem", large);
     }
 }

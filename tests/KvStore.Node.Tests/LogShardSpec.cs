@@ -16,6 +16,7 @@ using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
+using KvStore.Node.Memory;
 using KvStore.Node.PartitionLogs;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
@@ -92,7 +93,7 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
             Contexts: null!, new BallotSource(settings.Id, 1))
         {
             Hints = TestActor, AntiEntropy = TestActor, Requests = new(), Alarms = new(Sys.Scheduler), Clock = NodeClock.Get(Sys),
-            Observers = [_gate], LeaderCapacity = new(4),
+            Observers = [_gate], LeaderGate = new(RequestMemory.Unlimited(), maxCommands: 4),
         };
         var storage = new Recorder(await Sys.ActorSelection("/user/kv/storage").ResolveOne(HangGuard.Timeout), _toStorage);
         var logs = new LogContext(_context, node.Disk, storage, new LogOptions { CommitAfter = Never, ResendAfter = Never })
@@ -114,7 +115,8 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
 
     private void Add(BucketKey key, ClientProtocol.ILeaderRequest request)
     {
-        Assert.True(_context.LogSlots.TryTake());
+        Assert.False(_context.LeaderGate.Slots.IsFull);
+        _context.LeaderGate.Slots.Take();
         var partition = _context.Ring.PartitionOf(key);
         var run = new LogRequest(partition, new(request, RequestOrigin.Client, TestActor));
         _pass.Tell(new HostedAddress(_shard, partition), run, TestActor);

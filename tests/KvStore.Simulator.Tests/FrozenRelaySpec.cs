@@ -83,7 +83,7 @@ public sealed class FrozenRelaySpec : IDisposable
         var cell = ((ActorRefWithCell)_cluster.Coordinator(node)!).Underlying;
         var coordinator = typeof(ActorCell).GetProperty("Actor", hidden)!.GetValue(cell)!;
         var context = (RequestContext)coordinator.GetType().GetField("_context", hidden)!.GetValue(coordinator)!;
-        Assert.True(context.LogSlots.TryTake());
+        context.LeaderGate.Slots.Take();
         var partition = context.Ring.PartitionOf(Counter);
         return context.Logs.For(partition).Ask<ClientProtocol.CommandDone>(
             client => new LogRequest(partition, new(request, RequestOrigin.Client, client)), Timeout.InfiniteTimeSpan, default);

@@ -104,14 +104,23 @@ internal sealed class DynamoDbListener : IRequestGuard
         {
             throw TableException.Serialization("The request's body is incomplete. Nothing was changed.");
         }
-        if (read.TryGet(out var body, out var problem))
-            return await _admission.Admit(_queue)
-                ? body
-                : throw new TableException(new TableError(ErrorType.Throttling, AdmissionGate.Refusal));
+        if (read.TryGet(out var body, out var problem)) return await _admission.Admit(_queue) ? body : throw Overloaded();
         if (problem.Code == ValueBody.TooLarge) throw ProtocolErrors.TooLarge();
         throw problem == ValueBody.Busy
             ? ProtocolErrors.OutOfMemory()
             : TableException.Validation(
                 "Content-Range and any Content-Encoding but gzip are not supported. Nothing was changed. Omit them.");
     }
+
+    public async ValueTask<PortTicket?> AdmitWrite(int bytes)
+    {
+        if (bytes < PortTicket.LargeBytes) return null;
+        var ticket = new PortTicket(_admission, _queue);
+        var isAdmitted = await ticket.TakeBytes(bytes, _admission.LongWait);
+        if (isAdmitted) return ticket;
+        AdmissionGate.CountRefusal();
+        throw Overloaded();
+    }
+
+    private static TableException Overloaded() => new(new TableError(ErrorType.Throttling, AdmissionGate.Refusal));
 }

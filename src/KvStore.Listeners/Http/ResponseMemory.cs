@@ -9,7 +9,7 @@ internal sealed class ResponseMemory(RequestMemory.Share share) : ReplyMemory
 {
     private const int MaxRefusals = 8;
 
-    public override bool StartsAfter(TimeSpan waited) => waited <= share.Node.MaxWait;
+    public override TimeSpan? MaxWait => share.Node.MaxWait;
 
     protected override bool Continues(int refusals) => refusals < MaxRefusals;
 

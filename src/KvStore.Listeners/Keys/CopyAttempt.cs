@@ -153,7 +153,7 @@ internal sealed class CopyAttempt(
 
     private CopyStep Advance(CopyEvaluation evaluation, CommandContext at)
     {
-        var work = new CommandMemory(gateway.Memory, replyLimit: 0, inputBytes: 0, TimeSpan.MaxValue, clock: null);
+        var work = CommandMemory.AtPort(gateway.LeaderGate, replyLimit: 0);
         try
         {
             var step = evaluation.Advance(at, work);

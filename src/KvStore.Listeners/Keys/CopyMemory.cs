@@ -1,5 +1,6 @@
 using KvStore.Listeners.Requests;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 
 namespace KvStore.Listeners.Keys;
 
@@ -18,7 +19,7 @@ internal sealed class CopyMemory(KeyValueGateway gateway) : ReplyMemory, IDispos
         "BUSY", "this node has no memory for the command; nothing was changed, try again or work on less at a time");
 
     private readonly RequestMemory.Share _share = (gateway.Memory.Copies ?? gateway.Memory).Open();
-    private ByteWindow.Entry? _turn;
+    private PortTicket? _ticket;
     private long _used;
 
     /// <summary>The bytes for which the next attempt must wait; 0 unless this one has lacked memory.</summary>
@@ -31,7 +32,8 @@ internal sealed class CopyMemory(KeyValueGateway gateway) : ReplyMemory, IDispos
     public async Task WaitFor(long bytes)
     {
         await _share.Take(bytes, input: 0, CancellationToken.None);
-        _turn = await gateway.Window.Enter(bytes / RequestMemory.CopiesOfReply, gateway.MaxBudget);
+        _ticket = gateway.NewTicket();
+        await _ticket.TakeBytes(bytes / RequestMemory.CopiesOfReply);
     }
 
     /// <summary>Charges bytes until the attempt ends. Returns the problem if they do not fit.</summary>
@@ -45,8 +47,7 @@ internal sealed class CopyMemory(KeyValueGateway gateway) : ReplyMemory, IDispos
     public void Dispose()
     {
         _share.Dispose();
-        if (_turn is not null) gateway.Window.End(_turn, IsServed);
-        _turn = null;
+        _ticket?.EndAttempt(IsServed);
     }
 
     protected override bool Continues(int refusals)
@@ -63,7 +64,8 @@ internal sealed class CopyMemory(KeyValueGateway gateway) : ReplyMemory, IDispos
     private bool TryUse(long bytes)
     {
         var total = _used + bytes;
-        var needsTurn = _turn is null && total > LargeValues.MinBytes && _share.Node.Held - _share.Held > MaxUnpacedBytes;
+        var isUnadmitted = _ticket is not { HasBytes: true } && total > LargeValues.MinBytes;
+        var needsTurn = isUnadmitted && _share.Node.Held - _share.Held > MaxUnpacedBytes;
         var fits = total <= _share.Held || (!needsTurn && _share.TryTake(total - _share.Held));
         if (fits) _used = total;
         else Needs = Math.Max(total, 2 * _share.Held);

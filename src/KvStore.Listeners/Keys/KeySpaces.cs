@@ -48,7 +48,7 @@ internal sealed class KeySpaces(KeyValueGateway gateway, BucketChanges changes, 
         new KeyValueGateway(node.Coordinators.Address, node.Settings, queue, runtime)
         {
             Clock = NodeClock.Get(node.Disk.ActorSystem),
-            Memory = node.RequestMemory,
+            LeaderGate = node.LeaderGate,
             FirstReplyLimit = () => node.RequestMemory.FirstReplyBytes,
             Admission = node.Admission,
             PubSub = node.PubSub,

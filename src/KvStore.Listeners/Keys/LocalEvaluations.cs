@@ -1,3 +1,4 @@
+using KvStore.Core.Overload;
 using KvStore.Listeners.Runtime;
 using KvStore.Node.Overload;
 
@@ -7,7 +8,7 @@ namespace KvStore.Listeners.Keys;
 /// Paces the scripts without keys, which run at their port. While evaluations are costly, they run one at a time with a pause in
 /// between, so that the node keeps answering its peers. Thread-safe.
 /// </summary>
-internal sealed class LocalEvaluations(AdmissionGate? gate, TimeProvider time)
+internal sealed class LocalEvaluations(AdmissionGate? gate, CommandMeter meter, TimeProvider time)
 {
     /// <summary>Evaluations are cheap if this many fit into a tick of the meter.</summary>
     private const int CheapRoom = 10;
@@ -21,7 +22,7 @@ internal sealed class LocalEvaluations(AdmissionGate? gate, TimeProvider time)
         where T : class
     {
         if (gate is null) return evaluate();
-        var (meter, began) = (gate.Commands, gate.Now);
+        var began = gate.Now;
         if (meter.Room() >= CheapRoom && meter.TryBegin(meter.Spent(began), began)) return Finish();
         var turn = new TaskCompletionSource();
         await Interlocked.Exchange(ref _latest, turn.Task);

@@ -34,7 +34,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
     public static readonly Problem TooLong = Problem.Wrong(
         $"an atomic operation can have at most {CommandLimits.MaxAtomicBytes} bytes; nothing was done. Send less at a time.");
 
-    private readonly LocalEvaluations _local = new(gateway.Admission, gateway.Time);
+    private readonly LocalEvaluations _local = new(gateway.Admission, gateway.LeaderGate.Meter, gateway.Time);
     private readonly CrossPartitionRunner _acrossPartitions = new(gateway);
     private readonly CrossPartitionRunner _inspectingAcrossPartitions = new(gateway) { IsInspection = true };
     private readonly ScriptPublisher _publisher = new(gateway.PubSub);
@@ -172,11 +172,13 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
     private async ValueTask<(KeyValues Keys, Reply Reply)> RunHere(
         BucketDefinition bucket, Command command, Invocation invocation)
     {
-        var (replies, reserved) = (ReplyMemory.Current, 0);
-        for (var refusals = 1; ; refusals++)
+        var replies = ReplyMemory.Current;
+        var reserved = 0;
+        using var ticket = gateway.NewTicket();
+        while (true)
         {
             var limit = replies is null ? 0 : Math.Max(reserved, gateway.Memory.SmallReplyBytes);
-            var memory = new CommandMemory(gateway.Memory, limit, inputBytes: 0, TimeSpan.MaxValue, clock: null);
+            var memory = CommandMemory.AtPort(gateway.LeaderGate, limit);
             try
             {
                 var keys = new KeyValues { Work = new WorkBudget { Memory = memory } };
@@ -185,7 +187,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
                     Placement = bucket.Placement, ReceiversOf = gateway.PubSub.ReceiversOf,
                 })) ?? new Reply.Error("BUSY", AdmissionGate.Refusal);
                 var fits = memory.TryKeep(CommandMemory.SizeOf(reply), writtenBytes: 0, key: default);
-                replies?.Settle(reserved, isUsed: fits);
+                ticket.SettleReply(isUsed: fits);
                 if (fits) return (keys, reply);
                 if (memory.TooLarge is { } tooLarge) return (new KeyValues(), tooLarge);
                 reserved = Math.Max(reserved, new ReplyShortage(memory.Needs).NextLimit);
@@ -194,8 +196,8 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
             {
                 memory.Release();
             }
-            if (replies is null || !await replies.Reserve(reserved, refusals, gateway.Time))
-                return (new KeyValues(), new Reply.Error(ReplyMemory.Busy.Code, ReplyMemory.Busy.Text));
+            var isReserved = replies is not null && await ticket.ReserveReply(replies, reserved, gateway.Time);
+            if (!isReserved) return (new KeyValues(), new Reply.Error(ReplyMemory.Busy.Code, ReplyMemory.Busy.Text));
         }
     }
 

@@ -73,7 +73,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
 
     private async Task Release()
     {
-        if (_open is not null) await Ask(Next(new([], [], CallEnding.Abort)), CancellationToken.None);
+        if (_open is not null) await Ask(Next(new([], [], CallEnding.Abort)), gateway.NewTicket(), CancellationToken.None);
     }
 
     private async Task<PartReplies> Call(TransactionsActor.Run run, CancellationToken cancelled)
@@ -97,15 +97,17 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
     /// <summary>A part that lacks memory rejects the call, which is repeated once that memory is reserved.</summary>
     private async Task<PartReplies> CallWithMemory(TransactionsActor.Run run, CancellationToken cancelled)
     {
-        var (memory, larger, reserved) = (ReplyMemory.Current, ImmutableDictionary<Key, int>.Empty, 0L);
+        var memory = ReplyMemory.Current;
+        var ticket = gateway.NewTicket();
+        var larger = ImmutableDictionary<Key, int>.Empty;
         var common = memory is null ? 0 : Math.Min(gateway.FirstReplyLimit(), gateway.Memory.SmallReplyBytes);
         var count = run.Parts.Length + (run.Call?.Reads.Length ?? 0);
         var sizes = ImmutableDictionary<Key, long>.Empty;
-        for (var refusals = 1; ; refusals++)
+        while (true)
         {
-            var ended = await AskInTurn(run with { ReplyLimitOf = LimitOf, IsInspection = IsInspection }, reserved, cancelled);
+            var ended = await Ask(run with { ReplyLimitOf = LimitOf, IsInspection = IsInspection }, ticket, cancelled);
             var lacks = ended?.Outcome is TransactionOutcome.Rejected refused ? ReplyShortage.In(refused.Reply) : null;
-            memory?.Settle(reserved, isUsed: lacks is null);
+            ticket.SettleReply(isUsed: lacks is null);
             if (lacks is not { } shortage) return ResultOf(run, ended);
             // The other parts are often similar, and each would cost another attempt.
             common = Math.Max(common, Math.Min(shortage.NextLimit, CommandLimits.MaxAtomicBytes / count));
@@ -115,11 +117,15 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
             if (IsFetching && sizes.Values.Sum() > CopyLimits.MaxFetchedBytes + FetchMarginBytes)
                 return PartReplies.Failed(Problem.Wrong(CopyLimits.TooLarge.Text));
             if (shortage.NextLimit > larger.GetValueOrDefault(key))
-                (larger, refusals) = (larger.SetItem(key, shortage.NextLimit), 1);
+            {
+                larger = larger.SetItem(key, shortage.NextLimit);
+                ticket.Refusals = 0;
+            }
             if (larger.Values.Sum(bytes => (long)bytes) > gateway.Memory.MaxRequestBytes)
                 return PartReplies.Failed(Problem.Wrong($"the reply {gateway.Memory.NeedsTooMuch("Nothing was changed")}"));
-            reserved = ((long)common * count) + larger.Values.Sum(bytes => Math.Max(0L, bytes - common));
-            if (!await memory!.Reserve(reserved, refusals, gateway.Time)) return PartReplies.Failed(ReplyMemory.Busy);
+            var total = ((long)common * count) + larger.Values.Sum(bytes => Math.Max(0L, bytes - common));
+            var isReserved = await ticket.ReserveReply(memory!, total, gateway.Time);
+            if (!isReserved) return PartReplies.Failed(ReplyMemory.Busy);
         }
 
         int LimitOf(BucketKey part) => Math.Max(common, larger.GetValueOrDefault(part.Key));
@@ -134,40 +140,33 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
         _ => PartReplies.Of(ended.Outcome),
     };
 
-    /// <summary>A large transaction waits like a large command. An open one must not, because it may hold keys.</summary>
-    private async Task<TransactionsActor.Ended?> AskInTurn(TransactionsActor.Run run, long reserved, CancellationToken cancelled)
-    {
-        var bytes = run.Call is null ? reserved + run.Parts.Sum(static part => (long)part.Commands.Length) : 0;
-        if (await gateway.Window.Enter(bytes, run.Timeout) is not { } turn) return await Ask(run, cancelled);
-        TransactionsActor.Ended? ended = null;
-        try
-        {
-            cancelled.ThrowIfCancellationRequested();
-            return ended = await Ask(run, cancelled);
-        }
-        finally
-        {
-            gateway.Window.End(turn, isServed: ended?.Outcome is TransactionOutcome.Done);
-        }
-    }
-
     /// <summary>Lends the transaction to the actor. Returns null after a timeout, which leaves it to recovery.</summary>
-    private async Task<TransactionsActor.Ended?> Ask(TransactionsActor.Run run, CancellationToken cancelled)
+    private async Task<TransactionsActor.Ended?> Ask(TransactionsActor.Run run, PortTicket ticket, CancellationToken cancelled)
     {
+        // A large transaction waits like a large command. An open one must not, because it may hold keys.
+        if (run.Call is null)
+            await ticket.TakeBytes(ticket.ReplyBytes + run.Parts.Sum(static part => (long)part.Commands.Length));
+        if (ticket.HasBytes && cancelled.IsCancellationRequested)
+        {
+            ticket.Dispose();
+            throw new OperationCanceledException(cancelled);
+        }
         run = run with { Open = _open };
         _open = null;
-        var ended = await AskAsLoad(run).WaitAsync(cancelled);
+        var ended = await AskAsLoad(run, ticket).WaitAsync(cancelled);
         _open = ended?.Open;
         return ended;
     }
 
     /// <summary>A call counts as load until it ends, even if its client has left.</summary>
-    private async Task<TransactionsActor.Ended?> AskAsLoad(TransactionsActor.Run run)
+    private async Task<TransactionsActor.Ended?> AskAsLoad(TransactionsActor.Run run, PortTicket ticket)
     {
-        var sentAt = gateway.Admission?.OnSentAlone() ?? default;
+        TransactionsActor.Ended? ended = null;
+        ticket.OnSent();
         try
         {
-            return await gateway.Time.Ask<TransactionsActor.Ended>(gateway.Coordinator, run, Timeouts * run.Timeout);
+            ended = await gateway.Time.Ask<TransactionsActor.Ended>(gateway.Coordinator, run, Timeouts * run.Timeout);
+            return ended;
         }
         catch (AskTimeoutException)
         {
@@ -175,7 +174,7 @@ internal sealed class OpenTransaction(KeyValueGateway gateway)
         }
         finally
         {
-            gateway.Admission?.OnEnded([sentAt]);
+            ticket.EndAttempt(isServed: ended?.Outcome is TransactionOutcome.Done);
         }
     }
 }

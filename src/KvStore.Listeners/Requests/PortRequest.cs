@@ -2,6 +2,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Routing;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Node.Routing;
 using KvStore.Node.Sending;
 using KvStore.Wire;
@@ -9,9 +10,9 @@ using KvStore.Wire;
 namespace KvStore.Listeners.Requests;
 
 /// <summary>
-/// A listener's request, with the memory that it needs. A large one waits for its turn before it is sent. One whose reply is too
-/// large reserves that memory, and is sent again.
-/// <para>Invariant: <see cref="OnEnded"/> or <see cref="OnFailed"/> is called after its id and its turn are released.</para>
+/// A listener's request. A large one waits for its <see cref="PortTicket"/> before it is sent. One whose reply is too large
+/// reserves that memory, and is sent again.
+/// <para>Invariant: <see cref="OnEnded"/> or <see cref="OnFailed"/> is called after its id and its ticket are released.</para>
 /// </summary>
 internal abstract class PortRequest : PendingRequest
 {
@@ -25,7 +26,7 @@ internal abstract class PortRequest : PendingRequest
 
     private PortSender _port = null!;
     private CancellationToken _cancelled;
-    private ByteWindow.Entry? _large;
+    private PortTicket? _ticket;
     private TimeSpan _budget;
 
     /// <summary>Whether the sender has been told that the present request id has ended.</summary>
@@ -33,9 +34,6 @@ internal abstract class PortRequest : PendingRequest
 
     /// <summary>Whether it has timed out, and is being repeated to learn its outcome.</summary>
     private bool _isResolving;
-
-    /// <summary>How often it was refused for lack of memory. If positive, its reply limit is reserved.</summary>
-    private byte _refusals;
 
     protected sealed override RequestSender Sender => _port.Attempts;
 
@@ -46,7 +44,10 @@ internal abstract class PortRequest : PendingRequest
     /// <summary>The memory for a large reply; null if none is reserved.</summary>
     protected virtual ReplyMemory? Memory => null;
 
-    private bool IsInBurst => Memory is { IsPatient: true } memory && (memory.IsContended || _port.Window.HasWaiting);
+    private PortTicket Ticket => _ticket ??= Sender.NewTicket();
+
+    private bool IsInBurst =>
+        Memory is { IsPatient: true } memory && (memory.IsContended || Sender.Admission is { HasLargeWaiting: true });
 
     /// <summary>Queues the first attempt. After <paramref name="cancelled"/>, no further attempt is made.</summary>
     internal void Start(PortSender sender, ClientProtocol.IClientRequest request, CancellationToken cancelled)
@@ -87,32 +88,29 @@ internal abstract class PortRequest : PendingRequest
     protected sealed override object MessageOf(ClientProtocol.RunCommand command) =>
         _port.IsInternal ? new InternalCommand(command) : command;
 
-    /// <summary>Queues the first attempt under its present id. A large request to a leader first waits for its turn.</summary>
+    /// <summary>Queues the first attempt under its present id. A large request to a leader first waits for its bytes.</summary>
     private void Send(int reserved)
     {
-        var bytes = Request switch
-        {
-            ClientProtocol.Put put => put.Value?.Length ?? 0,
-            ClientProtocol.RunCommand command => Math.Max(command.Invocation.Length, reserved),
-            ClientProtocol.StrongKeyRequest strong => strong.Command.NewData?.Length ?? reserved,
-            _ => 0,
-        };
-        if (bytes < ByteWindow.MinRequestBytes || !HasMemory || Request.Key.Bucket.IsReserved) Sender.Enqueue(this);
-        else _port.Window.Add(_large = new ByteWindow.Entry(bytes, _budget, TryStart));
+        var bytes = PortTicket.BytesOf(Request);
+        if (reserved > bytes && Request is ClientProtocol.ILeaderRequest) bytes = reserved;
+        if (bytes < PortTicket.LargeBytes || !HasMemory || Request.Key.Bucket.IsReserved) Sender.Enqueue(this);
+        else _ = Guard(SendLarge(bytes, Memory!));
     }
 
-    private bool TryStart(TimeSpan waited)
+    private async Task SendLarge(int bytes, ReplyMemory memory)
     {
-        if (waited < BriefWait || Memory!.StartsAfter(waited))
+        var began = Sender.Time.GetTimestamp();
+        var isAdmitted = await Ticket.TakeBytes(bytes, memory.MaxWait);
+        var hasWaited = Sender.Time.GetElapsedTime(began) >= BriefWait;
+        var isAbandoned = hasWaited && !memory.IsAwaited;
+        if (!isAdmitted || isAbandoned)
         {
-            if (IsInBurst || (waited >= BriefWait && Memory!.IsPatient)) ExtendTimeout();
-            Sender.Enqueue(this);
-            return true;
+            LastReply = new ClientProtocol.Busy(Request.Request);
+            Sender.Queue.Post(this);
+            return;
         }
-        _large = null;
-        LastReply = new ClientProtocol.Busy(Request.Request);
-        Sender.Queue.Post(this);
-        return false;
+        if (IsInBurst || (hasWaited && memory.IsPatient)) ExtendTimeout();
+        Sender.Enqueue(this);
     }
 
     private void ExtendTimeout()
@@ -127,7 +125,7 @@ internal abstract class PortRequest : PendingRequest
     {
         if (_isResolving || Request is not ClientProtocol.RunCommand { ReplyLimit: > 0 } command
             || (LastReply is not null && RequestOutcomes.Of(LastReply) is RequestOutcome.Answered or RequestOutcome.Lost)
-            || IsCancelled || !IsInBurst || !Memory!.StartsAfter(_budget))
+            || IsCancelled || !IsInBurst || !Memory!.IsAwaited)
             return false;
         StartOver(command with { IsRepeat = true });
         _isResolving = true;
@@ -142,30 +140,29 @@ internal abstract class PortRequest : PendingRequest
         if (isRepeated) return;
         if (_isResolving && LastReply is not null) LastReply = (IWireMessage)RoutedReplies.AfterUnknown(Request, LastReply);
         var lacks = HasBegun ? ShortageOf(LastReply) : null;
-        Release(isServed: _large is not null && lacks is null && RequestOutcomes.Of(LastReply) == RequestOutcome.Answered);
+        Release(isServed: _ticket is not null && lacks is null && RequestOutcomes.Of(LastReply) == RequestOutcome.Answered);
         if (lacks is { } shortage && Request is ClientProtocol.ILimitedRequest { ReplyLimit: > 0 } limited)
         {
             _ = Guard(RepeatWithMemory(limited, shortage));
             return;
         }
-        if (_refusals > 0) Memory!.Settle(((ClientProtocol.ILimitedRequest)Request).ReplyLimit, MayBeLarge(LastReply));
+        _ticket?.SettleReply(isUsed: MayBeLarge(LastReply));
         var hasTimedOut = LastReply is null && (MayHaveRun || _isResolving);
         OnEnded(hasTimedOut ? null : FinalReply(), ref time);
     }
 
-    /// <summary>Ends the request's id, which would otherwise keep all later replies cached, and its turn.</summary>
+    /// <summary>Ends the request's id, which would otherwise keep all later replies cached, and returns its bytes.</summary>
     private void Release(bool isServed)
     {
         if (!_isSettled) _port.OnEnded(Request);
         _isSettled = true;
-        if (_large is not { } large) return;
-        _large = null;
-        _port.Window.End(large, isServed);
+        _ticket?.EndAttempt(isServed);
     }
 
     protected sealed override void Fail(Exception failure)
     {
         Release(isServed: false);
+        _ticket?.Dispose();
         OnFailed(failure);
     }
 
@@ -192,7 +189,7 @@ internal abstract class PortRequest : PendingRequest
             {
                 Result: RequestResult.NotDone, Failure: CommandFailure.TooFewPrimaries or CommandFailure.Unreachable,
             }
-            when !MayHaveRun && _refusals < MaxRefusalsInBurst && IsInBurst =>
+            when !MayHaveRun && IsInBurst && Ticket.Refusals < MaxRefusalsInBurst =>
             new ReplyShortage(BytesInBurst),
         _ => null,
     };
@@ -203,11 +200,12 @@ internal abstract class PortRequest : PendingRequest
     /// <summary>Starts again, with a new timeout. A command gets a new id, because its leader remembers the refusal.</summary>
     private async Task RepeatWithMemory(ClientProtocol.ILimitedRequest refused, ReplyShortage shortage)
     {
-        var (memory, limit) = (Memory!, Math.Max(refused.ReplyLimit, shortage.NextLimit));
-        if (_refusals > 0) memory.Settle(refused.ReplyLimit, isUsed: false);
-        if (_refusals < byte.MaxValue) _refusals++;
-        if (!await memory.Reserve(limit, _refusals, Sender.Time) || IsCancelled)
+        var memory = Memory!;
+        var limit = Math.Max(refused.ReplyLimit, shortage.NextLimit);
+        var isReserved = await Ticket.ReserveReply(memory, limit, Sender.Time);
+        if (!isReserved || IsCancelled)
         {
+            Ticket.Dispose();
             var time = new ReplyTime(Sender.Time.GetTimestamp());
             OnEnded(new ClientProtocol.Busy(refused.Request), ref time);
             return;

@@ -8,10 +8,7 @@ using KvStore.Wire;
 
 namespace KvStore.Listeners.Requests;
 
-/// <summary>
-/// Numbers the listeners' commands, and starts each <see cref="PortRequest"/>. Large requests first wait in its window.
-/// Thread-safe.
-/// </summary>
+/// <summary>Numbers the listeners' commands, and starts each <see cref="PortRequest"/>. Thread-safe.</summary>
 internal sealed class PortSender
 {
     private readonly ulong _session;
@@ -26,7 +23,6 @@ internal sealed class PortSender
         var source = runtime ?? ListenerRuntime.Machine;
         _session = source.NewSession();
         Attempts = new RequestSender(() => coordinator, source.Time, queue ?? ThreadPoolQueue.Instance) { Grace = grace };
-        Window = new ByteWindow(source.Time);
     }
 
     /// <summary>Whether the commands come from the store itself, and so may write to internal buckets.</summary>
@@ -39,8 +35,6 @@ internal sealed class PortSender
     public Action<ClientProtocol.ILeaderRequest, CancellationToken>? WriteObserver { get; set; }
 
     internal RequestSender Attempts { get; }
-
-    internal ByteWindow Window { get; }
 
     /// <summary>
     /// Returns the request for an encoded command, which must then be sent. It also carries the sequence number up to which all

@@ -6,7 +6,7 @@ using KvStore.Node.Memory;
 namespace KvStore.Listeners.Requests;
 
 /// <summary>Reserves the large replies of one Redis command or HTTP request before they are produced. Thread-safe.</summary>
-internal abstract class ReplyMemory
+internal abstract class ReplyMemory : IReplyMemory
 {
     public static readonly Problem Busy = new("BUSY", "this node has no memory for the reply; nothing was changed, try again");
 
@@ -26,16 +26,15 @@ internal abstract class ReplyMemory
     /// <summary>Whether other requests wait for memory, and this one may wait behind them.</summary>
     public virtual bool IsContended => false;
 
-    /// <summary>Whether a request that has waited so long in the <see cref="ByteWindow"/> should still be sent.</summary>
-    public virtual bool StartsAfter(TimeSpan waited) => Continues(refusals: 0);
+    /// <summary>The longest wait of a large request for admission; null for no limit.</summary>
+    public virtual TimeSpan? MaxWait => null;
+
+    /// <summary>Whether the client still awaits the reply. If not, it may have written a newer value elsewhere.</summary>
+    public bool IsAwaited => Continues(refusals: 0);
 
     /// <summary>Whether a request that has been refused so often should be sent again.</summary>
     protected abstract bool Continues(int refusals);
 
-    /// <summary>Waits for the memory of a reply. Returns false, and holds nothing, if the request must end instead.</summary>
-    /// <param name="limit">The size of the reply.</param>
-    /// <param name="refusals">How often the request was refused. Many mean that its leader lacks memory, so it pauses.</param>
-    /// <param name="time">The clock.</param>
     public async Task<bool> Reserve(long limit, int refusals, TimeProvider time)
     {
         if (!await Take(RequestMemory.CopiesOfReply * limit)) return false;
@@ -45,7 +44,6 @@ internal abstract class ReplyMemory
         return false;
     }
 
-    /// <summary>Ends a reservation. If it is used, the reply stays charged until the client's request ends.</summary>
     public void Settle(long limit, bool isUsed)
     {
         if (limit > 0) Return(RequestMemory.CopiesOfReply * limit, isUsed ? limit : 0);

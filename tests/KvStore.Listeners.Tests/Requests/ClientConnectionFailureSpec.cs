@@ -4,10 +4,12 @@ using KvStore.Client;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Clients;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Node.Sending;
 using KvStore.Transport;
 using KvStore.Transport.Connections;
 using KvStore.Transport.Loop;
@@ -85,7 +87,9 @@ public sealed class ClientConnectionFailureSpec() : ActorSpec(KvClient.Configura
             served.OnFailure = failure => _reported.TrySetResult(failure);
             var work = ThreadPoolQueue.Instance;
             var gate = new AdmissionGate(Sys.Scheduler, HangGuard.Timeout, ceiling: 0);
-            var session = new ClientSession(new ClientQueue(new RequestBatcher(TestActor, work), gate, work), _requests, null);
+            var attempts = new RequestSender(() => TestActor, new SchedulerTime(Sys.Scheduler), new InlineQueue());
+            var sender = new ClientSender(TestActor, attempts, _memory, PortFailures.Get(Sys));
+            var session = new ClientSession(new ClientQueue(sender, gate, work), _requests, null);
             _ = new ClientConnection(served, session, accepts, Sys.Scheduler, () => default, _memory, NoLogger.Instance).Read();
         });
         var own = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
@@ -103,4 +107,12 @@ public sealed class ClientConnectionFailureSpec() : ActorSpec(KvClient.Configura
     }
 
     private sealed class Unregistered : IWireMessage;
+
+    /// <summary>Handles a reply before the test's <c>Tell</c> returns.</summary>
+    private sealed class InlineQueue : IWorkQueue
+    {
+        public void Post(IThreadPoolWorkItem work) => work.Execute();
+
+        public void Defer(IThreadPoolWorkItem work) => work.Execute();
+    }
 }

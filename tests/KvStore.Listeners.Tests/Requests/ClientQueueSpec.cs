@@ -1,5 +1,6 @@
 using KvStore.Core.Identity;
 using KvStore.Node.Clients;
+using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
@@ -14,13 +15,14 @@ public sealed class ClientQueueSpec : ActorSpec
         const ulong Fitting = 512;
         var (time, value) = (TimeSpan.FromHours(1), new byte[ClientQueue.MaxSmallBytes / (int)Fitting]);
         var gate = new AdmissionGate(Sys.Scheduler, time, ceiling: 0);
-        var queue = new ClientQueue(new RequestBatcher(TestActor, ThreadPoolQueue.Instance), gate, ThreadPoolQueue.Instance);
+        var sender = ClientSender.Of(Sys, TestActor, gate, RequestMemory.Unlimited());
+        var queue = new ClientQueue(sender, gate, ThreadPoolQueue.Instance);
         var client = new ActorChannel(TestActor, sender: null);
         var key = new BucketKey(BucketName.Default, Key.Of("k"));
         using (new FullGate(gate))
         {
             for (ulong i = 0; i <= Fitting; i++)
-                queue.Submit(new ClientProtocol.Put(new RequestId(1, i), key, value, time), new ClientTicket(client));
+                queue.Submit(new ClientProtocol.Put(new RequestId(1, i), key, value, time), new ClientReply(client));
             Assert.Equal(Fitting, ExpectMsg<ClientProtocol.Busy>().Request.Sequence);
         }
 

@@ -10,9 +10,8 @@ using KvStore.Listeners.Requests;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Tests.Resp;
 using KvStore.Node.Actors;
-using KvStore.Node.Clients;
 using KvStore.Node.Memory;
-using KvStore.Transport.Loop;
+using KvStore.Node.Overload;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Tests.Requests;
@@ -76,6 +75,7 @@ public sealed class RequestBatchingSpec : ActorSpec
     public void Large_writes_leave_one_at_a_time_and_small_requests_pass_them()
     {
         var sender = new PortSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
+        sender.Attempts.Admission = new AdmissionGate(Sys.Scheduler, HangGuard.Timeout, ceiling: 0);
         using var share = new RequestMemory(1 << 30) { MaxWait = HangGuard.Timeout }.Open();
         ReplyMemory.Current = new ResponseMemory(share);
         var puts = Reads(2).ConvertAll(read => new ClientProtocol.Put(read.Request, read.Key, new byte[2 << 20], read.Budget));
@@ -84,7 +84,7 @@ public sealed class RequestBatchingSpec : ActorSpec
         foreach (var put in puts)
         {
             _ = sender.Send(Reads(1)[0], default);
-            Assert.True(_loop.RunOne());
+            _loop.RunAll();
             var entries = ExpectMsg<MessageBatch>().Entries;
             Assert.Same(put, Assert.Single(entries.Select(entry => entry.Message).OfType<ClientProtocol.Put>()));
             foreach (var entry in entries) entry.Sender.Tell(new ClientProtocol.Busy(default));
@@ -109,12 +109,13 @@ public sealed class RequestBatchingSpec : ActorSpec
     }
 
     [Fact]
-    public void The_requests_of_NET_clients_form_batches_of_a_limited_size()
+    public void Requests_form_batches_of_a_limited_size()
     {
-        var (batcher, reads) = (new RequestBatcher(new Coordinators(TestActor), _loop), Reads(BatchProtocol.MaxEntries + 1));
-        foreach (var read in reads) batcher.Send(read, TestActor);
-        Assert.Equal<object>(reads[..^1], ExpectMsg<MessageBatch>().Entries.Select(entry => entry.Message));
+        var sender = new PortSender(new Coordinators(TestActor), HangGuard.Timeout, queue: _loop);
+        var reads = Reads(BatchProtocol.MaxEntries + 1);
+        foreach (var read in reads) _ = sender.Send(read, default);
         Assert.True(_loop.RunOne());
+        Assert.Equal<object>(reads[..^1], ExpectMsg<MessageBatch>().Entries.Select(entry => entry.Message));
         ExpectMsg(reads[^1]);
     }
 
@@ -194,22 +195,6 @@ public sealed class RequestBatchingSpec : ActorSpec
 
         protected override void Return(long taken, long kept)
         {
-        }
-    }
-
-    private sealed class ManualQueue : IWorkQueue
-    {
-        private readonly Queue<IThreadPoolWorkItem> _work = new();
-
-        public void Post(IThreadPoolWorkItem work) => _work.Enqueue(work);
-
-        public void Defer(IThreadPoolWorkItem work) => Post(work);
-
-        public bool RunOne()
-        {
-            if (!_work.TryDequeue(out var work)) return false;
-            work.Execute();
-            return true;
         }
     }
 

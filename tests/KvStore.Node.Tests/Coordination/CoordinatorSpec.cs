@@ -185,7 +185,7 @@ public sealed class CoordinatorSpec : ActorSpec
         _context.Peers.OnLinkOpened(_context.Peers.AddressOf(other), TestActor);
         var calls = new ClientCalls(_context, extension: null, () => TimeSpan.Zero);
         var request = DoOf(bucket => new BucketKey(bucket, Key.Of("k"))) with { Command = new RegisterCommand.Put(new byte[1]) };
-        Assert.True(_context.LogSlots.TryTake());
+        _context.LeaderGate.Slots.Take();
         var call = calls.Begin(new LogRequest(default, new(request, RequestOrigin.Client, client)))!;
         call.Identity = call.Identity with { ProposedVersion = isProposed ? 1 : null };
 

@@ -13,6 +13,8 @@ using KvStore.Node.Coordination;
 using KvStore.Node.Leaders;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
+using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
@@ -41,7 +43,7 @@ public sealed class PartitionLeadersSpec : ActorSpec
             Requests = new RequestCounters(),
             Alarms = new Alarms(Sys.Scheduler),
             Clock = NodeClock.Get(Sys),
-            LeaderCapacity = new LeaderCapacity(3),
+            LeaderGate = new LeaderGate(RequestMemory.Unlimited(), maxCommands: 3),
         };
         _leaders = new PartitionLeaders(
             _context, TestActor, NoLogger.Instance, batch => _started.Add(_failure is null ? batch : throw _failure));

@@ -14,7 +14,6 @@ using KvStore.Node.Coordination;
 using KvStore.Node.Coordinator;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
-using KvStore.Node.Memory;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 
@@ -51,7 +50,6 @@ public sealed class QuorumReadBatchSpec : ActorSpec
             ContextSigner.Of(settings.Cluster, ring), new BallotSource(settings.Id, 1))
         {
             Hints = TestActor,
-            Memory = RequestMemory.OfNode(1 << 20),
             AntiEntropy = TestActor,
             Requests = new RequestCounters(),
             Alarms = new Alarms(_time),
@@ -68,21 +66,16 @@ public sealed class QuorumReadBatchSpec : ActorSpec
     }
 
     [Fact]
-    public void A_large_state_is_read_again_once_its_memory_is_reserved()
+    public void A_state_that_is_too_large_is_reported_to_the_port_and_never_counts_as_absent()
     {
-        using var other = _context.Memory.Reads!.Open();
-        Assert.True(other.TryTake(1 << 20));
         var refusal = new ReplicaProtocol.ReplicaRefused(_primaries[0].Node, Refusal.TooLarge, default) { Bytes = 1 << 20 };
         Reply(0, new(0, refusal), new(1, null));
         Reply(1, new(0, null), new(1, null));
-        ExpectDone(1);
-        Assert.Equal(1, _context.Memory.Reads.Waiting);
 
-        other.Dispose();
-        AnswerAlone(0, version: 1);
-        Assert.True(_context.Memory.Held >= 2 << 20);
-        AnswerAlone(1, version: 1);
-        Assert.True(ExpectDone(0).State.StateEquals(State(1)));
+        var replies = ReceiveN(2);
+        var shortage = ReplyShortage.In(Assert.Single(replies.OfType<ClientProtocol.CommandDone>()).Answer);
+        Assert.Equal(1 << 20, shortage?.Bytes);
+        Assert.Equal(1UL, Assert.Single(replies.OfType<ClientProtocol.GetDone>()).Request.Sequence);
     }
 
     [Fact]

@@ -71,5 +71,5 @@ public sealed class ClientMemorySpec : ActorSpec
         Assert.True(_isDisconnected);
     }
 
-    private ClientTicket Charge(int bytes) => new(new ActorChannel(TestActor, sender: null), bytes: _requests.Charge(bytes));
+    private ClientReply Charge(int bytes) => new(new ActorChannel(TestActor, sender: null), bytes: _requests.Charge(bytes));
 }

@@ -4,6 +4,7 @@ using KvStore.Commands.Codecs;
 using KvStore.Core.Identity;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Wire;
 
 namespace KvStore.Node.Tests.Memory;
@@ -15,8 +16,11 @@ public sealed class CommandMemorySpec
     private const string LargeState = "redis.call('del', KEYS[1]) return #string.rep('x', 5e6)";
 
     private readonly RequestMemory _node = RequestMemory.OfNode(1 << 20);
+    private readonly LeaderGate _gate;
     private TimeSpan _now, _delay;
     private bool _isCommitted, _isWithdrawn;
+
+    public CommandMemorySpec() => _gate = new LeaderGate(_node);
 
     [Fact]
     public void A_write_whose_reply_exceeds_its_limit_changes_nothing_unless_it_is_committed()
@@ -58,7 +62,7 @@ public sealed class CommandMemorySpec
         var (command, needs, _) = Run(Small, "APPEND", "k", "x");
         Assert.InRange(needs, ValueBytes - 100, ValueBytes);
         Assert.Equal(ValueBytes, _node.LargeValues.SizeOf(command.Keys[0]));
-        Assert.NotNull(_node.InUse.TryBegin(command.Keys[0], ValueBytes, limit: 0, _now, _now));
+        Assert.True(new LeaderTicket(_gate, _now).TryUseValue(command.Keys[0], ValueBytes, limit: 0, _now));
         Assert.True(Run(Small, "APPEND", "k", "x").HasChanged);
     }
 
@@ -109,7 +113,7 @@ public sealed class CommandMemorySpec
             ReplyLimit = replyLimit,
         };
         Assert.True(ReceivedCommand.TryRead(request, _now, out var command, out _));
-        command.ChargeTo(_node, request);
+        command.ChargeTo(_gate, request, ticket: null);
         command.WritesToLog = true;
         if (_isWithdrawn) Assert.True(command.TryWithdraw());
         KeyValue?[] values = [words[0] == "SADD" ? KeyValue.Nothing : new KeyValue(true, new byte[ValueBytes], 0)];

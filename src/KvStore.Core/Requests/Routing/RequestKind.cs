@@ -18,6 +18,6 @@ internal enum RequestKind : byte
     /// <summary>A call on a table that may run any number of times, such as a read.</summary>
     IdempotentTableCall,
 
-    /// <summary>A request whose caller decides on another attempt: one on a strong key, or a read at a chosen member.</summary>
+    /// <summary>A request whose caller decides on another attempt, such as a .NET client or the writer of a strong key.</summary>
     SingleAttempt,
 }

@@ -11,6 +11,7 @@ using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Announcements;
 using KvStore.Node.Calls;
+using KvStore.Node.Overload;
 using KvStore.Node.Routing;
 using KvStore.Wire;
 
@@ -35,11 +36,11 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     {
         var (request, now) = (run.Request, clock());
         _open++;
-        if (FunctionOf(request, run.Envelope.Ticket?.Meter, now, out var refusal) is not { } function
+        if (FunctionOf(request, run.Envelope.Ticket, now, out var refusal) is not { } function
             || (refusal = WhyFull(request, function)) is not null)
         {
             _open--;
-            context.LogSlots.Release(1);
+            context.LeaderGate.Slots.Release(1);
             run.Envelope.Reply(new ClientProtocol.BadRequest(request.Request, refusal!));
             return null;
         }
@@ -94,12 +95,13 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     /// <summary>Takes a slot for a call that has been taken back. If none is free, it fails the call and returns false.</summary>
     public bool TryResume(LogCall call)
     {
-        if (context.LogSlots.TryTake())
+        var run = ((Caller)call.Tag!).Run;
+        var hasSlot = context.LeaderGate.Slots.TryTake(run.Request);
+        if (hasSlot)
         {
             _open++;
             return true;
         }
-        var run = ((Caller)call.Tag!).Run;
         run.Envelope.Reply(RoutedReplies.NoQuorum(run.Request, call.Failure(CommandFailure.TooFewPrimaries).Status));
         return false;
     }
@@ -107,7 +109,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     /// <summary>Releases the slots of the calls that get no reply. Their clients time out.</summary>
     public void Abandon()
     {
-        context.LogSlots.Release(_open);
+        context.LeaderGate.Slots.Release(_open);
         _open = 0;
     }
 
@@ -138,7 +140,8 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         });
     }
 
-    private IRowFunction? FunctionOf(ClientProtocol.ILeaderRequest request, IMetered? meter, TimeSpan now, out string? refusal)
+    private IRowFunction? FunctionOf(
+        ClientProtocol.ILeaderRequest request, LeaderTicket? ticket, TimeSpan now, out string? refusal)
     {
         refusal = null;
         if (request is not ClientProtocol.RunCommand run)
@@ -154,13 +157,13 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
             refusal = ReceivedRestoreBatch.Refusal(batch, run, context);
             return refusal is null ? new StrongRestore(run.Key.Bucket, batch) : null;
         }
-        if (run.Kind == InvocationKind.TransactionStep) return StepOf(run, now, out refusal);
+        if (run.Kind == InvocationKind.TransactionStep) return StepOf(run, ticket, now, out refusal);
         if (!ReceivedCommand.TryRead(run, now, out var command, out refusal)) return null;
-        command.ChargeTo(context.Memory, run);
+        command.ChargeTo(context.LeaderGate, run, ticket);
         if (command.Keys.Length == 1 || LiveTogether(run.Key, command.Keys))
             return new StrongCommandFunction(command, context, clock, CommandSeed.Of(run.Request, ++_seedCounter))
             {
-                Meter = meter,
+                Meter = ticket?.Turn?.Meter,
             };
         refusal = "The command's keys do not live together. Nothing was done. Give them the same {tag}.";
         return null;
@@ -183,13 +186,13 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         return full is null || isRepeat ? null : BadRequestCodec.Full(full);
     }
 
-    private IRowFunction? StepOf(ClientProtocol.RunCommand run, TimeSpan now, out string? refusal)
+    private IRowFunction? StepOf(ClientProtocol.RunCommand run, LeaderTicket? ticket, TimeSpan now, out string? refusal)
     {
         refusal = "The transaction is damaged, or its bucket has just changed. Nothing was done.";
         if (TransactionStep.Decode(run.Invocation) is not { IsDecidedByLog: true } step) return null;
         if (step.Kind == StepKind.Finish) return new StrongFinish(step);
         if (!ReceivedCommand.TryRead(run.Key, step.Commands, now + run.Budget, out var command, out refusal)) return null;
-        command.ChargeTo(context.Memory, run);
+        command.ChargeTo(context.LeaderGate, run, ticket);
         var random = CommandSeed.Of(run.Request, ++_seedCounter);
         return new StrongPart(step, new StrongCommandFunction(command, context, clock, random));
     }
@@ -210,7 +213,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     private Caller End(LogCall call)
     {
         _open--;
-        context.LogSlots.Release(1);
+        context.LeaderGate.Slots.Release(1);
         ((call.Function is StrongPart part ? part.Commands : call.Function) as StrongCommandFunction)?.Command.ReleaseMemory();
         return (Caller)call.Tag!;
     }

@@ -119,7 +119,7 @@ internal sealed class LogDriver : IHostedPart
         _clients.Abandon();
         _courier.ReportSize(0);
         _counter.Reset();
-        _context.Requests.LogSlots.Release(_held.CountOf<LogRequest>());
+        _context.Requests.LeaderGate.Slots.Release(_held.CountOf<LogRequest>());
     }
 
     public void Handle(object message, Requester from)

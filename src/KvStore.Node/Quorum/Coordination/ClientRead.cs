@@ -6,35 +6,28 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Node.Calls;
-using KvStore.Node.Memory;
 using KvStore.Node.Transactions;
 using KvStore.Wire;
 
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// Coordinates one plain read, including read repair, and replies to its client. If the state is larger than expected, a port
-/// learns its size. For other clients, the read waits for memory and starts again.
+/// Coordinates one plain read, including read repair, and replies to its client. If the state is larger than its port
+/// accepts, the port learns its size instead.
 /// </summary>
 internal sealed class ClientRead(
     RequestContext context, PreferenceList preferenceList, Quorum quorum, ClientProtocol.Get get, IActorRef client,
     TimeSpan began)
     : ReadDriver(context, preferenceList, get.Key, get.Budget)
 {
-    private int _maxBytes = LimitOf(context, get);
-    private RequestMemory.Share? _memory;
-    private bool _isWaiting, _hasOutcome;
+    private bool _hasOutcome;
 
     /// <summary>Whether the read has waited for reservations already. Later ones cannot have committed before it began.</summary>
     public bool HasWaited { get; init; }
 
-    protected override int MaxBytes => _maxBytes;
+    protected override int MaxBytes => get.ReplyLimit;
 
     protected override bool IsUse => !get.IsInspection;
-
-    /// <summary>Returns the largest state that replicas may return at first.</summary>
-    public static int LimitOf(RequestContext node, ClientProtocol.Get get) =>
-        get.ReplyLimit > 0 ? get.ReplyLimit : node.Memory.Reads is null ? 0 : node.Memory.FirstReplyBytes;
 
     /// <summary>Records a read in the metrics, and returns the reply to its client.</summary>
     public static IWireMessage Conclude(RequestContext node, ClientProtocol.Get get, GetOutcome outcome, TimeSpan took)
@@ -60,21 +53,13 @@ internal sealed class ClientRead(
     public override bool OnMessage(object message)
     {
         if (IsFinished) return true;
-        if (_isWaiting)
-        {
-            if (message is MemoryReserved) Restart();
-        }
-        else if (message is not ReplicaProtocol.ReplicaRefused { Bytes: > 0 } large || _hasOutcome)
-            return base.OnMessage(message);
-        // A smaller one answers a query from before the restart.
-        else if (_memory is null || large.Bytes > _maxBytes) OnTooLarge(new ReplyShortage(large.Bytes));
-        return true;
-    }
+        if (message is not ReplicaProtocol.ReplicaRefused { Bytes: > 0 } large || _hasOutcome) return base.OnMessage(message);
 
-    public override void Stop()
-    {
-        base.Stop();
-        _memory?.Dispose();
+        // The read must not go on without this replica: the others may lack the value.
+        Stop();
+        IsFinished = true;
+        client.Tell(new ReplyShortage(large.Bytes).ReplyTo(get.Request));
+        return true;
     }
 
     protected override void OnOutcome(GetOutcome outcome)
@@ -87,42 +72,4 @@ internal sealed class ClientRead(
         }
         else client.Tell(Conclude(Node, get, outcome, Node.Alarms.Now - began));
     }
-
-    /// <summary>The read must not go on without this replica: the others may lack the value.</summary>
-    private void OnTooLarge(ReplyShortage shortage)
-    {
-        Stop();
-        if (get.ReplyLimit > 0)
-        {
-            End(shortage.ReplyTo(get.Request));
-            return;
-        }
-        (_memory, _maxBytes, _isWaiting) = (Node.Memory.Reads!.Open(), shortage.NextLimit, true);
-        _ = Reserve(_memory);
-    }
-
-    private async Task Reserve(RequestMemory.Share memory)
-    {
-        await memory.TakeForReply((long)RequestMemory.CopiesOfReply * _maxBytes, CancellationToken.None);
-        Self.Tell(new MemoryReserved(), ActorRefs.NoSender);
-    }
-
-    private void Restart()
-    {
-        _isWaiting = false;
-        if (Node.Alarms.Now - began < get.Budget / 2) Start(Self);
-        else
-        {
-            RequestCounters.OnRefused("busy");
-            End(new ClientProtocol.Busy(get.Request));
-        }
-    }
-
-    private void End(IWireMessage reply)
-    {
-        IsFinished = true;
-        client.Tell(reply);
-    }
-
-    private sealed record MemoryReserved : ILocalMessage;
 }

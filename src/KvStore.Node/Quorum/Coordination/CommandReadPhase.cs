@@ -15,7 +15,7 @@ namespace KvStore.Node.Coordination;
 /// </summary>
 internal sealed class CommandReadPhase(
     RequestContext context, PreferenceList preferenceList, Quorum quorum, CommandBatch batch, IActorRef self,
-    MessageBatcher outbox, BatchMemory? memory)
+    MessageBatcher outbox, LargeReads? memory)
 {
     /// <summary>The number of concurrent reads. A link can buffer this many values of the usual maximum size.</summary>
     private const int MaxConcurrent = 16;

@@ -43,7 +43,7 @@ internal sealed class KeyRead(
     private int _reservedBytes;
 
     /// <summary>Null for no limit.</summary>
-    public BatchMemory? Memory { get; init; }
+    public LargeReads? Memory { get; init; }
 
     /// <summary>Null while the read is in flight.</summary>
     public GetResult? Outcome { get; private set; }
@@ -73,7 +73,8 @@ internal sealed class KeyRead(
         {
             if (_reservedBytes == 0) Memory.Expect(large.Bytes);
             _reservedBytes = new ReplyShortage(large.Bytes).NextLimit;
-            if (Memory.TryReserve(_reservedBytes)) ReadAgain(large.Node);
+            var isReserved = Memory.TryReserve(_reservedBytes, Node.Alarms.Now);
+            if (isReserved) ReadAgain(large.Node);
             else Finish(GetResult.QuorumImpossible);
             return true;
         }

@@ -16,6 +16,7 @@ using KvStore.Node.AntiEntropy;
 using KvStore.Node.Calls;
 using KvStore.Node.Hints;
 using KvStore.Node.Leaders;
+using KvStore.Node.Overload;
 using KvStore.Node.Replication;
 using KvStore.Wire;
 
@@ -34,10 +35,10 @@ internal sealed class QuorumBatch : WriteDriver
     private readonly IActorRef _leader;
     private readonly bool _reads;
     private CommandReadPhase? _read;
-    private BatchMemory? _memory;
+    private LargeReads? _memory;
 
     /// <summary>The charges that last until every primary has the change, so that the slowest gathers no backlog.</summary>
-    private List<CommandMemory>? _charges;
+    private List<LeaderTicket>? _charges;
     private TimeSpan? _confirmedAt;
     private TimeSpan _sentAt;
     private bool _hasReplied;
@@ -190,7 +191,7 @@ internal sealed class QuorumBatch : WriteDriver
     private void Read()
     {
         _confirmedAt = Now;
-        _memory ??= BatchMemory.Of(_batch, Node.Memory);
+        _memory ??= LargeReads.Of(_batch, Node.Memory);
         var quorum = NeedsMajority ? MajorityRule.ForRead(Quorum, PreferenceList.Primaries.Count(Node.IsRoutable)) : Quorum;
         _read = new CommandReadPhase(Node, PreferenceList, quorum, _batch, Self, Owner.Outbox, _memory);
         ContinueRead(_read);
@@ -224,9 +225,9 @@ internal sealed class QuorumBatch : WriteDriver
         return isCutOff || hasAvailableCall ? CommandFailure.Unreachable : failure;
     }
 
-    private void RefuseForMemory(BatchMemory memory)
+    private void RefuseForMemory(LargeReads memory)
     {
-        foreach (var call in _batch.Calls) ((LeaderCall)call).Client.Tell(memory.RefusalOf(call));
+        foreach (var call in _batch.Calls) ((LeaderCall)call).RefuseForMemory(memory.Missing);
         OnReplied(RequestResult.NotDone, confirmedAt: null);
         IsFinished = true;
     }

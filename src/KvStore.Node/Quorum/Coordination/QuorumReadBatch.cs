@@ -68,7 +68,7 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
             {
                 var partition = _round.PreferenceListOf(reads[i]).Partition;
                 var get = At(reads[i]).Get!;
-                keys[i] = new BatchProtocol.ReadEntry(partition, get.Key, ClientRead.LimitOf(context, get));
+                keys[i] = new BatchProtocol.ReadEntry(partition, get.Key, get.ReplyLimit);
                 if (needed != epoch && ring.OldestLike(partition, epoch) is var oldest && oldest > needed) needed = oldest;
             }
             var request = new BatchProtocol.ReadKeys(needed, _longestBudget, keys);

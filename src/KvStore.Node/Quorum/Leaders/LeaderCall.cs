@@ -25,9 +25,12 @@ internal sealed class LeaderCall(RequestEnvelope envelope, IKeyFunction function
 
     public IActorRef Client => envelope.ReplyTo;
 
-    public override IMetered? Meter => envelope.Ticket?.Meter;
+    public override IMetered? Meter => envelope.Ticket?.Turn?.Meter;
 
     public ClientProtocol.CommandDone Reply() => new(Request, Result, Failure, Answer);
+
+    public void RefuseForMemory(int needs) =>
+        envelope.Reply(ReplyShortage.RefusalOf((ClientProtocol.RunCommand)envelope.Request, needs));
 
     public void Tell(RequestResult result, CommandFailure failure) =>
         envelope.Reply(new ClientProtocol.CommandDone(Request, result, failure, default));

@@ -31,7 +31,6 @@ internal sealed class PartitionLeader : IHostedPart
     private readonly RequestContext _context;
     private readonly PartitionId _partition;
     private readonly PartitionTimers _timers;
-    private readonly LeaderCapacity.Share _slots;
     private readonly TermlessBatchScheduler _termless;
     private readonly TermBatchScheduler _inTerm = new();
     private readonly LeaderParts _parts = new();
@@ -44,6 +43,9 @@ internal sealed class PartitionLeader : IHostedPart
     private ulong _seedCounter;
     private int _closed;
 
+    /// <summary>The slots of its commands.</summary>
+    private int _slots;
+
     public PartitionLeader(RequestContext context, PartitionSlot<PartitionLeader> slot, Action<QuorumBatch> start)
     {
         _context = context;
@@ -51,7 +53,6 @@ internal sealed class PartitionLeader : IHostedPart
         _timers = slot.Timers;
         _start = start;
         Self = slot.Address;
-        _slots = context.LeaderCapacity.NewShare();
         _isReachable = context.IsRoutable;
         _clock = () => context.Alarms.Now;
         _termless = new TermlessBatchScheduler(context.Self);
@@ -65,13 +66,14 @@ internal sealed class PartitionLeader : IHostedPart
     /// <summary>The time of the present event. The owner sets it before each message.</summary>
     public TimeSpan Now { get; set; }
 
-    public void Stop() => _slots.Close();
+    public void Stop() => ReleaseSlots(_slots);
 
     /// <inheritdoc cref="PartitionLeaders.TryRun"/>
     public bool TryRun(in LeaderRun run)
     {
-        if (!_slots.TryTake() && !(InvocationFormat.AdvancesTransaction(run.Request.Invocation) && _slots.TryExceed()))
-            return false;
+        var hasSlot = _context.LeaderGate.Slots.TryTake(run.Request);
+        if (!hasSlot) return false;
+        _slots++;
         Now = run.Now;
         OnRun(run);
         Perform();
@@ -132,7 +134,7 @@ internal sealed class PartitionLeader : IHostedPart
         }
         else
         {
-            command.ChargeTo(_context.Memory, request);
+            command.ChargeTo(_context.LeaderGate, request, run.Envelope.Ticket);
             command.Use = _context.Sizes.Of(run.Bucket);
             Call(run, command.Keys, new CommandFunction(command, InputsOf(run, CommandSeed.Of(request.Request, ++_seedCounter))));
         }
@@ -198,7 +200,7 @@ internal sealed class PartitionLeader : IHostedPart
         if (!ReceivedCommand.TryRead(run.Request.Key, commands, deadline, out var command, out _)
             || !AreLocal(command, run.Bucket))
             return null;
-        command.ChargeTo(_context.Memory, run.Request);
+        command.ChargeTo(_context.LeaderGate, run.Request, run.Envelope.Ticket);
         command.Use = _context.Sizes.Of(run.Bucket);
         // The trial run and the real one use the same random number.
         var inputs = InputsOf(run, CommandSeed.Of(step.Transaction, (ulong)_partition.Value));
@@ -261,7 +263,7 @@ internal sealed class PartitionLeader : IHostedPart
     {
         var ended = 0;
         for (var i = 0; i < batch.Calls.Count; i++) ended += isDone && batch.Calls[i].Postponement is not null ? 0 : 1;
-        _slots.Release(ended);
+        ReleaseSlots(ended);
         if (isDone && ended > 0 && batch.Part is { } part) OnPartDone(part, (LeaderCall)batch.Calls[0]);
         for (var i = 0; i < batch.Calls.Count; i++) CommandFunction.CommandOf(batch.Calls[i].Function)?.ReleaseMemory();
         if (batch.Mandate is null) _termless.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
@@ -277,7 +279,7 @@ internal sealed class PartitionLeader : IHostedPart
 
     private void Reply(in LeaderRun run, StepOutcome outcome)
     {
-        _slots.Release(1);
+        ReleaseSlots(1);
         run.Envelope.Reply(
             new ClientProtocol.CommandDone(
                 run.Request.Request, RequestResult.Done, CommandFailure.None, StepResult.Encode(outcome)));
@@ -285,8 +287,14 @@ internal sealed class PartitionLeader : IHostedPart
 
     private void Refuse(in LeaderRun run, string error)
     {
-        _slots.Release(1);
+        ReleaseSlots(1);
         run.Envelope.Reply(new ClientProtocol.BadRequest(run.Request.Request, error));
+    }
+
+    private void ReleaseSlots(int count)
+    {
+        _slots -= count;
+        _context.LeaderGate.Slots.Release(count);
     }
 
     private LeaderView View()
@@ -343,7 +351,7 @@ internal sealed class PartitionLeader : IHostedPart
                 Begin(begin.Batch, begin.Reads);
                 break;
             case LeaderEffect.Refuse refuse:
-                _slots.Release(1);
+                ReleaseSlots(1);
                 ((LeaderCall)refuse.Call).Tell(RequestResult.NotDone, refuse.Failure);
                 break;
             case LeaderEffect.RequestYield ask:

@@ -2,20 +2,19 @@ using KvStore.Commands;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 
 namespace KvStore.Node.Calls;
 
 /// <summary>
-/// Charges one run of a command to its node: its members, its Lua state, its new values and its reply. One thread runs the
-/// command; any may release its memory.
+/// Decides what one evaluation of a command is charged for its members, its Lua state, its new values and its reply, and whether
+/// it must first be admitted as large at its port. Used by the thread that runs the command.
 /// </summary>
-/// <param name="node">The node's memory.</param>
+/// <param name="ticket">Holds the charge.</param>
 /// <param name="replyLimit">The largest reply that the command's port has memory for; 0 if it has reserved none.</param>
 /// <param name="inputBytes">The size of the command, for whose copies its port is charged.</param>
-/// <param name="deadline">The time at which its sender stops waiting.</param>
-/// <param name="clock">The clock of the deadline.</param>
-internal sealed class CommandMemory(RequestMemory node, int replyLimit, int inputBytes, TimeSpan deadline, Func<TimeSpan>? clock)
-    : IWorkMemory
+/// <param name="clock">The clock of the ticket's deadline.</param>
+internal sealed class CommandMemory(LeaderTicket ticket, int replyLimit, int inputBytes, Func<TimeSpan>? clock) : IWorkMemory
 {
     /// <summary>
     /// The reply limit that a command needs for more than <see cref="LightBytes"/> of work. Such commands then queue at their
@@ -27,9 +26,6 @@ internal sealed class CommandMemory(RequestMemory node, int replyLimit, int inpu
 
     /// <summary>The memory of an item of a reply, beside its bytes.</summary>
     private const int ItemBytes = 40;
-
-    private BucketKey _written;
-    private bool _isCharged;
 
     /// <summary>The reply limit with which to try again; 0 unless the command has lacked memory.</summary>
     public int Needs { get; private set; }
@@ -45,6 +41,14 @@ internal sealed class CommandMemory(RequestMemory node, int replyLimit, int inpu
 
     public bool IsLargeWrite { get; private set; }
 
+    private RequestMemory Node => ticket.Gate.Memory;
+
+    private bool CanWaitAtPort => replyLimit > 0;
+
+    /// <summary>Returns the memory for an evaluation at a port, which always releases it.</summary>
+    public static CommandMemory AtPort(LeaderGate gate, int replyLimit) =>
+        new(new LeaderTicket(gate, deadline: TimeSpan.MaxValue), replyLimit, inputBytes: 0, clock: null);
+
     public static long SizeOf(Reply reply) => ItemBytes + reply switch
     {
         Reply.Bytes bytes => bytes.Value.Length,
@@ -56,41 +60,56 @@ internal sealed class CommandMemory(RequestMemory node, int replyLimit, int inpu
         _ => 0,
     };
 
-    public bool TryHold(long total) =>
-        ((replyLimit is 0 or >= HeavyLimit || total <= LightBytes + replyLimit + (2L * inputBytes)) && TryCharge(total))
-        || Refuse(HeavyLimit);
+    public bool TryHold(long total)
+    {
+        var isHeavy = total > LightBytes + replyLimit + (2L * inputBytes);
+        if (isHeavy && CanWaitAtPort && replyLimit < HeavyLimit) return Refuse(HeavyLimit);
+        return TryCharge(total, needs: HeavyLimit);
+    }
 
     /// <summary>Replaces the charge for the work by that for its result. Returns false if that must be discarded.</summary>
     public bool TryKeep(long replyBytes, long writtenBytes, BucketKey key)
     {
         if (Needs > 0) return false;
-        if (replyLimit > 0 ? replyBytes > replyLimit : !node.AllowsUnreserved(replyBytes)) return Refuse(replyBytes);
+        var replyFits = CanWaitAtPort ? replyBytes <= replyLimit : Node.AllowsUnreserved(replyBytes);
+        if (!replyFits) return Refuse(replyBytes);
+
         // The batch refuses a larger change.
         var written = Math.Min(writtenBytes, BatchLimits.MaxWrittenBytes) - inputBytes;
-        if (writtenBytes >= LargeValues.MinBytes
-            && ((WritesToLog && node.LogBacklog > node.Limit / 2) || (replyLimit > 0 && clock?.Invoke() > WriteBy)))
-            return Refuse(Math.Max(replyBytes, written));
-        // Neither its port nor its leader has expected a large write.
-        if (replyLimit > 0 && written > Math.Max(replyLimit, LargeValues.MinBytes) && !node.InUse.Contains(key))
-            return Refuse(Math.Max(replyBytes, written));
-        if (written <= node.SmallReplyBytes || node.Commands?.IsFirstWriter(this, _written = key) != true) written = 0;
+        if (writtenBytes >= LargeValues.MinBytes && MustReturnToPort(written, key)) return Refuse(Math.Max(replyBytes, written));
+
+        var paysForValue = written > Node.SmallReplyBytes && ticket.TryBecomeWriter(key);
+        if (!paysForValue) written = 0;
         IsLargeWrite = written >= LargeValues.MinBytes;
         var total = replyBytes + (RequestMemory.CopiesOfWrite * written);
-        if (total > node.SmallReplyBytes) return TryCharge(total) || Refuse(replyBytes + written);
+        if (total > Node.SmallReplyBytes) return TryCharge(total, needs: replyBytes + written);
         Release();
         return true;
     }
 
-    public void Release()
+    public void Release() => ticket.ReleaseWork();
+
+    /// <summary>Whether a large write must be discarded while its outcome is still known.</summary>
+    private bool MustReturnToPort(long written, BucketKey key)
     {
-        if (_isCharged) node.Commands?.Release(this, _written);
+        // The logs keep a batch after its reply, so no ticket limits how many they hold.
+        if (WritesToLog && Node.LogBacklog > Node.Limit / 2) return true;
+        if (!CanWaitAtPort) return false;
+
+        // It would probably time out while it is replicated.
+        if (clock?.Invoke() > WriteBy) return true;
+
+        // Neither gate has counted its bytes, as for a SETRANGE far into a new key. Any number could be in flight.
+        return written > Math.Max(replyLimit, LargeValues.MinBytes) && !ticket.Gate.IsInUse(key);
     }
 
-    private bool TryCharge(long total)
+    private bool TryCharge(long total, long needs)
     {
-        _isCharged = true;
-        if (total > node.MaxRequestBytes) TooLarge = new("ERR", $"the command {node.NeedsTooMuch("Nothing was changed")}");
-        return TooLarge is null && node.Commands?.TryCharge(this, total, deadline, clock?.Invoke() ?? TimeSpan.Zero) != false;
+        if (total > Node.MaxRequestBytes) TooLarge = new("ERR", $"the command {Node.NeedsTooMuch("Nothing was changed")}");
+        if (TooLarge is not null) return Refuse(needs);
+        var fits = ticket.TrySetWork(total, clock?.Invoke() ?? TimeSpan.Zero);
+        if (!fits) return Refuse(needs);
+        return true;
     }
 
     private bool Refuse(long needs)

@@ -8,6 +8,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.SizeLimits;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 
@@ -24,7 +25,8 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
 
     private static readonly Func<TimeSpan>? ProcessorTime = ThreadClock.IsSupported ? ThreadClock.Read : null;
 
-    private RequestMemory? _node;
+    private LeaderGate? _gate;
+    private LeaderTicket? _ticket;
     private CommandMemory? _memory;
     private int _inputBytes;
     private bool _isPart, _isInspection, _scriptNeedsRoom;
@@ -56,6 +58,9 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     /// <summary>The command's distinct declared keys. The first is the key by which it was routed.</summary>
     public BucketKey[] Keys => keys;
 
+    /// <summary>A command that was admitted as small gets its ticket when it first needs memory.</summary>
+    public LeaderTicket Ticket => _ticket ??= new LeaderTicket(_gate!, deadline);
+
     public static Reply.Error FullError(string reason) => new(BadRequestCodec.FullCode, BadRequestCodec.FullWords + reason);
 
     /// <summary>Parses the request, or returns the reason why it is rejected.</summary>
@@ -83,26 +88,29 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         return received is not null;
     }
 
-    /// <summary>Charges each evaluation to a node's memory, until the next one or <see cref="ReleaseMemory"/>.</summary>
-    public void ChargeTo(RequestMemory node, ClientProtocol.RunCommand request)
+    /// <summary>Charges each evaluation to its <see cref="Ticket"/>, until the next or <see cref="ReleaseMemory"/>.</summary>
+    public void ChargeTo(LeaderGate gate, ClientProtocol.RunCommand request, LeaderTicket? ticket)
     {
-        (_node, ReplyLimit, _inputBytes, _budget) = (node, request.ReplyLimit, request.Invocation.Length, request.Budget);
+        _gate = gate;
+        _ticket = ticket;
+        ReplyLimit = request.ReplyLimit;
+        _inputBytes = request.Invocation.Length;
+        _budget = request.Budget;
         _isPart = request.Kind == InvocationKind.TransactionStep;
         _isInspection = request.IsInspection;
     }
 
-    public void ReleaseMemory() => _memory?.Release();
+    public void ReleaseMemory() => _ticket?.ReleaseWork();
 
     /// <summary>Hands over the charge of a large write whose client can wait. The caller must release it.</summary>
-    public CommandMemory? TakeLargeWrite() =>
-        _memory is { IsLargeWrite: true } && ReplyLimit > 0 ? Interlocked.Exchange(ref _memory, null) : null;
+    public LeaderTicket? TakeLargeWrite() => _memory is { IsLargeWrite: true } && ReplyLimit > 0 ? Ticket.SplitOffWork() : null;
 
     /// <summary>Returns true if the command has never been evaluated. It then never will be. Any thread may call it.</summary>
     public bool TryWithdraw() =>
         Interlocked.CompareExchange(ref _progress, Progress.Withdrawn, Progress.Waiting) != Progress.Evaluated;
 
     /// <summary>Returns the result of a command that has changed nothing for lack of memory.</summary>
-    public CommandResult Refusal(int needs) => ReplyLimit == 0
+    private CommandResult Refusal(int needs) => ReplyLimit == 0
         ? Encoded(ResultOf(NoMemory))
         : new CommandResult(NoMemory, new ReplyShortage(needs, _isPart ? keys[0].Key.Memory : default).Encode(), Effects: null);
 
@@ -115,14 +123,14 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     {
         ReleaseMemory();
         _memory = null;
-        for (var i = 0; i < names.Length; i++) _node?.LargeValues.Record(names[i], values[i]!.Value.Bytes.Length);
+        for (var i = 0; i < names.Length; i++) _gate?.Memory.LargeValues.Record(names[i], values[i]!.Value.Bytes.Length);
         if (Interlocked.CompareExchange(ref _progress, Progress.Evaluated, Progress.Waiting) == Progress.Withdrawn)
         {
             values.Clear();
             return Encoded(ResultOf(TooLate));
         }
         // A part of a committed transaction must be applied. Its trial run has checked its size.
-        var isLimited = _node is not null && !at.IsCommitted;
+        var isLimited = _gate is not null && !at.IsCommitted;
         if (isLimited && command is not KeyCommand { ReadsMembers: false })
             at = at with { Work = new WorkBudget { Memory = MemoryAt(at) } };
         if (Use?.Recent is FrequentUse frequencies) at = at with { Frequencies = frequencies };
@@ -143,7 +151,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         {
             for (var i = 0; i < names.Length; i++)
             {
-                if (values[i] is { } changed) _node?.LargeValues.Record(names[i], changed.Bytes.Length);
+                if (values[i] is { } changed) _gate?.Memory.LargeValues.Record(names[i], changed.Bytes.Length);
             }
             return Encoded(result, result.Reply is Reply.Bytes ? (int)size : 0);
         }
@@ -182,7 +190,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         return FullBucketRule.NeedsRoom(command, invocation, _scriptNeedsRoom) ? full : null;
     }
 
-    private CommandMemory MemoryAt(in CommandContext at) => _memory ??= new(_node!, ReplyLimit, _inputBytes, deadline, at.Clock)
+    private CommandMemory MemoryAt(in CommandContext at) => _memory ??= new(Ticket, ReplyLimit, _inputBytes, at.Clock)
     {
         WriteBy = deadline - (_budget / 2), WritesToLog = WritesToLog,
     };

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.StrongCalls;
+using KvStore.Core.Transactions;
 using KvStore.Node.Memory;
 using KvStore.Wire;
 
@@ -26,6 +27,16 @@ internal readonly record struct ReplyShortage(int Bytes, ReadOnlyMemory<byte> Pa
     public static ReplyShortage? In(ReadOnlyMemory<byte> answer) => answer.Length >= HeaderBytes && answer.Span[0] == Format
         ? new ReplyShortage(BinaryPrimitives.ReadInt32LittleEndian(answer.Span[1..]), answer[HeaderBytes..])
         : null;
+
+    /// <summary>Returns the reply to a command, or to a part of a transaction, that is refused before it runs.</summary>
+    public static IWireMessage RefusalOf(ClientProtocol.RunCommand command, int needs)
+    {
+        // Its sender has no port at which it could wait.
+        if (command.ReplyLimit == 0) return new ClientProtocol.Busy(command.Request);
+        if (command.Kind != InvocationKind.TransactionStep) return new ReplyShortage(needs).ReplyTo(command.Request);
+        var refusal = new ReplyShortage(needs, command.Key.Key.Memory).ReplyTo(command.Request);
+        return refusal with { Answer = StepResult.Encode(StepOutcome.Rejected, refusal.Answer) };
+    }
 
     /// <summary>Returns the reply to a read of a partition's log, or its refusal if its sender has no memory for it.</summary>
     public static IWireMessage Limit(ClientProtocol.IClientRequest read, IWireMessage reply, RequestMemory memory)

@@ -4,7 +4,6 @@ using KvStore.Commands;
 using KvStore.Commands.Objects;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
-using KvStore.Core.Overload;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Core.PubSub;
@@ -16,6 +15,7 @@ using KvStore.Node.Coordination;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Node.Settings;
 
 namespace KvStore.Node.Calls;
@@ -61,20 +61,11 @@ internal sealed record RequestContext(
     /// <summary>The maximum size of a value that a command may write, in bytes.</summary>
     public int MaxValueBytes { get; init; } = LimitSettings.LargestString;
 
+    /// <summary>Limits the commands that run on this node.</summary>
+    public LeaderGate LeaderGate { get; init; } = new(RequestMemory.Unlimited());
+
     /// <summary>The node's memory for requests.</summary>
-    public RequestMemory Memory { get; init; } = RequestMemory.Unlimited();
-
-    /// <summary>Counts and limits the commands that wait at leaders.</summary>
-    public LeaderCapacity LeaderCapacity
-    {
-        get;
-        init => (field, LogSlots) = (value, value.NewShare());
-    } = new(int.MaxValue);
-
-    public CommandMeter CommandMeter { get; init; } = new(threads: 1);
-
-    /// <summary>The slots of the requests at this node's partition logs.</summary>
-    public LeaderCapacity.Share LogSlots { get; private init; } = new LeaderCapacity(int.MaxValue).NewShare();
+    public RequestMemory Memory => LeaderGate.Memory;
 
     /// <summary>Direct references to this node's partition logs.</summary>
     public LogTable Logs { get; init; } = new();

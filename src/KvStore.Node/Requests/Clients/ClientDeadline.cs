@@ -19,4 +19,22 @@ internal static class ClientDeadline
             _ => request,
         };
     }
+
+    public static TimeSpan TimeToStart(ClientProtocol.IClientRequest request, TimeSpan now) =>
+        (request as ClientProtocol.ILeaderRequest)?.StartBy - now ?? request.Budget;
+
+    /// <summary>Returns a request with the time that it has left after a wait.</summary>
+    public static ClientProtocol.IClientRequest After(ClientProtocol.IClientRequest request, TimeSpan waited)
+    {
+        var budget = request.Budget - waited;
+        return request switch
+        {
+            ClientProtocol.Get get => get with { Budget = budget },
+            ClientProtocol.Put put => put with { Budget = budget },
+            ClientProtocol.RunCommand command => command with { Budget = budget },
+            ClientProtocol.StrongKeyRequest strong => strong with { Budget = budget },
+            ClientProtocol.ListKeys list => list with { Budget = budget },
+            _ => request,
+        };
+    }
 }

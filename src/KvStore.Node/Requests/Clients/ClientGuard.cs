@@ -25,18 +25,18 @@ internal sealed class ClientGuard(Login login, Caller caller, AuditLog audit)
     public Login Login => login;
 
     /// <summary>Returns the request as it may run, or null after it has refused it.</summary>
-    public IWireMessage? Authorize(IWireMessage request, ClientTicket ticket)
+    public IWireMessage? Authorize(IWireMessage request, ClientReply replyTo)
     {
         // The reply is filtered by these rights. A revocation meanwhile must not make a page look empty.
         var rights = login.Rights;
         var refusal = login == Login.Node ? null : ClientRules.Refusal(login, ref request);
         if (refusal is not null)
         {
-            Refuse(request, refusal, ticket);
+            Refuse(request, refusal, replyTo);
             return null;
         }
         var isAdmin = rights.Role == Role.Admin;
-        if (!isAdmin || request is ChangeBucket) ticket.Filter = new ReplyFilter(this, request, rights);
+        if (!isAdmin || request is ChangeBucket) replyTo.Filter = new ReplyFilter(this, request, rights);
         return isAdmin ? request : WithOwnIds(request);
     }
 
@@ -50,13 +50,13 @@ internal sealed class ClientGuard(Login login, Caller caller, AuditLog audit)
         _ => reply,
     };
 
-    private void Refuse(IWireMessage request, string refusal, ClientTicket ticket)
+    private void Refuse(IWireMessage request, string refusal, ClientReply replyTo)
     {
         RequestCounters.OnRefused("denied");
         if (request is ChangeBucket change) _ = Audit(change, AuditOutcome.Denied);
         if (ClientFilter.IdOf(request) is not { } id) return;
         // The client may have a new password, with which the request succeeds on its next connection.
-        ticket.Finish(login.Rights == Rights.None ? BadRequest.Temporary(id, Revoked) : new BadRequest(id, refusal));
+        replyTo.Finish(login.Rights == Rights.None ? BadRequest.Temporary(id, Revoked) : new BadRequest(id, refusal));
     }
 
     /// <summary>Replaces the ids that a node remembers.</summary>
@@ -85,7 +85,7 @@ internal sealed class ClientGuard(Login login, Caller caller, AuditLog audit)
     private Task Audit(ChangeBucket request, AuditOutcome outcome) => audit.Record(
         caller, login, $"bucket {request.Change.GetType().Name.ToLowerInvariant()}", request.Change.Name.Value, outcome);
 
-    private async Task ReplyAfterAudit(ChangeBucket request, BucketChanged reply, ClientTicket ticket)
+    private async Task ReplyAfterAudit(ChangeBucket request, BucketChanged reply, ClientReply replyTo)
     {
         await Audit(request, reply.Outcome switch
         {
@@ -93,7 +93,7 @@ internal sealed class ClientGuard(Login login, Caller caller, AuditLog audit)
             BucketOutcome.Refused => AuditOutcome.Refused,
             _ => AuditOutcome.Unknown,
         });
-        ticket.Finish(reply);
+        replyTo.Finish(reply);
     }
 
     /// <summary>Prepares the reply to one request for its client. It keeps no written value.</summary>
@@ -102,12 +102,12 @@ internal sealed class ClientGuard(Login login, Caller caller, AuditLog audit)
         private readonly RequestId _id = ClientFilter.IdOf(request) ?? RequestId.None;
         private readonly IWireMessage? _query = request is ILeaderRequest ? null : request;
 
-        public void Pass(IWireMessage reply, ClientTicket ticket)
+        public void Pass(IWireMessage reply, ClientReply replyTo)
         {
             if (rights.Role != Role.Admin)
                 reply = _query is null ? WithId(reply, _id) : ClientRules.Visible(rights, _query, reply);
-            if (_query is ChangeBucket change && reply is BucketChanged done) _ = guard.ReplyAfterAudit(change, done, ticket);
-            else ticket.Finish(reply);
+            if (_query is ChangeBucket change && reply is BucketChanged done) _ = guard.ReplyAfterAudit(change, done, replyTo);
+            else replyTo.Finish(reply);
         }
     }
 }

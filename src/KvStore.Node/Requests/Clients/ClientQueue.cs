@@ -1,4 +1,3 @@
-using KvStore.Node.Addresses;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
@@ -10,9 +9,9 @@ namespace KvStore.Node.Clients;
 /// <summary>
 /// The place where the requests of one .NET client wait for the client's turns at the gate. They cannot stay in the
 /// socket, because pings that wait behind them would make the node look slow. Thread-safe.
-/// <para>Invariants: (1) first attempts start in order; (2) a request's deadline and budget keep running while it waits.</para>
+/// <para>Invariants: (1) first attempts get their turns in order; (2) a request's deadline keeps running while it waits.</para>
 /// </summary>
-internal sealed class ClientQueue(RequestBatcher coordinator, AdmissionGate gate, IWorkQueue work)
+internal sealed class ClientQueue(ClientSender sender, AdmissionGate gate, IWorkQueue work)
 {
     /// <summary>Twice what a client has in flight by default.</summary>
     public const int MaxWaiting = 8192;
@@ -21,63 +20,47 @@ internal sealed class ClientQueue(RequestBatcher coordinator, AdmissionGate gate
     public const int MaxSmallBytes = 4 << 20;
 
     private readonly Lock _lock = new();
-    private readonly Queue<(IClientRequest Request, ClientTicket Ticket, TimeSpan Since, TimeSpan Until)> _waiting = new();
+    private readonly Queue<(IClientRequest Request, ClientReply ReplyTo, TimeSpan Since, TimeSpan Until)> _waiting = new();
     private int _smallBytes;
 
-    public void Submit(IWireMessage message, ClientTicket ticket)
+    public void Submit(IWireMessage message, ClientReply replyTo)
     {
         if (message is not IClientRequest request)
         {
-            coordinator.Send(message, new ReplyAddress(ticket));
+            sender.SendUncounted(message, replyTo);
             return;
         }
 
         // Refusing a repeat would leave the outcome of the earlier attempt unknown.
         if (request is RunCommand { IsRepeat: true } or StrongKeyRequest { IsRepeat: true })
         {
-            Send(request, ticket);
+            sender.Send(request, replyTo);
             return;
         }
-        var wait = Add(request, ticket);
+        var wait = Add(request, replyTo);
         if (wait is not null) _ = TakeTurns(wait);
     }
 
-    private static IClientRequest WithBudget(IClientRequest request, TimeSpan budget) => request switch
-    {
-        Get get => get with { Budget = budget },
-        Put put => put with { Budget = budget },
-        RunCommand command => command with { Budget = budget },
-        StrongKeyRequest strong => strong with { Budget = budget },
-        ListKeys list => list with { Budget = budget },
-        _ => request,
-    };
-
     private static int SmallBytesOf(IClientRequest request)
     {
-        var bytes = request switch
-        {
-            Put put => put.Value?.Length ?? 0,
-            RunCommand command => command.Invocation.Length,
-            StrongKeyRequest { Command.NewData: { } data } => data.Length,
-            _ => 0,
-        };
+        var bytes = PortTicket.BytesOf(request);
         return bytes <= RequestMemory.SmallBytes ? bytes : 0;
     }
 
     /// <summary>Starts, refuses or queues a request. Returns how long it may wait if it is the first in the queue.</summary>
-    private TimeSpan? Add(IClientRequest request, ClientTicket ticket)
+    private TimeSpan? Add(IClientRequest request, ClientReply replyTo)
     {
         lock (_lock)
         {
-            if (_waiting.Count == 0 && gate.TryAdmitSingle()) Send(request, ticket);
-            else if (_waiting.Count == MaxWaiting || _smallBytes >= MaxSmallBytes) Refuse(request, ticket);
+            if (_waiting.Count == 0 && gate.TryAdmitSingle()) sender.Send(request, replyTo);
+            else if (_waiting.Count == MaxWaiting || _smallBytes >= MaxSmallBytes) Refuse(request, replyTo);
             else
             {
                 var now = gate.Now;
                 // The reply must arrive before the client abandons the attempt, or the outcome is unknown to it.
-                var wait = ((request as ILeaderRequest)?.StartBy - now ?? request.Budget) * 2 / 3;
+                var wait = ClientDeadline.TimeToStart(request, now) * 2 / 3;
                 if (wait > gate.ShortWait) wait = gate.ShortWait;
-                _waiting.Enqueue((request, ticket, now, now + wait));
+                _waiting.Enqueue((request, replyTo, now, now + wait));
                 _smallBytes += SmallBytesOf(request);
                 if (_waiting.Count == 1) return wait;
             }
@@ -97,24 +80,18 @@ internal sealed class ClientQueue(RequestBatcher coordinator, AdmissionGate gate
         {
             for (var now = gate.Now; _waiting.TryPeek(out var next); _waiting.Dequeue())
             {
-                if (next.Until <= now) Refuse(next.Request, next.Ticket);
+                if (next.Until <= now) Refuse(next.Request, next.ReplyTo);
                 else if (slots-- == 0) return next.Until - now;
-                else Send(WithBudget(next.Request, next.Request.Budget - (now - next.Since)), next.Ticket);
+                else sender.Send(ClientDeadline.After(next.Request, now - next.Since), next.ReplyTo);
                 _smallBytes -= SmallBytesOf(next.Request);
             }
             return null;
         }
     }
 
-    private void Send(IClientRequest request, ClientTicket ticket)
-    {
-        ticket.TakeTurn(gate);
-        coordinator.Send(request, new ReplyAddress(ticket));
-    }
-
-    private static void Refuse(IClientRequest request, ClientTicket ticket)
+    private static void Refuse(IClientRequest request, ClientReply replyTo)
     {
         AdmissionGate.CountRefusal();
-        ticket.OnReply(new Busy(request.Request));
+        replyTo.OnReply(new Busy(request.Request));
     }
 }

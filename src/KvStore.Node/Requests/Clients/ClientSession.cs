@@ -7,8 +7,8 @@ using KvStore.Wire;
 namespace KvStore.Node.Clients;
 
 /// <summary>
-/// Takes the requests of one .NET client to the coordinator: it gives each a <see cref="ClientTicket"/>, checks its rights, and
-/// queues it for the client's turn. Thread-safe.
+/// Takes the requests of one .NET client to the coordinator: it checks their rights, and queues them for the client's turns.
+/// Thread-safe.
 /// </summary>
 /// <param name="queue">The client's queue.</param>
 /// <param name="requests">Counts the outcomes.</param>
@@ -25,9 +25,9 @@ internal sealed class ClientSession(ClientQueue queue, PortRequests requests, Cl
     public void Submit(IWireMessage request, IClientChannel client, ClientMemory.RequestCharge? bytes = null)
     {
         var tally = request is ClientProtocol.IClientRequest ? TallyOf(requests, request) : null;
-        var ticket = new ClientTicket(client, tally, bytes);
-        var allowed = guard is null ? request : guard.Authorize(request, ticket);
-        if (allowed is not null) queue.Submit(allowed, ticket);
+        var replyTo = new ClientReply(client, tally, bytes);
+        var allowed = guard is null ? request : guard.Authorize(request, replyTo);
+        if (allowed is not null) queue.Submit(allowed, replyTo);
     }
 
     /// <summary>Counts a request that has arrived after its deadline.</summary>

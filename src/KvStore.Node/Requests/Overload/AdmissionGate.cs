@@ -8,8 +8,9 @@ using KvStore.Transport.Loop;
 namespace KvStore.Node.Overload;
 
 /// <summary>
-/// Admits the work of all of a node's ports. A port asks before it starts a client's request. Separately, the senders report what
-/// they have in flight at the coordinator, so a command that is blocked, or whose reply is unread, holds nothing. Thread-safe.
+/// Admits the work of all of a node's ports, by the number of requests and by the bytes of the large ones. A port asks before it
+/// starts a client's request, and keeps what it is given in a <see cref="PortTicket"/>. A request counts as load only while it is
+/// in flight at the coordinator, so a command that is blocked, or whose reply is unread, holds nothing. Thread-safe.
 /// <para>Invariants: (1) below the limit, asking takes no lock and no timer runs; (2) a waiter resumes on its work queue, never
 /// under the lock.</para>
 /// </summary>
@@ -27,10 +28,10 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
     private readonly AdmissionLimit _limit = new(timeout, ceiling);
     private readonly TurnQueue<Turn> _queue = new();
     private readonly List<(Turn Waiter, int Slots)> _due = [];
+    private readonly ByteQueue<Waiter<AdmittedBytes?>> _large = new(timeout);
+    private readonly List<(Waiter<AdmittedBytes?> Waiter, AdmittedBytes? Bytes)> _dueLarge = [];
     private int _unsent, _room = AdmissionLimit.Initial;
     private bool _isTicking;
-
-    public CommandMeter Commands { get; private init; } = new(threads: 1);
 
     public TimeSpan Now => time.MonotonicClock;
 
@@ -46,6 +47,9 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
 
     public int Waiting => _queue.Count;
 
+    /// <summary>Whether large requests wait for their bytes.</summary>
+    public bool HasLargeWaiting => _large.Count > 0;
+
     /// <summary>Whether there is room, and nobody waits for it.</summary>
     public bool IsOpen => Volatile.Read(ref _unsent) < Volatile.Read(ref _room);
 
@@ -54,10 +58,7 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
 
     /// <summary>The ceiling leaves room below the limits at which links and coordinators refuse requests.</summary>
     public static AdmissionGate For(NodeSettings settings, IScheduler time) =>
-        new(time, settings.Timeouts.Request, Math.Min(settings.Links.MaxAsks / 2, settings.Limits.RequestsInFlight / 4))
-        {
-            Commands = new CommandMeter(settings.Shards),
-        };
+        new(time, settings.Timeouts.Request, Math.Min(settings.Links.MaxAsks / 2, settings.Limits.RequestsInFlight / 4));
 
     public static void CountRefusal() => RequestCounters.OnRefused("busy");
 
@@ -91,6 +92,29 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
         return turn.Task;
     }
 
+    /// <summary>Waits until a large request may start. Returns null if the deadline passes first.</summary>
+    public ValueTask<AdmittedBytes?> WaitForBytes(long bytes, TimeSpan deadline, IWorkQueue queue)
+    {
+        lock (_lock)
+        {
+            var admitted = _large.TryAdmit(bytes, Now);
+            if (admitted is not null) return new(admitted);
+            var waiter = new Waiter<AdmittedBytes?>(queue);
+            _large.Add(waiter, bytes, deadline);
+            ScheduleTick();
+            return new(waiter.Task);
+        }
+    }
+
+    public void ReleaseBytes(AdmittedBytes bytes, bool isServed)
+    {
+        lock (_lock)
+        {
+            _large.OnEnded(bytes, isServed, Now, _dueLarge);
+            ResumeLarge();
+        }
+    }
+
     /// <summary>Counts a request that a later <see cref="OnSent"/> will include.</summary>
     public void OnQueued() => Interlocked.Increment(ref _unsent);
 
@@ -105,13 +129,6 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
             Serve(now);
             return now;
         }
-    }
-
-    /// <summary>Like <see cref="OnSent"/>, for one request that was not queued.</summary>
-    public TimeSpan OnSentAlone()
-    {
-        OnQueued();
-        return OnSent(1);
     }
 
     public void OnEnded(ReadOnlySpan<TimeSpan> sentAt)
@@ -143,9 +160,15 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
         _due.Clear();
     }
 
+    private void ResumeLarge()
+    {
+        foreach (var (waiter, bytes) in _dueLarge) waiter.Give(bytes);
+        _dueLarge.Clear();
+    }
+
     private void ScheduleTick()
     {
-        if (_isTicking || _queue.Count == 0) return;
+        if (_isTicking || _queue.Count + _large.Count == 0) return;
         time.Advanced.ScheduleOnce(timeout / 100, OnTick);
         _isTicking = true;
     }
@@ -157,6 +180,8 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
             var now = Now;
             _isTicking = false;
             _limit.Advance(now);
+            _large.Expire(now, _dueLarge);
+            ResumeLarge();
             _queue.Expire(now, _due);
             Serve(now);
             ScheduleTick();
@@ -172,22 +197,31 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
         }
     }
 
-    /// <summary>The waiter continues inline, so its requests are counted before the turn's slots are free again.</summary>
-    private sealed class Turn(AdmissionGate gate, IWorkQueue queue) : TaskCompletionSource<int>, IThreadPoolWorkItem
+    private class Waiter<T>(IWorkQueue queue) : TaskCompletionSource<T>, IThreadPoolWorkItem
     {
-        private int _slots;
+        private T _given = default!;
 
-        public void Give(int slots)
+        public void Give(T given)
         {
-            _slots = slots;
+            _given = given;
             queue.Post(this);
         }
 
         void IThreadPoolWorkItem.Execute()
         {
             StageMeter.Enter(Stage.Port);
-            SetResult(_slots);
-            gate.OnTurnTaken(_slots);
+            SetResult(_given);
+            OnResumed(_given);
         }
+
+        protected virtual void OnResumed(T given)
+        {
+        }
+    }
+
+    /// <summary>The waiter continues inline, so its requests are counted before the turn's slots are free again.</summary>
+    private sealed class Turn(AdmissionGate gate, IWorkQueue queue) : Waiter<int>(queue)
+    {
+        protected override void OnResumed(int given) => gate.OnTurnTaken(given);
     }
 }

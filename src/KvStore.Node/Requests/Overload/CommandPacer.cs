@@ -5,6 +5,7 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Identity;
 using KvStore.Core.Overload;
+using KvStore.Core.Transactions;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
@@ -13,8 +14,9 @@ using KvStore.Wire;
 namespace KvStore.Node.Overload;
 
 /// <summary>
-/// Holds the costly commands of a leader that has too many, and releases them as fast as the <see cref="CommandMeter"/> allows.
-/// They hold no key, partition or thread meanwhile. Owned by a coordinator, and used only on its thread.
+/// The place where commands wait at their leader. It issues the <see cref="LeaderTicket"/> of a large or costly command. While
+/// there are too many costly ones, it releases them as fast as the <see cref="CommandMeter"/> allows. They hold no key, partition
+/// or thread meanwhile. Owned by a coordinator, and used only on its thread.
 /// <para>Invariants: (1) nothing waits until a command has yielded; (2) a repeat waits only after it has yielded, because it may
 /// find the reply of an earlier attempt.</para>
 /// </summary>
@@ -29,7 +31,7 @@ internal sealed class CommandPacer(RequestContext context, IActorRef coordinator
         .Where(static command => command.Has(CommandFlags.Fast)).Select(static command => command.Name)
         .Concat(["SET", "SETEX", "PSETEX", "DEL"]).ToFrozenSet(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
 
-    private readonly PriorityQueue<LeaderTicket, TimeSpan> _waiting = new();
+    private readonly PriorityQueue<CommandTurn, TimeSpan> _waiting = new();
     private Alarm? _alarm;
     private long _bytes;
 
@@ -43,36 +45,41 @@ internal sealed class CommandPacer(RequestContext context, IActorRef coordinator
         var isRepeat = command.IsRepeat || envelope.EarlierAttempts is not null;
         if (isRepeat && _waiting.Count > 0) StartAheadOfRepeat(command.Request, now);
 
-        ValuesInUse.Use? value = null;
-        var refusal = isRepeat ? null : LargeCommand.Reserve(context.Memory, command, now, out value);
-        if (refusal is not null)
-        {
-            envelope.Reply(refusal);
-            return null;
-        }
-
+        // Refusing a repeat would leave the outcome of the earlier attempt unknown.
+        var valueBytes = isRepeat ? 0 : UnreservedValueOf(command);
         var needsTurn = MayBeCostly(command);
-        if (!needsTurn && value is null) return envelope;
-        var ticket = new LeaderTicket(context, coordinator, envelope, now, value);
-        var queuesBehindOthers = needsTurn && !isRepeat && _waiting.Count > 0;
-        if (queuesBehindOthers)
+        if (!needsTurn && valueBytes == 0) return envelope;
+
+        var ticket = new LeaderTicket(context.LeaderGate, now + command.Budget) { Client = envelope.Client };
+        var admitted = envelope with { Ticket = ticket };
+        var limit = command.ReplyLimit > 0 ? LeaderGate.MaxValueBytes : context.Memory.Limit;
+        var fits = valueBytes == 0 || ticket.TryUseValue(command.Key, valueBytes, limit, now);
+        if (!fits)
         {
-            Add(ticket);
+            envelope.Reply(ReplyShortage.RefusalOf(command, ReservationFor(command, valueBytes)));
             return null;
         }
-        if (needsTurn) ticket.BeginTurn(now);
-        return envelope with { Ticket = ticket };
+        if (!needsTurn) return admitted;
+
+        ticket.Turn = new CommandTurn(context, coordinator, admitted, now);
+        if (!isRepeat && _waiting.Count > 0)
+        {
+            Add(ticket.Turn);
+            return null;
+        }
+        ticket.Turn.Start(now);
+        return admitted;
     }
 
-    public void Add(LeaderTicket ticket)
+    public void Add(CommandTurn turn)
     {
         if (_waiting.Count >= MaxWaiting || _bytes >= MaxBytes)
         {
-            Refuse(ticket);
+            turn.Refuse();
             return;
         }
-        _waiting.Enqueue(ticket, ticket.WaitsUntil);
-        _bytes += ticket.Command.Invocation.Length;
+        _waiting.Enqueue(turn, turn.WaitsUntil);
+        _bytes += turn.Command.Invocation.Length;
         if (_alarm is null) context.Alarms.Set(ref _alarm, CommandMeter.Tick, coordinator);
     }
 
@@ -80,7 +87,7 @@ internal sealed class CommandPacer(RequestContext context, IActorRef coordinator
     {
         if (alarm != _alarm) return;
         _alarm = null;
-        Release(context.CommandMeter.Room(), now);
+        Release(context.LeaderGate.Meter.Room(), now);
         if (_waiting.Count > 0) context.Alarms.Set(ref _alarm, CommandMeter.Tick, coordinator);
     }
 
@@ -95,12 +102,12 @@ internal sealed class CommandPacer(RequestContext context, IActorRef coordinator
             _bytes -= next.Command.Invocation.Length;
             if (isOverdue)
             {
-                Refuse(next);
+                next.Refuse();
                 continue;
             }
             room--;
             var envelope = next.EndWait(now);
-            next.BeginTurn(now);
+            next.Start(now);
             start(envelope);
         }
     }
@@ -118,6 +125,28 @@ internal sealed class CommandPacer(RequestContext context, IActorRef coordinator
         return !Cheap.Contains(name[..Encoding.ASCII.GetChars(InvocationCodec.NameOf(request.Invocation), name)]);
     }
 
+    /// <summary>Returns the reply limit by which a leader recognizes that the port has admitted a command as large.</summary>
+    private static int ReservationFor(ClientProtocol.RunCommand command, int valueBytes)
+    {
+        // The first limit of a transaction's part is small, whereas an idle port gives any command a generous one.
+        if (command.Kind == InvocationKind.TransactionStep) return valueBytes;
+        return Math.Max(valueBytes, RequestMemory.MaxFirstReplyBytes + 1);
+    }
+
+    /// <summary>Returns the size of the large value of a command that its port has taken for a small one; otherwise 0.</summary>
+    private int UnreservedValueOf(ClientProtocol.RunCommand command)
+    {
+        var bytes = context.Memory.LargeValues.SizeOf(command.Key);
+        var isKnownToPort = bytes <= 2L * command.Invocation.Length || ReservationFor(command, bytes) <= command.ReplyLimit;
+        if (isKnownToPort) return 0;
+        if (command.Kind == InvocationKind.Command) return bytes;
+
+        // The other steps of a transaction release keys, and must not be refused.
+        var isRepeatablePart = command is { ReplyLimit: > 0, Kind: InvocationKind.TransactionStep }
+            && TransactionStep.Decode(command.Invocation) is { IsDecidedByLog: true, HasPart: true };
+        return isRepeatablePart ? bytes : 0;
+    }
+
     /// <summary>A repeat that overtook its first attempt would not find that attempt's reply.</summary>
     private void StartAheadOfRepeat(RequestId id, TimeSpan now)
     {
@@ -127,11 +156,5 @@ internal sealed class CommandPacer(RequestContext context, IActorRef coordinator
 
         // It runs without a turn, so that it cannot yield to the repeat.
         start(first.EndWait(now));
-    }
-
-    private static void Refuse(LeaderTicket ticket)
-    {
-        AdmissionGate.CountRefusal();
-        ticket.OnReply(new ClientProtocol.Busy(ticket.Command.Request));
     }
 }

@@ -1,100 +1,165 @@
 using Akka.Actor;
-using KvStore.Core.Calls;
-using KvStore.Core.Overload;
+using KvStore.Core;
+using KvStore.Core.Identity;
 using KvStore.Node.Addresses;
-using KvStore.Node.Calls;
 using KvStore.Node.Memory;
-using KvStore.Transport.Loop;
-using KvStore.Wire;
 
 namespace KvStore.Node.Overload;
 
 /// <summary>
-/// What a command holds at its leader: the bytes of a large value, and the turn of a costly evaluation. If the command yields
-/// instead of running, the ticket returns to its <see cref="CommandPacer"/>. Used by the pacer or by one evaluation at a time.
-/// <para>Invariant: it returns only if its outcome is "not done" or it is a repeat, so it takes effect at most once.</para>
+/// What a large or costly command holds at the <see cref="LeaderGate"/>: its turn, the large value that it uses, the states that
+/// it reads, and the memory of its evaluation. A command never waits here for bytes, because it would block its partition. It is
+/// refused, and waits at its port instead. Thread-safe.
+/// <para>Invariant: the gate knows the ticket for as long as it holds any bytes.</para>
 /// </summary>
-/// <param name="context">The coordinator's context.</param>
-/// <param name="coordinator">Owns the pacer.</param>
-/// <param name="arrived">The command as it first arrived at its leader.</param>
-/// <param name="since">The time of that arrival.</param>
-/// <param name="value">The large value that it uses until its reply, if any.</param>
-internal sealed class LeaderTicket(
-    RequestContext context, IActorRef coordinator, RequestEnvelope arrived, TimeSpan since, ValuesInUse.Use? value)
-    : IMetered, IReplyHandler
+/// <param name="gate">The node's gate.</param>
+/// <param name="deadline">The time at which the command's sender stops waiting.</param>
+internal sealed class LeaderTicket(LeaderGate gate, TimeSpan deadline) : IReplyHandler
 {
-    /// <summary>A command that needs several evaluations does not yield after this much work, which would be lost.</summary>
-    private static readonly TimeSpan MaxLost = TimeSpan.FromMilliseconds(1);
+    private RequestMemory.Share? _reads;
+    private RequestMemory.Share? _work;
+    private KeyCharge? _usedValue;
+    private KeyCharge? _writtenValue;
 
-    /// <summary>The meter's reading at the start of the present turn; null if the command runs without a turn.</summary>
-    private TimeSpan? _spentAtStart;
-    private TimeSpan _began;
-    private TimeSpan _own;
-    private bool _hasYielded;
+    public LeaderGate Gate => gate;
 
-    public ClientProtocol.RunCommand Command => (ClientProtocol.RunCommand)arrived.Request;
+    public TimeSpan Deadline => deadline;
 
-    public bool IsRepeat => Command.IsRepeat || arrived.EarlierAttempts is not null;
+    /// <summary>Receives the replies that pass <see cref="Address"/>.</summary>
+    public IActorRef Client { get; init; } = ActorRefs.Nobody;
 
-    /// <summary>The end of its wait, which leaves time to run and to reply.</summary>
-    public TimeSpan WaitsUntil => since + ((StartBy - since) * 2 / 3);
-
-    /// <summary>Measures the evaluation, and may make it yield; null if it must run.</summary>
-    public IMetered? Meter => _spentAtStart is null ? null : this;
+    /// <summary>Null unless the command may be costly.</summary>
+    public CommandTurn? Turn { get; set; }
 
     /// <summary>Whether the reply must pass <see cref="Address"/>. Other replies can be sent in batches.</summary>
-    public bool NeedsReply => _hasYielded || value is not null;
+    public bool NeedsReply => Turn is { HasYielded: true } || _usedValue is not null;
 
     public IActorRef Address => field ??= new ReplyAddress(this);
 
-    private TimeSpan StartBy => Command.StartBy ?? since + Command.Budget;
-
-    public void BeginTurn(TimeSpan now) => _spentAtStart = context.CommandMeter.Spent(now);
-
-    /// <summary>Ends the wait, and returns the command with its remaining time. It has no turn yet.</summary>
-    public RequestEnvelope EndWait(TimeSpan now)
+    /// <summary>Counts a large value as in use until the reply, unless that would take their total above a limit.</summary>
+    public bool TryUseValue(BucketKey key, int bytes, long limit, TimeSpan now)
     {
-        _hasYielded = false;
-        _spentAtStart = null;
-        _own = TimeSpan.Zero;
-        var command = Command with { Budget = Command.Budget - (now - since), StartBy = StartBy };
-        return arrived with { Request = command, Ticket = this };
+        lock (gate.Lock)
+        {
+            Invariant.Check(_usedValue is null, "a command is admitted once");
+            if (!gate.HasRoomForValue(key, bytes, limit)) gate.ReleaseOverdue(this, now);
+            if (!gate.HasRoomForValue(key, bytes, limit)) return false;
+            gate.AddHolder(this);
+            gate.BeginUse(key, bytes);
+            _usedValue = new KeyCharge(key);
+            return true;
+        }
     }
 
-    public bool TryBegin()
+    /// <summary>Adds a state that a replica is about to return, until <see cref="ReleaseReads"/>.</summary>
+    public bool TryAddRead(long bytes, TimeSpan now)
     {
-        if (_hasYielded) return false;
-        _began = context.Alarms.Now;
-        _hasYielded = !context.CommandMeter.TryBegin(_own < MaxLost ? _spentAtStart : null, _began);
-        if (_hasYielded) return false;
-
-        // The watchdog would replace the thread only after a stall, and many of those make the node look slow.
-        if (context.CommandMeter.Room() <= 1) EventLoop.BeforeBlocking();
-        return true;
+        lock (gate.Lock)
+        {
+            _reads ??= gate.Memory.Reads?.Open();
+            return _reads is null || TryTake(_reads, bytes, now);
+        }
     }
 
-    public void End()
+    /// <summary>Sets the charge for the evaluation or for its result, until <see cref="ReleaseWork"/>.</summary>
+    public bool TrySetWork(long total, TimeSpan now)
     {
-        var ended = context.Alarms.Now;
-        _own += ended - _began;
-        context.CommandMeter.End(_began, ended);
+        lock (gate.Lock)
+        {
+            _work ??= gate.Memory.Commands?.Open();
+            return _work is null || TryTake(_work, total - _work.Held, now);
+        }
+    }
+
+    /// <summary>Returns false if another command pays for the key's new value. A batch stores it once for all of them.</summary>
+    public bool TryBecomeWriter(BucketKey key)
+    {
+        lock (gate.Lock)
+        {
+            if (_writtenValue is not null) return true;
+            var isFirst = gate.WrittenKeys.Add(key);
+            if (!isFirst) return false;
+            gate.AddHolder(this);
+            _writtenValue = new KeyCharge(key);
+            return true;
+        }
+    }
+
+    /// <summary>Moves the charge for the result to a new ticket, which can outlast the reply.</summary>
+    public LeaderTicket SplitOffWork()
+    {
+        lock (gate.Lock)
+        {
+            var successor = new LeaderTicket(gate, deadline) { _work = _work, _writtenValue = _writtenValue };
+            gate.AddHolder(successor);
+            _work = null;
+            _writtenValue = null;
+            LeaveGateIfEmpty();
+            return successor;
+        }
+    }
+
+    public void ReleaseReads()
+    {
+        // Most commands are too small to be charged, and must not contend for the node's lock.
+        if (_reads is null) return;
+        lock (gate.Lock)
+        {
+            _reads?.Dispose();
+            _reads = null;
+            LeaveGateIfEmpty();
+        }
+    }
+
+    public void ReleaseWork()
+    {
+        if (_work is null && _writtenValue is null) return;
+        lock (gate.Lock)
+        {
+            if (_writtenValue is not null) gate.WrittenKeys.Remove(_writtenValue.Key);
+            _writtenValue = null;
+            _work?.Dispose();
+            _work = null;
+            LeaveGateIfEmpty();
+        }
+    }
+
+    /// <summary>Releases all that it still holds.</summary>
+    public void Release()
+    {
+        lock (gate.Lock)
+        {
+            ReleaseReads();
+            ReleaseWork();
+            if (_usedValue is not null) gate.EndUse(_usedValue.Key);
+            _usedValue = null;
+            gate.RemoveHolder(this);
+        }
     }
 
     public void OnReply(object reply)
     {
-        if (_hasYielded && reply is ClientProtocol.CommandDone done && HasNotRun(done))
-        {
-            coordinator.Tell(new Yielded(this));
-            return;
-        }
-        if (value is not null) context.Memory.InUse.End(value);
-        arrived.Client.Tell(reply, coordinator);
+        var waitsAgain = Turn?.TryWaitAgain(reply) == true;
+        if (waitsAgain) return;
+        Release();
+        Client.Tell(reply, ActorRefs.NoSender);
     }
 
-    /// <summary>A log reports any repeat that it has not run as unknown.</summary>
-    private bool HasNotRun(ClientProtocol.CommandDone done) =>
-        done.Result == RequestResult.NotDone || (IsRepeat && done.Failure == CommandFailure.Contention);
+    private bool TryTake(RequestMemory.Share share, long bytes, TimeSpan now)
+    {
+        gate.AddHolder(this);
+        var fits = share.TryTake(bytes);
+        if (fits) return true;
+        gate.ReleaseOverdue(this, now);
+        return share.TryTake(bytes);
+    }
 
-    /// <summary>To the coordinator: the command must wait for another turn.</summary>
-    public sealed record Yielded(LeaderTicket Ticket) : ILocalMessage;
+    private void LeaveGateIfEmpty()
+    {
+        var isEmpty = _reads is null && _work is null && _usedValue is null && _writtenValue is null;
+        if (isEmpty) gate.RemoveHolder(this);
+    }
+
+    /// <summary>A class, so that the many tickets without a large value stay small.</summary>
+    private sealed record KeyCharge(BucketKey Key);
 }

@@ -44,9 +44,8 @@ internal sealed class RequestRouter(
     {
         var request = (ClientProtocol.ILeaderRequest)envelope.Request;
         var view = ViewOf(partition);
-        // A transaction's step may be what the other calls are waiting for.
-        if (_routes[partition.Value]?.IsFullSince(view.Now - context.Timeouts.Replica, view.Now) == true
-            && !(request is ClientProtocol.RunCommand run && InvocationFormat.AdvancesTransaction(run.Invocation)))
+        var isStalled = _routes[partition.Value]?.IsFullSince(view.Now - context.Timeouts.Replica, view.Now) == true;
+        if (isStalled && !RequestCapacity.IsAwaitedByOthers(request))
         {
             envelope.RefuseAsBusy();
             return;

@@ -82,7 +82,11 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
     internal void EndAttempt(IWireMessage? reply)
     {
         var wasAwaiting = Interlocked.Exchange(ref _isAwaiting, false);
-        if (!wasAwaiting) return;
+        if (!wasAwaiting)
+        {
+            if (reply is not null) OnLateReply(reply);
+            return;
+        }
         LastReply = reply;
         Sender.Answered.Add(this);
     }
@@ -131,6 +135,11 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
     protected abstract object? MessageOf(ClientProtocol.RunCommand command);
 
     protected abstract void OnAttemptsEnded(ref ReplyTime time);
+
+    /// <summary>Is given a reply that arrives after its attempt has ended, on any thread.</summary>
+    protected virtual void OnLateReply(IWireMessage reply)
+    {
+    }
 
     /// <summary>Passes a bug to the caller that waits for the reply. It must not throw.</summary>
     protected abstract void Fail(Exception failure);

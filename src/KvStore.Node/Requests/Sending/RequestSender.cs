@@ -55,6 +55,8 @@ internal sealed class RequestSender
     public static RequestSender OfNode(ActorSystem system, Func<IActorRef> coordinator, AdmissionGate? admission = null) =>
         new(coordinator, new SchedulerTime(system.Scheduler), PortFailures.Get(system).Queue) { Admission = admission };
 
+    public PortTicket NewTicket() => new(Admission, Queue);
+
     /// <summary>Queues a request's next attempt.</summary>
     public void Enqueue(PendingRequest request)
     {

@@ -39,7 +39,7 @@ internal sealed class RequestMemory(long limit)
 
     private readonly Lock _lock = new();
     private readonly Lane _small = new(limit), _large = new(limit / 4 * 3), _bulk = new(limit / 2);
-    private long _held, _overdraft, _tickets, _refusals, _unsent, _logBacklog;
+    private long _held, _overdraft, _lastOrder, _refusals, _unsent, _logBacklog;
     private Share? _overdrawn;
 
     public long Limit => limit;
@@ -60,11 +60,9 @@ internal sealed class RequestMemory(long limit)
     public RequestMemory? Copies { get; private init; }
 
     /// <summary>The stage for the commands that run here, for the clients of any node. Null for no limit.</summary>
-    public RunningCommands? Commands { get; private init; }
+    public RequestMemory? Commands { get; private init; }
 
     public LargeValues LargeValues { get; private init; } = new();
-
-    public ValuesInUse InUse { get; } = new();
 
     /// <summary>The largest reply that needs no reservation. Admission limits how many of them are in flight.</summary>
     public int SmallReplyBytes => Volatile.Read(ref _held) - Volatile.Read(ref _overdraft) > limit
@@ -107,7 +105,7 @@ internal sealed class RequestMemory(long limit)
     /// <summary>Returns the memory of a node, with all stages.</summary>
     public static RequestMemory OfNode(long limit, Func<int>? inFlight = null, LargeValues? values = null) => new(limit)
     {
-        Reads = new RequestMemory(limit), Commands = new RunningCommands(new RequestMemory(limit)), InFlight = inFlight,
+        Reads = new RequestMemory(limit), Commands = new RequestMemory(limit), InFlight = inFlight,
         Copies = new RequestMemory(limit), LargeValues = values ?? new LargeValues(),
     };
 
@@ -152,7 +150,7 @@ internal sealed class RequestMemory(long limit)
     /// <summary>The memory of one connection or request. Only one caller at a time may change its input.</summary>
     internal sealed class Share(RequestMemory all) : IDisposable
     {
-        private long _held, _input, _ticket, _seenRefusals;
+        private long _held, _input, _order, _seenRefusals;
         private Waiter? _reader, _writer;
         private bool _isDisposed;
 
@@ -315,10 +313,10 @@ internal sealed class RequestMemory(long limit)
         {
             lock (all._lock)
             {
-                // A request keeps its place from its first byte to its last. With a new ticket for each part, it would fall
+                // A request keeps its place from its first byte to its last. With a new number for each part, it would fall
                 // behind every later request while it holds the memory of its earlier parts.
-                var beginsRequest = input is not null && (!continues || _ticket == 0);
-                if (beginsRequest) _ticket = NextTicket();
+                var beginsRequest = input is not null && (!continues || _order == 0);
+                if (beginsRequest) _order = NextOrder();
 
                 // The last claim of a large request may be small, and the small lane never gets the overdraft. Requests that
                 // together fill the limit would wait there for each other.
@@ -331,10 +329,10 @@ internal sealed class RequestMemory(long limit)
                     return null;
                 }
 
-                // The share's reader may be waiting in the same lane, which holds only one waiter for each ticket.
+                // The share's reader may be waiting in the same lane, which holds only one waiter for each number.
                 var isForReply = input is null;
-                var ticket = isForReply ? NextTicket() : _ticket;
-                var waiter = new Waiter(this, claim, ticket);
+                var order = isForReply ? NextOrder() : _order;
+                var waiter = new Waiter(this, claim, order);
                 if (isForReply) _writer = waiter;
                 else _reader = waiter;
                 claim.Lane.Waiters.Add(waiter);
@@ -345,7 +343,7 @@ internal sealed class RequestMemory(long limit)
             }
         }
 
-        private long NextTicket() => ++all._tickets;
+        private long NextOrder() => ++all._lastOrder;
 
         private long MissingFor(in Claim claim) => claim.Bytes + (claim.Input ?? _input) - _input;
 
@@ -427,7 +425,7 @@ internal sealed class RequestMemory(long limit)
                 // is larger than its lane's ceiling never fits.
                 if (next is null && all._overdrawn is null)
                 {
-                    next = large is null || bulk?.Ticket < large.Ticket ? bulk : large;
+                    next = large is null || bulk?.Order < large.Order ? bulk : large;
                     next?.Share.Overdraw();
                 }
                 if (next is null) return;
@@ -468,16 +466,16 @@ internal sealed class RequestMemory(long limit)
     {
         public long Ceiling => ceiling;
 
-        public SortedSet<Waiter> Waiters { get; } = new(Comparer<Waiter>.Create((a, b) => a.Ticket.CompareTo(b.Ticket)));
+        public SortedSet<Waiter> Waiters { get; } = new(Comparer<Waiter>.Create((a, b) => a.Order.CompareTo(b.Order)));
     }
 
-    private sealed class Waiter(Share share, Claim claim, long ticket)
+    private sealed class Waiter(Share share, Claim claim, long order)
         : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public Share Share => share;
 
         public Claim Claim => claim;
 
-        public long Ticket => ticket;
+        public long Order => order;
     }
 }

@@ -186,7 +186,7 @@ internal sealed class CoordinatorActor : UntypedActor
             case AttemptAddress.Replied replied: replied.To.Tell(replied.Reply, ActorRefs.NoSender); break;
             case RoutedClientCall.AttemptFailed failed: _routing.Router.OnAttemptFailed(failed); break;
             case RoutedClientCall.AnsweredLate late: RequestRouter.OnAnsweredLate(late); break;
-            case LeaderTicket.Yielded yielded: _pacer.Add(yielded.Ticket); break;
+            case CommandTurn.Yielded yielded: _pacer.Add(yielded.Take()); break;
             case RequestEnded: _shard.Slots.Release(); break;
             case BatchProtocol.KeysUsed used: _context.Sizes.RecentIn(used.Bucket)?.Touch(used.Hashes.AsSpan()); break;
             case Alarm alarm: OnAlarm(alarm); break;

@@ -53,7 +53,7 @@ internal sealed class RequestRunner(CoordinatorShard shard, OpenBatches batches,
             envelope.Reply(RoutedReplies.NoQuorum(request, RequestResult.NotDone));
             return;
         }
-        var hasSlot = TryTakeLogSlot(request);
+        var hasSlot = _context.LeaderGate.Slots.TryTake(request);
         if (!hasSlot)
         {
             envelope.RefuseAsBusy();
@@ -168,15 +168,5 @@ internal sealed class RequestRunner(CoordinatorShard shard, OpenBatches batches,
     {
         if (target.Bucket.IsStrong || !Mandate.IsRequired(_context.Ring, target.PreferenceList, target.Quorum)) return true;
         return target.Quorum.Sloppy && target.PreferenceList.Fallbacks.Any(_context.IsRoutable);
-    }
-
-    private bool TryTakeLogSlot(ClientProtocol.ILeaderRequest request)
-    {
-        var hasSlot = _context.LogSlots.TryTake();
-        if (hasSlot) return true;
-
-        // The requests that hold the slots may be waiting for this step.
-        var isAwaitedStep = request is ClientProtocol.RunCommand run && InvocationFormat.AdvancesTransaction(run.Invocation);
-        return isAwaitedStep && _context.LogSlots.TryExceed();
     }
 }

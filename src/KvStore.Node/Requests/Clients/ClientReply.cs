@@ -3,41 +3,30 @@ using KvStore.Core.Routing;
 using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
-using KvStore.Node.Overload;
 using KvStore.Node.Routing;
 using KvStore.Wire;
 
 namespace KvStore.Node.Clients;
 
 /// <summary>
-/// Everything that one request of a .NET client holds at its port: its turn, its bytes, its place in the metrics, and the rights
-/// that filter its reply. It is filled in before the request is sent; any thread may then reply.
+/// Takes the reply to one message of a .NET client back to it: it applies the client's rights, releases the message's memory, and
+/// counts the outcome. It is filled in before the message is sent; any thread may then reply.
 /// <para>Invariants: (1) each charge is released once, however many replies arrive; (2) it keeps no written value, because links
 /// hold it until a peer replies.</para>
 /// </summary>
 /// <param name="client">Receives the reply.</param>
 /// <param name="tally">Counts the outcome; null for a request that is not counted, such as one for the ring.</param>
 /// <param name="bytes">The memory of a large request.</param>
-internal sealed class ClientTicket(IClientChannel client, RequestTally? tally = null, ClientMemory.RequestCharge? bytes = null)
+internal sealed class ClientReply(IClientChannel client, RequestTally? tally = null, ClientMemory.RequestCharge? bytes = null)
     : IReplyHandler
 {
     private RequestTally.Period? _period = tally?.Begin();
-    private AdmissionGate? _gate;
-    private TimeSpan _sentAt;
 
     /// <summary>Null if the client may see the reply as it is, and nothing is audited.</summary>
     public ClientGuard.ReplyFilter? Filter { get; set; }
 
-    /// <summary>Counts the request as load until its reply.</summary>
-    public void TakeTurn(AdmissionGate gate)
-    {
-        _sentAt = gate.OnSentAlone();
-        _gate = gate;
-    }
-
     public void OnReply(object reply)
     {
-        Interlocked.Exchange(ref _gate, null)?.OnEnded([_sentAt]);
         if (reply is not IWireMessage message) return;
         if (Filter is { } filter) filter.Pass(message, this);
         else Finish(message);
