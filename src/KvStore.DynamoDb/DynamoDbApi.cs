@@ -166,6 +166,7 @@ internal sealed class DynamoDbApi(
                 : null,
         };
         using var ticket = operation.Role == Role.Write ? await guard.AdmitWrite(body.Length) : null;
+        charges.Ticket = ticket;
         var reply = await (operation.Role == Role.Admin ? RunAudited(call, caller) : operation.Run(call));
         ticket?.EndAttempt(isServed: reply.Error is null);
         return (reply, call.IsRead);

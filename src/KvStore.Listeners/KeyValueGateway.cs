@@ -76,7 +76,15 @@ internal sealed class KeyValueGateway(
     public RequestMemory Memory => LeaderGate.Memory;
 
     /// <summary>Limits the commands that the ports evaluate themselves, together with those of this node's leaders.</summary>
-    public LeaderGate LeaderGate { get; init; } = new(new RequestMemory(settings.Memory.RequestBytes));
+    public LeaderGate LeaderGate
+    {
+        get;
+        init
+        {
+            field = value;
+            _sender.Memory = value.Memory;
+        }
+    } = new(new RequestMemory(settings.Memory.RequestBytes));
 
     /// <summary>The node's entry to publish/subscribe.</summary>
     public PubSubHub PubSub { get; init; } = new();

@@ -1,4 +1,6 @@
 using System.Net;
+using KvStore.DynamoDb.Protocol;
+using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
 
@@ -41,5 +43,24 @@ public sealed class OverloadedPortsSpec(PortNode node)
         }
         Assert.Null((await node.Port.Do("GetItem", "{'TableName':'large-items','Key':{'id':{'S':'a'}}}"))["Item"]);
         await node.Port.Do("PutItem", large);
+    }
+
+    [Fact]
+    public async Task A_large_write_that_must_wait_for_memory_lets_the_writes_behind_it_start()
+    {
+        var memory = new RequestMemory(100_000) { MaxWait = HangGuard.Timeout };
+        using var own = memory.Open();
+        using var ticket = new PortTicket(node.Node.Admission, ThreadPoolQueue.Instance);
+        await ticket.TakeBytes(PortTicket.LargeBytes);
+        Task reserving;
+        using (var queuedWrite = memory.Open())
+        {
+            Assert.True(queuedWrite.TryTake(memory.Limit));
+
+            reserving = new CallMemory(own, TimeProvider.System) { Ticket = ticket }.ReserveItems(1).AsTask();
+
+            Assert.False(ticket.HasBytes);
+        }
+        await reserving;
     }
 }

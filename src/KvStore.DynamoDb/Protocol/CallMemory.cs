@@ -1,4 +1,5 @@
 using KvStore.Node.Memory;
+using KvStore.Node.Overload;
 using KvStore.Tables;
 using KvStore.Tables.Errors;
 
@@ -24,6 +25,9 @@ internal sealed class CallMemory(RequestMemory.Share share, TimeProvider time)
 
     private long _encoded;
 
+    /// <summary>Null unless the request is a large write.</summary>
+    public PortTicket? Ticket { get; set; }
+
     /// <summary>Returns the bytes that it has charged for parsing a body.</summary>
     public async ValueTask<long> ReserveParsed(ReadOnlyMemory<byte> body)
     {
@@ -38,7 +42,11 @@ internal sealed class CallMemory(RequestMemory.Share share, TimeProvider time)
     {
         if (count == 0) return;
         var bytes = (long)count * ItemLimits.ItemBytes;
-        if (!await share.TakeSoon(bytes, input: 0, time)) throw ProtocolErrors.OutOfMemory();
+        var taking = share.TakeSoon(bytes, input: 0, time);
+
+        // The memory may be held by large writes that wait for this one's ticket.
+        if (!taking.IsCompleted) Ticket?.EndAttempt(isServed: false);
+        if (!await taking) throw ProtocolErrors.OutOfMemory();
         _spare += bytes;
     }
 

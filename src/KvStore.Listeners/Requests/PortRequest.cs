@@ -44,6 +44,9 @@ internal abstract class PortRequest : PendingRequest
     /// <summary>The memory for a large reply; null if none is reserved.</summary>
     protected virtual ReplyMemory? Memory => null;
 
+    /// <summary>Several clients may await one read of an internal bucket, so it must not wait for the memory of any.</summary>
+    private bool UsesClientMemory => HasMemory && !Request.Key.Bucket.IsReserved;
+
     private PortTicket Ticket => _ticket ??= Sender.NewTicket();
 
     private bool IsInBurst =>
@@ -56,8 +59,7 @@ internal abstract class PortRequest : PendingRequest
         Request = request;
         _cancelled = cancelled;
         _budget = request.Budget;
-        // Several clients may await one read of an internal bucket, so it must not wait for the memory of any.
-        if (request is ClientProtocol.ILimitedRequest limited && HasMemory && !request.Key.Bucket.IsReserved)
+        if (request is ClientProtocol.ILimitedRequest limited && (request is ClientProtocol.Get || UsesClientMemory))
             limited.ReplyLimit = sender.FirstReplyLimit();
         try
         {
@@ -93,7 +95,7 @@ internal abstract class PortRequest : PendingRequest
     {
         var bytes = PortTicket.BytesOf(Request);
         if (reserved > bytes && Request is ClientProtocol.ILeaderRequest) bytes = reserved;
-        if (bytes < PortTicket.LargeBytes || !HasMemory || Request.Key.Bucket.IsReserved) Sender.Enqueue(this);
+        if (bytes < PortTicket.LargeBytes || !UsesClientMemory) Sender.Enqueue(this);
         else _ = Guard(SendLarge(bytes, Memory!));
     }
 
@@ -200,7 +202,7 @@ internal abstract class PortRequest : PendingRequest
     /// <summary>Starts again, with a new timeout. A command gets a new id, because its leader remembers the refusal.</summary>
     private async Task RepeatWithMemory(ClientProtocol.ILimitedRequest refused, ReplyShortage shortage)
     {
-        var memory = Memory!;
+        IReplyMemory memory = UsesClientMemory ? Memory! : new ReadMemory(_port.Memory, _budget / 2);
         var limit = Math.Max(refused.ReplyLimit, shortage.NextLimit);
         var isReserved = await Ticket.ReserveReply(memory, limit, Sender.Time);
         if (!isReserved || IsCancelled)
@@ -222,7 +224,7 @@ internal abstract class PortRequest : PendingRequest
         _isSettled = false;
         // A script with tens of thousands of keys needs seconds to read them.
         var isHeavy = next is ClientProtocol.RunCommand && limit >= CommandMemory.HeavyLimit;
-        if (isHeavy && memory.IsPatient) ExtendTimeout();
+        if (isHeavy && Memory!.IsPatient) ExtendTimeout();
         if (next is ClientProtocol.ILeaderRequest write) _port.WriteObserver?.Invoke(write, _cancelled);
         Send(reserved: limit);
     }

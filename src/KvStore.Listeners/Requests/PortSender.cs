@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.Identity;
 using KvStore.Core.Routing;
 using KvStore.Listeners.Runtime;
+using KvStore.Node.Memory;
 using KvStore.Node.Sending;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
@@ -30,6 +31,9 @@ internal sealed class PortSender
 
     /// <summary>Returns the largest reply to a request that has reserved nothing, or 0 for no limit.</summary>
     public Func<int> FirstReplyLimit { get; set; } = static () => 0;
+
+    /// <summary>Holds the large replies of reads that have no memory of their own.</summary>
+    public RequestMemory Memory { get; set; } = RequestMemory.Unlimited();
 
     /// <summary>Is given each write and command before it is sent, with the token of its connection; normally null.</summary>
     public Action<ClientProtocol.ILeaderRequest, CancellationToken>? WriteObserver { get; set; }

@@ -10,6 +10,7 @@ using KvStore.Listeners.Requests;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Tests.Resp;
 using KvStore.Node.Actors;
+using KvStore.Node.Calls;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Wire;
@@ -106,6 +107,23 @@ public sealed class RequestBatchingSpec : ActorSpec
         Assert.Equal((first.Request, true, 4 * first.Budget), (second.Request, second.IsRepeat, second.Budget));
         LastSender.Tell(new ClientProtocol.Busy(first.Request));
         Assert.Equal(RequestResult.Unknown, Assert.IsType<ClientProtocol.CommandDone>(await reply).Result);
+    }
+
+    [Fact]
+    public async Task A_read_without_memory_of_its_own_reserves_its_large_reply_from_the_node()
+    {
+        var memory = RequestMemory.OfNode(10 << 20);
+        var sender = new PortSender(TestActor, HangGuard.Timeout) { FirstReplyLimit = () => 1, Memory = memory };
+        var reply = sender.Send(Reads(1)[0], default);
+        var get = ExpectMsg<ClientProtocol.Get>(first => first.ReplyLimit == 1);
+        LastSender.Tell(new ReplyShortage(1 << 20).ReplyTo(get.Request));
+
+        ExpectMsg<ClientProtocol.Get>(second => second.ReplyLimit >= 1 << 20);
+        Assert.InRange(memory.Held, 2 << 20, 3 << 20);
+        LastSender.Tell(new ClientProtocol.Busy(get.Request));
+
+        await reply;
+        Assert.Equal(0, memory.Held);
     }
 
     [Fact]

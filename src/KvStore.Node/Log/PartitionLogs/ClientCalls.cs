@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using KvStore.Core;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
@@ -213,6 +214,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
     private Caller End(LogCall call)
     {
         _open--;
+        Invariant.Check(_open >= 0, "the slot of a request is released once");
         context.LeaderGate.Slots.Release(1);
         ((call.Function is StrongPart part ? part.Commands : call.Function) as StrongCommandFunction)?.Command.ReleaseMemory();
         return (Caller)call.Tag!;

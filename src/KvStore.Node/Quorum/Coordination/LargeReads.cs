@@ -2,18 +2,16 @@ using KvStore.Core.Calls;
 using KvStore.Core.Leaders;
 using KvStore.Core.SloppyCommit;
 using KvStore.Core.Transactions;
-using KvStore.Node.Calls;
 using KvStore.Node.Leaders;
-using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// Adds up the large states that a batch reads, and charges them to the ticket of its first command. Owned by a
+/// Adds up the large states that a batch reads for its commands, and charges them to one ticket. Owned by a
 /// <see cref="QuorumBatch"/>.
 /// </summary>
-internal sealed class LargeReads(ReceivedCommand first)
+internal sealed class LargeReads(LeaderGate gate, TimeSpan deadline)
 {
     /// <summary>The room for the clocks of the states, which the limit on values does not count.</summary>
     private const int MarginBytes = 1 << 20;
@@ -28,10 +26,8 @@ internal sealed class LargeReads(ReceivedCommand first)
     public int Missing { get; private set; }
 
     /// <summary>Returns null for a batch that must not be refused, because it settles an earlier attempt or step.</summary>
-    public static LargeReads? Of(CommandBatch batch, RequestMemory node) =>
-        node.Reads is not null && batch.Calls.All(MayBeRefused)
-            ? new LargeReads(CommandFunction.CommandOf(batch.Calls[0].Function)!)
-            : null;
+    public static LargeReads? Of(CommandBatch batch, LeaderGate gate) =>
+        gate.Memory.Reads is not null && batch.Calls.All(MayBeRefused) ? new LargeReads(gate, batch.Deadline) : null;
 
     /// <summary>Counts a key's reported size, before its state is loaded.</summary>
     public void Expect(int bytes) => _expectedBytes += bytes;
@@ -39,20 +35,18 @@ internal sealed class LargeReads(ReceivedCommand first)
     public bool TryReserve(int bytes, TimeSpan now)
     {
         if (IsOverBudget) return false;
-        _ticket = first.Ticket;
+        _ticket ??= new LeaderTicket(gate, deadline);
         var fits = _ticket.TryAddRead(bytes, now);
         if (!fits) Missing = bytes;
         return Missing == 0;
     }
 
-    public void Release()
+    public void Release() => _ticket?.Release();
+
+    private static bool MayBeRefused(BatchCall call)
     {
-        _ticket?.ReleaseReads();
-
-        // A postponed command takes its ticket into a later batch, whose reads this one must not release.
-        _ticket = null;
+        if (call.IsRepeat) return false;
+        return call.Function is CommandFunction or PartStep { Commands: CommandFunction }
+            or SloppyStep { Role: not ReservationRole.Settles, Part: CommandFunction };
     }
-
-    private static bool MayBeRefused(BatchCall call) => !call.IsRepeat && call.Function is CommandFunction
-        or SloppyStep { Role: not ReservationRole.Settles, Part: CommandFunction } or PartStep { Commands: CommandFunction };
 }

@@ -191,7 +191,7 @@ internal sealed class QuorumBatch : WriteDriver
     private void Read()
     {
         _confirmedAt = Now;
-        _memory ??= LargeReads.Of(_batch, Node.Memory);
+        _memory ??= LargeReads.Of(_batch, Node.LeaderGate);
         var quorum = NeedsMajority ? MajorityRule.ForRead(Quorum, PreferenceList.Primaries.Count(Node.IsRoutable)) : Quorum;
         _read = new CommandReadPhase(Node, PreferenceList, quorum, _batch, Self, Owner.Outbox, _memory);
         ContinueRead(_read);

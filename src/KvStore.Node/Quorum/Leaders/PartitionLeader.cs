@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Commands;
+using KvStore.Core;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
@@ -294,6 +295,7 @@ internal sealed class PartitionLeader : IHostedPart
     private void ReleaseSlots(int count)
     {
         _slots -= count;
+        Invariant.Check(_slots >= 0, "the slot of a command is released once");
         _context.LeaderGate.Slots.Release(count);
     }
 

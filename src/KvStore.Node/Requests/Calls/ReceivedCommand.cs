@@ -59,7 +59,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     public BucketKey[] Keys => keys;
 
     /// <summary>A command that was admitted as small gets its ticket when it first needs memory.</summary>
-    public LeaderTicket Ticket => _ticket ??= new LeaderTicket(_gate!, deadline);
+    private LeaderTicket Ticket => _ticket ??= new LeaderTicket(_gate!, deadline);
 
     public static Reply.Error FullError(string reason) => new(BadRequestCodec.FullCode, BadRequestCodec.FullWords + reason);
 

@@ -16,8 +16,6 @@ namespace KvStore.Node.Clients;
 /// </summary>
 internal sealed class ClientAttempt : PendingRequest
 {
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(500);
-
     private readonly ClientSender _clients;
     private readonly ClientReply _replyTo;
     private readonly bool _isRead;
@@ -31,41 +29,30 @@ internal sealed class ClientAttempt : PendingRequest
         Request = request;
     }
 
+    public PortTicket Ticket => _ticket ??= Sender.NewTicket();
+
     protected override RequestSender Sender => _clients.Attempts;
 
-    private PortTicket Ticket => _ticket ??= Sender.NewTicket();
-
-    private TimeSpan Now => Sender.Time.GetElapsedTime(0);
+    private TimeSpan Now => Sender.Admission?.Now ?? SentAt;
 
     public void Start()
     {
-        if (Request is ClientProtocol.Get get) get.ReplyLimit = _clients.Memory.FirstReplyBytes;
+        // The client would not understand the refusal of a command with a limit, so one that it has set is ignored.
+        (Request as ClientProtocol.ILimitedRequest)?.ReplyLimit = _isRead ? _clients.Memory.FirstReplyBytes : 0;
         Sender.Enqueue(this);
     }
 
-    /// <summary>Starts a write once an earlier one on its key has started, and the cluster has room for its bytes.</summary>
-    public async Task StartAfter(Task? earlier)
+    public void StartAfter(TimeSpan waited)
     {
-        try
-        {
-            // Unlike those of other ports, its deadline is already running, and its client retries only a few times. So it waits
-            // briefly, and then runs beside the admitted requests instead of failing behind another port's backlog.
-            var arrived = Now;
-            var patience = ClientDeadline.TimeToStart(Request, arrived) / 3;
-            if (patience > MaxWait) patience = MaxWait;
-            if (earlier is not null) await earlier;
-            await Ticket.TakeBytes(PortTicket.BytesOf(Request), within: arrived + patience - Now);
+        Request = ClientDeadline.After(Request, waited);
+        if (Request.Budget > TimeSpan.Zero) Start();
+        else Refuse();
+    }
 
-            // The earlier write may have had a longer timeout.
-            var now = Now;
-            Request = ClientDeadline.After(Request, now - arrived);
-            if (ClientDeadline.TimeToStart(Request, now) > TimeSpan.Zero && Request.Budget > TimeSpan.Zero) Sender.Enqueue(this);
-            else Refuse();
-        }
-        catch (Exception failure)
-        {
-            Fail(failure);
-        }
+    public void Refuse()
+    {
+        AdmissionGate.CountRefusal();
+        End(new ClientProtocol.Busy(Request.Request));
     }
 
     /// <summary>A request without any time left is sent too, so that the coordinator refuses it in its own words.</summary>
@@ -105,26 +92,22 @@ internal sealed class ClientAttempt : PendingRequest
     {
         try
         {
-            await Ticket.ReserveReply(new ReadMemory(_clients.Memory.Reads ?? _clients.Memory), limit, Sender.Time);
-            var elapsed = Now - SentAt;
-            if (elapsed >= get.Budget / 2)
+            // The other half of its time is for the second read.
+            var memory = new ReadMemory(_clients.Memory, within: SentAt + (get.Budget / 2) - Now);
+            var isReserved = await Ticket.ReserveReply(memory, limit, Sender.Time);
+            var timeLeft = SentAt + get.Budget - Now;
+            if (!isReserved || timeLeft <= TimeSpan.Zero)
             {
                 Refuse();
                 return;
             }
-            StartOver(get with { ReplyLimit = limit, Budget = get.Budget - elapsed });
+            StartOver(get with { ReplyLimit = limit, Budget = timeLeft });
             Sender.Enqueue(this);
         }
         catch (Exception failure)
         {
             Fail(failure);
         }
-    }
-
-    private void Refuse()
-    {
-        AdmissionGate.CountRefusal();
-        End(new ClientProtocol.Busy(Request.Request));
     }
 
     private void End(IWireMessage? reply)
@@ -135,19 +118,5 @@ internal sealed class ClientAttempt : PendingRequest
         // A link keeps this object until its peer replies, and must not keep the values with it.
         Request = null!;
         LastReply = null;
-    }
-
-    /// <summary>Holds one reply until it is delivered. The client's connection then charges it until it is sent.</summary>
-    private sealed class ReadMemory(RequestMemory stage) : IReplyMemory
-    {
-        private readonly RequestMemory.Share _share = stage.Open();
-
-        public async Task<bool> Reserve(long limit, int refusals, TimeProvider time)
-        {
-            await _share.TakeForReply(RequestMemory.CopiesOfReply * limit, CancellationToken.None);
-            return true;
-        }
-
-        public void Settle(long limit, bool isUsed) => _share.Dispose();
     }
 }

@@ -87,7 +87,6 @@ internal sealed class ClientConnection(
             var message = WireCodec.DecodeNumbered(bytes);
             var timed = message as ClientConnectionProtocol.Timed;
             if (timed is not null) message = WireCodec.DecodeNumbered(bytes = timed.Request);
-            (message as ClientProtocol.ILimitedRequest)?.ReplyLimit = 0; // only a port can reserve memory
             var now = time.MonotonicClock;
             if (message is ClientConnectionProtocol.Ping ping)
                 Reply(new ClientConnectionProtocol.Pong(ping.SentAt, now, storage()));

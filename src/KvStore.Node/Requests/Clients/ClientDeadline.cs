@@ -21,7 +21,7 @@ internal static class ClientDeadline
     }
 
     public static TimeSpan TimeToStart(ClientProtocol.IClientRequest request, TimeSpan now) =>
-        (request as ClientProtocol.ILeaderRequest)?.StartBy - now ?? request.Budget;
+        request is ClientProtocol.ILeaderRequest { StartBy: { } startBy } ? startBy - now : request.Budget;
 
     /// <summary>Returns a request with the time that it has left after a wait.</summary>
     public static ClientProtocol.IClientRequest After(ClientProtocol.IClientRequest request, TimeSpan waited)

@@ -1,3 +1,4 @@
+using KvStore.Node.Addresses;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
 using KvStore.Transport.Loop;
@@ -7,9 +8,9 @@ using static KvStore.Wire.ClientProtocol;
 namespace KvStore.Node.Clients;
 
 /// <summary>
-/// The place where the requests of one .NET client wait for the client's turns at the gate. They cannot stay in the
+/// The place where the requests of one .NET client wait for their turns and bytes at the gate. They cannot stay in the
 /// socket, because pings that wait behind them would make the node look slow. Thread-safe.
-/// <para>Invariants: (1) first attempts get their turns in order; (2) a request's deadline keeps running while it waits.</para>
+/// <para>Invariants: (1) first attempts start in order; (2) a request's deadline keeps running while it waits.</para>
 /// </summary>
 internal sealed class ClientQueue(ClientSender sender, AdmissionGate gate, IWorkQueue work)
 {
@@ -20,78 +21,87 @@ internal sealed class ClientQueue(ClientSender sender, AdmissionGate gate, IWork
     public const int MaxSmallBytes = 4 << 20;
 
     private readonly Lock _lock = new();
-    private readonly Queue<(IClientRequest Request, ClientReply ReplyTo, TimeSpan Since, TimeSpan Until)> _waiting = new();
+    private readonly Queue<Waiter> _waiting = new();
     private int _smallBytes;
 
     public void Submit(IWireMessage message, ClientReply replyTo)
     {
+        // Other messages, such as a watch, are no load.
         if (message is not IClientRequest request)
         {
-            sender.SendUncounted(message, replyTo);
+            sender.Coordinator.Tell(message, new ReplyAddress(replyTo));
             return;
         }
 
         // Refusing a repeat would leave the outcome of the earlier attempt unknown.
-        if (request is RunCommand { IsRepeat: true } or StrongKeyRequest { IsRepeat: true })
-        {
-            sender.Send(request, replyTo);
-            return;
-        }
-        var wait = Add(request, replyTo);
-        if (wait is not null) _ = TakeTurns(wait);
+        var attempt = new ClientAttempt(sender, request, replyTo);
+        if (request is RunCommand { IsRepeat: true } or StrongKeyRequest { IsRepeat: true }) attempt.Start();
+        else Admit(request, attempt);
     }
 
-    private static int SmallBytesOf(IClientRequest request)
+    /// <summary>Starts, refuses or queues a request.</summary>
+    private void Admit(IClientRequest request, ClientAttempt attempt)
     {
         var bytes = PortTicket.BytesOf(request);
-        return bytes <= RequestMemory.SmallBytes ? bytes : 0;
-    }
-
-    /// <summary>Starts, refuses or queues a request. Returns how long it may wait if it is the first in the queue.</summary>
-    private TimeSpan? Add(IClientRequest request, ClientReply replyTo)
-    {
         lock (_lock)
         {
-            if (_waiting.Count == 0 && gate.TryAdmitSingle()) sender.Send(request, replyTo);
-            else if (_waiting.Count == MaxWaiting || _smallBytes >= MaxSmallBytes) Refuse(request, replyTo);
-            else
+            var hasTurn = _waiting.Count == 0 && gate.TryAdmitSingle();
+            if (hasTurn && bytes < PortTicket.LargeBytes)
             {
-                var now = gate.Now;
-                // The reply must arrive before the client abandons the attempt, or the outcome is unknown to it.
-                var wait = ClientDeadline.TimeToStart(request, now) * 2 / 3;
-                if (wait > gate.ShortWait) wait = gate.ShortWait;
-                _waiting.Enqueue((request, replyTo, now, now + wait));
-                _smallBytes += SmallBytesOf(request);
-                if (_waiting.Count == 1) return wait;
+                attempt.Start();
+                return;
             }
-            return null;
+            if (_waiting.Count == MaxWaiting || _smallBytes >= MaxSmallBytes)
+            {
+                attempt.Refuse();
+                return;
+            }
+
+            // The reply must arrive before the client abandons the attempt, or the outcome is unknown to it.
+            var now = gate.Now;
+            var wait = ClientDeadline.TimeToStart(request, now) * 2 / 3;
+            var waiter = new Waiter(attempt, bytes, now, wait < gate.ShortWait ? wait : gate.ShortWait);
+            _waiting.Enqueue(waiter);
+            _smallBytes += waiter.SmallBytes;
+            if (_waiting.Count == 1) _ = Drain(waiter, slots: hasTurn ? 1 : 0);
         }
     }
 
-    private async Task TakeTurns(TimeSpan? wait)
+    /// <summary>Serves the queue until it is empty. A request stays in it until it starts, so that none overtakes it.</summary>
+    private async Task Drain(Waiter first, int slots)
     {
-        while (wait is { } within) wait = Start(await gate.Wait(1, int.MaxValue, within, work));
-    }
-
-    /// <summary>Uses a turn. Returns how long the next request may wait, or null if there is none.</summary>
-    private TimeSpan? Start(int slots)
-    {
-        lock (_lock)
+        for (var next = first; next is not null; next = RemoveFirst())
         {
-            for (var now = gate.Now; _waiting.TryPeek(out var next); _waiting.Dequeue())
+            if (slots == 0 && gate.Now < next.Until) slots = await gate.Wait(1, int.MaxValue, next.Until - gate.Now, work);
+            if (slots == 0 || gate.Now >= next.Until)
             {
-                if (next.Until <= now) Refuse(next.Request, next.ReplyTo);
-                else if (slots-- == 0) return next.Until - now;
-                else sender.Send(ClientDeadline.After(next.Request, now - next.Since), next.ReplyTo);
-                _smallBytes -= SmallBytesOf(next.Request);
+                next.Attempt.Refuse();
+                continue;
             }
-            return null;
+            slots--;
+
+            // Unlike those of other ports, its deadline is already running, and its client retries only a few times. So it waits
+            // briefly, and then runs without its bytes instead of failing behind the backlog of another port.
+            if (next.Bytes >= PortTicket.LargeBytes)
+                await next.Attempt.Ticket.TakeBytes(next.Bytes, within: next.Since + (next.MaxWait / 2) - gate.Now);
+            next.Attempt.StartAfter(gate.Now - next.Since);
         }
     }
 
-    private static void Refuse(IClientRequest request, ClientReply replyTo)
+    /// <summary>Returns the request after the removed one, or null if there is none.</summary>
+    private Waiter? RemoveFirst()
     {
-        AdmissionGate.CountRefusal();
-        replyTo.OnReply(new Busy(request.Request));
+        lock (_lock)
+        {
+            _smallBytes -= _waiting.Dequeue().SmallBytes;
+            return _waiting.Count > 0 ? _waiting.Peek() : null;
+        }
+    }
+
+    private sealed record Waiter(ClientAttempt Attempt, int Bytes, TimeSpan Since, TimeSpan MaxWait)
+    {
+        public TimeSpan Until => Since + MaxWait;
+
+        public int SmallBytes => Bytes <= RequestMemory.SmallBytes ? Bytes : 0;
     }
 }

@@ -97,8 +97,9 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
     {
         lock (_lock)
         {
-            var admitted = _large.TryAdmit(bytes, Now);
-            if (admitted is not null) return new(admitted);
+            var now = Now;
+            var admitted = _large.TryAdmit(bytes, now);
+            if (admitted is not null || deadline <= now) return new(admitted);
             var waiter = new Waiter<AdmittedBytes?>(queue);
             _large.Add(waiter, bytes, deadline);
             ScheduleTick();

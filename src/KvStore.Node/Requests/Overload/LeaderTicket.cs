@@ -51,7 +51,7 @@ internal sealed class LeaderTicket(LeaderGate gate, TimeSpan deadline) : IReplyH
         }
     }
 
-    /// <summary>Adds a state that a replica is about to return, until <see cref="ReleaseReads"/>.</summary>
+    /// <summary>Adds a state that a replica is about to return.</summary>
     public bool TryAddRead(long bytes, TimeSpan now)
     {
         lock (gate.Lock)
@@ -99,20 +99,9 @@ internal sealed class LeaderTicket(LeaderGate gate, TimeSpan deadline) : IReplyH
         }
     }
 
-    public void ReleaseReads()
-    {
-        // Most commands are too small to be charged, and must not contend for the node's lock.
-        if (_reads is null) return;
-        lock (gate.Lock)
-        {
-            _reads?.Dispose();
-            _reads = null;
-            LeaveGateIfEmpty();
-        }
-    }
-
     public void ReleaseWork()
     {
+        // Most commands are too small to be charged, and must not contend for the node's lock.
         if (_work is null && _writtenValue is null) return;
         lock (gate.Lock)
         {
@@ -129,7 +118,8 @@ internal sealed class LeaderTicket(LeaderGate gate, TimeSpan deadline) : IReplyH
     {
         lock (gate.Lock)
         {
-            ReleaseReads();
+            _reads?.Dispose();
+            _reads = null;
             ReleaseWork();
             if (_usedValue is not null) gate.EndUse(_usedValue.Key);
             _usedValue = null;

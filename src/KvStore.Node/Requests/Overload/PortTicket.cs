@@ -47,7 +47,7 @@ internal sealed class PortTicket(AdmissionGate? gate, IWorkQueue queue) : IDispo
     {
         Invariant.Check(_bytes is null, "a ticket holds no bytes while it waits");
         if (bytes < LargeBytes || gate is null) return true;
-        _bytes = await gate.WaitForBytes(bytes, gate.Now + within ?? TimeSpan.MaxValue, queue);
+        _bytes = await gate.WaitForBytes(bytes, (gate.Now + within) ?? TimeSpan.MaxValue, queue);
         return _bytes is not null;
     }
 

@@ -6,37 +6,38 @@ using KvStore.Node.Calls;
 using KvStore.Node.Clients;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
+using KvStore.Transport.Loop;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Tests.Requests;
 
 /// <summary>Tests the tickets of .NET clients. The test plays the coordinator, and moves the clock.</summary>
-public sealed class ClientSenderSpec : ActorSpec
+public sealed class ClientTicketsSpec : ActorSpec
 {
     private const int Large = 2 << 20;
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
 
     private readonly RequestMemory _memory = RequestMemory.OfNode(Large);
     private readonly AdmissionGate _gate;
-    private readonly ClientSender _sender;
+    private readonly ClientQueue _queue;
 
-    public ClientSenderSpec() : base(TestClock.Configuration)
+    public ClientTicketsSpec() : base(TestClock.Configuration)
     {
         _gate = new AdmissionGate(Sys.Scheduler, Budget, ceiling: 0);
-        _sender = ClientSender.Of(Sys, TestActor, _gate, _memory);
+        _queue = new ClientQueue(ClientSender.Of(Sys, TestActor, _gate, _memory), _gate, ThreadPoolQueue.Instance);
     }
 
     private TestClock Clock => (TestClock)Sys.Scheduler;
 
     [Fact]
-    public void Only_writes_on_other_keys_pass_a_large_write_that_waits()
+    public void Only_a_repeat_passes_a_large_write_that_waits()
     {
         Put(1, "a", Large);
         var first = ExpectPut(1);
         Put(2, "b", Large);
-        Put(3, "b", bytes: 1);
-        Put(4, "c", bytes: 1);
-        ExpectPut(4);
+        Put(3, "c", bytes: 1);
+        Send(new ClientProtocol.RunCommand(new RequestId(1, 4), KeyOf("b"), new byte[Large], Budget) { IsRepeat = true });
+        ExpectMsg<ClientProtocol.RunCommand>();
 
         first.Tell(new ClientProtocol.Busy(default));
 
@@ -60,7 +61,7 @@ public sealed class ClientSenderSpec : ActorSpec
     {
         Put(1, "a", Large);
         var unanswered = ExpectPut(1);
-        using var other = _sender.Attempts.NewTicket();
+        using var other = new PortTicket(_gate, ThreadPoolQueue.Instance);
         var waiting = other.TakeBytes(Large).AsTask();
         Assert.False(waiting.IsCompleted);
 
@@ -84,12 +85,15 @@ public sealed class ClientSenderSpec : ActorSpec
         LastSender.Tell(new ReplyShortage(Large).ReplyTo(get.Request));
         AwaitCondition(() => _memory.Reads.Waiting == 1);
 
-        if (isLate) Clock.Advance(Budget / 2);
-        other.Dispose();
-
-        if (isLate) ExpectMsg<ClientProtocol.Busy>();
+        if (isLate)
+        {
+            Clock.Advance(Budget / 2);
+            ExpectMsg<ClientProtocol.Busy>();
+            other.Dispose();
+        }
         else
         {
+            other.Dispose();
             ExpectMsg<ClientProtocol.Get>(second => second.ReplyLimit >= Large);
             Assert.InRange(_memory.Held, 2 * Large, 3 * Large);
             LastSender.Tell(new ClientProtocol.GetDone(get.Request, GetResult.Done, SiblingSet.Empty, default));
@@ -104,7 +108,7 @@ public sealed class ClientSenderSpec : ActorSpec
         Send(new ClientProtocol.Put(new RequestId(1, number), KeyOf(key), new byte[bytes], Budget));
 
     private void Send(ClientProtocol.IClientRequest request) =>
-        _sender.Send(request, new ClientReply(new ActorChannel(TestActor, sender: null)));
+        _queue.Submit(request, new ClientReply(new ActorChannel(TestActor, sender: null)));
 
     private IActorRef ExpectPut(ulong number)
     {

@@ -1,0 +1,28 @@
+namespace KvStore.Node.Memory;
+
+/// <summary>
+/// Reserves one large reply for a read whose connection reserves none: that of a .NET client, the console or the store itself.
+/// </summary>
+/// <param name="node">The node's memory.</param>
+/// <param name="within">The longest wait.</param>
+internal sealed class ReadMemory(RequestMemory node, TimeSpan within) : IReplyMemory
+{
+    private readonly RequestMemory.Share _share = (node.Reads ?? node).Open();
+
+    public async Task<bool> Reserve(long limit, int refusals, TimeProvider time)
+    {
+        if (within <= TimeSpan.Zero) return false;
+        using var givesUp = time.CreateTimer(_ => _share.Dispose(), state: null, within, Timeout.InfiniteTimeSpan);
+        try
+        {
+            await _share.TakeForReply(RequestMemory.CopiesOfReply * limit, CancellationToken.None);
+            return true;
+        }
+        catch (OperationCanceledException)
+        {
+            return false;
+        }
+    }
+
+    public void Settle(long limit, bool isUsed) => _share.Dispose();
+}
