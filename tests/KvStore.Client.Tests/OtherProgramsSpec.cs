@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Configuration;
+using Akka.Remote;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -68,6 +69,17 @@ public sealed class OtherProgramsSpec(SmallCluster cluster) : IClassFixture<Smal
         var coordinator = _program.ActorSelection($"akka.tcp://kv@{cluster.ContactPoint(2)}/user/kv/coordinator");
         Assert.Equal(Request, (await coordinator.Ask<ClientProtocol.OtherCluster>(For(new ClusterId(9, 9)), Timeout)).Request);
         Assert.Equal(Request, (await coordinator.Ask<ClientProtocol.BadRequest>(Get, Timeout)).Request);
+    }
+
+    /// <summary>Akka.Remote resolves the sender of each message in this way.</summary>
+    [Fact]
+    public void A_sender_in_another_system_never_counts_as_local()
+    {
+        var provider = (IRemoteActorRefProvider)((ExtendedActorSystem)_program).Provider;
+        IActorRefScope Resolve(string path) => provider.ResolveActorRefWithLocalAddress(path, provider.DefaultAddress);
+
+        Assert.False(Resolve($"akka.tcp://kv@{cluster.ContactPoint(0)}/user/client").IsLocal);
+        Assert.Throws<ArgumentException>(() => Resolve("akka://other/user/client"));
     }
 
     /// <summary>

@@ -25,7 +25,7 @@ public sealed class AddressesSpec
 
     [Fact]
     public void No_code_tests_the_type_of_an_address() => Repository.AssertNone(
-        FilesMatching($@"\b(is|is not|as|case) ({string.Join('|', Names)})\b(?!\.)"),
+        FilesMatching($@"\b(is|is not|as|case) ({string.Join('|', Names)}|RemoteActorRef|LocalActorRef|IRemoteRef)\b(?!\.)"),
         "Put the fact into the message or its envelope in:");
 
     private static IEnumerable<string> FilesMatching(string pattern) =>

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using Akka.Remote;
 using KvStore.Core.Calls;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
@@ -71,12 +70,13 @@ internal sealed class CoordinatorActor : UntypedActor
     });
 
     /// <summary>
-    /// Logs in and checks the clients that send to this actor's path through Akka.Remote. Akka.NET marks such a message only by
-    /// its sender, so this is the one place that looks at a sender's type.
+    /// Logs in and checks the clients that send to this actor's path through Akka.Remote. The sender's scope tells them apart.
+    /// Reading its path instead would cost an allocation for some local addresses.
     /// </summary>
     protected override bool AroundReceive(Receive receive, object message)
     {
-        if (Sender is not RemoteActorRef || message is not IWireMessage asked) return base.AroundReceive(receive, message);
+        if (message is not IWireMessage asked) return base.AroundReceive(receive, message);
+        if (((IActorRefScope)Sender).IsLocal) return base.AroundReceive(receive, message);
         var request = ClientFilter.Open(asked, _context.Ring.Cluster, out var answer);
         if (answer is not null) Sender.Tell(answer);
         if (request is null) return true;
