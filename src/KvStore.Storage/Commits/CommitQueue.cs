@@ -220,7 +220,7 @@ internal sealed class CommitQueue(
         if (context.Health.Failure is not null)
             return false;
 
-        // The last round belongs to Close, after which the segments are disposed.
+        // The last round belongs to Close, after which the segments are disposed. A concurrent flush can still end a segment.
         if (context.Closing)
             return false;
 
@@ -439,10 +439,6 @@ internal sealed class CommitQueue(
 
         // Also after a success, this wakes the threads that wait for the end of the sync, and schedules the due callbacks.
         NotifyWaitersIfFailed();
-
-        // A write was submitted during this sync, and is not covered by it. It must not depend on a later write for its own.
-        if (_completions.AnyWaiting)
-            QueueJob();
         CallWriters();
     }
 

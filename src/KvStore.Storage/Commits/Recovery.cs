@@ -307,17 +307,10 @@ internal sealed class Recovery(StoreContext context) : IDisposable
     /// skip it.</param>
     private void SealLogs(List<LogScan> logs, bool rewrite)
     {
-        bool deleted = false;
+        // New writes reuse the sequence numbers of a dropped segment, so a power failure must not bring it back. Beginning the
+        // manifest syncs the directory before the first of them.
         foreach (LogScan log in Enumerable.Reverse(logs).Where(log => log.Dropped || !log.HasBatches))
-        {
             context.Files.Delete(context.PathOf(FileNames.CommitLog(log.Number)));
-            deleted = true;
-        }
-
-        // New writes reuse the sequence numbers of a dropped segment. If a power failure brought it back, the next recovery would
-        // find a gap in front of durable writes, and refuse to open.
-        if (deleted)
-            context.Files.SyncDirectory(context.Directory);
 
         foreach (LogScan log in logs.Where(log => !log.Dropped && log.HasBatches))
         {

@@ -125,6 +125,21 @@ public sealed class LogRecoverySpec
         Assert.Equal(1UL, recovered.LastSequence.Value);
     }
 
+    [Fact]
+    public void A_power_failure_does_not_bring_back_a_dropped_segment()
+    {
+        Open().Dispose();
+        AddSegment(100, writes: [1]);
+        string dropped = AddSegment(101, writes: [3], earlierAreDurable: false);
+        _files.SyncDirectory(Home);
+        var losesUnsynced = new CrashPlan(0, 512, 1);
+        Assert.True(_files.AfterCrash(losesUnsynced).Exists(dropped));
+
+        using LsmStore recovered = Open();
+
+        Assert.False(_files.AfterCrash(losesUnsynced).Exists(dropped));
+    }
+
     private static void FlushOneWrite(LsmStore store)
     {
         store.Put("key"u8, "value"u8).ThrowIfRefused();

@@ -72,5 +72,23 @@ public sealed class SyncCoverageSpec : IDisposable
         Assert.Contains(calls, call => call.Operation == FileOperation.Sync && call.Path == segment);
     }
 
+    [Fact]
+    public void No_sync_uses_the_log_of_a_closed_store_although_a_late_flush_has_ended_a_segment()
+    {
+        var files = new FaultyFileSystem(_memory);
+        using LsmStore store = LsmStore.Open(Home, SmallWorkload.Options(files, _scheduler));
+        Exception? ofFlush = null;
+
+        // Closing invokes the callback after its last sync.
+        store.Submit(new WriteBatch().Put("a"u8, "1"u8), _ => ofFlush = Record.Exception(store.Flush)).ThrowIfRefused();
+        store.Dispose();
+        var calls = new List<FileCall>();
+        files.Done = calls.Add;
+        store.Sync();
+
+        Assert.IsType<ObjectDisposedException>(ofFlush);
+        Assert.Empty(calls);
+    }
+
     private static bool IsLog(string path) => path.EndsWith(".log", StringComparison.Ordinal);
 }
