@@ -152,9 +152,6 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
         // behind, and would not repair it.
         var isLastReply = (read.Agreeing | bit) == read.Asked;
         if (!isLastReply) return false;
-
-        // Of two idle replicas that differ, one needs a repair, so there is no need to decode their states.
-        if (read.HasIdleReplica && !isChanging) return false;
         if (Decode(read.State) is not { } earlier) return false;
         if (Decode(stored) is not { } last) return false;
 
