@@ -2,15 +2,18 @@ using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
+using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
+using KvStore.Core.Leaders;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
 using KvStore.Node.Clocks;
 using KvStore.Node.Coordination;
+using KvStore.Node.Leaders;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Replication;
@@ -117,6 +120,32 @@ public sealed class QuorumWriteBatchSpec : ActorSpec
         Assert.Equal(4, sent.Count(message => message is BatchProtocol.StoreKeys { Count: 1 }));
     }
 
+    [Fact]
+    public void After_a_timeout_the_leader_does_not_get_the_batch_that_the_replica_has()
+    {
+        StartCommand(budget: TimeSpan.Zero);
+        var atReplica = ExpectMsg<ReplicaMessages.RunBatches>().Entries[0].Take();
+
+        Assert.Equal(RequestResult.Unknown, ExpectMsg<ClientProtocol.CommandDone>().Result);
+        var atLeader = ExpectMsg<QuorumBatch.Ended>().Take();
+        Assert.NotSame(atReplica.Keys[0], atLeader.Keys[0]);
+        Assert.Equal(atReplica.Keys[0].Name, atLeader.Keys[0].Name);
+    }
+
+    [Fact]
+    public void A_refusal_returns_the_batch_and_the_leader_gets_it()
+    {
+        var commands = StartCommand(Hour);
+        var run = ExpectMsg<ReplicaMessages.RunBatches>().Entries[0];
+        run.Return(run.Take());
+
+        Reply(LastSender, new BatchProtocol.EntryReply(0, new ReplicaProtocol.ReplicaRefused(A, Refusal.Busy, default)));
+
+        Assert.Equal(RequestResult.NotDone, ExpectMsg<ClientProtocol.CommandDone>().Result);
+        Assert.Same(commands, ExpectMsg<QuorumBatch.Ended>().Take());
+        Assert.Null(run.TryTake());
+    }
+
     private static ReplicaProtocol.ReplicaStored Stored(NodeId node) => new(node, Durable: true);
 
     private static void Reply(IActorRef to, params BatchProtocol.EntryReply[] replies) =>
@@ -131,7 +160,7 @@ public sealed class QuorumWriteBatchSpec : ActorSpec
     /// <summary>Returns the address for the replies of the local replicas.</summary>
     private IActorRef Start(TimeSpan firstBudget)
     {
-        var (batch, requests) = (new QuorumWriteBatch(_context, _slots), new AggregateRequests());
+        var batch = new QuorumWriteBatch(_context, _slots);
         for (var i = 0; i < 3; i++)
         {
             var key = new BucketKey(BucketName.Default, Key.Of($"k{i}"));
@@ -143,10 +172,30 @@ public sealed class QuorumWriteBatchSpec : ActorSpec
             _slots.Take();
             batch.Add(list, Quorum.Default, write, _context.Alarms.Now);
         }
-        Assert.True(requests.TryAdd(batch, Sys.ActorOf(AggregateActor.Props(requests))));
-        batch.Self.Tell(batch);
+        Run(batch);
         Assert.Equal(3, ExpectMsg<ReplicaMessages.MintKeys>().Count);
         return LastSender;
+    }
+
+    private CommandBatch StartCommand(TimeSpan budget)
+    {
+        var key = new BucketKey(BucketName.Default, Key.Of("k"));
+        var request = new ClientProtocol.Put(new RequestId(1, 1), key, null, budget);
+        var envelope = new RequestEnvelope(request, RequestOrigin.Client, TestActor);
+        var call = new LeaderCall(envelope, new UnusedFunction(), _context.Alarms.Now + budget);
+        var commands = new CommandBatch([new BatchKey(key)], BucketDefinition.Default(3), [call]);
+        var entry = new QuorumBatch(_context.Ring.PreferenceList(key, 3), commands, reads: false, Quorum.Default, TestActor);
+        var batch = new QuorumWriteBatch(_context, _slots);
+        batch.Add(entry, _context.Alarms.Now);
+        Run(batch);
+        return commands;
+    }
+
+    private void Run(QuorumWriteBatch batch)
+    {
+        var requests = new AggregateRequests();
+        var start = requests.TryAdd(batch, Sys.ActorOf(AggregateActor.Props(requests)));
+        batch.Self.Tell(start!);
     }
 
     private IActorRef AwaitStores(int count)
@@ -159,6 +208,12 @@ public sealed class QuorumWriteBatchSpec : ActorSpec
     {
         var done = ExpectMsg<ClientProtocol.PutDone>();
         return ((int)done.Request.Sequence, done.Result);
+    }
+
+    private sealed class UnusedFunction : IKeyFunction
+    {
+        public ReadOnlyMemory<byte> Run(ReadOnlySpan<KeyContent> found, Span<KeyContent?> changes, ReplicaTime time) =>
+            throw new NotSupportedException();
     }
 
     private sealed class Unbatcher(IActorRef target) : UntypedActor

@@ -112,6 +112,9 @@ internal sealed class CommandBatch(ImmutableArray<BatchKey> keys, BucketDefiniti
     public CommandFailure FailureOf(BatchCall call, CommandFailure ofBatch) =>
         ofBatch == CommandFailure.OverBudget && call.KeyIndexes.Length < Keys.Length ? CommandFailure.Unreachable : ofBatch;
 
+    /// <summary>Returns a batch of the same calls and keys that has not run. Any thread may call it.</summary>
+    public CommandBatch WithoutResults() => new([.. Keys.Select(static key => new BatchKey(key.Name))], Bucket, Calls);
+
     public void SkipRead() => IsConditional = true;
 
     /// <summary>

@@ -224,6 +224,7 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         if (batch.Part is { } step)
         {
             var refusal = Parts.Run(batch, step, next, time);
+            call.Replies = batch.Answers;
             return refusal == Refusal.None || Refuse(call, refusal, effects);
         }
 
@@ -238,6 +239,9 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
         }
 
         batch.OnMinted(next);
+
+        // The batch returns to its sender before the change is stored and these replies are cached.
+        call.Replies = batch.Answers;
         return true;
     }
 

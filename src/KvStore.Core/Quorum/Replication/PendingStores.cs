@@ -355,9 +355,8 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
     {
         // A reply is cached only now. Any earlier, a retry could be answered as done although the change is then discarded. Any
         // later, this replica could acknowledge a command, and then report to a new leader that it has never run.
-        var replies = call.Batch?.Answers ?? call.Replies;
-        if (!replies.IsEmpty)
-            state.Replies.Remember(replies, time.Now);
+        if (!call.Replies.IsEmpty)
+            state.Replies.Remember(call.Replies, time.Now);
         var differs = call.Set is { } sent && !stored.StateEquals(sent);
         queues.End(call, new ReplicaEffect.Stored(call.Id, differs ? stored : null), effects);
     }

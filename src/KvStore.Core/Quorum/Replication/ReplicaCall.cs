@@ -48,7 +48,7 @@ internal sealed class ReplicaCall(CallId id, CallKind kind, RingEpoch epoch)
     /// <summary>The commands to coordinate in one write.</summary>
     public CommandBatch? Batch { get; set; }
 
-    /// <summary>The replies of the commands whose changes are in the state to merge.</summary>
+    /// <summary>The replies of the commands whose changes are in the state to merge, or of the batch once it has run.</summary>
     public ImmutableArray<CachedReply> Replies { get; set; } = [];
 
     /// <inheritdoc cref="Replicated.ReadClocks"/>

@@ -16,6 +16,7 @@ namespace KvStore.Node.Coordination;
 internal sealed class AggregateActor(AggregateRequests requests) : UntypedActor
 {
     private readonly MessageBatcher _outbox = new();
+    private readonly QuorumRequest?[] _running = new QuorumRequest?[AggregateRequests.Capacity];
     private int _open;
     private bool _isSealed;
 
@@ -40,7 +41,9 @@ internal sealed class AggregateActor(AggregateRequests requests) : UntypedActor
 
     protected override void PostStop()
     {
-        foreach (var request in requests.Close())
+        var notStarted = requests.Close();
+        foreach (var request in _running) request?.OnEnded();
+        foreach (var request in notStarted)
         {
             request.Outbox = _outbox;
             request.OnEnded();
@@ -53,9 +56,11 @@ internal sealed class AggregateActor(AggregateRequests requests) : UntypedActor
         switch (message)
         {
             case HostedMessage hosted:
-                if (requests.Find(hosted.To) is { } open) Run(open, hosted.Message);
+                if (_running[hosted.To.Number] is { } open) Run(open, hosted.Message);
                 break;
-            case QuorumRequest request:
+            case AggregateRequests.Start start:
+                var request = start.Take();
+                _running[request.Self.Number] = request;
                 _open++;
                 request.Outbox = _outbox;
                 Run(request, message: null);
@@ -83,7 +88,7 @@ internal sealed class AggregateActor(AggregateRequests requests) : UntypedActor
             LogFailure(failure);
         }
         _open--;
-        requests.Remove(request);
+        _running[request.Self.Number] = null;
         request.OnEnded();
     }
 

@@ -1,46 +1,51 @@
 using Akka.Actor;
+using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 
 namespace KvStore.Node.Coordination;
 
 /// <summary>
-/// The open requests of one <see cref="AggregateActor"/>, including those still in its mailbox, so that each is ended exactly
-/// once even if the actor stops early. The coordinator adds them, and the actor removes them. Thread-safe.
+/// The handovers that the coordinator has sent to one <see cref="AggregateActor"/>. An actor that stops loses its mailbox, so it
+/// takes the remaining requests from here, and each is ended exactly once. Thread-safe.
 /// </summary>
 internal sealed class AggregateRequests
 {
     public const int Capacity = 128;
 
     private readonly Lock _gate = new();
-    private readonly QuorumRequest?[] _open = new QuorumRequest?[Capacity];
+    private Start? _last;
     private int _added;
 
-    /// <summary>Returns false if the actor has had all its requests, or has stopped.</summary>
-    public bool TryAdd(QuorumRequest request, IActorRef aggregate)
+    /// <summary>Returns the message that starts the request, or null if the actor is full or has stopped.</summary>
+    public Start? TryAdd(QuorumRequest request, IActorRef aggregate)
     {
         lock (_gate)
         {
-            if (_added == Capacity) return false;
+            if (_added == Capacity) return null;
             request.Self = new HostedAddress(aggregate, _added);
-            _open[_added++] = request;
-            return true;
+            _added++;
+            _last = new Start(request, _last);
+            return _last;
         }
     }
 
-    /// <summary>Returns the request at an address, or null if it has ended.</summary>
-    public QuorumRequest? Find(HostedAddress address) => _open[address.Number];
-
-    public void Remove(QuorumRequest request) => _open[request.Self.Number] = null;
-
-    /// <summary>Refuses further requests, and returns the open ones.</summary>
+    /// <summary>Refuses further requests, and takes those that have not started, oldest first.</summary>
     public List<QuorumRequest> Close()
     {
         lock (_gate) _added = Capacity;
-        var open = new List<QuorumRequest>();
-        foreach (var request in _open)
+        var waiting = new List<QuorumRequest>();
+        for (var start = _last; start is not null; start = start.Previous)
         {
-            if (request is not null) open.Add(request);
+            var request = start.TryTake();
+            if (request is not null) waiting.Add(request);
         }
-        return open;
+        waiting.Reverse();
+        return waiting;
+    }
+
+    /// <summary>To the aggregate: runs a request.</summary>
+    public sealed class Start(QuorumRequest request, Start? previous) : Handover<QuorumRequest>(request), ISelfAddressed
+    {
+        public Start? Previous => previous;
     }
 }

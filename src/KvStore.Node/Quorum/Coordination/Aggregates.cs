@@ -17,14 +17,16 @@ internal sealed class Aggregates(IActorContext coordinator, Alarms alarms, Messa
 
     public void Start(QuorumRequest request)
     {
-        while (_newest is not var (actor, open) || !open.TryAdd(request, actor))
+        var start = TryAdd(request);
+        while (start is null)
         {
             Seal();
             var requests = new AggregateRequests();
             _newest = (coordinator.ActorOf(AggregateActor.Props(requests), $"quorum-{++_started}"), requests);
             alarms.Set(ref _sealing, OpenFor, coordinator.Self);
+            start = TryAdd(request);
         }
-        outbox.Tell(request.Self, request, ActorRefs.NoSender);
+        outbox.Tell(request.Self, start, ActorRefs.NoSender);
     }
 
     public void OnAlarm(Alarm alarm)
@@ -33,6 +35,9 @@ internal sealed class Aggregates(IActorContext coordinator, Alarms alarms, Messa
     }
 
     public void Stop() => alarms.Cancel(_sealing);
+
+    private AggregateRequests.Start? TryAdd(QuorumRequest request) =>
+        _newest is var (actor, requests) ? requests.TryAdd(request, actor) : null;
 
     private void Seal()
     {

@@ -31,9 +31,9 @@ namespace KvStore.Node.Coordination;
 /// </summary>
 internal sealed class QuorumBatch : WriteDriver
 {
-    private readonly CommandBatch _batch;
     private readonly IActorRef _leader;
     private readonly bool _reads;
+    private BatchOwnership _batch;
     private CommandReadPhase? _read;
     private LargeReads? _memory;
 
@@ -48,7 +48,12 @@ internal sealed class QuorumBatch : WriteDriver
     private bool _hasReadSloppily;
 
     public QuorumBatch(PreferenceList preferenceList, CommandBatch batch, bool reads, Quorum quorum, IActorRef leader)
-        : base(preferenceList, quorum) => (_batch, _reads, _leader) = (batch, reads, leader);
+        : base(preferenceList, quorum)
+    {
+        _batch = new BatchOwnership(batch);
+        _reads = reads;
+        _leader = leader;
+    }
 
     protected override Mandate? Mandate => _batch.Mandate;
 
@@ -60,15 +65,15 @@ internal sealed class QuorumBatch : WriteDriver
 
     protected override bool OnlyReads => _batch.OnlyReads;
 
-    private bool NeedsMajority => Mandate is not null && _batch.NeedsMajority;
+    private bool NeedsMajority => Mandate is not null && _batch.Owned.NeedsMajority;
 
     private TimeSpan Remaining =>
         _batch.Deadline - Now is var left && left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
 
     public override void OnStart()
     {
-        if (_reads && ConditionalChange.MaySkipRead(_batch, PreferenceList, Owner.IsHealthy(PreferenceList)))
-            _batch.SkipRead();
+        if (_reads && ConditionalChange.MaySkipRead(_batch.Owned, PreferenceList, Owner.IsHealthy(PreferenceList)))
+            _batch.Owned.SkipRead();
         if (_reads && !_batch.IsConditional) Read();
         else Write();
     }
@@ -80,11 +85,12 @@ internal sealed class QuorumBatch : WriteDriver
         _charges?.ForEach(static charge => charge.Release());
         base.OnEnded();
         // After a failure the callers time out, and the leader continues with the next batch.
-        if (!_hasReplied) _leader.Tell(new Ended(_batch, isDone: false, confirmedAt: null));
+        if (!_hasReplied) _leader.Tell(_batch.HandToLeader(isDone: false, confirmedAt: null));
     }
 
     public override void OnMessage(object message)
     {
+        if (_batch.IsLent && ReturnsBatch(message)) _batch.OnReplicaReplied();
         switch (message)
         {
             case Tagged { Tag: >= 0 } tagged:
@@ -112,14 +118,13 @@ internal sealed class QuorumBatch : WriteDriver
         }
     }
 
-    protected override object MintOf(RingEpoch epoch, NodeId? fallbackFor) =>
-        new ReplicaMessages.RunBatch(epoch, PreferenceList.Partition, _batch);
+    protected override object MintOf(RingEpoch epoch, NodeId? fallbackFor) => _batch.Lend(epoch, PreferenceList.Partition);
 
     protected override ReplicaProtocol.StoreReplica StoreOf(RingEpoch epoch, SiblingSet written, NodeId? fallbackFor)
     {
         // One acceptance decides. After it, every node gets an ordinary merge.
         var (states, clocks) =
-            _batch.IsConditional && !IsAccepted ? ConditionalChange.Of(_batch) : new ConditionalChange(_batch.States, []);
+            _batch.IsConditional && !IsAccepted ? _batch.ToConditionalChange() : new ConditionalChange(_batch.States, []);
         return new(epoch, PreferenceList.Partition, states[0].Key, states[0].Set, fallbackFor, Remaining)
         {
             Answers = _batch.Answers,
@@ -138,14 +143,17 @@ internal sealed class QuorumBatch : WriteDriver
 
     protected override void Reply(in PutOutcome outcome)
     {
+        // A batch that changes nothing replies before its write ends.
+        if (_hasReplied) return;
         _runsAgain = _batch.IsConditional && outcome.Result == RequestResult.NotDone;
         if (_runsAgain) return;
-        if (!_batch.IsInvisible) Node.Announcements.OnBatch(_batch, outcome, PreferenceList);
-        if (outcome.Result == RequestResult.Unknown && Mandate is not null && !IsAccepted && _batch.ChangesKeysTogether) Repair();
+        var batch = _batch.OwnedOrWithoutResults();
+        if (!batch.IsInvisible) Node.Announcements.OnBatch(batch, outcome, PreferenceList);
+        if (outcome.Result == RequestResult.Unknown && Mandate is not null && !IsAccepted && batch.ChangesKeysTogether) Repair();
         var quorum = Quorum.Among(PreferenceList.Primaries.Length);
         if (outcome.Result != RequestResult.Done)
-            Fail(_batch.OnlySpreads ? RequestResult.NotDone : outcome.Result, FailureOf(outcome));
-        else if (_batch.IsUnconfirmed(outcome.Tally.Primaries, quorum.N)) Fail(RequestResult.NotDone, CommandFailure.Unreachable);
+            Fail(batch.OnlySpreads ? RequestResult.NotDone : outcome.Result, FailureOf(outcome));
+        else if (batch.IsUnconfirmed(outcome.Tally.Primaries, quorum.N)) Fail(RequestResult.NotDone, CommandFailure.Unreachable);
         else Succeed(outcome.Tally.Primaries >= quorum.R ? _sentAt : null);
     }
 
@@ -154,6 +162,13 @@ internal sealed class QuorumBatch : WriteDriver
         if (_runsAgain) RunAgain();
         else IsFinished = true;
     }
+
+    private bool ReturnsBatch(object message) => message switch
+    {
+        ReplicaMessages.ReplicaMinted => true,
+        ReplicaProtocol.ReplicaRefused refused => refused.Node == Node.Self,
+        _ => false,
+    };
 
     /// <summary>
     /// A discarded proposal leaves no hints, but one primary may have it. Reads would spread only some of its keys, such as the
@@ -184,16 +199,16 @@ internal sealed class QuorumBatch : WriteDriver
     {
         _runsAgain = false;
         ResetWrite();
-        _batch.RequireRead();
+        _batch.Owned.RequireRead();
         Read();
     }
 
     private void Read()
     {
         _confirmedAt = Now;
-        _memory ??= LargeReads.Of(_batch, Node.LeaderGate);
+        _memory ??= LargeReads.Of(_batch.Owned, Node.LeaderGate);
         var quorum = NeedsMajority ? MajorityRule.ForRead(Quorum, PreferenceList.Primaries.Count(Node.IsRoutable)) : Quorum;
-        _read = new CommandReadPhase(Node, PreferenceList, quorum, _batch, Self, Owner.Outbox, _memory);
+        _read = new CommandReadPhase(Node, PreferenceList, quorum, _batch.Owned, Self, Owner.Outbox, _memory);
         ContinueRead(_read);
     }
 
@@ -221,13 +236,13 @@ internal sealed class QuorumBatch : WriteDriver
         // The origin waits for links to reconnect, and then gives up the term.
         var isCutOff = !new PartitionView(PreferenceList, Node.IsRoutable, Node.IsSlow, Now).ReachesMajority;
         // Such a call would have succeeded in a batch of its own.
-        var hasAvailableCall = _batch.Calls.Any(static call => !call.Function.NeedsMajority);
+        var hasAvailableCall = _batch.Owned.Calls.Any(static call => !call.Function.NeedsMajority);
         return isCutOff || hasAvailableCall ? CommandFailure.Unreachable : failure;
     }
 
     private void RefuseForMemory(LargeReads memory)
     {
-        foreach (var call in _batch.Calls) ((LeaderCall)call).RefuseForMemory(memory.Missing);
+        foreach (var call in _batch.Owned.Calls) ((LeaderCall)call).RefuseForMemory(memory.Missing);
         OnReplied(RequestResult.NotDone, confirmedAt: null);
         IsFinished = true;
     }
@@ -241,7 +256,8 @@ internal sealed class QuorumBatch : WriteDriver
             Abort(CommandFailure.StaleRing);
             return;
         }
-        (_sentAt, _batch.HasSites) = (Now, PreferenceList.HasSites);
+        _sentAt = Now;
+        _batch.Owned.HasSites = PreferenceList.HasSites;
         StartWrite();
     }
 
@@ -267,14 +283,15 @@ internal sealed class QuorumBatch : WriteDriver
     private void Succeed(TimeSpan? confirmedAt)
     {
         if (_hasReplied) return;
-        _batch.OnAcknowledged();
-        for (var i = 0; i < _batch.Calls.Count; i++)
+        var batch = _batch.Owned;
+        batch.OnAcknowledged();
+        for (var i = 0; i < batch.Calls.Count; i++)
         {
-            if (_batch.Calls[i] is not LeaderCall { Postponement: null } call) continue;
-            if (call.TakeEffects() is { } effects) Node.OnAcknowledged(_batch.Bucket.Name, effects);
+            if (batch.Calls[i] is not LeaderCall { Postponement: null } call) continue;
+            if (call.TakeEffects() is { } effects) Node.OnAcknowledged(batch.Bucket.Name, effects);
             if (!_changesNothing && CommandFunction.CommandOf(call.Function)?.TakeLargeWrite() is { } charge)
                 (_charges ??= []).Add(charge);
-            if (_batch.Part is null) Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Host);
+            if (batch.Part is null) Owner.Outbox.Tell(call.Client, call.Reply(), Owner.Self.Host);
         }
 
         // A sloppy read may have missed a write, so the next batch, which may need the majority, must not skip its own.
@@ -284,14 +301,17 @@ internal sealed class QuorumBatch : WriteDriver
     private void Fail(RequestResult result, CommandFailure failure)
     {
         if (_hasReplied) return;
-        foreach (var call in _batch.Calls)
+        var batch = _batch.OwnedOrWithoutResults();
+        foreach (var call in batch.Calls)
         {
+            var isPostponed = !_batch.IsLent && call.Postponement is not null;
+
             // A command that has timed out while the replica was loading its value has a known outcome. After other failures,
             // its id is used again, and the withdrawn command's cached reply could be taken for that attempt's.
-            var hasNotRun = call.Postponement is not null
+            var hasNotRun = isPostponed
                 || (failure == CommandFailure.TooFewPrimaries
                     && call is { IsRepeat: false, Function: CommandFunction command } && command.Received.TryWithdraw());
-            ((LeaderCall)call).Tell(hasNotRun ? RequestResult.NotDone : result, _batch.FailureOf(call, failure));
+            ((LeaderCall)call).Tell(hasNotRun ? RequestResult.NotDone : result, batch.FailureOf(call, failure));
         }
         OnReplied(result, confirmedAt: null);
     }
@@ -301,7 +321,7 @@ internal sealed class QuorumBatch : WriteDriver
         _hasReplied = true;
         _memory?.Release();
         Owner.OnCommandsReplied(result);
-        Owner.Outbox.Tell(_leader, new Ended(_batch, result == RequestResult.Done, confirmedAt), sender: null);
+        Owner.Outbox.Tell(_leader, _batch.HandToLeader(result == RequestResult.Done, confirmedAt), sender: null);
     }
 
     /// <summary>To the leader: the outcome is known, and the next batch on these keys may start.</summary>

@@ -5,9 +5,9 @@ namespace KvStore.Node.Coordination;
 
 /// <summary>
 /// A batch of reads, writes or commands, or a single read, which runs in an <see cref="AggregateActor"/>. Once it has been added,
-/// only the aggregate calls its methods. It is also the message that makes the aggregate start it.
+/// only the aggregate calls its methods.
 /// </summary>
-internal abstract class QuorumRequest : ISelfAddressed
+internal abstract class QuorumRequest
 {
     /// <summary>The address to which its replies and timeouts are sent. Set when it is added to an aggregate.</summary>
     public HostedAddress Self { get; set; } = null!;

@@ -1,4 +1,5 @@
 using KvStore.Core;
+using KvStore.Core.Leaders;
 using KvStore.Core.Replication;
 using KvStore.Node.Actors;
 using KvStore.Wire;
@@ -26,11 +27,22 @@ internal sealed class ReplicaCalls(ReplicaShardView slot)
     /// <summary>Whether a call that may run long has yet to run.</summary>
     public bool HasLongCalls => _longCalls > 0;
 
-    public CallId Add(Requester from, bool mayRunLong = false)
+    public CallId Add(Requester from)
     {
         ref var call = ref Begin();
-        (call.From, call.MayRunLong) = (from, mayRunLong);
-        if (mayRunLong) _longCalls++;
+        call.From = from;
+        return call.Id;
+    }
+
+    /// <summary>Adds the call of a batch, which goes back into its handover before the first reply.</summary>
+    public CallId Add(Requester from, Handover<CommandBatch> handover, CommandBatch taken)
+    {
+        ref var call = ref Begin();
+        call.From = from;
+        call.Handover = handover;
+        call.Batch = taken;
+        call.MayRunLong = taken.MayRunLong;
+        if (call.MayRunLong) _longCalls++;
         return call.Id;
     }
 
@@ -53,6 +65,7 @@ internal sealed class ReplicaCalls(ReplicaShardView slot)
         Invariant.Check(!call.Id.IsNone, "only a call in flight is notified");
         if (call.MayRunLong) _longCalls--;
         call.MayRunLong = false;
+        ReturnBatch(ref call);
         slot.Pass.Reply(call.From, message);
     }
 
@@ -71,8 +84,16 @@ internal sealed class ReplicaCalls(ReplicaShardView slot)
     {
         ref var call = ref Find(id);
         if (call.Id.IsNone) return;
+        ReturnBatch(ref call);
         slot.Pass.Reply(call.From, reply);
         End(ref call);
+    }
+
+    private static void ReturnBatch(ref Call call)
+    {
+        if (call.Batch is null) return;
+        call.Handover!.Return(call.Batch);
+        call.Batch = null;
     }
 
     private static int IndexOf(CallId id) => (int)(id.Value & ((1 << IndexBits) - 1));
@@ -105,6 +126,8 @@ internal sealed class ReplicaCalls(ReplicaShardView slot)
         public Requester From;
         public Action<ReplicaEffect>? Done;
         public ReplicaProtocol.ReadReplica? Read;
+        public Handover<CommandBatch>? Handover;
+        public CommandBatch? Batch;
         public bool MayRunLong;
     }
 }

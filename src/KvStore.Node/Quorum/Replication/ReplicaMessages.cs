@@ -27,7 +27,10 @@ internal static class ReplicaMessages
         public PartitionId PartitionOf(int index) => Entries[index].Partition;
     }
 
-    /// <summary>Runs a batch, and handles its change as <see cref="MintReplica"/> does a write. Local only.</summary>
+    /// <summary>
+    /// Runs a batch, and handles its change as <see cref="MintReplica"/> does a write. The batch is back in this message when the
+    /// first reply arrives. Local only.
+    /// </summary>
     public sealed class RunBatch(RingEpoch epoch, PartitionId partition, CommandBatch batch) : Handover<CommandBatch>(batch)
     {
         public RingEpoch Epoch => epoch;

@@ -93,13 +93,13 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
     {
         var isAdmitted = gate.AdmitWrite(m, from, isDelete: context.Disk.IsFull && !m.Peek().MayStoreValue);
         if (!isAdmitted) return;
-        var batch = m.Take();
-        if (parts.Repair.IsLost(batch))
+        if (parts.Repair.IsLost(m.Peek()))
         {
             gate.Refuse(from, Refusal.NotReady);
             return;
         }
-        Replica.OnBatch(parts.Calls.Add(from, batch.MayRunLong), Renewed(m.Epoch), batch, Now, Effects);
+        var batch = m.Take();
+        Replica.OnBatch(parts.Calls.Add(from, m, batch), Renewed(m.Epoch), batch, Now, Effects);
         session.Perform();
     }
 
