@@ -379,6 +379,17 @@ public sealed class ElectionSpec
         Assert.Equal([A], Asked());
     }
 
+    [Fact]
+    public void The_promise_of_the_last_primary_does_not_win_the_term_again()
+    {
+        var mandate = Win();
+
+        Promise(OfB, A);
+
+        Assert.Empty(_effects);
+        Assert.False(mandate.IsRevoked);
+    }
+
     private void PollUnderC()
     {
         LookUp();

@@ -278,6 +278,25 @@ public sealed class HintTableSpec
         Assert.Equal(2 * round, _effects.OfType<HintEffect.Deliver>().Count());
     }
 
+    [Fact]
+    public void A_tick_does_not_search_the_hints_while_no_further_delivery_fits()
+    {
+        var table = new HintTable(new HintOptions { MaxInFlight = 1 });
+        foreach (var key in (string[])["a", "b"])
+        {
+            var id = new HintId(Primary, List.Partition, new BucketKey(BucketName.Default, Key.Of(key)));
+            table.TryKeep(id, bytes: 10, counts: true, TimeSpan.Zero, _effects);
+        }
+        table.OnTick(TimeSpan.Zero, Ring, _ => true, _effects);
+        table.OnGranted(Primary, 1, 1_000, Ring, _ => true, _effects);
+        var considered = new HashSet<NodeId>();
+
+        table.OnTick(TimeSpan.Zero, Ring, isReachable: considered.Add, _effects);
+
+        Assert.Single(_effects.OfType<HintEffect.Deliver>());
+        Assert.Empty(considered);
+    }
+
     private bool Keep(string key, int bytes = 10, bool counts = true, NodeId primary = default) => _book.TryKeep(
         new HintId(primary.IsNone ? Primary : primary, List.Partition, new BucketKey(BucketName.Default, Key.Of(key))),
         bytes, counts, TimeSpan.Zero, _effects);

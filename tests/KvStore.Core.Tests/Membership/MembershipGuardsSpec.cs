@@ -61,6 +61,39 @@ public sealed class MembershipGuardsSpec
         Assert.Null(MembershipGuards.AwaitsHints(facts with { Ring = Leave().Next }, lost: [Rings.Node(1)]));
     }
 
+    [Fact]
+    public void An_unreachable_member_does_not_hide_the_hints_of_the_others()
+    {
+        var last = Four.Members[^1].Id;
+        var holder = new NodeDescription { HintsFor = [Four.Members[1].Id] };
+        var facts = FactsOf(Four, node => node == last ? holder : null);
+
+        Assert.StartsWith($"node {last.Short()} has hints", MembershipGuards.AwaitsHints(facts, lost: [Four.Members[0].Id]));
+    }
+
+    [Fact]
+    public void A_plan_lacks_sources_while_a_primary_of_a_moving_partition_is_unreachable()
+    {
+        var down = Rings.Node(1);
+        var facts = FactsOf(Four, node => node == down ? null : new NodeDescription());
+
+        Assert.Equal($"node {down.Short()} is unreachable too. Start it.", MembershipGuards.LacksSources(facts, Leave()));
+    }
+
+    [Theory]
+    [InlineData(ClusterVersion.V5, null)]
+    [InlineData(ClusterVersion.V6, "it has not reported its free space.")]
+    public void An_applicant_must_report_its_free_space_once_every_seed_relays_the_report(int version, string? objection)
+    {
+        var facts = FactsOf(Four.Next(level: version, membership: MembershipMode.Automatic), _ => new NodeDescription());
+        var applicant = new Applicant(new RingChange.Join(Rings.Member(5)), Replaces: "", TimeSpan.Zero);
+
+        Assert.Equal(objection, MembershipGuards.LacksSpace(facts, applicant, partitions: 1));
+    }
+
+    private static MembershipFacts FactsOf(Ring ring, Func<NodeId, NodeDescription?> descriptionOf) =>
+        new(ring, descriptionOf, _ => null, [], MembershipPolicy.DefaultRemoveAfter);
+
     private static RingPlan Leave() => PlanOf(Four, new RingChange.Leave(Rings.Node(4)));
 
     private static RingPlan PlanOf(Ring ring, RingChange change)

@@ -1,5 +1,8 @@
+using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
 using KvStore.Core.SortedRows;
 using KvStore.Core.Tests.PartitionLogs;
 
@@ -78,6 +81,21 @@ public sealed class SortedRowsSpec
         var bytes = new WriteRows(
             Table, [new([1], [2])], [new([3], null)]) { Deferred = [(Key.Of("k"), new([4], [5]))] }.Encode();
         Assert.All(Enumerable.Range(0, bytes.Length), length => Assert.Null(RowRequest.Decode(bytes[..length])));
+    }
+
+    [Fact]
+    public void A_write_that_was_routed_before_its_bucket_was_emptied_brings_back_no_row()
+    {
+        var write = new WriteRows(Table, [], [new([1], [10])]);
+        var delayed = new CallIdentity(new RequestId(1, 1), Settled: 0) { SentAt = _rows.Ring.Epoch };
+        _rows.Run(write, delayed with { IsRepeat = true });
+        Assert.Null(RingSteps.ChangeBucket(_rows.Ring, new BucketChange.Empty(Table.Bucket), out var emptied));
+        _rows.Ring = emptied!;
+
+        Assert.Equal(LogResult.NotDone(CommandFailure.StaleRing), _rows.Run(write, delayed));
+        Assert.Empty(_rows.Written);
+        Assert.Equal(RequestResult.Done, _rows.Run(new GetRows(Table, [[1]]), delayed).Status);
+        Assert.Equal(RequestResult.Done, _rows.Run(write, delayed with { SentAt = _rows.Ring.Epoch }).Status);
     }
 
     private (WriteOutcome, int) Write(SortedRow[] conditions, SortedRow[] changes) =>

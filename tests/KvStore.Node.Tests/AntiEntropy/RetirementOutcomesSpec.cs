@@ -71,6 +71,43 @@ public sealed class RetirementOutcomesSpec() : ActorSpec(TestNodes.ConfigOf(Test
         Assert.Equal(Settings.RetryAfter, _host.LastTimer.After);
     }
 
+    [Fact]
+    public void A_late_acknowledgment_takes_no_state_from_the_next_round()
+    {
+        var state = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Minted, "value"u8.ToArray()));
+        KeyHash[] listed = [new(Copy, 1), new(Copy with { Key = Key.Of("other") }, 1)];
+        BeginRound(seenByPrimary: VersionVector.Empty);
+        _host.OnListed!(listed);
+        CompleteRead(ReadReply.Found(state, provisional: true));
+        var onLateReply = _host.OnReply!;
+
+        // The first timer ends the round, and the second begins the next.
+        _host.LastTimer.Action();
+        _host.LastTimer.Action();
+        _host.OnReply!(new ReplicaProtocol.SeenReply(Primary, _host.Partition, new Incarnation(Primary, 1), VersionVector.Empty));
+        _host.OnListed!(listed);
+        onLateReply(new ReplicaProtocol.ReplicaStored(Primary, Durable: true));
+
+        Assert.Single(_host.Calls);
+    }
+
+    [Fact]
+    public void A_drop_that_waits_for_a_minted_write_to_be_stored_discards_no_pending_request()
+    {
+        var host = new RecordingReplicaHost(ReplicaMeta.StandIn) { OtherPrimaries = [Primary] };
+        var write = new WriteRequest { Value = new byte[1], Mode = WriteMode.Overwrite };
+        host.Replica.OnCoordinate(new CallId(1), host.Replica.Fence, Copy, write, Primary, host.Now, host.Effects);
+        host.Replica.OnLoaded(Copy, LoadResult.Absent, host.Now, host.Effects);
+        host.Replica.OnIncarnationBegun(Minted.Incarnation, leaseEnd: 100, host.Now, host.Effects);
+        host.Ask(Primary, new ReplicaProtocol.AskSeen(host.Replica.Fence, host.Partition), _ => { });
+
+        new ReplicaRetirement(host, Settings).Drop(new ReplicaMessages.DropCopy(host.Partition, Copy, Hash: 1), TestActor);
+
+        Assert.NotNull(host.OnReply);
+        Assert.Single(host.Sent);
+        Assert.Equal(Settings.RetryAfter, host.LastTimer.After);
+    }
+
     private void BeginRound(VersionVector seenByPrimary)
     {
         new ReplicaRetirement(_host, Settings).Drop(new ReplicaMessages.DropCopy(_host.Partition, Copy, Hash: 1), TestActor);

@@ -98,6 +98,7 @@ internal sealed class ReplicaRetirement(IUpkeepRequests host, AntiEntropySetting
         }
 
         // A dot is minted, and its write is not stored yet. It is not among the origins, so a round could not hand it over.
+        // The end of that round would also discard the other requests that the replica has pending.
         var origins = host.Replica.ToRetire;
         if (origins.IsEmpty)
         {
@@ -236,6 +237,8 @@ internal sealed class ReplicaRetirement(IUpkeepRequests host, AntiEntropySetting
 
     private void RunIf(RetireRound round, Action<List<RetireEffect>> step)
     {
+        // A reply waits while the replica is not open, and its round ends meanwhile. It would restart the timeout of the next
+        // round, and discard one of its states.
         if (_round == round) Run(_ => step);
     }
 
