@@ -67,7 +67,8 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     private volatile bool _isEnded;
 
     private KvClient(
-        ActorSystem system, bool ownsSystem, KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local = null)
+        ActorSystem system, bool ownsSystem, KvClientOptions options, IReadOnlyList<Address> contacts,
+        InProcessNode? local = null)
     {
         (_system, _ownsSystem, _options, _isShared) = (system, ownsSystem, options, local is not null);
         (_seed, Locks) = (ClientActor.NewSession(system), new LockTaker(this));
@@ -87,7 +88,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     internal TimeProvider Timers { get; }
 
-    internal long WallMilliseconds => LocalNode.Of(_system).Clock();
+    internal long WallMilliseconds => InProcessNode.Of(_system).Clock();
 
     /// <summary>Connects using the client's own actor system, which terminates with the client.</summary>
     /// <param name="contactPoints">The initial nodes, as "HOST:PORT" with the remoting port, or as "akka.tcp://NAME@HOST:PORT"
@@ -264,7 +265,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     internal static KvClient OfLocalNode(ActorSystem system)
     {
-        var (setup, local) = (system.Settings.Setup.Get<KvClientSetup>(), LocalNode.Of(system));
+        var (setup, local) = (system.Settings.Setup.Get<KvClientSetup>(), InProcessNode.Of(system));
         var options = (setup.HasValue ? setup.Value.OptionsFor(system) : KvClientOptions.Default).Checked();
         if (options.HasPassword)
             throw new ArgumentException("The client of an embedded node has all rights, and cannot log in. Remove its password.");

@@ -23,39 +23,39 @@ internal delegate Reply OnObjects(ObjectDrafts drafts);
 /// <param name="type">The type that the key of a single-key command must have, or null for any type.</param>
 internal sealed class CommandGroup(string group, ObjectType? type)
 {
-    public CommandDefinition OnKey(string name, int arity, CommandFlags flags, string summary, Func<Arguments, OnKey> parse) =>
-        Define(name, arity, KeyRange.One, flags, summary, arguments => CommandOf(flags, parse(arguments)));
+    public CommandTableEntry OnKey(string name, int arity, CommandFlags flags, string summary, Func<Arguments, OnKey> parse) =>
+        Define(name, arity, KeyPositions.One, flags, summary, arguments => CommandOf(flags, parse(arguments)));
 
-    public CommandDefinition OnObject(
+    public CommandTableEntry OnObject(
         string name, int arity, CommandFlags flags, string summary, Func<Arguments, OnObject> parse) =>
         OnKey(name, arity, flags | CommandFlags.NeedsMembers, summary, arguments => OnDraft(parse(arguments)));
 
-    public CommandDefinition OnKeys(
-        string name, int arity, KeyRange keys, CommandFlags flags, string summary, Func<Arguments, OnKeys> parse,
+    public CommandTableEntry OnKeys(
+        string name, int arity, KeyPositions keys, CommandFlags flags, string summary, Func<Arguments, OnKeys> parse,
         FindKeys? find = null)
     {
         return Define(name, arity, keys, flags, summary, Parse) with { MovableKeys = find };
 
-        Command Parse(Arguments arguments) =>
+        ParsedCommand Parse(Arguments arguments) =>
             new OfKeys(flags, parse(arguments), find?.Invoke(arguments.All) ?? [.. keys.Of(arguments.All)]);
     }
 
-    public CommandDefinition OnObjects(
-        string name, int arity, KeyRange keys, CommandFlags flags, string summary, Func<Arguments, OnObjects> parse,
+    public CommandTableEntry OnObjects(
+        string name, int arity, KeyPositions keys, CommandFlags flags, string summary, Func<Arguments, OnObjects> parse,
         FindKeys? find = null) =>
         OnKeys(name, arity, keys, flags, summary, arguments => OnDrafts(parse(arguments)), find);
 
     /// <summary>Defines a command with a fixed number of leading keys, followed by a count and that many more keys.</summary>
-    public CommandDefinition Counted(
+    public CommandTableEntry Counted(
         string name, int arity, int before, CommandFlags flags, string summary, Func<Arguments, OnObjects> parse) =>
-        OnObjects(name, arity, before == 0 ? KeyRange.None : KeyRange.One, flags, summary, parse, arguments =>
+        OnObjects(name, arity, before == 0 ? KeyPositions.None : KeyPositions.One, flags, summary, parse, arguments =>
             ArgumentParser.TryInteger(arguments[before], out var count) && count > 0 && count < arguments.Count - before
                 ? [.. arguments.Take(before), .. arguments.Skip(before + 1).Take((int)count)]
                 : []);
 
-    /// <summary>Defines a command whose parser builds the <see cref="Command"/>, and so chooses how it is executed.</summary>
-    public CommandDefinition Define(
-        string name, int arity, KeyRange keys, CommandFlags flags, string summary, Func<Arguments, Command> parse) =>
+    /// <summary>Defines a command whose parser builds the <see cref="ParsedCommand"/>, and so chooses how it runs.</summary>
+    public CommandTableEntry Define(
+        string name, int arity, KeyPositions keys, CommandFlags flags, string summary, Func<Arguments, ParsedCommand> parse) =>
         new(new CommandMetadata(name, arity, keys, flags, group, summary), parse);
 
     /// <summary>Returns the command that runs a body on one key of the group's type.</summary>

@@ -9,7 +9,7 @@ namespace KvStore.Commands;
 /// <param name="Flags">The command's properties.</param>
 /// <param name="Group">The group in COMMAND DOCS.</param>
 /// <param name="Summary">A one-line description.</param>
-internal record CommandMetadata(string Name, int Arity, KeyRange Keys, CommandFlags Flags, string Group, string Summary)
+internal record CommandMetadata(string Name, int Arity, KeyPositions Keys, CommandFlags Flags, string Group, string Summary)
 {
     /// <summary>Finds the keys if their positions depend on other arguments; otherwise null.</summary>
     public FindKeys? MovableKeys { get; init; }
@@ -39,12 +39,12 @@ internal record CommandMetadata(string Name, int Arity, KeyRange Keys, CommandFl
     public bool Takes(int count) => Arity >= 0 ? count == Arity : count >= -Arity;
 
     /// <summary>Returns the keys as a range within a list. For most commands, that list is the arguments themselves.</summary>
-    public (KeyRange Range, IReadOnlyList<ReadOnlyMemory<byte>> Among) LocateKeys(
+    public (KeyPositions Range, IReadOnlyList<ReadOnlyMemory<byte>> Among) LocateKeys(
         IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
-        MovableKeys is { } find ? (KeyRange.All, find(arguments))
+        MovableKeys is { } find ? (KeyPositions.All, find(arguments))
         : Has(CommandFlags.CountsKeys) && ArgumentParser.TryInteger(arguments[1], out var count) && count > 0
             && count <= arguments.Count - 2
-            ? (new KeyRange(3, 2 + (int)count, 1), arguments)
+            ? (new KeyPositions(3, 2 + (int)count, 1), arguments)
         : (Keys, arguments);
 
     public IEnumerable<ReadOnlyMemory<byte>> KeysAmong(IReadOnlyList<ReadOnlyMemory<byte>> arguments)

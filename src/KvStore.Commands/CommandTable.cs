@@ -23,7 +23,7 @@ namespace KvStore.Commands;
 /// </summary>
 internal static class CommandTable
 {
-    private static readonly FrozenDictionary<string, CommandDefinition> ByName =
+    private static readonly FrozenDictionary<string, CommandTableEntry> ByName =
         new[]
         {
             KeyCommands.All, StringCommands.All, ExpiryCommands.All, Transaction.All, ListMove.All, ScriptCommands.All,
@@ -38,22 +38,22 @@ internal static class CommandTable
         }.SelectMany(list => list).ToFrozenDictionary(command => command.Name);
 
     /// <summary>All commands, sorted by name.</summary>
-    public static IEnumerable<CommandDefinition> All => ByName.Values.OrderBy(command => command.Name, StringComparer.Ordinal);
+    public static IEnumerable<CommandTableEntry> All => ByName.Values.OrderBy(command => command.Name, StringComparer.Ordinal);
 
     /// <summary>Returns the command with an upper-case name, or null.</summary>
-    public static CommandDefinition? Find(string name) => ByName.GetValueOrDefault(name);
+    public static CommandTableEntry? Find(string name) => ByName.GetValueOrDefault(name);
 
     /// <summary>
     /// Parses a command and validates its arguments. Errors that depend on the key or the time are found when it runs
     /// (<see cref="KeyCommand.Run"/>).
     /// </summary>
     public static bool TryParse(
-        Invocation invocation, [NotNullWhen(true)] out Command? command, [NotNullWhen(false)] out Reply.Error? wrong) =>
+        Invocation invocation, [NotNullWhen(true)] out ParsedCommand? command, [NotNullWhen(false)] out Reply.Error? wrong) =>
         TryParseAs(Find(invocation.Name), invocation, out command, out wrong);
 
     /// <summary>Parses a command whose name has been looked up.</summary>
     public static bool TryParseAs(
-        CommandDefinition? definition, Invocation invocation, [NotNullWhen(true)] out Command? command,
+        CommandTableEntry? definition, Invocation invocation, [NotNullWhen(true)] out ParsedCommand? command,
         [NotNullWhen(false)] out Reply.Error? wrong)
     {
         (command, wrong) = (null, null);

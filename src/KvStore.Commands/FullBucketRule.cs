@@ -26,7 +26,7 @@ internal static class FullBucketRule
     /// <param name="command">The command.</param>
     /// <param name="invocation">Its name and arguments.</param>
     /// <param name="scriptNeedsRoom">The <see cref="KeyValues.ScriptNeedsRoom"/> of that run.</param>
-    public static bool NeedsRoom(Command command, Invocation invocation, bool scriptNeedsRoom = false) => command switch
+    public static bool NeedsRoom(ParsedCommand command, Invocation invocation, bool scriptNeedsRoom = false) => command switch
     {
         Transaction all => all.Commands.Any(step => NeedsRoom(step.Command, step.Invocation, scriptNeedsRoom)),
         RestrictedCommand restricted => NeedsRoom(restricted.Inner, restricted.Invocation, scriptNeedsRoom),

@@ -8,7 +8,7 @@ namespace KvStore.Commands;
 /// <para>Invariants: (1) equal inputs give equal decisions on every node; (2) an expired value is treated as absent; (3) no value
 /// above the size limit is written; (4) a decision that replies with an error changes nothing.</para>
 /// </summary>
-internal abstract record KeyCommand : Command
+internal abstract record KeyCommand : ParsedCommand
 {
     private protected KeyCommand()
     {

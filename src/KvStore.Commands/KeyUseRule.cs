@@ -12,6 +12,6 @@ internal static class KeyUseRule
             or ExportPage.Command or ReadMark.Name;
 
     /// <summary>A transaction uses all its keys, unless it only inspects them.</summary>
-    public static bool IsInspection(Command command, string name) =>
+    public static bool IsInspection(ParsedCommand command, string name) =>
         command is Transaction all ? all.Commands.All(step => IsInspection(step.Invocation.Name)) : IsInspection(name);
 }

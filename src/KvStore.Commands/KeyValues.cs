@@ -76,14 +76,14 @@ internal sealed class KeyValues
     public KeyValue? ChangeOf(ReadOnlyMemory<byte> key) => _keys[key] is (var current, true) ? current : null;
 
     /// <summary>Runs a command of any kind. All of its keys must have been added.</summary>
-    public Reply Run(Command command, Invocation invocation, CommandContext at) =>
+    public Reply Run(ParsedCommand command, Invocation invocation, CommandContext at) =>
         Source is null ? RunAndRecord(command, invocation, at) : RunOnCopies(command, invocation, at);
 
     /// <summary>
     /// A script or transaction continues after a missing page, so that one fetch brings several. A script is then ended by an
     /// error if possible, because an exception costs it its Lua state.
     /// </summary>
-    private Reply RunOnCopies(Command command, Invocation invocation, CommandContext at)
+    private Reply RunOnCopies(ParsedCommand command, Invocation invocation, CommandContext at)
     {
         try
         {
@@ -96,7 +96,7 @@ internal sealed class KeyValues
         }
     }
 
-    private Reply RunAndRecord(Command command, Invocation invocation, CommandContext at)
+    private Reply RunAndRecord(ParsedCommand command, Invocation invocation, CommandContext at)
     {
         if (command is ScatterCommand scatter) return Run(scatter, at);
         if (!at.RecordsChanges || command.IsRead || command is Transaction or RunScript or RestrictedCommand)
@@ -190,7 +190,7 @@ internal sealed class KeyValues
         return (copy, false);
     }
 
-    private Reply Execute(Command command, Invocation invocation, CommandContext at) => command switch
+    private Reply Execute(ParsedCommand command, Invocation invocation, CommandContext at) => command switch
     {
         KeyCommand one => Run(one, invocation.Arguments[0], at),
         MultiKeyCommand multiKey => multiKey.Run(this, at),

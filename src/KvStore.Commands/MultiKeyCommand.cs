@@ -5,7 +5,7 @@ namespace KvStore.Commands;
 /// <para>Invariants: (1) equal inputs give equal changes and replies on every node; (2) it accesses only the keys that it
 /// declares, and those that <see cref="KeyValues.Use"/> allows.</para>
 /// </summary>
-internal abstract record MultiKeyCommand : Command
+internal abstract record MultiKeyCommand : ParsedCommand
 {
     private protected MultiKeyCommand()
     {

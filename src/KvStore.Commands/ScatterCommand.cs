@@ -7,7 +7,7 @@ namespace KvStore.Commands;
 /// <param name="Parts">The per-key commands, each a <see cref="KeyCommand"/> whose first argument is the key. Produced lazily,
 /// because there may be a million.</param>
 /// <param name="Gather">Combines the parts' replies, given in order. The only error among them is WRONGTYPE.</param>
-internal sealed record ScatterCommand(IEnumerable<Invocation> Parts, Func<IReadOnlyList<Reply>, Reply> Gather) : Command
+internal sealed record ScatterCommand(IEnumerable<Invocation> Parts, Func<IReadOnlyList<Reply>, Reply> Gather) : ParsedCommand
 {
     public override bool MayStoreValue => CommandTable.TryParse(Parts.First(), out var part, out _) && part.MayStoreValue;
 

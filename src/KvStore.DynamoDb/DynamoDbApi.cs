@@ -96,18 +96,18 @@ internal sealed class DynamoDbApi(
     {
         var charges = new CallMemory(share, time);
         var isRead = operation?.Role == Role.Read;
-        Reply reply;
+        ApiReply reply;
         try
         {
             (reply, isRead) = await Run(context, operation, share, charges);
         }
         catch (TableException refusal)
         {
-            reply = Reply.Of(ErrorReply.Of(refusal.Error));
+            reply = ApiReply.Of(ErrorReply.Of(refusal.Error));
         }
         catch (ProtocolException refusal)
         {
-            reply = Reply.Of(refusal.Error);
+            reply = ApiReply.Of(refusal.Error);
         }
         var body = Encode(ref reply, charges, isRead);
         body.CompressFor(context);
@@ -116,7 +116,7 @@ internal sealed class DynamoDbApi(
     }
 
     /// <summary>Replaces the reply with an error if the node has no memory for it.</summary>
-    private static ReplyBody Encode(ref Reply reply, CallMemory charges, bool isRead)
+    private static ReplyBody Encode(ref ApiReply reply, CallMemory charges, bool isRead)
     {
         try
         {
@@ -124,7 +124,7 @@ internal sealed class DynamoDbApi(
         }
         catch (TableException refusal)
         {
-            return ReplyWriter.Encode(reply = Reply.Of(ErrorReply.Of(refusal.Error)), charges, isRead);
+            return ReplyWriter.Encode(reply = ApiReply.Of(ErrorReply.Of(refusal.Error)), charges, isRead);
         }
     }
 
@@ -144,7 +144,7 @@ internal sealed class DynamoDbApi(
         || contentType.StartsWith(ReplyWriter.ContentType, StringComparison.OrdinalIgnoreCase)
         || contentType.StartsWith("application/json", StringComparison.OrdinalIgnoreCase);
 
-    private async ValueTask<(Reply Reply, bool IsRead)> Run(
+    private async ValueTask<(ApiReply Reply, bool IsRead)> Run(
         HttpContext context, Operation? operation, RequestMemory.Share share, CallMemory charges)
     {
         var request = context.Request;
@@ -172,7 +172,7 @@ internal sealed class DynamoDbApi(
         return (reply, call.IsRead);
     }
 
-    private async Task<Reply> RunAudited(Call call, Caller caller)
+    private async Task<ApiReply> RunAudited(Call call, Caller caller)
     {
         var outcome = AuditOutcome.Unknown;
         try

@@ -65,14 +65,14 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
 
     private static string DescribeStart(ActorSystem system)
     {
-        var step = LocalNode.Of(system).StartStep?.Invoke() ?? "it is opening its ports";
+        var step = InProcessNode.Of(system).StartStep?.Invoke() ?? "it is opening its ports";
         return $"The node is starting: {step}. The log has the details.";
     }
 
     /// <summary>With manual membership, the other founders may be started or discovered only once this one is ready.</summary>
     private static bool MustLetOthersStart(ActorSystem system) =>
         system.Settings.Config.GetString("kv-store.cluster.membership") != "automatic"
-        && system.Scheduler.MonotonicClock - LocalNode.Of(system).FormingSince >= SearchTime;
+        && system.Scheduler.MonotonicClock - InProcessNode.Of(system).FormingSince >= SearchTime;
 
     private static ILoggerFactory? LoggerFactoryOf(ActorSystem system) =>
         DependencyResolver.For(system).Resolver.GetService<ILoggerFactory>();

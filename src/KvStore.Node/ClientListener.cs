@@ -41,7 +41,7 @@ internal static class ClientListener
         var admission = node.Clients = new ClientLogins(node.Accounts, coordinator, NewQueue, ports);
         ExpireUnanswered(system, ports);
         var clock = NodeClock.Get(system);
-        LocalNode.Of(system).Clock = () => clock.Now;
+        InProcessNode.Of(system).Clock = () => clock.Now;
         ServeOwnClient(system, node, NewQueue());
         if (connections is null && !system.Settings.HasCluster) return;
         var stopped = coordinator.WatchAsync();
@@ -89,9 +89,9 @@ internal static class ClientListener
     private static void ServeOwnClient(ActorSystem system, NodeContext node, ClientQueue queue)
     {
         var session = new ClientSession(queue, node.Requests.Ports, guard: null);
-        LocalNode.Of(system).Register(new LocalNode.Endpoint(node.Settings.Id, Connect, node.Settings.Shards));
+        InProcessNode.Of(system).Register(new InProcessNode.Endpoint(node.Settings.Id, Connect, node.Settings.Shards));
 
-        LocalNode.Send Connect(IActorRef client)
+        InProcessNode.Send Connect(IActorRef client)
         {
             var channel = new ActorChannel(client, sender: client);
             return (request, startBy) => SendLocally(request, startBy, channel);

@@ -12,7 +12,7 @@ namespace KvStore.Node;
 internal sealed class StartProgress : IDisposable
 {
     private readonly ILoggingAdapter _log;
-    private readonly LocalNode _local;
+    private readonly InProcessNode _local;
     private readonly Action<string>? _announce;
     private readonly ICancelable _timer;
     private volatile Func<string> _step = () => StartSteps.Data;
@@ -25,7 +25,7 @@ internal sealed class StartProgress : IDisposable
         var interval = startup.ProgressInterval;
         _announce = startup.Announce;
         _log = Logging.GetLogger(system, typeof(KvNode));
-        _local = LocalNode.Of(system);
+        _local = InProcessNode.Of(system);
         _local.StartStep = () => _step();
         _timer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(interval, interval, LogStep);
     }

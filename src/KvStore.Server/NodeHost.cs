@@ -75,7 +75,7 @@ internal static class NodeHost
         await app.StopAsync();
         await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
         // Stopping after removal from the ring is not a failure.
-        if (!byItself || !node.Ring.Contains(node.Settings.Id)) return ExitCode.Stopped;
+        if (!byItself || !node.Ring.Contains(node.Settings.Id)) return NodeExitCode.Stopped;
         // The reason is printed again as the last line, where kv and operators look for it.
         throw new NodeStoppedException(await node.Stopped);
     }
@@ -97,7 +97,7 @@ internal static class NodeHost
     private static int StoppedEarly()
     {
         Console.WriteLine("The node was stopped during startup. Its data was not harmed.");
-        return ExitCode.Stopped;
+        return NodeExitCode.Stopped;
     }
 
     /// <summary>

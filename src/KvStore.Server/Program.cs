@@ -13,7 +13,7 @@ using KvStore.Transport.Loop;
 
 namespace KvStore.Server;
 
-/// <summary>The entry point of a node's process. Exit codes: <see cref="ExitCode"/>.</summary>
+/// <summary>The entry point of a node's process. Exit codes: <see cref="NodeExitCode"/>.</summary>
 internal static class Program
 {
     public static async Task<int> Main(string[] args)
@@ -21,7 +21,7 @@ internal static class Program
         if (ServerArguments.Parse(args) is not { } arguments)
         {
             await Console.Error.WriteLineAsync(ServerArguments.Usage);
-            return ExitCode.Usage;
+            return NodeExitCode.Usage;
         }
         if (!arguments.Recover)
         {

@@ -50,6 +50,6 @@ internal static class RecoverMode
             raises_level = next?.Level > recovery.Ring.Level,
             written = next is not null && arguments.IsConfirmed,
         }));
-        return refusal is null ? ExitCode.Stopped : ExitCode.HadToStop;
+        return refusal is null ? NodeExitCode.Stopped : NodeExitCode.HadToStop;
     }
 }

@@ -52,21 +52,21 @@ internal sealed class InboundHandshake(
                 await stream.ReadExactlyAsync(first, timeout.Token).ConfigureAwait(false);
             }
             var length = BinaryPrimitives.ReadInt32LittleEndian(first);
-            if (length is <= 0 or > MaxHandshakeBytes) throw new RefusedException(Describe(first));
+            if (length is <= 0 or > MaxHandshakeBytes) throw new PeerRefusedException(Describe(first));
             var handshake = new byte[length];
             await stream.ReadExactlyAsync(handshake, timeout.Token).ConfigureAwait(false);
             var frame = UnsafeByteOperations.UnsafeWrap(handshake);
             if (wantsConnection) return new InboundPeer(new SocketChannel(socket, stream, loop), null, frame);
             return HandshakeOrigin.Read(frame) is { } origin
                 ? new InboundPeer(new SocketChannel(socket, stream, loop), origin, frame)
-                : throw new RefusedException("its first bytes are not those of an actor system");
+                : throw new PeerRefusedException("its first bytes are not those of an actor system");
         }
         catch (Exception problem)
         {
             socket.Dispose();
             stream?.Dispose();
             if (from is null || stopping.IsCancellationRequested) return null;
-            if (problem is RefusedException) Refuse(from, problem.Message);
+            if (problem is PeerRefusedException) Refuse(from, problem.Message);
             else if (problem is AuthenticationException) Refuse(from, $"the TLS handshake failed ({problem.Message})");
             else log.Debug("{0} disconnected before it identified itself: {1}", from, problem.Message);
             return null;

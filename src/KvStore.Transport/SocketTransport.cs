@@ -249,7 +249,7 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
             var name = caller.Origin is null ? caller.First.ToStringUtf8() : Connector.ForAssociations;
             await Connections.Connect(caller.Channel, name).ConfigureAwait(false);
         }
-        catch (RefusedException problem)
+        catch (PeerRefusedException problem)
         {
             _reception.Refuse(caller.Channel.Remote, problem.Message);
         }
@@ -286,7 +286,7 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
         var reason = problem is OperationCanceledException
             ? $"no answer within {_settings.ConnectWithin.TotalSeconds} s"
             : problem.Message;
-        if (problem is RefusedException)
+        if (problem is PeerRefusedException)
             SayOf(peer, reason, $"Closed the connection to {peer}: {reason}. Nothing else is affected.");
         else _refusals.Last = $"{peer} cannot be reached: {reason}."; // Akka.Remote logs this itself.
         return reason;

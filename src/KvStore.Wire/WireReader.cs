@@ -10,7 +10,7 @@ using KvStore.Core.Identity;
 namespace KvStore.Wire;
 
 /// <summary>Reads one element of a list.</summary>
-internal delegate T ReadItem<out T>(ref WireReader reader);
+internal delegate T ItemDecoder<out T>(ref WireReader reader);
 
 /// <summary>
 /// Reads the output of <see cref="WireWriter"/>. Every length is checked against the remaining input before it is used. Keys,
@@ -129,7 +129,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
     /// <summary>
     /// Reads a list of at most <paramref name="max"/> elements of at least <paramref name="itemSize"/> bytes each.
     /// </summary>
-    public ImmutableArray<T> List<T>(int max, int itemSize, ReadItem<T> read)
+    public ImmutableArray<T> List<T>(int max, int itemSize, ItemDecoder<T> read)
     {
         var count = Items(max, itemSize);
         if (count == 0)
@@ -141,7 +141,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> source)
     }
 
     /// <summary>Reads a length-prefixed value, which may have unknown trailing fields even in the middle of a message.</summary>
-    public T Enclosed<T>(ReadItem<T> read)
+    public T Enclosed<T>(ItemDecoder<T> read)
     {
         var inner = new WireReader(Bytes(WireLimits.MaxMessage));
         var value = read(ref inner);

@@ -31,7 +31,7 @@ public sealed class LimitsDocumentSpec
         ("keys in one import", Number(ImportPlan.MaxKeys), $"{FileRefused}. Import it in parts, with `--bucket` or `--match`"),
         ("row, or entry of a JSON array or object", $"{Number(Constant(Tool, "BoundedText", "MaxRow"))} characters", FileRefused),
         ("string or packed group of members in an RDB file",
-            Bytes(Constant(typeof(Command).Assembly, "PayloadReader", "MaxStringBytes")),
+            Bytes(Constant(typeof(ParsedCommand).Assembly, "PayloadReader", "MaxStringBytes")),
             "the key is refused. An object may have any total size"),
         ("nesting depth in a line of JSON", Number(JsonRowReader.Lenient.MaxDepth), FileRefused),
         ("header of a CSV file, with the lines above it",

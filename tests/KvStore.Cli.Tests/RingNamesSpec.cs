@@ -23,11 +23,11 @@ public sealed class RingNamesSpec
     {
         Assert.Equal(
             ["node 6f1d does not answer and stays a member; kv replace 6f1d --by 80f2 replaces it with the new node"],
-            RingCommands.LostAndNotReplaced(Ring(isReachable: false, replaces: ""), id => id[..4]));
-        Assert.Empty(RingCommands.LostAndNotReplaced(Ring(isReachable: true, replaces: ""), id => id[..4]));
+            RingSubcommands.LostAndNotReplaced(Ring(isReachable: false, replaces: ""), id => id[..4]));
+        Assert.Empty(RingSubcommands.LostAndNotReplaced(Ring(isReachable: true, replaces: ""), id => id[..4]));
         Assert.Empty(
-            RingCommands.LostAndNotReplaced(Ring(isReachable: false, replaces: "", $"remove {Lost[..8]}"), id => id[..4]));
-        Assert.Empty(RingCommands.LostAndNotReplaced(Ring(isReachable: false, replaces: Lost), id => id[..4]));
+            RingSubcommands.LostAndNotReplaced(Ring(isReachable: false, replaces: "", $"remove {Lost[..8]}"), id => id[..4]));
+        Assert.Empty(RingSubcommands.LostAndNotReplaced(Ring(isReachable: false, replaces: Lost), id => id[..4]));
     }
 
     private static JsonElement Ring(bool isReachable, string replaces, params string[] staged) =>

@@ -112,7 +112,7 @@ public sealed class BatchesSpec(PortNode node) : IDisposable
         public Task<(Item? Item, ConsumedCapacity? Capacity)> GetItem(GetItemRequest request) =>
             For(request.Key).GetItem(request);
 
-        public Task<(WriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request, RequestToken? invocation) =>
+        public Task<(ItemWriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request, RequestToken? invocation) =>
             For(request.Item).WriteItem(request, invocation);
 
         public Task<TableDefinition> CreateTable(TableDefinition table, RequestToken? invocation) =>

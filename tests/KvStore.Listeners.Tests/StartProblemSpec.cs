@@ -16,18 +16,20 @@ public sealed class StartProblemSpec
 {
     public static TheoryData<Exception, int, string> Problems => new()
     {
-        { new SettingsException(["kv-store.x: is not a setting"]), ExitCode.Settings, "nothing was started" },
+        { new SettingsException(["kv-store.x: is not a setting"]), NodeExitCode.Settings, "nothing was started" },
         {
             new AggregateException(new TargetInvocationException(new RemoteTransportException("Port 1 is taken.", null!))),
-            ExitCode.Ports,
+            NodeExitCode.Ports,
             "Port 1 is taken."
         },
-        { new SocketException((int)SocketError.HostNotFound), ExitCode.Ports, "akka.remote.dot-netty.tcp.hostname" },
-        { new StorageIOException("open", "/data/LOCK", 13, "Permission denied"), ExitCode.Data, "kv-store.storage.directory" },
-        { new NodeStoppedException(isExcluded: true), ExitCode.Stopped, "was removed from the ring" },
+        { new SocketException((int)SocketError.HostNotFound), NodeExitCode.Ports, "akka.remote.dot-netty.tcp.hostname" },
+        {
+            new StorageIOException("open", "/data/LOCK", 13, "Permission denied"), NodeExitCode.Data, "kv-store.storage.directory"
+        },
+        { new NodeStoppedException(isExcluded: true), NodeExitCode.Stopped, "was removed from the ring" },
         {
             new NotSupportedException("Unknown boolean format"),
-            ExitCode.HadToStop,
+            NodeExitCode.HadToStop,
             "report this:\nSystem.NotSupportedException: Unknown boolean format"
         },
     };
@@ -51,7 +53,7 @@ public sealed class StartProblemSpec
                 $"kv-store.listeners {{ resp.port = 0, http.port = {((IPEndPoint)other.LocalEndpoint).Port} }}")
                 .WithFallback(ConfigurationFiles.Reference));
         var described = StartProblem.Of(Assert.Throws<IOException>(() => ListenerPorts.EnsureFree(listeners)));
-        Assert.Equal(ExitCode.Ports, described.Code);
+        Assert.Equal(NodeExitCode.Ports, described.Code);
         Assert.StartsWith(
             $"The HTTP port cannot listen on {other.LocalEndpoint}: another program uses this port", described.Message,
             StringComparison.Ordinal);

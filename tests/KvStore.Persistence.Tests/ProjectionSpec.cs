@@ -196,7 +196,7 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
         Assert.Contains($"project {bucket}/", spans);
 
         spans.Clear();
-        var idle = new Query.IndexCursor(await projection.Journal.Open(), Key.Of("tag/none"), start: null, isLive: true);
+        var idle = new Query.EventIndexCursor(await projection.Journal.Open(), Key.Of("tag/none"), start: null, isLive: true);
         await Task.WhenAll(CatchUp(projection), idle.Next());
         Assert.Empty(spans);
     }

@@ -118,7 +118,7 @@ public sealed class StoredClusterSpec
 
     private static async Task AssertStreamRebuilds(TableRequests table)
     {
-        var stream = StreamId.Of((await table.Find())!);
+        var stream = TableStreamId.Of((await table.Find())!);
         var mirror = new StreamMirror(stream);
         foreach (var (shard, _) in stream.Shards.Index())
         {

@@ -88,7 +88,7 @@ public sealed class TableSimulationSpec : IDisposable
         var leader = LeaderOf(await On(0).Create(), "a");
         var (table, padding) = (On((leader + 1) % 3), new string('x', 5000));
         await table.Put(Key("a") + $",'pad':{{'S':'{padding}'}}");
-        var adds = new List<Task<WriteResult>>();
+        var adds = new List<Task<ItemWriteResult>>();
         for (; adds.Count < 40; await _world.Delay(TimeSpan.FromMicroseconds(200)))
             adds.Add(table.Update(Key("a"), "ADD n :v", "':v':{'N':'1'}"));
         Assert.Contains(adds, add => !add.IsCompleted);

@@ -21,7 +21,7 @@ internal static class AllCommands
         };
         Command[] others =
         [
-            .. RingCommands.Create(), .. MembershipCommands.Create(), TransfersCommand.Create(), .. WhereCommands.Create(),
+            .. RingSubcommands.Create(), .. MembershipCommands.Create(), TransfersCommand.Create(), .. WhereCommands.Create(),
             .. DataCommands.Create(), WatchCommand.Create(), JournalCommands.Create(),
             BackupCommand.Create(), RestoreCommand.Create(), ExportCommand.Create(),
             ImportCommand.Create(), UpgradeCommand.Create(), BucketCommands.Create(), .. HealingCommands.Create(),

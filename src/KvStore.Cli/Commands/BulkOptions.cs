@@ -54,7 +54,8 @@ internal sealed class BulkOptions(string usualFormat)
         if (resumes && restarts) throw Wrong("--resume and --restart cannot be used together.");
         if (parsed.GetValue(_rate) < 1 || parsed.GetValue(_timeout) < 1) throw Wrong("--rate and --timeout must be at least 1.");
         return new Chosen(
-            new KeyFilter([.. (parsed.GetValue(_buckets) ?? []).Select(BucketOf).Order().Select(name => name.Value)], patterns),
+            new KeySelection(
+                [.. (parsed.GetValue(_buckets) ?? []).Select(BucketOf).Order().Select(name => name.Value)], patterns),
             parsed.GetValue(_format) is { } format ? Enum.Parse<RowFormat>(format, ignoreCase: true) : null,
             resumes ? ResumeMode.Resume : restarts ? ResumeMode.Restart : ResumeMode.Refuse,
             parsed.GetValue(_rate),
@@ -64,7 +65,7 @@ internal sealed class BulkOptions(string usualFormat)
         };
     }
 
-    public sealed record Chosen(KeyFilter Filter, RowFormat? Format, ResumeMode Unfinished, int? Rate, TimeSpan Timeout)
+    public sealed record Chosen(KeySelection Filter, RowFormat? Format, ResumeMode Unfinished, int? Rate, TimeSpan Timeout)
     {
         public IReadOnlyList<string> Tables { get; init; } = [];
 

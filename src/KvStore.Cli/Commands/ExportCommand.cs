@@ -126,12 +126,12 @@ internal sealed class ExportCommand
     /// <summary>An RDB file has databases instead of buckets. Another bucket becomes database 0 if it is named.</summary>
     private static List<BucketDefinition> AsDatabases(List<BucketDefinition> buckets, bool areNamed)
     {
-        foreach (var other in buckets.Where(bucket => !areNamed && Row.DatabaseOf(bucket.Name) is null))
+        foreach (var other in buckets.Where(bucket => !areNamed && FileRow.DatabaseOf(bucket.Name) is null))
             HttpVerb.Remark(
                 $"warning: bucket {other.Name} is no Redis database, and is left out. "
                 + $"Export it to a file of its own with --bucket {other.Name}.");
-        if (!areNamed) return buckets.FindAll(bucket => Row.DatabaseOf(bucket.Name) is not null);
-        return buckets.FindAll(bucket => (Row.DatabaseOf(bucket.Name) ?? 0) == 0) is [var first, var second, ..]
+        if (!areNamed) return buckets.FindAll(bucket => FileRow.DatabaseOf(bucket.Name) is not null);
+        return buckets.FindAll(bucket => (FileRow.DatabaseOf(bucket.Name) ?? 0) == 0) is [var first, var second, ..]
             ? throw BulkOptions.Wrong(
                 $"The buckets {first.Name} and {second.Name} would both become database 0. Export them to separate files.")
             : buckets;
@@ -146,7 +146,7 @@ internal sealed class ExportCommand
         _ => RowFormat.Jsonl,
     };
 
-    private static List<BucketDefinition> Chosen(BucketCatalogue catalogue, KeyFilter filter, OwnAccount account)
+    private static List<BucketDefinition> Chosen(BucketCatalogue catalogue, KeySelection filter, OwnAccount account)
     {
         if (filter.Buckets.Contains(TableBucket.Name.Value))
             throw BulkOptions.Wrong("DynamoDB tables are exported with --table or --all-tables.");

@@ -113,7 +113,7 @@ internal sealed class ImportCommand
     }
 
     private async Task<int> ImportKeys(
-        VerbContext context, FileStream file, string name, BulkOptions.Chosen bulk, ReadOptions reading)
+        VerbContext context, FileStream file, string name, BulkOptions.Chosen bulk, InputOptions reading)
     {
         var (clock, parsed) = (Stopwatch.StartNew(), context.Parsed);
         var options = new ImportOptions(reading, bulk.Filter)

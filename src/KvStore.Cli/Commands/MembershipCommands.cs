@@ -29,7 +29,7 @@ internal static class MembershipCommands
         {
             var id = context.Cluster.IdOf(node, await endpoint.Get("/v1/ring", context.Cancelled));
             var answer = await endpoint.Send(HttpMethod.Post, $"/v1/ring/{verb}?id={id}", context.Cancelled);
-            if (acceptsRisk) return await RingCommands.CommitAtRisk(context, endpoint);
+            if (acceptsRisk) return await RingSubcommands.CommitAtRisk(context, endpoint);
             return HttpVerb.Say(context, answer, _ => $"staged: {verb} {context.Cluster.NameOf(id)} ({id}); {NotYet}");
         }
     }

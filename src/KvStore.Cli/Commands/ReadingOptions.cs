@@ -35,7 +35,7 @@ internal sealed class ReadingOptions
 
     public Symbol[] All => [.. _names.Values, _ignored, _header, _separator, _encoding];
 
-    public ReadOptions Read(ParseResult parsed, RowFormat? format)
+    public InputOptions Read(ParseResult parsed, RowFormat? format)
     {
         var names = _names.Where(name => parsed.GetValue(name.Value) is not null)
             .ToDictionary(name => name.Key, name => parsed.GetValue(name.Value)!);
@@ -43,7 +43,7 @@ internal sealed class ReadingOptions
             throw BulkOptions.Wrong("Each column needs a name of its own.");
         if (parsed.GetValue(_encoding) is { } encoding && TextEncodings.Named(encoding) is null)
             throw BulkOptions.Wrong($"There is no encoding '{encoding}'. Use a name such as utf-8, windows-1251 or shift_jis.");
-        return new ReadOptions
+        return new InputOptions
         {
             Format = format,
             Encoding = parsed.GetValue(_encoding),

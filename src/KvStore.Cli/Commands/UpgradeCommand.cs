@@ -41,7 +41,7 @@ internal static class UpgradeCommand
                 throw new CliException(ExitCode.Usage, $"--wait must be from 0 to {LongestWait} seconds. Nothing was done.");
             try
             {
-                var survey = new ClusterSurvey(context.Cluster, asksOthers: !parsed.GetValue(alone));
+                var survey = new UpgradeSurvey(context.Cluster, asksOthers: !parsed.GetValue(alone));
                 var verdict = await UntilReady(
                     survey, parsed.GetValue(risk), TimeSpan.FromSeconds(parsed.GetValue(wait)), context.Cancelled);
                 if (context.WantsJson) WriteJson(verdict);
@@ -59,7 +59,7 @@ internal static class UpgradeCommand
 
     /// <summary>Polls until the cluster is ready or the timeout expires, and returns the last verdict.</summary>
     private static async Task<UpgradeVerdict> UntilReady(
-        ClusterSurvey survey, bool acceptsRisk, TimeSpan longest, CancellationToken cancelled)
+        UpgradeSurvey survey, bool acceptsRisk, TimeSpan longest, CancellationToken cancelled)
     {
         var (waited, lastShown) = (Stopwatch.StartNew(), "");
         while (true)

@@ -59,10 +59,10 @@ internal sealed class DemoNode(LocalNode node) : IDisposable
     }
 
     /// <summary>Returns this node's own copy of a key. Unlike a read, the request repairs nothing.</summary>
-    public async Task<Replica> Inspect(string key, CancellationToken cancelled)
+    public async Task<DemoCopy> Inspect(string key, CancellationToken cancelled)
     {
         var explanation = await _api.Get($"/v1/explain?key={key}", cancelled);
-        return Replica.Of(explanation.Items("copies").Single(copy => copy.Text("node_id") == Id));
+        return DemoCopy.Of(explanation.Items("copies").Single(copy => copy.Text("node_id") == Id));
     }
 
     public async Task<RepairCounts> CountRepairs(CancellationToken cancelled)

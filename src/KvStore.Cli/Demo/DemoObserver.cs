@@ -13,7 +13,7 @@ internal sealed class DemoObserver(DemoCluster cluster, CancellationToken cancel
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Waits until the node's replica has exactly these values, and returns it.</summary>
-    public Task<Replica> UntilHolds(DemoNode node, string key, IReadOnlyList<string> values) => Until(
+    public Task<DemoCopy> UntilHolds(DemoNode node, string key, IReadOnlyList<string> values) => Until(
         () => node.Inspect(key, cancelled),
         replica => replica.Holds(values),
         replica => $"{node} has {replica} instead of {string.Join(" and ", values)}");

@@ -32,7 +32,7 @@ internal sealed class DemoPrinter(IReadOnlyList<DemoNode> nodes)
         Line($"{_steps}. {title}");
     }
 
-    public void Holds(DemoNode node, Replica replica)
+    public void Holds(DemoNode node, DemoCopy replica)
     {
         var values = replica.Versions is [var only]
             ? only.Value
@@ -42,7 +42,7 @@ internal sealed class DemoPrinter(IReadOnlyList<DemoNode> nodes)
     }
 
     /// <summary>Names a node's first incarnation n1, and any later ones n1.2, n1.3 and so on.</summary>
-    private string TextOf(Replica.Dot dot)
+    private string TextOf(DemoCopy.Dot dot)
     {
         var node = nodes.First(candidate => candidate.Id.StartsWith(dot.NodeIdPrefix, StringComparison.Ordinal));
         var known = _incarnations[node];

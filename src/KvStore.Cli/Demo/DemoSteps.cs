@@ -153,9 +153,9 @@ internal sealed class DemoSteps(DemoCluster cluster, CancellationToken cancelled
     }
 
     /// <summary>Prints each node's replica once it has the expected values. Returns those of the running nodes.</summary>
-    private async Task<List<Replica>> ShowReplicas(params string[] expected)
+    private async Task<List<DemoCopy>> ShowReplicas(params string[] expected)
     {
-        var replicas = new List<Replica>();
+        var replicas = new List<DemoCopy>();
         foreach (var node in cluster.Nodes)
         {
             if (cluster.IsKilled(node)) DemoPrinter.Down(node);
@@ -164,7 +164,7 @@ internal sealed class DemoSteps(DemoCluster cluster, CancellationToken cancelled
         return replicas;
     }
 
-    private async Task<Replica> ShowReplica(DemoNode node, params string[] expected)
+    private async Task<DemoCopy> ShowReplica(DemoNode node, params string[] expected)
     {
         var replica = await _observer.UntilHolds(node, _key, expected);
         _printer.Holds(node, replica);

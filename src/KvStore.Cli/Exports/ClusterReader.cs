@@ -41,26 +41,26 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     /// <summary>
     /// Returns the rows of a key, newest value last. For an object, the first page is read now and the rest lazily.
     /// </summary>
-    public async Task<IAsyncEnumerable<Row>> Rows(BucketDefinition bucket, Key key)
+    public async Task<IAsyncEnumerable<FileRow>> Rows(BucketDefinition bucket, Key key)
     {
         return (await retries.Until(Read, rows => rows is null ? $"The key {key} keeps changing its type." : ""))!;
 
-        async Task<IAsyncEnumerable<Row>?> Read() => await Strings(bucket, key) is { } strings ? strings.ToAsyncEnumerable()
+        async Task<IAsyncEnumerable<FileRow>?> Read() => await Strings(bucket, key) is { } strings ? strings.ToAsyncEnumerable()
             : await Members(bucket, key, after: null) is var first && first?.Type != ObjectType.Bytes
                 ? MemberRows(bucket, key, first)
             : null;
     }
 
     /// <summary>Enumerates an object's rows, which are numbered if there are several.</summary>
-    private async IAsyncEnumerable<Row> MemberRows(BucketDefinition bucket, Key key, ExportPage? first)
+    private async IAsyncEnumerable<FileRow> MemberRows(BucketDefinition bucket, Key key, ExportPage? first)
     {
         if (first is null) yield break;
-        var head = new Row(bucket.Name, key, default, first.ExpiresAt) { Type = first.Type };
+        var head = new FileRow(bucket.Name, key, default, first.ExpiresAt) { Type = first.Type };
         var pages = Pages(bucket, key, first);
         var rows = head.Type == ObjectType.Stream
             ? StreamRows(head, pages)
-            : pages.SelectMany(members => head.With(members, Row.UsualBytes));
-        var (held, number) = (default(Row), 0);
+            : pages.SelectMany(members => head.With(members, FileRow.UsualBytes));
+        var (held, number) = (default(FileRow), 0);
         await foreach (var row in rows)
         {
             if (held is not null) yield return held with { Sibling = ++number };
@@ -77,7 +77,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     }
 
     /// <summary>A stream is read completely first, because its cells are not in the order of its items.</summary>
-    private static async IAsyncEnumerable<Row> StreamRows(Row head, IAsyncEnumerable<IReadOnlyList<Member>> pages)
+    private static async IAsyncEnumerable<FileRow> StreamRows(FileRow head, IAsyncEnumerable<IReadOnlyList<Member>> pages)
     {
         using var entries = new MemberSpool(TemporaryFile.Create);
         var stream = new StreamSpool(entries);
@@ -85,7 +85,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         {
             foreach (var cell in page) stream.Add(cell);
         }
-        foreach (var row in head.With(StreamItem.AllOf(stream.ToContent()).Select(item => item.ToCells()[0]), Row.UsualBytes))
+        foreach (var row in head.With(StreamItem.AllOf(stream.ToContent()).Select(item => item.ToCells()[0]), FileRow.UsualBytes))
             yield return row;
     }
 
@@ -112,14 +112,15 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     }
 
     /// <summary>Returns the key's string values, or null if it holds an object.</summary>
-    private async Task<Row[]?> Strings(BucketDefinition bucket, Key key)
+    private async Task<FileRow[]?> Strings(BucketDefinition bucket, Key key)
     {
         // Without its rows, a journal's marker would be imported as an empty journal.
         if (bucket.IsStrong && key == JournalLayout.MarkerKey) return [];
         if (bucket.IsStrong) return await StrongRows(new BucketKey(bucket.Name, key));
         if (await State(bucket, key) is not { Status: not ReadStatus.WrongType } found) return null;
         var values = SiblingView.ToCopy(found.State!, bucket.Conflicts, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        return [.. values.Select((one, i) => new Row(bucket.Name, key, one.Value, one.ExpiresAt, values.Count > 1 ? i + 1 : 0))];
+        return [.. values.Select((one, i) =>
+            new FileRow(bucket.Name, key, one.Value, one.ExpiresAt, values.Count > 1 ? i + 1 : 0))];
     }
 
     /// <summary>Reads the key from primaries only, so that an empty fallback cannot make it appear absent.</summary>
@@ -146,7 +147,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     /// Reads a strong key. A read does not return the expiry, so it is fetched between two reads. A transaction causes writes on
     /// the nodes, so it is used only if the key changed between them.
     /// </summary>
-    private async Task<Row[]?> StrongRows(BucketKey key)
+    private async Task<FileRow[]?> StrongRows(BucketKey key)
     {
         var before = await Read();
         if (before.Status == StrongStatus.WrongType) return null;
@@ -161,6 +162,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
             () => client.Strong(key.Bucket).GetAsync(key.Key, cancelled),
             read => read.Status == StrongStatus.WrongType ? "" : read.Problem);
 
-        Row[] Found(ReadOnlyMemory<byte> data, long expiresAt) => [new Row(key.Bucket, key.Key, data, Math.Max(0, expiresAt))];
+        FileRow[] Found(ReadOnlyMemory<byte> data, long expiresAt) =>
+            [new FileRow(key.Bucket, key.Key, data, Math.Max(0, expiresAt))];
     }
 }

@@ -20,9 +20,9 @@ internal sealed class Export(
     /// </summary>
     public IReadOnlySet<BucketName> PassedOver { get; init; } = new HashSet<BucketName>();
 
-    public async Task<ExportPosition> Run(KeyFilter filter, int? rate, CancellationToken cancelled)
+    public async Task<ExportPosition> Run(KeySelection filter, int? rate, CancellationToken cancelled)
     {
-        var reads = new RequestWindow<(ScanPosition Position, IAsyncEnumerable<Row> Rows)>(
+        var reads = new RequestWindow<(ScanPosition Position, IAsyncEnumerable<FileRow> Rows)>(
             rate, read => Take(read.Position, read.Rows));
         while (_place.Bucket < buckets.Count)
         {
@@ -50,7 +50,7 @@ internal sealed class Export(
 
     private int Among(int first) => buckets.Take(first).Count(bucket => !PassedOver.Contains(bucket.Name));
 
-    private async Task Take(ScanPosition position, IAsyncEnumerable<Row> rows)
+    private async Task Take(ScanPosition position, IAsyncEnumerable<FileRow> rows)
     {
         // Several keys may share a position, and a resumed listing starts at the first of them.
         if (position.Value != _place.Position) output.Reach(_place = _place with { Position = position.Value });
@@ -63,6 +63,6 @@ internal sealed class Export(
                 progress.Show($"exporting: {_place.Keys:N0} keys, {_place.Rows + values:N0} values");
         }
         _place = _place with { Keys = _place.Keys + Math.Sign(values), Rows = _place.Rows + values };
-        _expectedBytes = Math.Max(_expectedBytes - _expectedBytes / 32, Math.Min(bytes, RequestWindow<Row>.MaxBytes));
+        _expectedBytes = Math.Max(_expectedBytes - _expectedBytes / 32, Math.Min(bytes, RequestWindow<FileRow>.MaxBytes));
     }
 }

@@ -58,7 +58,7 @@ internal sealed class ExportFile : IExportOutput
 
     private string RowsPath => _folder.PathOf(RowsName);
 
-    public void Write(Row row) => _writer.Write(_buffer, row);
+    public void Write(FileRow row) => _writer.Write(_buffer, row);
 
     public void WriteBytes(ReadOnlySpan<byte> bytes) => _buffer.Write(bytes);
 

@@ -15,7 +15,7 @@ internal sealed class ExportStream : IExportOutput
     private readonly OutputBuffer _buffer;
     private readonly Stream _output;
     private readonly IRowWriter _writer;
-    private Row? _held;
+    private FileRow? _held;
 
     public ExportStream(Stream output, IRowWriter writer)
     {
@@ -25,7 +25,7 @@ internal sealed class ExportStream : IExportOutput
 
     public ExportPosition Start => default;
 
-    public void Write(Row row)
+    public void Write(FileRow row)
     {
         if (_held is not null) _writer.Write(_buffer, _held);
         _held = _held is null ? row with { Mark = StreamMark.First } : row;

@@ -8,7 +8,7 @@ internal interface IExportOutput : IDisposable
     /// <summary>The position at which the scan starts.</summary>
     ExportPosition Start { get; }
 
-    void Write(Row row);
+    void Write(FileRow row);
 
     /// <summary>Writes output that is already encoded. An export uses either this or rows.</summary>
     void WriteBytes(ReadOnlySpan<byte> bytes);

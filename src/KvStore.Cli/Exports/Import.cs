@@ -123,7 +123,8 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
 
     private BucketDefinition BucketOf(ImportEntry entry) => ring.Buckets.Find(entry.Bucket)!;
 
-    private static List<Row> LivingRows(ImportEntry entry) => entry.RowsToWrite(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+    private static List<FileRow> LivingRows(ImportEntry entry) =>
+        entry.RowsToWrite(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
 
     private async Task<Written> Write(List<ImportEntry> group)
     {

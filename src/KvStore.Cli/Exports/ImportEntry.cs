@@ -9,7 +9,7 @@ namespace KvStore.Cli.Exports;
 /// One key of an input file, with its target bucket and its values, newest last. A large object spans several consecutive
 /// entries.
 /// </summary>
-internal sealed record ImportEntry(BucketName Bucket, IReadOnlyList<Row> Rows)
+internal sealed record ImportEntry(BucketName Bucket, IReadOnlyList<FileRow> Rows)
 {
     private static readonly Comparer<ReadOnlyMemory<byte>> ByBytes = Comparer<ReadOnlyMemory<byte>>.Create(
         static (a, b) => a.Span.SequenceCompareTo(b.Span));
@@ -43,14 +43,14 @@ internal sealed record ImportEntry(BucketName Bucket, IReadOnlyList<Row> Rows)
     /// Returns the rows that have not expired. If the latest sibling has, it follows them nevertheless, because Redis clients
     /// would otherwise read an earlier value.
     /// </summary>
-    public List<Row> RowsToWrite(long now)
+    public List<FileRow> RowsToWrite(long now)
     {
-        List<Row> rows = [.. Rows.Where(row => !HasExpired(row))];
+        List<FileRow> rows = [.. Rows.Where(row => !HasExpired(row))];
         var hidesOthers = rows.Count > 0 && Rows[^1].Type == ObjectType.Bytes && HasExpired(Rows[^1]);
         if (hidesOthers) rows.Add(Rows[^1]);
         return rows;
 
-        bool HasExpired(Row row)
+        bool HasExpired(FileRow row)
         {
             if (row.ExpiresAt != 0 && row.ExpiresAt <= now) return true;
             var isWhole = IsFirst && IsLast;

@@ -74,13 +74,13 @@ internal sealed class ImportOrder(Ring ring, BucketDefinition[] buckets, int run
     private ImportEntry Decode(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);
-        var (bucket, key, rows) = (buckets[fields.Count()].Name, fields.Key(), new Row[fields.Items()]);
+        var (bucket, key, rows) = (buckets[fields.Count()].Name, fields.Key(), new FileRow[fields.Items()]);
         for (var i = 0; i < rows.Length; i++)
         {
             var members = new Member[fields.Items()];
             for (var m = 0; m < members.Length; m++)
                 members[m] = new Member(fields.Bytes(), fields.Bytes()) { ExpiresAt = (long)fields.Number() };
-            rows[i] = new Row(bucket, key, fields.Bytes(), (long)fields.Number())
+            rows[i] = new FileRow(bucket, key, fields.Bytes(), (long)fields.Number())
             {
                 Members = members, Type = (ObjectType)fields.Count(), Line = fields.Count(),
             };

@@ -13,7 +13,7 @@ using KvStore.Core.Objects;
 namespace KvStore.Cli.Exports;
 
 /// <summary>The options that determine how an import interprets its file.</summary>
-internal sealed record ImportOptions(ReadOptions Reading, KeyFilter Filter)
+internal sealed record ImportOptions(InputOptions Reading, KeySelection Filter)
 {
     public BucketName? Into { get; init; }
 
@@ -169,7 +169,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     /// <summary>Groups the rows by key, and splits large objects into parts.</summary>
     private IEnumerable<ImportEntry> Groups(long now, ReadDiagnostics diagnostics)
     {
-        var (rows, bytes, membersBefore) = (new List<Row>(), 0L, 0L);
+        var (rows, bytes, membersBefore) = (new List<FileRow>(), 0L, 0L);
         foreach (var row in Rows(now, diagnostics))
         {
             if (row.Sibling <= 1)
@@ -202,14 +202,14 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 
         ImportEntry Entry() => new(BucketOf(rows[0]), rows) { MembersBefore = membersBefore };
 
-        void Add(Row row)
+        void Add(FileRow row)
         {
             rows.Add(row);
             bytes += row.Bytes;
         }
     }
 
-    private IEnumerable<Row> Rows(long now, ReadDiagnostics diagnostics)
+    private IEnumerable<FileRow> Rows(long now, ReadDiagnostics diagnostics)
     {
         var (openStreams, line) = (0, 0L);
         foreach (var row in RowReader.Read(file, options.Reading, now, diagnostics))
@@ -225,7 +225,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                 + "Export again, or add --allow-unfinished to import it anyway.");
     }
 
-    private string? MistakeAfter(List<Row> rows, long bytes, Row row)
+    private string? MistakeAfter(List<FileRow> rows, long bytes, FileRow row)
     {
         if (rows is not [.., var before] || before.Key != row.Key || before.Bucket != row.Bucket || before.Sibling >= row.Sibling)
             return $"Sibling {row.Sibling} must follow an earlier sibling of its key. Sort the rows by bucket, key and sibling.";
@@ -240,7 +240,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
             : null;
     }
 
-    private BucketName BucketOf(Row row) => options.Into ?? row.Bucket ?? BucketName.Default;
+    private BucketName BucketOf(FileRow row) => options.Into ?? row.Bucket ?? BucketName.Default;
 
     /// <summary>It would create an empty journal, or hide the events of one that has another number of slices.</summary>
     private bool IsJournalMarker(ImportEntry entry) =>

@@ -28,7 +28,7 @@ internal sealed class Columns
     private readonly IReadOnlyDictionary<Column, string> _own;
     private readonly HashSet<string> _ignored;
 
-    public Columns(ReadOptions options)
+    public Columns(InputOptions options)
     {
         _own = options.OwnNames;
         _ignored = [.. options.Ignored.Select(Bare)];

@@ -23,7 +23,7 @@ internal sealed partial record CsvLayout(char Separator, int LinesAbove, IReadOn
     /// <param name="options">The user's format options.</param>
     /// <param name="diagnostics">Receives notes.</param>
     /// <exception cref="BadRowException">There is no usable header.</exception>
-    public static CsvLayout Of(string start, ReadOptions options, ReadDiagnostics diagnostics)
+    public static CsvLayout Of(string start, InputOptions options, ReadDiagnostics diagnostics)
     {
         var columns = new Columns(options);
         var required = columns.Required.Select(column => ReadDiagnostics.Quote(columns.Expected(column)));
@@ -44,7 +44,7 @@ internal sealed partial record CsvLayout(char Separator, int LinesAbove, IReadOn
     /// <summary>Finds the first header that <paramref name="isHeader"/> accepts. The two texts are parts of the error.</summary>
     /// <exception cref="BadRowException">There is none.</exception>
     public static CsvLayout Find(
-        string start, ReadOptions options, ReadDiagnostics diagnostics, Func<IReadOnlyList<string>, bool> isHeader,
+        string start, InputOptions options, ReadDiagnostics diagnostics, Func<IReadOnlyList<string>, bool> isHeader,
         string wanted, string advice)
     {
         var lines = start.Split(["\r\n", "\n", "\r"], StringSplitOptions.None).Take(HeaderWithin).ToList();

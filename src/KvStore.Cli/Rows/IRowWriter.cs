@@ -10,7 +10,7 @@ internal interface IRowWriter
 
     void WriteHeader(IBufferWriter<byte> output);
 
-    void Write(IBufferWriter<byte> output, Row row);
+    void Write(IBufferWriter<byte> output, FileRow row);
 
     /// <summary>Writes any rows that were held back. No further rows of their key may follow.</summary>
     void EndKey(IBufferWriter<byte> output);

@@ -13,7 +13,7 @@ namespace KvStore.Cli.Rows;
 internal sealed class RdbRowWriter : IRowWriter, IDisposable
 {
     private readonly RdbWriter _rdb = new(TemporaryFile.Create);
-    private Row? _held;
+    private FileRow? _held;
 
     /// <summary>The number of keys whose earlier siblings were left out.</summary>
     public long KeysWithSiblings { get; private set; }
@@ -26,7 +26,7 @@ internal sealed class RdbRowWriter : IRowWriter, IDisposable
 
     public void WriteHeader(IBufferWriter<byte> output) => output.Write(_rdb.Begin().Span);
 
-    public void Write(IBufferWriter<byte> output, Row row)
+    public void Write(IBufferWriter<byte> output, FileRow row)
     {
         if (row.Sibling <= 1) EndKey(output);
         if (row is { Type: ObjectType.Bytes, Sibling: 2 }) KeysWithSiblings++;
@@ -38,7 +38,7 @@ internal sealed class RdbRowWriter : IRowWriter, IDisposable
     {
         if (_held is not { } row) return;
         _held = null;
-        var database = Row.DatabaseOf(row.Bucket ?? BucketName.Default) ?? 0;
+        var database = FileRow.DatabaseOf(row.Bucket ?? BucketName.Default) ?? 0;
         foreach (var chunk in _rdb.Write(database, row.Key.Memory, row.Type, row.Value, row.ExpiresAt)) output.Write(chunk.Span);
     }
 

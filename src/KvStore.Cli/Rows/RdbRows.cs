@@ -17,7 +17,7 @@ internal static class RdbRows
         return RdbFile.VersionOf(start.AsSpan(0, file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false))) is not null;
     }
 
-    public static IEnumerable<Row> Read(Stream file, ReadDiagnostics diagnostics)
+    public static IEnumerable<FileRow> Read(Stream file, ReadDiagnostics diagnostics)
     {
         (diagnostics.Unit, file.Position) = ("byte", 0);
         var rdb = new RdbFile(buffer => file.ReadExactly(buffer.Span), file.Length);
@@ -40,22 +40,22 @@ internal static class RdbRows
     }
 
     /// <summary>Returns an entry's rows. A rejection is known only at the end of the value, so the last row carries it.</summary>
-    private static IEnumerable<Row> RowsOf(RdbEntry entry, ReadDiagnostics diagnostics)
+    private static IEnumerable<FileRow> RowsOf(RdbEntry entry, ReadDiagnostics diagnostics)
     {
-        var (bucket, value) = (Row.BucketOf(entry.Database), entry.Value);
+        var (bucket, value) = (FileRow.BucketOf(entry.Database), entry.Value);
         if (!Key.TryCreate(entry.Key, out var key, out var wrong))
         {
             diagnostics.Refuse(entry.Offset, wrong, ReadDiagnostics.NameOf(bucket, entry.Key.Span));
             yield break;
         }
-        var whole = new Row(bucket, key, value.Bytes, entry.ExpiresAt)
+        var whole = new FileRow(bucket, key, value.Bytes, entry.ExpiresAt)
         {
             Line = entry.Offset,
             Database = entry.Database,
             Type = value.Type,
         };
-        Row? last = null;
-        foreach (var row in whole.With(value.Members, Row.UsualBytes))
+        FileRow? last = null;
+        foreach (var row in whole.With(value.Members, FileRow.UsualBytes))
         {
             if (last is not null) yield return last;
             last = row with { Sibling = (last?.Sibling ?? 0) + 1 };

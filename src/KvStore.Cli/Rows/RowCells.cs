@@ -39,7 +39,7 @@ internal sealed partial class RowCells
         set => _texts[(int)column] = value;
     }
 
-    public static RowCells Of(Row row, bool forSpreadsheet)
+    public static RowCells Of(FileRow row, bool forSpreadsheet)
     {
         var bucket = (row.Bucket ?? BucketName.Default).Value;
         var cells = new RowCells
@@ -60,13 +60,13 @@ internal sealed partial class RowCells
     /// <param name="line">The row's position in the file.</param>
     /// <param name="now">The base time for TTLs, in Unix milliseconds.</param>
     /// <exception cref="BadRowException">The cells do not form a valid row.</exception>
-    public Row ToRow(long line, long now)
+    public FileRow ToRow(long line, long now)
     {
         var isGone = IsDump && Word(Column.Type) == "none";
         var (type, database) = (isGone ? ObjectType.Bytes : Type(), Database());
         if (!Key.TryCreate(Bytes(Column.Key, Column.KeyEncoding), out var key, out var wrong)) throw Refused(wrong);
         var value = type == ObjectType.Bytes ? Bytes(Column.Value, Column.ValueEncoding) : [];
-        return new Row(Bucket(database), key, value, isGone ? Expired : Expiry(now), Sibling())
+        return new FileRow(Bucket(database), key, value, isGone ? Expired : Expiry(now), Sibling())
         {
             Line = line,
             Database = database,
@@ -84,7 +84,7 @@ internal sealed partial class RowCells
     /// Encodes members as JSON, escaping semicolons where a spreadsheet could start a cell after one. JSON already escapes tabs
     /// and line breaks.
     /// </summary>
-    private static (string Text, string? Encoding) Json(Row row, bool forSpreadsheet)
+    private static (string Text, string? Encoding) Json(FileRow row, bool forSpreadsheet)
     {
         var (json, isBase64) = MembersText.Of(row.Type, row.Members);
         return (
@@ -157,7 +157,7 @@ internal sealed partial class RowCells
     {
         var named = Bucket();
         if (database is not { } number) return named;
-        var bucket = Row.BucketOf(number);
+        var bucket = FileRow.BucketOf(number);
         return named is null || named == bucket
             ? bucket
             : throw Wrong(Column.Database, $"is the bucket '{bucket}', and the row names '{named}'");

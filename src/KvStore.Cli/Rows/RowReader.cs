@@ -16,7 +16,7 @@ internal abstract class RowReader(BoundedText text) : IDisposable
     /// <param name="options">The user's format options.</param>
     /// <param name="now">The base time for TTLs, in Unix milliseconds.</param>
     /// <param name="diagnostics">Receives errors and notes.</param>
-    public static IEnumerable<Row> Read(Stream file, ReadOptions options, long now, ReadDiagnostics diagnostics) =>
+    public static IEnumerable<FileRow> Read(Stream file, InputOptions options, long now, ReadDiagnostics diagnostics) =>
         options.Format == RowFormat.Rdb || (options is { Format: null, Header: null } && RdbRows.IsRdb(file))
             ? RdbRows.Read(file, diagnostics)
             : ReadText(file, options, now, diagnostics);
@@ -27,13 +27,13 @@ internal abstract class RowReader(BoundedText text) : IDisposable
     /// <exception cref="BadRowException">It cannot be read.</exception>
     protected abstract RowCells? Next();
 
-    private static IEnumerable<Row> ReadText(Stream file, ReadOptions options, long now, ReadDiagnostics diagnostics)
+    private static IEnumerable<FileRow> ReadText(Stream file, InputOptions options, long now, ReadDiagnostics diagnostics)
     {
         using var reader = Open(file, options, diagnostics);
         while (reader?.NextRow(now, diagnostics) is { } row) yield return row;
     }
 
-    private static RowReader? Open(Stream file, ReadOptions options, ReadDiagnostics diagnostics)
+    private static RowReader? Open(Stream file, InputOptions options, ReadDiagnostics diagnostics)
     {
         try
         {
@@ -60,7 +60,7 @@ internal abstract class RowReader(BoundedText text) : IDisposable
         }
     }
 
-    private Row? NextRow(long now, ReadDiagnostics diagnostics)
+    private FileRow? NextRow(long now, ReadDiagnostics diagnostics)
     {
         while (!diagnostics.IsFull && !text.IsOverrun)
         {

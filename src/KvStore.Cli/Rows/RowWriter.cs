@@ -47,7 +47,7 @@ internal sealed class RowWriter(RowFormat format, bool isPlain, bool isStream) :
         // Each row is written at once.
     }
 
-    public void Write(IBufferWriter<byte> output, Row row)
+    public void Write(IBufferWriter<byte> output, FileRow row)
     {
         var cells = RowCells.Of(row, IsForSpreadsheet);
         HasLongCell |= IsForSpreadsheet && cells[Column.Value]!.Length > SpreadsheetText.MaxCell;

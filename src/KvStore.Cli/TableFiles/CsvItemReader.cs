@@ -7,7 +7,7 @@ namespace KvStore.Cli.TableFiles;
 /// Reads one CSV file, which has an item in each row. An invalid row is skipped and reported to the diagnostics.
 /// <para>Invariant: a value's type does not depend on other rows, so all files of a table are read alike.</para>
 /// </summary>
-internal sealed class CsvItemReader(BoundedText text, ItemConverter converter, ReadOptions options, ReadDiagnostics diagnostics)
+internal sealed class CsvItemReader(BoundedText text, ItemConverter converter, InputOptions options, ReadDiagnostics diagnostics)
 {
     private List<(string Name, AttributeType? Type)> _columns = [];
 

@@ -32,7 +32,7 @@ internal sealed record TableImportOptions(IReadOnlyList<string> Tables)
 
     /// <summary>Null if no option describes a CSV file. An import then has the same fingerprint as in earlier releases.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public ReadOptions? Csv { get; init; }
+    public InputOptions? Csv { get; init; }
 
     /// <summary>The types of attributes in CSV and plain JSON; null if none is given.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -102,7 +102,7 @@ internal sealed class TableInput
             using var text = OpenText(file, form.Encoding);
             using var bounded = new BoundedText(text);
             var entries = form.CsvStart is { } start
-                ? new CsvItemReader(bounded, converter, options.Csv ?? new ReadOptions(), diagnostics).Read(start)
+                ? new CsvItemReader(bounded, converter, options.Csv ?? new InputOptions(), diagnostics).Read(start)
                 : new JsonItemReader(text, converter, options.AllowsUnfinished, diagnostics).Read();
             foreach (var entry in entries) yield return entry;
         }

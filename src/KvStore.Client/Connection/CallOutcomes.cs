@@ -17,7 +17,7 @@ namespace KvStore.Client.Connection;
 /// not thread-safe.
 /// <para>Invariant: a session's read returns no state that is older than the session, unless all primaries agree on it.</para>
 /// </summary>
-internal sealed class CallOutcomes(RingFollower follower, LatencyWindow latencies, LocalNode localNode, IScheduler clock)
+internal sealed class CallOutcomes(RingFollower follower, LatencyWindow latencies, InProcessNode localNode, IScheduler clock)
 {
     public Outcome Of(PendingCall pending, ReplyVerdict? last) =>
         pending.Call is ReadCall read ? OfRead(pending, read, last) : new Outcome(ResultOf(pending, last));

@@ -29,7 +29,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private readonly CallIntake _intake;
 
     public ClientActor(
-        KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local, StrongBox<Ring?> ring, ClientLogin? login,
+        KvClientOptions options, IReadOnlyList<Address> contacts, InProcessNode? local, StrongBox<Ring?> ring, ClientLogin? login,
         LatestChange changedIn)
     {
         var system = Context.System;
@@ -70,7 +70,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <param name="login">Logs in on each new connection.</param>
     /// <param name="changedIn">Shared by the actors of one client.</param>
     public static Props Props(
-        KvClientOptions options, IReadOnlyList<Address> contacts, LocalNode? local = null, StrongBox<Ring?>? ring = null,
+        KvClientOptions options, IReadOnlyList<Address> contacts, InProcessNode? local = null, StrongBox<Ring?>? ring = null,
         ClientLogin? login = null, LatestChange? changedIn = null) => Akka.Actor.Props
         .Create<ClientActor>(options, contacts, local, ring ?? new StrongBox<Ring?>(), login, changedIn ?? new LatestChange())
         .WithDeploy(Deploy.Local);
@@ -99,7 +99,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         var session = NewSession(system);
         var latencies = new LatencyWindow();
         var planner = new RunPlanner(options, _follower, slow, latencies, new Random((int)(session ^ session >> 32)));
-        var outcomes = new CallOutcomes(_follower, latencies, LocalNode.Of(system), system.Scheduler);
+        var outcomes = new CallOutcomes(_follower, latencies, InProcessNode.Of(system), system.Scheduler);
         return new CallRunner(_follower, planner, outcomes, _nodes, _timer)
         {
             Session = session,

@@ -18,7 +18,7 @@ namespace KvStore.Client.Connection;
 /// <param name="silence">The time without a reply after which a connection is probed.</param>
 /// <param name="login">Logs in on each new connection.</param>
 internal sealed class ClientRoutes(
-    IActorContext context, IReadOnlyList<Address> contacts, LocalNode? local, TimeSpan silence, ClientLogin login)
+    IActorContext context, IReadOnlyList<Address> contacts, InProcessNode? local, TimeSpan silence, ClientLogin login)
 {
     private const string Coordinator = "/user/kv/coordinator";
 
@@ -132,7 +132,7 @@ internal sealed class ClientRoutes(
     private NodeRoute ToLocalNode(NodeId? node)
     {
         var client = context.Self;
-        LocalNode.Send? send = null;
+        InProcessNode.Send? send = null;
         return To(local!.Address, call: "", connections: null, (message, startBy) =>
         {
             var isForThisNode = node is null || IsLocal(node.Value);

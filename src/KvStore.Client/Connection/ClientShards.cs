@@ -15,7 +15,8 @@ namespace KvStore.Client.Connection;
 /// <param name="ring">The ring of that actor.</param>
 /// <param name="node">Completes when the node is ready.</param>
 /// <param name="start">Starts another actor, which stops with the actor system.</param>
-internal sealed class ClientShards(IActorRef first, StrongBox<Ring?> ring, Task<LocalNode.Endpoint> node, Func<IActorRef> start)
+internal sealed class ClientShards(
+    IActorRef first, StrongBox<Ring?> ring, Task<InProcessNode.Endpoint> node, Func<IActorRef> start)
 {
     private readonly Lock _gate = new();
     private IActorRef[]? _actors;

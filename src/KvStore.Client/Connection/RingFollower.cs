@@ -23,7 +23,7 @@ namespace KvStore.Client.Connection;
 /// <param name="slow">The health of the nodes.</param>
 /// <param name="timers">The timers of the client's actor.</param>
 internal sealed class RingFollower(
-    KvClientOptions options, Address contact, LocalNode? local, ClientRoutes routes, SlowNodes slow, ITimerScheduler timers)
+    KvClientOptions options, Address contact, InProcessNode? local, ClientRoutes routes, SlowNodes slow, ITimerScheduler timers)
 {
     /// <summary>One ring refresh in this many goes to the contact points, because all known members may be gone.</summary>
     private const ulong OfContacts = 3;

@@ -32,7 +32,7 @@ internal sealed class JournalReader(BucketName bucket, JournalLayout layout, Fun
     public async Task<byte[]?[]> Get(BucketKey partitionKey, params byte[][] sortKeys) =>
         GetRows.ReadReply(await send(new GetRows(partitionKey, sortKeys)));
 
-    public async Task<RowPage> Range(ReadRange request) => ReadRange.ReadReply(await send(request));
+    public async Task<RangePage> Range(ReadRange request) => ReadRange.ReadReply(await send(request));
 
     /// <summary>Returns the head of an id, and the tombstone of its last purge. Each is the default if there is none.</summary>
     public async Task<(JournalHead Head, JournalHead Tombstone)> Heads(Key id)

@@ -7,7 +7,7 @@ namespace KvStore.Client.Requests;
 /// <summary>The results of a call whose client has found no node before the call's deadline.</summary>
 internal static class NotConnectedYet
 {
-    public static string Text(IReadOnlyList<Address> contacts, LocalNode? local) => local switch
+    public static string Text(IReadOnlyList<Address> contacts, InProcessNode? local) => local switch
     {
         null => $"This client is not connected yet: no node has answered at {string.Join(", ", contacts)}. Nothing was sent. "
             + "Check that a node runs there, that the port is its remoting port, and that the cluster has this name.",

@@ -45,7 +45,7 @@ internal static class CommandRights
 
     /// <summary>Checks a parsed command and the key that routes it. Returns null if they are allowed.</summary>
     public static CommandRefusal? Refusal(
-        Rights rights, string account, BucketKey routedBy, Command command, Invocation invocation)
+        Rights rights, string account, BucketKey routedBy, ParsedCommand command, Invocation invocation)
     {
         var denial = rights.Check(Access.ToKey(Role.Read, routedBy));
         if (denial == Denial.Key && rights.Allows(Access.ToKey(Role.Write, routedBy))) denial = Denial.None;
@@ -72,7 +72,7 @@ internal static class CommandRights
     /// Checks the keys that a command names. A script needs only the read role here, so whatever passes must also go through
     /// <see cref="Restrict"/>.
     /// </summary>
-    public static Denial Check(Rights rights, BucketName bucket, Command command, Invocation invocation)
+    public static Denial Check(Rights rights, BucketName bucket, ParsedCommand command, Invocation invocation)
     {
         if (rights.IsUnrestricted) return Denial.None;
         if (rights.Commands is not null) return CheckRules(rights, bucket, command, invocation);
@@ -101,7 +101,7 @@ internal static class CommandRights
     /// A client's own <see cref="RestrictedCommand"/> would replace its rights. An invalid step might be valid for a leader of a
     /// later release. A <see cref="PatchKey"/> writes cells without the checks of their commands.
     /// </summary>
-    private static Role RoleOf(Command command) => command switch
+    private static Role RoleOf(ParsedCommand command) => command switch
     {
         RestrictedCommand or PatchKey or Transaction { HasInvalidStep: true } => Role.Admin,
         Transaction transaction => transaction.Commands.Select(step => RoleOf(step.Command)).DefaultIfEmpty(Role.Read).Max(),
@@ -124,7 +124,7 @@ internal static class CommandRights
         return arguments is null ? transaction : transaction with { Arguments = arguments };
     }
 
-    private static Denial CheckRules(Rights rights, BucketName bucket, Command command, Invocation invocation)
+    private static Denial CheckRules(Rights rights, BucketName bucket, ParsedCommand command, Invocation invocation)
     {
         var role = RoleOf(command);
         if (role == Role.Admin) return Denial.Role;
@@ -132,7 +132,7 @@ internal static class CommandRights
         var keys = command.KeysIn(invocation).ToList();
         foreach (var name in RuleCheck.NamesOf(command, invocation.Name))
         {
-            var (denial, _) = RuleCheck.Of(rights, role, bucket, invocation with { Name = name }, (KeyRange.All, keys));
+            var (denial, _) = RuleCheck.Of(rights, role, bucket, invocation with { Name = name }, (KeyPositions.All, keys));
             if (denial != Denial.None) return denial;
         }
         return Denial.None;

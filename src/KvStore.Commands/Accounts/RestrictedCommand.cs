@@ -17,7 +17,7 @@ internal sealed record RestrictedCommand(Rights Rights, MultiKeyCommand Inner, I
     /// <summary>A pattern has no control characters.</summary>
     private const char Separator = '\n';
 
-    internal static readonly CommandDefinition[] All = [CommandDefinition.Internal(Name, -5, KeyRange.None, Parse)];
+    internal static readonly CommandTableEntry[] All = [CommandTableEntry.Internal(Name, -5, KeyPositions.None, Parse)];
 
     public override IReadOnlyList<ReadOnlyMemory<byte>> Keys => Inner.Keys;
 

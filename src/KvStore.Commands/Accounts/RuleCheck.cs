@@ -20,7 +20,7 @@ internal static class RuleCheck
     /// <summary>Returns the denial of the selector that came closest, and the key that it lacks. Does not allocate.</summary>
     public static (Denial Denial, ReadOnlyMemory<byte> Key) Of(
         Rights rights, Role role, BucketName bucket, Invocation invocation,
-        (KeyRange Range, IReadOnlyList<ReadOnlyMemory<byte>> Among) keys)
+        (KeyPositions Range, IReadOnlyList<ReadOnlyMemory<byte>> Among) keys)
     {
         var arguments = invocation.Arguments;
         var access = Access.InBucket(role, bucket).As(invocation.Name, arguments.Count > 0 ? arguments[0].Span : default);
@@ -54,7 +54,7 @@ internal static class RuleCheck
     }
 
     /// <summary>Returns the Redis commands that an account needs for a command from a script or from another port.</summary>
-    public static string[] NamesOf(Command command, string name) => name switch
+    public static string[] NamesOf(ParsedCommand command, string name) => name switch
     {
         WriteIf.Name => [command.MayStoreValue ? "SET" : "DEL"],
         // Only the leader knows the key's type.
@@ -71,7 +71,7 @@ internal static class RuleCheck
     };
 
     private static int IndexOfDenied(
-        Rights selector, Invocation invocation, KeyRange range, IReadOnlyList<ReadOnlyMemory<byte>> among)
+        Rights selector, Invocation invocation, KeyPositions range, IReadOnlyList<ReadOnlyMemory<byte>> among)
     {
         var (arguments, last) = (invocation.Arguments, range.LastOf(among.Count));
         if (range.First > last) return -1;

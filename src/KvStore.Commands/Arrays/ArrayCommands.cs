@@ -14,7 +14,7 @@ internal static class ArrayCommands
 
     private static readonly CommandGroup Group = new("array", ObjectType.Array);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Define("ARSET", -4, Stores | Fast | Available, "Sets consecutive elements of an array.", SetRun),
         Define("ARMSET", -4, Stores | Fast | Available, "Sets elements by index.", SetEach),
@@ -38,7 +38,7 @@ internal static class ArrayCommands
         Define("ARINFO", -2, Reads, "Describes an array. Its numbers of slices are 0.", Describe),
     ];
 
-    private static CommandDefinition Define(
+    private static CommandTableEntry Define(
         string name, int arity, CommandFlags flags, string summary, Func<Arguments, OnArray> parse) =>
         Group.OnObject(name, arity, flags, summary, arguments =>
         {

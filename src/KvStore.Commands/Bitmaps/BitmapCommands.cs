@@ -9,14 +9,14 @@ internal static class BitmapCommands
 {
     private static readonly CommandGroup Bitmaps = new("bitmap", ObjectType.Bytes);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Bitmaps.OnKey("GETBIT", 3, Reads | Fast, "Returns the bit at an offset.", GetBit),
         Bitmaps.OnKey("SETBIT", 4, Stores | NeedsMajority,
             "Sets or clears the bit at an offset and returns the previous bit.", SetBit),
         Bitmaps.OnKey("BITCOUNT", -2, Reads, "Counts the set bits. [start end [BYTE, BIT]]", Count),
         Bitmaps.OnKey("BITPOS", -3, Reads, "Finds the first set or clear bit. [start [end [BYTE, BIT]]]", Position),
-        Bitmaps.OnKeys("BITOP", -4, new KeyRange(2, -1, 1), Stores | NeedsMajority,
+        Bitmaps.OnKeys("BITOP", -4, new KeyPositions(2, -1, 1), Stores | NeedsMajority,
             "Stores the AND, OR, XOR, NOT, DIFF, DIFF1, ANDOR or ONE of strings.", Combine),
         Bitmaps.OnKey("BITFIELD", -2, Stores | Available,
             "Reads and changes integers of any width at any bit offset. [GET] [SET] [INCRBY] [OVERFLOW]",

@@ -16,7 +16,7 @@ namespace KvStore.Commands.Copies;
 /// <param name="copies">The copies.</param>
 /// <param name="isLarge">Whether a reply is too large to share its transaction with others.</param>
 internal sealed class CopyEvaluation(
-    IReadOnlyList<(Command Command, Invocation Invocation)> commands, KeyCopies copies, Func<Reply, bool> isLarge)
+    IReadOnlyList<(ParsedCommand Command, Invocation Invocation)> commands, KeyCopies copies, Func<Reply, bool> isLarge)
 {
     /// <summary>Beyond these, finished commands do not wait for the rest.</summary>
     private const int MaxSharedRounds = 8, MaxSharedSteps = 1_000_000, MaxSharedBytes = 1024 * 1024;

@@ -16,10 +16,10 @@ internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
 
     private const string Name = "KV.FETCH";
 
-    internal static readonly CommandDefinition[] All =
+    internal static readonly CommandTableEntry[] All =
     [
-        CommandDefinition.Internal(
-            Name, -2, KeyRange.One, arguments => new FetchKey(arguments.Count > 1 ? PageRequest.Parse(arguments[1]) : null)),
+        CommandTableEntry.Internal(
+            Name, -2, KeyPositions.One, arguments => new FetchKey(arguments.Count > 1 ? PageRequest.Parse(arguments[1]) : null)),
     ];
 
     public override AccessMode Access => AccessMode.Reads;
@@ -40,7 +40,7 @@ internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
         fields.Count((int)current.Type);
         fields.Bytes(current.Bytes.Span);
         if (current.Members is not { } members) return Decision.Only(new Reply.Bytes(fields.Written));
-        var selection = new PageSelection(members, fields, at.Work ?? new WorkBudget());
+        var selection = new CopyPageWriter(members, fields, at.Work ?? new WorkBudget());
         fields.Count(members.Bytes);
         fields.Count(members.Cells.LatestExpiry);
         foreach (var root in PageAddress.TreesOf(members.Type).Select(selection.RootAt))

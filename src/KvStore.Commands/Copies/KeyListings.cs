@@ -62,16 +62,16 @@ internal sealed class KeyListings(Func<ReadOnlyMemory<byte>, ScanPosition> posit
     }
 
     /// <summary>Counts a key toward the limits, and returns its entry for <see cref="Add"/>.</summary>
-    public ListedKey Count(ReadOnlyMemory<byte> key)
+    public ScannedKey Count(ReadOnlyMemory<byte> key)
     {
         _keys++;
         _nameBytes += key.Length;
         // The key may be part of a large message.
-        return new ListedKey(positionOf(key), key.ToArray());
+        return new ScannedKey(positionOf(key), key.ToArray());
     }
 
     /// <summary>Adds the result of a wanted listing, in any order.</summary>
-    public void Add(ListingRequest request, IEnumerable<ListedKey> keys, ScanPosition? next)
+    public void Add(ListingRequest request, IEnumerable<ScannedKey> keys, ScanPosition? next)
     {
         _wanted.Remove(request);
         _ranges.Add(new ListedRange(request, [.. keys.OrderBy(static key => key.Position)], next));

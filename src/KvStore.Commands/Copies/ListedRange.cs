@@ -6,18 +6,18 @@ namespace KvStore.Commands.Copies;
 /// <param name="Request">The listing.</param>
 /// <param name="Keys">The keys, ordered by position.</param>
 /// <param name="Next">The position after the range; null at the end of the bucket.</param>
-internal sealed record ListedRange(ListingRequest Request, ListedKey[] Keys, ScanPosition? Next)
+internal sealed record ListedRange(ListingRequest Request, ScannedKey[] Keys, ScanPosition? Next)
 {
     public bool Contains(ScanPosition position) => Request.From <= position && (Next is not { } end || position < end);
 
     /// <summary>Returns about <paramref name="count"/> keys from a position in the range, and the position after them.</summary>
-    public (ArraySegment<ListedKey> Keys, ScanPosition? Next) Page(ScanPosition from, int count)
+    public (ArraySegment<ScannedKey> Keys, ScanPosition? Next) Page(ScanPosition from, int count)
     {
         var start = IndexOf(from);
         var end = start + Math.Min(count, Keys.Length - start);
         // A cursor cannot point between keys that share a position.
         while (end < Keys.Length && Keys[end].Position == Keys[end - 1].Position) end++;
-        return (new ArraySegment<ListedKey>(Keys, start, end - start), end < Keys.Length ? Keys[end].Position : Next);
+        return (new ArraySegment<ScannedKey>(Keys, start, end - start), end < Keys.Length ? Keys[end].Position : Next);
     }
 
     /// <summary>Returns the index of the first key at or after a position.</summary>
@@ -35,4 +35,4 @@ internal sealed record ListedRange(ListingRequest Request, ListedKey[] Keys, Sca
     }
 }
 
-internal readonly record struct ListedKey(ScanPosition Position, ReadOnlyMemory<byte> Name);
+internal readonly record struct ScannedKey(ScanPosition Position, ReadOnlyMemory<byte> Name);

@@ -12,8 +12,8 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
 {
     public const string Name = "KV.PATCH";
 
-    internal static readonly CommandDefinition[] All =
-        [CommandDefinition.Internal(Name, -3, KeyRange.One, arguments => new PatchKey(arguments[0], arguments[1]))];
+    internal static readonly CommandTableEntry[] All =
+        [CommandTableEntry.Internal(Name, -3, KeyPositions.One, arguments => new PatchKey(arguments[0], arguments[1]))];
 
     private static readonly Reply.Error Damaged = new("ERR", "the change is damaged; nothing was changed");
 
@@ -36,7 +36,7 @@ internal sealed record PatchKey(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> E
     /// Whether a transaction only repeats the result of a <see cref="CopyEvaluation"/>. The patches of MOVE and COPY name an
     /// event, and those of an evaluation do not.
     /// </summary>
-    public static bool AreAllOfEvaluation(Command command) =>
+    public static bool AreAllOfEvaluation(ParsedCommand command) =>
         command is Transaction part
         && part.Commands.All(step => step.Command is PatchKey && step.Invocation.Arguments.Count == 2);
 

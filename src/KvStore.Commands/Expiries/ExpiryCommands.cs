@@ -8,7 +8,7 @@ internal static class ExpiryCommands
 {
     private static readonly CommandGroup Generic = new("generic", type: null);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Generic.OnKey("EXPIRE", -3, Stores | Fast | Available, "Sets the time to live in seconds.",
             arguments => Expire(arguments, ExpiryUnit.Seconds)),

@@ -9,7 +9,7 @@ internal static class GeoCommands
 {
     private static readonly CommandGroup Indexes = new("geo", ObjectType.SortedSet);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Indexes.OnObject("GEOADD", -5, Stores | Available, "Adds members or updates their positions. [NX, XX] [CH]", Add)
             with { MajorityOptions = new("NX, XX", SortedAdd.DependsOnScores) },
@@ -21,7 +21,7 @@ internal static class GeoCommands
         Indexes.OnObject("GEOSEARCH", -7, Reads | Many,
             "Returns the members in a circle or a box. [ASC, DESC] [COUNT [ANY]] [WITHCOORD] [WITHDIST] [WITHHASH]",
             arguments => set => GeoSearch.Show(set, GeoQuery.OfSearch(arguments, set, stores: false))),
-        Indexes.OnObjects("GEOSEARCHSTORE", -8, KeyRange.Two, Stores | NeedsMajority,
+        Indexes.OnObjects("GEOSEARCHSTORE", -8, KeyPositions.Two, Stores | NeedsMajority,
             "Stores the result of GEOSEARCH. [STOREDIST]",
             arguments => Search(arguments[1], set => GeoQuery.OfSearch(arguments, set, stores: true))),
         Radius("GEORADIUS", -6, byMember: false, "Same as GEOSEARCH with FROMLONLAT and BYRADIUS. [STORE] [STOREDIST]"),
@@ -32,8 +32,8 @@ internal static class GeoCommands
             arguments => set => GeoSearch.Show(set, GeoQuery.OfRadius(arguments, set, byMember: true, mayStore: false))),
     ];
 
-    private static CommandDefinition Radius(string name, int arity, bool byMember, string summary) => Indexes.OnObjects(
-        name, arity, KeyRange.One, Stores | Many | Available, summary,
+    private static CommandTableEntry Radius(string name, int arity, bool byMember, string summary) => Indexes.OnObjects(
+        name, arity, KeyPositions.One, Stores | Many | Available, summary,
         arguments => Search(arguments[0], set => GeoQuery.OfRadius(arguments, set, byMember, mayStore: true)),
         GeoQuery.KeysOfRadius(byMember)) with
     {

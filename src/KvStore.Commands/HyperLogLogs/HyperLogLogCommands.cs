@@ -9,13 +9,14 @@ internal static class HyperLogLogCommands
 {
     private static readonly CommandGroup Sketches = new("hyperloglog", ObjectType.Bytes);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Sketches.OnKey("PFADD", -2, Stores | Fast | NeedsMajority,
             "Adds elements to a HyperLogLog and returns whether it changed.", Add),
-        Sketches.OnKeys("PFCOUNT", -2, KeyRange.All, Reads,
+        Sketches.OnKeys("PFCOUNT", -2, KeyPositions.All, Reads,
             "Estimates the number of distinct elements in one HyperLogLog or in the union of several.", Count),
-        Sketches.OnKeys("PFMERGE", -2, KeyRange.All, Stores | NeedsMajority, "Merges HyperLogLogs into the first one.", Merge),
+        Sketches.OnKeys(
+            "PFMERGE", -2, KeyPositions.All, Stores | NeedsMajority, "Merges HyperLogLogs into the first one.", Merge),
     ];
 
     private static OnKey Add(Arguments arguments) => (current, at) =>

@@ -13,15 +13,15 @@ internal static class AnyTypeCommands
 {
     private static readonly CommandGroup Generic = new("generic", type: null);
 
-    private static readonly KeyRange Second = new(2, 2, 1);
+    private static readonly KeyPositions Second = new(2, 2, 1);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
-        Generic.OnObjects("SORT", -2, KeyRange.One, Stores | Many | UsesColocatedKeys | Available,
+        Generic.OnObjects("SORT", -2, KeyPositions.One, Stores | Many | UsesColocatedKeys | Available,
             "Sorts a list, set or sorted set. [BY] [GET] [LIMIT] [DESC] [ALPHA] [STORE]",
             arguments => Sort.Parse(arguments, mayStore: true), Sort.KeysOf)
             with { MajorityOptions = new("STORE", arguments => Sort.KeysOf(arguments.All).Count > 1) },
-        Generic.OnObjects("SORT_RO", -2, KeyRange.One, Reads | Many | UsesColocatedKeys, "Like SORT, without STORE.",
+        Generic.OnObjects("SORT_RO", -2, KeyPositions.One, Reads | Many | UsesColocatedKeys, "Like SORT, without STORE.",
             arguments => Sort.Parse(arguments, mayStore: false)),
         Generic.OnKey("DUMP", 2, Reads | Many | NeedsMembers, "Serializes the value in Redis's format, for RESTORE.",
             _ => (current, at) => Decision.Only(current.Exists ? new Reply.Bytes(Payload.Write(current, at)) : Reply.None))

@@ -20,25 +20,25 @@ internal static class KeyCommands
     private static readonly KeyCommand Exists = Generic.CommandOf(
         Reads, (current, _) => Decision.Only(current.Exists ? Reply.One : Reply.Zero));
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
-        Generic.Define("DEL", -2, KeyRange.All, Removes | Available, "Deletes keys and returns how many existed.",
+        Generic.Define("DEL", -2, KeyPositions.All, Removes | Available, "Deletes keys and returns how many existed.",
             arguments => arguments.Count == 1 ? Delete : Sum(arguments.Name, arguments)) with { Tips = SumOfShards },
-        Generic.Define("UNLINK", -2, KeyRange.All, Removes | Fast | Available, "Same as DEL.",
+        Generic.Define("UNLINK", -2, KeyPositions.All, Removes | Fast | Available, "Same as DEL.",
             arguments => arguments.Count == 1 ? Delete : Sum(arguments.Name, arguments)) with { Tips = SumOfShards },
-        Generic.Define("EXISTS", -2, KeyRange.All, Reads | Fast,
+        Generic.Define("EXISTS", -2, KeyPositions.All, Reads | Fast,
             "Counts the given keys that exist. A repeated key counts each time.",
             arguments => arguments.Count == 1 ? Exists : Sum(arguments.Name, arguments)) with { Tips = SumOfShards },
-        Generic.Define("TOUCH", -2, KeyRange.All, Reads | Fast, "Like EXISTS, but counts as a use of the keys.",
+        Generic.Define("TOUCH", -2, KeyPositions.All, Reads | Fast, "Like EXISTS, but counts as a use of the keys.",
             arguments => arguments.Count == 1 ? Exists : Sum(arguments.Name, arguments)) with { Tips = SumOfShards },
-        Generic.OnKeys("RENAME", 3, KeyRange.Two, Stores | NeedsMajority, "Moves the value and its expiry to another key.",
+        Generic.OnKeys("RENAME", 3, KeyPositions.Two, Stores | NeedsMajority, "Moves the value and its expiry to another key.",
             arguments => Rename(arguments[0], arguments[1], ifAbsent: false)),
-        Generic.OnKeys("RENAMENX", 3, KeyRange.Two, Stores | Fast | NeedsMajority,
+        Generic.OnKeys("RENAMENX", 3, KeyPositions.Two, Stores | Fast | NeedsMajority,
             "Like RENAME, but only if the destination does not exist.",
             arguments => Rename(arguments[0], arguments[1], ifAbsent: true)),
-        Generic.OnKeys("COPY", -3, KeyRange.Two, Stores | NeedsMajority,
+        Generic.OnKeys("COPY", -3, KeyPositions.Two, Stores | NeedsMajority,
             "Copies the value and its expiry to another key. [DB] [REPLACE]", Copy),
-        Generic.OnKeys("MOVE", 3, KeyRange.One, Stores | NeedsMajority,
+        Generic.OnKeys("MOVE", 3, KeyPositions.One, Stores | NeedsMajority,
             "Moves the key to another database, unless it exists there.", Copy),
         KeyTransfer.Reader,
     ];

@@ -15,23 +15,24 @@ internal sealed class BlockingPop
 
     private static readonly CommandGroup Lists = new("list", ObjectType.List), Sets = new("sorted-set", ObjectType.SortedSet);
     private static readonly ReadOnlyMemory<byte> One = "1"u8.ToArray();
-    private static readonly KeyRange AllButLast = new(1, -2, 1);
+    private static readonly KeyPositions AllButLast = new(1, -2, 1);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Define(Lists, "BLPOP", -3, AllButLast, Removes | NeedsMajority,
             "Like LPOP on the first non-empty list, but waits for an element."),
         Define(Lists, "BRPOP", -3, AllButLast, Removes | NeedsMajority,
             "Like RPOP on the first non-empty list, but waits for an element."),
-        Define(Lists, "BLMPOP", -5, KeyRange.None, Removes | Many | NeedsMajority,
+        Define(Lists, "BLMPOP", -5, KeyPositions.None, Removes | Many | NeedsMajority,
             "Like LMPOP, but waits for an element. [COUNT]"),
-        Define(Lists, "BLMOVE", 6, KeyRange.Two, Stores | NeedsMajority, "Like LMOVE, but waits for an element."),
-        Define(Lists, "BRPOPLPUSH", 4, KeyRange.Two, Stores | NeedsMajority, "Like RPOPLPUSH, but waits for an element."),
+        Define(Lists, "BLMOVE", 6, KeyPositions.Two, Stores | NeedsMajority, "Like LMOVE, but waits for an element."),
+        Define(Lists, "BRPOPLPUSH", 4, KeyPositions.Two, Stores | NeedsMajority, "Like RPOPLPUSH, but waits for an element."),
         Define(Sets, "BZPOPMIN", -3, AllButLast, Removes | Fast | NeedsMajority,
             "Like ZPOPMIN on the first non-empty set, but waits for one."),
         Define(Sets, "BZPOPMAX", -3, AllButLast, Removes | Fast | NeedsMajority,
             "Like ZPOPMAX on the first non-empty set, but waits for one."),
-        Define(Sets, "BZMPOP", -5, KeyRange.None, Removes | Many | NeedsMajority, "Like ZMPOP, but waits for a member. [COUNT]"),
+        Define(
+            Sets, "BZMPOP", -5, KeyPositions.None, Removes | Many | NeedsMajority, "Like ZMPOP, but waits for a member. [COUNT]"),
     ];
 
     /// <param name="invocation">A command that <see cref="CommandTable.TryParse"/> accepts.</param>
@@ -74,8 +75,8 @@ internal sealed class BlockingPop
 
     private static bool HasCount(string name) => name is "BLMPOP" or "BZMPOP";
 
-    private static CommandDefinition Define(
-        CommandGroup group, string name, int arity, KeyRange keys, CommandFlags flags, string summary) =>
+    private static CommandTableEntry Define(
+        CommandGroup group, string name, int arity, KeyPositions keys, CommandFlags flags, string summary) =>
         group.OnKeys(name, arity, keys, flags, summary, Parse, HasCount(name) ? CountedKeys : null) with { Summary = summary };
 
     private static IReadOnlyList<ReadOnlyMemory<byte>> CountedKeys(IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>

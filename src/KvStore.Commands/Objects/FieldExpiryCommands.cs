@@ -18,7 +18,7 @@ internal static class FieldExpiryCommands
 
     private static readonly CommandGroup Hashes = new("hash", ObjectType.Hash);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Setter("HEXPIRE", "Sets the time to live of fields, in seconds.", Seconds, isRelative: true),
         Setter("HPEXPIRE", "Sets the time to live of fields, in milliseconds.", Milliseconds, isRelative: true),
@@ -45,7 +45,7 @@ internal static class FieldExpiryCommands
     /// <summary>Returns the command that replies with the milliseconds until a field expires, or -1 if none will.</summary>
     public static Invocation NextExpiryOf(ReadOnlyMemory<byte> key) => new(NextExpiry, [key]);
 
-    private static CommandDefinition Setter(string name, string summary, int unit, bool isRelative) =>
+    private static CommandTableEntry Setter(string name, string summary, int unit, bool isRelative) =>
         Hashes.OnObject(name, -6, Stores | Fast | Available, $"{summary} [NX | XX | GT | LT]", arguments => hash =>
         {
             var (given, start) = (arguments.Integer(1), isRelative ? hash.At.Now : 0);
@@ -63,7 +63,7 @@ internal static class FieldExpiryCommands
             });
         });
 
-    private static CommandDefinition Getter(string name, string summary, int unit, bool isRelative) =>
+    private static CommandTableEntry Getter(string name, string summary, int unit, bool isRelative) =>
         Hashes.OnObject(name, -5, Reads | Fast, summary, arguments => hash => ForEach(hash, Fields(arguments), field =>
             field.ExpiresAt == 0 ? NoExpiry : (Math.Max(0, field.ExpiresAt - (isRelative ? hash.At.Now : 0)) + unit - 1) / unit))
             with { Tips = isRelative ? CommandTips.Varies : "" };

@@ -11,7 +11,7 @@ internal static class HashCommands
 
     private static readonly byte[] Zero = [(byte)'0'];
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Hashes.OnObject("HSET", -4, Stores | Fast | Available, "Sets fields and returns how many are new.",
             arguments => Set(arguments, MemberReplies.Of)),
@@ -38,7 +38,7 @@ internal static class HashCommands
                 new Reply.Marked(ReplyMark.Pairs, MemberReplies.Interleaved(hash.All(), MemberReplies.Value, hash.Count)))
             with { Tips = CommandTips.OrderVaries },
         Hashes.OnObject("HINCRBY", 4, Stores | Fast | NeedsMajority, "Increments a field by an integer.", Add),
-        Hashes.OnObjects("HINCRBYFLOAT", 4, KeyRange.One, Stores | Fast | NeedsMajority,
+        Hashes.OnObjects("HINCRBYFLOAT", 4, KeyPositions.One, Stores | Fast | NeedsMajority,
             "Increments a field by a floating-point number.",
             AddFraction),
         Hashes.OnObject("HRANDFIELD", -2, Reads | ManyIfCounted, "Returns random fields. [count [WITHVALUES]]",

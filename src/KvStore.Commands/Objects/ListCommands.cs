@@ -12,7 +12,7 @@ internal static class ListCommands
 
     private static readonly CommandGroup Lists = new("list", ObjectType.List);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Lists.OnObject("LPUSH", -3, Stores | Fast | Available, "Adds elements at the head and returns the new length.",
             arguments => Push(arguments, atEnd: false, creates: true)),
@@ -36,10 +36,10 @@ internal static class ListCommands
         Lists.OnObject("LINSERT", 5, Stores | Available, "Inserts an element before or after another one.", Insert),
         Lists.OnObject("LREM", 4, Removes | Available, "Removes elements equal to the given one.", Remove),
         Lists.OnObject("LPOS", -3, Reads | Many, "Returns the index of an element. [RANK] [COUNT] [MAXLEN]", Positions),
-        Lists.OnObjects("LMOVE", 5, KeyRange.Two, Stores | NeedsMajority,
+        Lists.OnObjects("LMOVE", 5, KeyPositions.Two, Stores | NeedsMajority,
             "Moves an element from either end of one list to either end of another.",
             arguments => Move(arguments, arguments.Either(2, "RIGHT", "LEFT"), arguments.Either(3, "RIGHT", "LEFT"))),
-        Lists.OnObjects("RPOPLPUSH", 3, KeyRange.Two, Stores | NeedsMajority, "Same as LMOVE with RIGHT LEFT.",
+        Lists.OnObjects("RPOPLPUSH", 3, KeyPositions.Two, Stores | NeedsMajority, "Same as LMOVE with RIGHT LEFT.",
             arguments => Move(arguments, fromEnd: true, toEnd: false)),
         Lists.Counted("LMPOP", -4, before: 0, Removes | Many | NeedsMajority,
             "Pops elements from the first non-empty list. [COUNT]",

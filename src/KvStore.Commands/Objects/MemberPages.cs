@@ -24,11 +24,11 @@ internal static class MemberPages
     /// API and the .NET client use it.
     /// <para><c>KV.EXPORT key count [after-name]</c> returns everything that is stored; see <see cref="ExportPage"/>.</para>
     /// </summary>
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
-        CommandDefinition.Internal("KV.MEMBERS", -3, KeyRange.One,
+        CommandTableEntry.Internal("KV.MEMBERS", -3, KeyPositions.One,
             arguments => Generic.CommandOf(CommandFlags.Reads | CommandFlags.NeedsMembers, Raw(arguments))),
-        CommandDefinition.Internal(ExportPage.Command, -3, KeyRange.One,
+        CommandTableEntry.Internal(ExportPage.Command, -3, KeyPositions.One,
             arguments => Generic.CommandOf(CommandFlags.Reads | CommandFlags.NeedsMembers, Export(arguments))),
     ];
 

@@ -8,7 +8,7 @@ internal static class SetCommands
 {
     private static readonly CommandGroup Sets = new("set", ObjectType.Set);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Sets.OnObject("SADD", -3, Stores | Fast | Available, "Adds members and returns how many are new.", Add),
         Sets.OnObject("SREM", -3, Removes | Fast | Available,
@@ -25,18 +25,18 @@ internal static class SetCommands
             arguments => SharedCommands.Random(arguments)) with { Tips = CommandTips.Varies },
         Sets.OnObject("SSCAN", -3, Reads | Many, "Returns one page of members. [MATCH] [COUNT]",
             arguments => MemberPages.Scan(arguments, second: null)) with { Tips = CommandTips.Varies },
-        Sets.OnObjects("SMOVE", 4, KeyRange.Two, Stores | Fast | NeedsMajority, "Moves a member to another set.", Move),
-        Sets.OnObjects("SINTER", -2, KeyRange.All, Reads | Many, "Returns the members that are in every set.",
+        Sets.OnObjects("SMOVE", 4, KeyPositions.Two, Stores | Fast | NeedsMajority, "Moves a member to another set.", Move),
+        Sets.OnObjects("SINTER", -2, KeyPositions.All, Reads | Many, "Returns the members that are in every set.",
             arguments => Show(arguments, SetAlgebra.Intersection)) with { Tips = CommandTips.OrderVaries },
-        Sets.OnObjects("SUNION", -2, KeyRange.All, Reads | Many, "Returns the members that are in any of the sets.",
+        Sets.OnObjects("SUNION", -2, KeyPositions.All, Reads | Many, "Returns the members that are in any of the sets.",
             arguments => Show(arguments, SetAlgebra.Union)) with { Tips = CommandTips.OrderVaries },
-        Sets.OnObjects("SDIFF", -2, KeyRange.All, Reads | Many, "Returns the members that are only in the first set.",
+        Sets.OnObjects("SDIFF", -2, KeyPositions.All, Reads | Many, "Returns the members that are only in the first set.",
             arguments => Show(arguments, SetAlgebra.Difference)) with { Tips = CommandTips.OrderVaries },
-        Sets.OnObjects("SINTERSTORE", -3, KeyRange.All, Stores | NeedsMajority, "Stores the result of SINTER.",
+        Sets.OnObjects("SINTERSTORE", -3, KeyPositions.All, Stores | NeedsMajority, "Stores the result of SINTER.",
             arguments => Store(arguments, SetAlgebra.Intersection)),
-        Sets.OnObjects("SUNIONSTORE", -3, KeyRange.All, Stores | NeedsMajority, "Stores the result of SUNION.",
+        Sets.OnObjects("SUNIONSTORE", -3, KeyPositions.All, Stores | NeedsMajority, "Stores the result of SUNION.",
             arguments => Store(arguments, SetAlgebra.Union)),
-        Sets.OnObjects("SDIFFSTORE", -3, KeyRange.All, Stores | NeedsMajority, "Stores the result of SDIFF.",
+        Sets.OnObjects("SDIFFSTORE", -3, KeyPositions.All, Stores | NeedsMajority, "Stores the result of SDIFF.",
             arguments => Store(arguments, SetAlgebra.Difference)),
         Sets.Counted("SINTERCARD", -3, before: 0, Reads, "Counts the members that are in every set. [LIMIT]", CountCommon),
     ];

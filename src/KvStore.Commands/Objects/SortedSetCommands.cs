@@ -10,7 +10,7 @@ internal static class SortedSetCommands
 {
     private static readonly CommandGroup Sets = new("sorted-set", ObjectType.SortedSet);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Sets.OnObject("ZADD", -4, Stores | Fast | Available,
             "Adds members or updates their scores. [NX, XX] [GT, LT] [CH] [INCR]",
@@ -44,7 +44,7 @@ internal static class SortedSetCommands
             arguments => Show(arguments, By.Name, backwards: false)),
         Sets.OnObject("ZREVRANGEBYLEX", -4, Reads | Many, "Same as ZRANGE with BYLEX REV.",
             arguments => Show(arguments, By.Name, backwards: true)),
-        Sets.OnObjects("ZRANGESTORE", -5, KeyRange.Two, Stores | NeedsMajority, "Stores the result of ZRANGE.", Store),
+        Sets.OnObjects("ZRANGESTORE", -5, KeyPositions.Two, Stores | NeedsMajority, "Stores the result of ZRANGE.", Store),
         Sets.OnObject("ZREMRANGEBYRANK", 4, Removes | NeedsMajority, "Removes the members in a rank range.",
             arguments => Remove(arguments, By.Rank)),
         Sets.OnObject(

@@ -89,7 +89,7 @@ internal sealed class ScriptCalls(
                 .As(invocation.Name, words.Count > 1 ? words[1].Span : default));
     }
 
-    private Denial DenialOf(Command command, Invocation invocation) =>
+    private Denial DenialOf(ParsedCommand command, Invocation invocation) =>
         at.Rights is { } rights ? CommandRights.Check(rights, BucketName.Default, command, invocation) : Denial.None;
 
     private Denial DenialOf(string command, ReadOnlyMemory<byte> channel) =>
@@ -141,7 +141,7 @@ internal sealed class ScriptCalls(
         _ => Wrong("Unknown Redis command called from script"),
     };
 
-    private static bool Reads(Command command) => command switch
+    private static bool Reads(ParsedCommand command) => command switch
     {
         ScatterCommand scatter => CommandTable.TryParse(scatter.Parts.First(), out var part, out _) && Reads(part),
         _ => command.IsRead,

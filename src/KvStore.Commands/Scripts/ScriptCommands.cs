@@ -8,15 +8,15 @@ internal static class ScriptCommands
 {
     public static readonly Reply.Error MayWrite = new("ERR", "Can not execute a script with write flag using *_ro command.");
 
-    internal static readonly CommandDefinition[] All =
+    internal static readonly CommandTableEntry[] All =
     [
-        CommandDefinition.Internal("EVAL", -3, KeyRange.None,
+        CommandTableEntry.Internal("EVAL", -3, KeyPositions.None,
             arguments => Parse(arguments, isLibrary: false, onlyReads: false)),
-        CommandDefinition.Internal("EVAL_RO", -3, KeyRange.None,
+        CommandTableEntry.Internal("EVAL_RO", -3, KeyPositions.None,
             arguments => Parse(arguments, isLibrary: false, onlyReads: true)),
-        CommandDefinition.Internal("FCALL", -4, KeyRange.None,
+        CommandTableEntry.Internal("FCALL", -4, KeyPositions.None,
             arguments => Parse(arguments, isLibrary: true, onlyReads: false)),
-        CommandDefinition.Internal("FCALL_RO", -4, KeyRange.None,
+        CommandTableEntry.Internal("FCALL_RO", -4, KeyPositions.None,
             arguments => Parse(arguments, isLibrary: true, onlyReads: true)),
     ];
 

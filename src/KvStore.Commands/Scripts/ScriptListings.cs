@@ -56,7 +56,7 @@ internal sealed class ScriptListings(KeyListings listings, KeyCopies copies)
 
     /// <summary>Returns the listed and the written keys that exist at this point of the script.</summary>
     private Reply.List Current(
-        IEnumerable<ListedKey> listed, IEnumerable<ReadOnlyMemory<byte>> written, KeyFilter filter, KeyValues keys,
+        IEnumerable<ScannedKey> listed, IEnumerable<ReadOnlyMemory<byte>> written, KeyFilter filter, KeyValues keys,
         CommandContext at)
     {
         var unwritten = listed.Select(static key => key.Name).Where(key => !_written.Contains(key));

@@ -9,9 +9,9 @@ internal static class StreamCommands
 {
     private static readonly CommandGroup Streams = new("stream", ObjectType.Stream);
 
-    private static readonly KeyRange Second = new(2, 2, 1);
+    private static readonly KeyPositions Second = new(2, 2, 1);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Streams.OnObject("XADD", -5, Stores | Fast | Available,
             "Appends an entry to a stream, and trims it like XTRIM. [NOMKSTREAM] [IDMP|IDMPAUTO]",
@@ -34,7 +34,7 @@ internal static class StreamCommands
         Streams.OnObject("XCFGSET", -2, Stores | Fast | NeedsMajority,
             "Sets how long and how many IDs of XADD IDMP are remembered.",
             IdempotentAdds.Configure),
-        Streams.OnObjects("XIDMPRECORD", 5, KeyRange.One, Stores | Fast | NeedsMajority,
+        Streams.OnObjects("XIDMPRECORD", 5, KeyPositions.One, Stores | Fast | NeedsMajority,
             "Remembers an existing entry for XADD IDMP.",
             IdempotentAdds.Record),
         Streams.OnObject("XSETID", -3, Stores | Fast | NeedsMajority, "Sets a stream's last ID. [ENTRIESADDED] [MAXDELETEDID]",
@@ -45,10 +45,10 @@ internal static class StreamCommands
             arguments => EntryCommands.Range(arguments, backwards: false)),
         Streams.OnObject("XREVRANGE", -4, Reads | Many, "Like XRANGE, in descending order.",
             arguments => EntryCommands.Range(arguments, backwards: true)),
-        Streams.OnObjects("XREAD", -4, KeyRange.None, Reads | Many,
+        Streams.OnObjects("XREAD", -4, KeyPositions.None, Reads | Many,
             "Returns the entries after an ID. [COUNT] [BLOCK]",
             ReadCommands.Read, StreamRead.KeysOf("XREAD")),
-        Streams.OnObjects("XREADGROUP", -7, KeyRange.None, Stores | Many | NeedsMajority,
+        Streams.OnObjects("XREADGROUP", -7, KeyPositions.None, Stores | Many | NeedsMajority,
             "Delivers new or pending entries to a consumer of a group. [COUNT] [BLOCK] [CLAIM] [NOACK]",
             ReadCommands.Read, StreamRead.KeysOf("XREADGROUP")),
         Streams.OnObjects("XGROUP", -2, Second, Stores | NeedsMajority,
@@ -64,8 +64,8 @@ internal static class StreamCommands
             "Finds idle pending entries and claims them. [COUNT] [JUSTID]",
             PendingCommands.AutoClaim) with { Tips = CommandTips.Varies },
         Streams.OnObjects("XINFO", -2, Second, Reads | Many, "Describes a stream: STREAM [FULL], GROUPS and CONSUMERS.",
-            InfoCommand.Parse) with { Subcommands = InfoCommand.Subcommands },
-        CommandDefinition.Internal(StreamRead.LastIdCommand, 2, KeyRange.One, _ => Streams.CommandOf(
+            StreamInfoCommand.Parse) with { Subcommands = StreamInfoCommand.Subcommands },
+        CommandTableEntry.Internal(StreamRead.LastIdCommand, 2, KeyPositions.One, _ => Streams.CommandOf(
             Reads | NeedsMembers,
             static (current, at) =>
                 Decision.Only(StreamReplies.Of(new StreamDraft(new ObjectDraft(current, ObjectType.Stream, at)).Header.LastId)))),

@@ -8,7 +8,7 @@ internal static class ConditionalCommands
 {
     private static readonly CommandGroup Values = new("string", ObjectType.Bytes), AnyType = new("string", type: null);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Values.OnKey("DIGEST", 2, Reads | Fast, "Returns the hash of the value, for IFDEQ and IFDNE.", _ => Digest),
         AnyType.OnKey("DELEX", -2, Removes | Fast | Available,
@@ -18,7 +18,7 @@ internal static class ConditionalCommands
             "Increments within bounds, and changes the expiry. [BYINT, BYFLOAT] [LBOUND] [UBOUND] [SATURATE] [ENX]",
             arguments => new BoundedIncrement(arguments).Run)
             with { MajorityOptions = MajorityOptions.From(1, "BYFLOAT", "LBOUND", "UBOUND") },
-        AnyType.OnKeys("MSETEX", -4, KeyRange.None, Stores | Available,
+        AnyType.OnKeys("MSETEX", -4, KeyPositions.None, Stores | Available,
             "Sets several values atomically, with one expiry. [NX, XX]",
             SetAll, KeysOfPairs) with
         {
@@ -53,7 +53,7 @@ internal static class ConditionalCommands
 
     private static ReadOnlyMemory<byte>[] KeysOfPairs(IReadOnlyList<ReadOnlyMemory<byte>> arguments) =>
         ArgumentParser.TryInteger(arguments[0], out var count) && count > 0 && count <= (arguments.Count - 1) / 2
-            ? [.. new KeyRange(2, 2 * (int)count, 2).Of(arguments)]
+            ? [.. new KeyPositions(2, 2 * (int)count, 2).Of(arguments)]
             : [];
 
     private static bool HasConditionAfterPairs(Arguments arguments) =>

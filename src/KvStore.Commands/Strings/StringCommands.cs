@@ -16,20 +16,20 @@ internal static class StringCommands
 
     public static readonly KeyCommand Get = Values.CommandOf(Reads, (current, _) => Decision.Only(Reply.Of(current)));
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
-        Values.Define("GET", 2, KeyRange.One, Reads | Fast, "Returns the value, or the latest sibling if there are several.",
+        Values.Define("GET", 2, KeyPositions.One, Reads | Fast, "Returns the value, or the latest sibling if there are several.",
             _ => Get),
         Values.OnKey("STRLEN", 2, Reads | Fast, "Returns the length of the value in bytes.",
             _ => (current, _) => Decision.Only(MemberReplies.Of(current.Bytes.Length))),
         AnyType.OnKey("TYPE", 2, Reads | Fast, "Returns string, hash, list, set, zset, stream or none.",
             _ => (current, _) => Decision.Only(new Reply.Status(current.Exists ? current.Type.Name() : "none"))),
-        AnyType.Define("SET", -3, KeyRange.One, Stores | Available,
+        AnyType.Define("SET", -3, KeyPositions.One, Stores | Available,
             "Sets the value. With NX, XX, IFEQ, IFNE, IFDEQ, IFDNE, GET or KEEPTTL it is eventual outside strong buckets.",
             Set.Parse) with { InEventual = RedisCompatibility.Exact, MajorityOptions = Set.Conditions },
-        AnyType.Define("SETEX", 4, KeyRange.One, Stores | Available, "Sets the value with a time to live in seconds.",
+        AnyType.Define("SETEX", 4, KeyPositions.One, Stores | Available, "Sets the value with a time to live in seconds.",
             arguments => SetFor(arguments, ExpiryUnit.Seconds)) with { InEventual = RedisCompatibility.Exact },
-        AnyType.Define("PSETEX", 4, KeyRange.One, Stores | Available, "Sets the value with a time to live in milliseconds.",
+        AnyType.Define("PSETEX", 4, KeyPositions.One, Stores | Available, "Sets the value with a time to live in milliseconds.",
             arguments => SetFor(arguments, ExpiryUnit.Milliseconds)) with { InEventual = RedisCompatibility.Exact },
         AnyType.OnKey("SETNX", 3, Stores | Fast | NeedsMajority,
             "Sets the value unless the key exists.", arguments => (current, _) =>
@@ -39,7 +39,7 @@ internal static class StringCommands
         Values.OnKey("GETDEL", 2, Removes | Fast | NeedsMajority, "Returns the value and deletes the key.",
             _ => (current, _) =>
                 new Decision(current.Exists || current.HasHiddenValue ? Change.Deletion : null, Reply.Of(current))),
-        Values.Define("GETEX", -2, KeyRange.One, Stores | Fast | Available, "Returns the value and changes its expiry.",
+        Values.Define("GETEX", -2, KeyPositions.One, Stores | Fast | Available, "Returns the value and changes its expiry.",
             arguments => arguments.Count == 1 ? Get : Values.CommandOf(Stores, GetAndExpire(arguments))),
         Values.OnKey("APPEND", 3, Stores | Fast | NeedsMajority, "Appends to the value and returns the new length.", Append),
         Values.OnKey("INCR", 2, Stores | Fast | Available, "Increments by one.", _ => Add(1)),
@@ -50,18 +50,18 @@ internal static class StringCommands
             Add(arguments.Integer(1) is > long.MinValue and var amount
                 ? -amount
                 : throw new RefusedException("decrement would overflow"))),
-        Values.Define("MGET", -2, KeyRange.All, Reads | Fast,
+        Values.Define("MGET", -2, KeyPositions.All, Reads | Fast,
             $"Returns several values. Fails if they exceed {CommandLimits.MaxGathered / (1024 * 1024)} MiB in total.",
             GetEach) with { Tips = CommandTips.MultiShard },
-        AnyType.Define("MSET", -3, KeyRange.Pairs, Stores | Available,
+        AnyType.Define("MSET", -3, KeyPositions.Pairs, Stores | Available,
             "Sets several values: atomically if the keys are colocated, otherwise independently.", SetEach)
             with { InStrong = RedisCompatibility.Eventual, Tips = $"{CommandTips.MultiShard} {CommandTips.AllSucceeded}" },
-        AnyType.OnKeys("MSETNX", -3, KeyRange.Pairs, Stores | NeedsMajority,
+        AnyType.OnKeys("MSETNX", -3, KeyPositions.Pairs, Stores | NeedsMajority,
             "Sets several values if none of the keys exists.", SetAllIfAbsent),
         .. ConditionalCommands.All,
-        CommandDefinition.Internal("KV.PUT", 5, KeyRange.One, arguments => WriteVersion(arguments, arguments[1])),
-        CommandDefinition.Internal("KV.DEL", 4, KeyRange.One, arguments => WriteVersion(arguments, value: null)),
-        CommandDefinition.Internal(WriteIf.Name, -4, KeyRange.One, WriteIf.Parse),
+        CommandTableEntry.Internal("KV.PUT", 5, KeyPositions.One, arguments => WriteVersion(arguments, arguments[1])),
+        CommandTableEntry.Internal("KV.DEL", 4, KeyPositions.One, arguments => WriteVersion(arguments, value: null)),
+        CommandTableEntry.Internal(WriteIf.Name, -4, KeyPositions.One, WriteIf.Parse),
     ];
 
     private static Set SetFor(Arguments arguments, ExpiryUnit unit) =>

@@ -10,14 +10,14 @@ internal static class SubstringCommands
 {
     private static readonly CommandGroup Values = new("string", ObjectType.Bytes);
 
-    public static readonly CommandDefinition[] All =
+    public static readonly CommandTableEntry[] All =
     [
         Values.OnKey("GETRANGE", 4, Reads, "Returns the bytes between two offsets.", GetRange),
         Values.OnKey("SUBSTR", 4, Reads, "Same as GETRANGE.", GetRange),
         Values.OnKey("SETRANGE", 4, Stores | NeedsMajority,
             "Overwrites bytes starting at an offset and returns the new length.", SetRange),
         Values.OnKey("INCRBYFLOAT", 3, Stores | Fast | NeedsMajority, "Increments by a floating-point number.", AddFraction),
-        Values.OnObjects("LCS", -3, KeyRange.Two, Reads,
+        Values.OnObjects("LCS", -3, KeyPositions.Two, Reads,
             "Finds the longest common subsequence of two values. [LEN, IDX] [MINMATCHLEN] [WITHMATCHLEN]",
             CommonSubsequence.Parse),
     ];

@@ -18,7 +18,7 @@ internal sealed record KeyTransfer(
     /// <summary><c>KV.CONTENT key</c>: replies with the change of a <see cref="PatchKey"/> that recreates it, or nil.</summary>
     private const string Content = "KV.CONTENT";
 
-    internal static readonly CommandDefinition Reader = new CommandGroup("", type: null).OnKey(
+    internal static readonly CommandTableEntry Reader = new CommandGroup("", type: null).OnKey(
         Content, 2, CommandFlags.Reads | CommandFlags.NeedsMembers | CommandFlags.Internal, "", _ => Read);
 
     /// <summary>The equivalent command if both databases are the same. For MOVE, it has the same error.</summary>

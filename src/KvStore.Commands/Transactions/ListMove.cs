@@ -12,7 +12,7 @@ internal sealed record ListMove(ReadOnlyMemory<byte> Source, ReadOnlyMemory<byte
     /// </summary>
     internal const string Condition = "KV.EXPECTLIST";
 
-    internal static readonly CommandDefinition[] All =
+    internal static readonly CommandTableEntry[] All =
     [
         new CommandGroup("", ObjectType.List).OnObject(Condition, -2, CommandFlags.Reads | CommandFlags.Internal, "", Expect),
     ];

@@ -7,7 +7,8 @@ internal sealed record ReadMark : KeyCommand
 {
     internal const string Name = "KV.MARK";
 
-    internal static readonly CommandDefinition[] All = [CommandDefinition.Internal(Name, 2, KeyRange.One, _ => new ReadMark())];
+    internal static readonly CommandTableEntry[] All =
+        [CommandTableEntry.Internal(Name, 2, KeyPositions.One, _ => new ReadMark())];
 
     public override AccessMode Access => AccessMode.Reads;
 

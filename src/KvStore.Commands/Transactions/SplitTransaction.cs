@@ -16,7 +16,7 @@ internal sealed class SplitTransaction
     /// <param name="commands">The commands, each null if it is invalid. They or the watched keys name at least one key.</param>
     /// <param name="partitionOf">Returns the partition of a key.</param>
     public SplitTransaction(
-        IEnumerable<WatchedKey> watched, IReadOnlyList<(Invocation Invocation, Command? Command)> commands,
+        IEnumerable<WatchedKey> watched, IReadOnlyList<(Invocation Invocation, ParsedCommand? Command)> commands,
         Func<ReadOnlyMemory<byte>, PartitionId> partitionOf)
     {
         _partitionOf = partitionOf;

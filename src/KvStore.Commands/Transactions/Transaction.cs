@@ -18,13 +18,13 @@ internal sealed record Transaction : MultiKeyCommand
 
     public const string Name = "KV.EXEC";
 
-    internal static readonly CommandDefinition[] All = [CommandDefinition.Internal(Name, -2, KeyRange.None, Parse)];
+    internal static readonly CommandTableEntry[] All = [CommandTableEntry.Internal(Name, -2, KeyPositions.None, Parse)];
 
     private static readonly Reply.Error TooMuchWork = new(
         "ERR", $"the commands together make values of more than {MaxPut} bytes; nothing was changed. Send fewer at a time.");
 
     private readonly List<WatchedKey> _watched = [];
-    private readonly List<(Invocation Invocation, Command? Command, Reply.Error? Wrong)> _steps = [];
+    private readonly List<(Invocation Invocation, ParsedCommand? Command, Reply.Error? Wrong)> _steps = [];
     private readonly List<ReadOnlyMemory<byte>> _keys = [];
 
     private Transaction()
@@ -36,7 +36,7 @@ internal sealed record Transaction : MultiKeyCommand
     public override bool MayStoreValue => _steps.Exists(step => step.Command is { MayStoreValue: true });
 
     /// <summary>The valid commands, with their invocations.</summary>
-    public IEnumerable<(Invocation Invocation, Command Command)> Commands =>
+    public IEnumerable<(Invocation Invocation, ParsedCommand Command)> Commands =>
         _steps.Where(step => step.Command is not null).Select(step => (step.Invocation, step.Command!));
 
     public bool HasInvalidStep => _steps.Exists(step => step.Command is null);

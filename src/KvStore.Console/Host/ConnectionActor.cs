@@ -29,7 +29,7 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
     private readonly byte[] _welcome;
     private readonly string? _refusal;
     private readonly byte[] _input = new byte[ConsoleCodec.MaxFromClient + sizeof(uint)];
-    private readonly Outbox _outbox;
+    private readonly FrameQueue _outbox;
     private int _filled;
     private Task<(IConsoleSession? Session, string Refusal)>? _login;
     private IConsoleSession? _session;
@@ -43,7 +43,7 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
         Socket client, HostSettings settings, ImmutableList<CommandPaletteHandler> palettes, byte[] welcome, string? refusal)
     {
         (_client, _settings, _palettes, _welcome, _refusal) = (client, settings, palettes, welcome, refusal);
-        _outbox = new Outbox(settings.Limits.PendingBytes);
+        _outbox = new FrameQueue(settings.Limits.PendingBytes);
         Receive<Received>(received => OnReceived(received.Bytes));
         Receive<LoginChecked>(done => OnLoginChecked(done.Session, done.Refusal));
         Receive<SessionChanged>(_ => OnSessionChanged());

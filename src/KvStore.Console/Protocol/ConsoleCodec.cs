@@ -77,14 +77,14 @@ internal static class ConsoleCodec
         if (length == 0 || length > (uint)longest)
             throw new ConsoleProtocolException($"a frame of {length} bytes, where 1 to {longest} are possible");
         if (bytes.Length - LengthSize < length) return false;
-        var body = new FrameReader(bytes.Slice(LengthSize, (int)length));
+        var body = new FrameBodyReader(bytes.Slice(LengthSize, (int)length));
         message = Read(ref body);
         body.MustBeAtEnd();
         consumed = LengthSize + (int)length;
         return true;
     }
 
-    private static ConsoleMessage Read(ref FrameReader body) => (FrameKind)body.Byte() switch
+    private static ConsoleMessage Read(ref FrameBodyReader body) => (FrameKind)body.Byte() switch
     {
         FrameKind.Hello => new ConsoleMessage.Hello(body.Byte(), body.Text()),
         FrameKind.Welcome => new ConsoleMessage.Welcome(body.Byte(), body.Text(), body.List(ReadPalette)),
@@ -100,23 +100,23 @@ internal static class ConsoleCodec
     private static void WritePalette(FrameWriter body, PaletteInfo palette) =>
         body.Text(palette.Name).List(palette.Commands, WriteCommand);
 
-    private static PaletteInfo ReadPalette(ref FrameReader body) => new(body.Text(), body.List(ReadCommand));
+    private static PaletteInfo ReadPalette(ref FrameBodyReader body) => new(body.Text(), body.List(ReadCommand));
 
     private static void WriteCommand(FrameWriter body, CommandInfo command) =>
         body.Text(command.Name).Text(command.Description).List(command.Arguments, WriteArgument);
 
-    private static CommandInfo ReadCommand(ref FrameReader body) => new(body.Text(), body.Text(), body.List(ReadArgument));
+    private static CommandInfo ReadCommand(ref FrameBodyReader body) => new(body.Text(), body.Text(), body.List(ReadArgument));
 
     private static void WriteArgument(FrameWriter body, ArgumentInfo argument) => body
         .Text(argument.Name).Text(argument.Description).List(argument.Switches, WriteText)
         .Flag(argument.IsMandatory).Flag(argument.AllowsMultiple).Text(argument.Default).List(argument.Suggestions, WriteText);
 
-    private static ArgumentInfo ReadArgument(ref FrameReader body) => new(
+    private static ArgumentInfo ReadArgument(ref FrameBodyReader body) => new(
         body.Text(), body.Text(), body.List(ReadText), body.Flag(), body.Flag(), body.Text(), body.List(ReadText));
 
     private static void WriteText(FrameWriter body, string text) => body.Text(text);
 
-    private static string ReadText(ref FrameReader body) => body.Text();
+    private static string ReadText(ref FrameBodyReader body) => body.Text();
 
     private enum FrameKind : byte
     {

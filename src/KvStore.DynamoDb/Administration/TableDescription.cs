@@ -22,7 +22,7 @@ internal static class TableDescription
         var (settings, (items, bytes)) = (table.Settings, sizeOf(null));
         var attributes = table.AttributeDefinitions.Intersect(SchemaReader.KeyAttributes(table))
             .Select(attribute => Object(("AttributeName", attribute.Name), ("AttributeType", $"{attribute.Type}")));
-        var stream = table.Stream is null ? default(StreamId?) : StreamId.Of(table);
+        var stream = table.Stream is null ? default(TableStreamId?) : TableStreamId.Of(table);
         var status = table is { Status: TableStatus.Active, Stream.Status: StreamStatus.Enabling }
             ? TableStatus.Updating
             : table.Status;

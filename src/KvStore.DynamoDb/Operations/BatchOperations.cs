@@ -59,7 +59,7 @@ internal sealed class BatchOperations(ITableService tables, DynamoDbMetrics metr
         json.WriteEndObject();
     }
 
-    private async Task<Reply> Get(Call call)
+    private async Task<ApiReply> Get(Call call)
     {
         var batch = BatchGetRequest.Parse(call.Json);
         foreach (var table in batch.Tables) call.Authorize(table.TableName);
@@ -74,7 +74,7 @@ internal sealed class BatchOperations(ITableService tables, DynamoDbMetrics metr
             .SelectMany(table => table.Reads, (table, read) => new Part<GetItemRequest>(table.Name, read)).ToList();
         await ReadUntilFull(parts, call.Memory);
         RequireProgress(call, parts);
-        return new Reply(json =>
+        return new ApiReply(json =>
         {
             json.WriteStartObject("Responses"u8);
             foreach (var table in parts.GroupBy(part => part.Table))
@@ -107,7 +107,7 @@ internal sealed class BatchOperations(ITableService tables, DynamoDbMetrics metr
         }
     }
 
-    private async Task<Reply> Write(Call call)
+    private async Task<ApiReply> Write(Call call)
     {
         var batch = BatchWriteRequest.Parse(call.Json);
         foreach (var table in batch.Tables) call.Authorize(table.TableName);
@@ -122,7 +122,7 @@ internal sealed class BatchOperations(ITableService tables, DynamoDbMetrics metr
         RequireProgress(call, parts);
         var collections =
             await CollectionMetrics.Of(tables, parts.Where(part => part.IsProcessed).Select(part => (part.Table, part.Request)));
-        return new Reply(json =>
+        return new ApiReply(json =>
         {
             WriteUnprocessedItems(json, parts);
             collections.WriteMember(json);

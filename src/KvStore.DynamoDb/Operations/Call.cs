@@ -12,7 +12,7 @@ namespace KvStore.DynamoDb.Operations;
 /// <param name="Role">The highest role that it needs for a table. Operations that need an admin are audited.</param>
 /// <param name="Run">Validates the request, authorizes the <see cref="Call"/> for each table, and runs it.</param>
 /// <param name="Service">The prefix of the name in that header.</param>
-internal sealed record Operation(string Name, Role Role, Func<Call, Task<Reply>> Run, string Service = "DynamoDB_20120810");
+internal sealed record Operation(string Name, Role Role, Func<Call, Task<ApiReply>> Run, string Service = "DynamoDB_20120810");
 
 /// <summary>An authenticated request.</summary>
 /// <param name="Operation">Its operation.</param>

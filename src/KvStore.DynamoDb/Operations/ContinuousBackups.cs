@@ -36,10 +36,10 @@ internal sealed class ContinuousBackups(
         return await tables.FindTable(name) ?? throw NotFound(name);
     }
 
-    private async Task<Reply> Describe(Call call) =>
+    private async Task<ApiReply> Describe(Call call) =>
         ReplyOf(await Find(call, TableShapes.NameOnly), Latest);
 
-    private async Task<Reply> Update(Call call)
+    private async Task<ApiReply> Update(Call call)
     {
         var table = await Find(call, UpdateBackupsInput);
         var (backup, enables) = (Latest, call.Json.GetProperty(Recovery).Flag("PointInTimeRecoveryEnabled") == true);
@@ -57,7 +57,7 @@ internal sealed class ContinuousBackups(
         return ReplyOf(table, backup);
     }
 
-    private Reply ReplyOf(TableDefinition table, BackupStatus? backup)
+    private ApiReply ReplyOf(TableDefinition table, BackupStatus? backup)
     {
         var (createdAt, days) = (table.CreatedAt, protection.RecoveryDaysOf(table));
         var status = backup is null && days is null ? "DISABLED" : "ENABLED";
@@ -68,7 +68,7 @@ internal sealed class ContinuousBackups(
             recovery["EarliestRestorableDateTime"] = Math.Max(first, createdAt) / 1000m;
             recovery["LatestRestorableDateTime"] = last.ToUnixTimeMilliseconds() / 1000m;
         }
-        return Reply.Of(("ContinuousBackupsDescription",
+        return ApiReply.Of(("ContinuousBackupsDescription",
             ReplyJson.Object(("ContinuousBackupsStatus", status), ("PointInTimeRecoveryDescription", recovery))));
     }
 }

@@ -22,25 +22,25 @@ internal sealed class InactiveFeatures(ITableService tables)
 
     public Operation[] All =>
     [
-        OfTable("DescribeContributorInsights", name => Reply.Of(("TableName", name), ("ContributorInsightsStatus", Disabled))),
+        OfTable("DescribeContributorInsights", name => ApiReply.Of(("TableName", name), ("ContributorInsightsStatus", Disabled))),
         OfTable(
             "DescribeKinesisStreamingDestination",
-            name => Reply.Of(("TableName", name), ("KinesisDataStreamDestinations", new JsonArray()))),
-        OfNode("GetResourcePolicy", _ => Reply.Of(new ErrorReply(
+            name => ApiReply.Of(("TableName", name), ("KinesisDataStreamDestinations", new JsonArray()))),
+        OfNode("GetResourcePolicy", _ => ApiReply.Of(new ErrorReply(
             "com.amazonaws.dynamodb.v20120810#PolicyNotFoundException", "Resource-based policy not found"))),
-        OfNode("DescribeLimits", _ => Reply.Of([.. Quotas.Select(quota => (quota, (JsonNode?)ApiLimits.CapacityUnits))])),
-        OfNode("DescribeEndpoints", call => Reply.Of(("Endpoints", new JsonArray(
+        OfNode("DescribeLimits", _ => ApiReply.Of([.. Quotas.Select(quota => (quota, (JsonNode?)ApiLimits.CapacityUnits))])),
+        OfNode("DescribeEndpoints", call => ApiReply.Of(("Endpoints", new JsonArray(
             ReplyJson.Object(("Address", call.Host), ("CachePeriodInMinutes", EndpointCacheMinutes)))))),
         EmptyList("ListBackups", "BackupSummaries"), EmptyList("ListContributorInsights", "ContributorInsightsSummaries"),
         EmptyList("ListExports", "ExportSummaries"), EmptyList("ListGlobalTables", "GlobalTables"),
         EmptyList("ListImports", "ImportSummaryList"),
     ];
 
-    private static Operation OfNode(string name, Func<Call, Reply> reply) =>
+    private static Operation OfNode(string name, Func<Call, ApiReply> reply) =>
         new(name, Role.Read, call => Task.FromResult(reply(call)));
 
-    private static Operation EmptyList(string name, string member) => OfNode(name, _ => Reply.Of((member, new JsonArray())));
+    private static Operation EmptyList(string name, string member) => OfNode(name, _ => ApiReply.Of((member, new JsonArray())));
 
-    private Operation OfTable(string name, Func<string, Reply> reply) =>
+    private Operation OfTable(string name, Func<string, ApiReply> reply) =>
         new(name, Role.Read, async call => reply((await TableOperations.Find(tables, call, TableShapes.NameOnly)).Name));
 }

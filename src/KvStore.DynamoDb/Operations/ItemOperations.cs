@@ -20,14 +20,14 @@ internal sealed class ItemOperations(ITableService tables)
         new("Scan", Role.Read, call => Read(call, ScanRequest.Parse(call.Json), tables.Scan)),
     ];
 
-    private static async Task<Reply> Read<T>(Call call, T request, Func<T, Task<(Page, ConsumedCapacity?)>> read)
+    private static async Task<ApiReply> Read<T>(Call call, T request, Func<T, Task<(Page, ConsumedCapacity?)>> read)
         where T : PagedRequest
     {
         call.Authorize(request.TableName);
         await call.Memory.ReserveItems(CallMemory.ItemsOfScan);
         var (page, capacity) = await read(request);
         var table = GivenName(call, request.Capacity);
-        return new Reply(json =>
+        return new ApiReply(json =>
         {
             json.WriteNumber("Count"u8, page.Count);
             json.WriteNumber("ScannedCount"u8, page.ScannedCount);
@@ -48,30 +48,30 @@ internal sealed class ItemOperations(ITableService tables)
         capacity.WriteJson(json, table, detail);
     }
 
-    private async Task<Reply> Get(Call call)
+    private async Task<ApiReply> Get(Call call)
     {
         var request = GetItemRequest.Parse(call.Json);
         call.Authorize(request.TableName);
         await call.Memory.ReserveItems(1);
         var (item, capacity) = await tables.GetItem(request);
         var table = GivenName(call, request.Capacity);
-        return new Reply(json =>
+        return new ApiReply(json =>
         {
             json.WriteItem("Item"u8, item);
             WriteCapacity(json, capacity, table, request.Capacity);
         });
     }
 
-    private async Task<Reply> Write(Call call, ItemWrite request)
+    private async Task<ApiReply> Write(Call call, ItemWrite request)
     {
         call.Authorize(request.TableName);
         if (request.ReturnValues != ReturnValues.None || request.ReturnsItemOnFailure) await call.Memory.ReserveItems(1);
         var (result, _) = await tables.WriteItem(request, call.Invocation);
-        if (result.Error is { } error) return Reply.Of(ErrorReply.Of(error));
+        if (result.Error is { } error) return ApiReply.Of(ErrorReply.Of(error));
         ItemCollection[] collections =
             request.ReturnsCollectionMetrics ? await tables.EstimateCollections(request.TableName, [request.Item]) : [];
         var table = GivenName(call, request.Capacity);
-        return new Reply(json =>
+        return new ApiReply(json =>
         {
             if (result.Attributes is { Size: > 0 }) json.WriteItem("Attributes"u8, result.Attributes);
             WriteCapacity(json, result.Capacity, table, request.Capacity);

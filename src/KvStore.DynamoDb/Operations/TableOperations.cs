@@ -41,26 +41,26 @@ internal sealed class TableOperations(ITableService tables, EchoedProtection pro
     private static TableException NotFound(string name) =>
         new(new TableError(ErrorType.ResourceNotFound, $"Requested resource not found: Table: {name} not found"));
 
-    private Reply WithoutItems(TableDefinition table) =>
-        Reply.Of(("TableDescription", protection.Describe(table, TableDescription.Of(table, _ => (0, 0)))));
+    private ApiReply WithoutItems(TableDefinition table) =>
+        ApiReply.Of(("TableDescription", protection.Describe(table, TableDescription.Of(table, _ => (0, 0)))));
 
-    private async Task<Reply> Create(Call call)
+    private async Task<ApiReply> Create(Call call)
     {
         var table = protection.WithEncryption(CreateTableRequest.Parse(call.Json), call.Json);
         call.Authorize(table.Name);
         return WithoutItems(protection.WarnOfEncryption(await tables.CreateTable(table, call.Invocation)));
     }
 
-    private async Task<Reply> Update(Call call)
+    private async Task<ApiReply> Update(Call call)
     {
         var request = new UpdateTableRequest(call.Json);
         var table = await tables.UpdateTable(
             call.Authorize(request.Name), old => protection.WithEncryption(request.Apply(old), call.Json), call.Invocation)
             ?? throw NotFound(request.Name);
-        return Reply.Of(("TableDescription", await Counted(protection.WarnOfEncryption(table))));
+        return ApiReply.Of(("TableDescription", await Counted(protection.WarnOfEncryption(table))));
     }
 
-    private async Task<Reply> Delete(Call call)
+    private async Task<ApiReply> Delete(Call call)
     {
         var name = call.Authorize(TableShapes.Validate(TableShapes.NameOnly, call.Json));
         var deleted = await tables.DeleteTable(name, table =>
@@ -72,8 +72,8 @@ internal sealed class TableOperations(ITableService tables, EchoedProtection pro
         return WithoutItems((deleted ?? throw NotFound(name)) with { Status = TableStatus.Deleting });
     }
 
-    private async Task<Reply> Describe(Call call) =>
-        Reply.Of(("Table", await Counted(await Find(tables, call, TableShapes.NameOnly))));
+    private async Task<ApiReply> Describe(Call call) =>
+        ApiReply.Of(("Table", await Counted(await Find(tables, call, TableShapes.NameOnly))));
 
     private async Task<JsonObject> Counted(TableDefinition table)
     {
@@ -82,7 +82,7 @@ internal sealed class TableOperations(ITableService tables, EchoedProtection pro
     }
 
     /// <summary>Omits the tables that the account may not read, and does not reveal one as the last evaluated name.</summary>
-    private async Task<Reply> List(Call call)
+    private async Task<ApiReply> List(Call call)
     {
         ListInput.Validate(call.Json);
         var (limit, after) = ((int)(call.Json.Integer("Limit") ?? ApiLimits.ListedTables), call.Json.Text(Start));
@@ -93,12 +93,12 @@ internal sealed class TableOperations(ITableService tables, EchoedProtection pro
             found.AddRange(names.Where(call.IsAllowed));
             if (hasMore) after = names[^1];
         }
-        return Reply.Of(
+        return ApiReply.Of(
             ("TableNames", ReplyJson.List(found.Take(limit).Select(name => (JsonNode)name))),
             ("LastEvaluatedTableName", found.Count > limit ? found[limit - 1] : null));
     }
 
-    private async Task<Reply> UpdateTimeToLive(Call call)
+    private async Task<ApiReply> UpdateTimeToLive(Call call)
     {
         var name = call.Authorize(TableShapes.Validate(ExpiryInput, call.Json));
         var given = call.Json.GetProperty(Expiry);
@@ -112,13 +112,13 @@ internal sealed class TableOperations(ITableService tables, EchoedProtection pro
                 ? throw TableException.Validation($"TimeToLive is already {(isEnabled ? "enabled" : "disabled")}")
                 : table with { TimeToLiveAttribute = isEnabled ? attribute : null };
         }, call.Invocation) ?? throw NotFound(name);
-        return Reply.Of((Expiry, ReplyJson.Object(("Enabled", isEnabled), ("AttributeName", attribute))));
+        return ApiReply.Of((Expiry, ReplyJson.Object(("Enabled", isEnabled), ("AttributeName", attribute))));
     }
 
-    private async Task<Reply> DescribeTimeToLive(Call call)
+    private async Task<ApiReply> DescribeTimeToLive(Call call)
     {
         var attribute = (await Find(tables, call, TableShapes.NameOnly)).TimeToLiveAttribute;
-        return Reply.Of(("TimeToLiveDescription", ReplyJson.Object(
+        return ApiReply.Of(("TimeToLiveDescription", ReplyJson.Object(
             ("TimeToLiveStatus", attribute is null ? "DISABLED" : "ENABLED"), ("AttributeName", attribute))));
     }
 }

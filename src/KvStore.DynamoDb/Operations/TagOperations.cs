@@ -39,28 +39,29 @@ internal sealed class TagOperations(ITableService tables)
     private static TableException NotFound(Call call) => new(new TableError(
         ErrorType.ResourceNotFound, $"Requested resource not found: ResourceArn: {call.Json.Text(Arn)} not found"));
 
-    private async Task<Reply> Tag(Call call)
+    private async Task<ApiReply> Tag(Call call)
     {
         var (name, tags) = (TableOf(call, TagInput), TagRequests.Read(call.Json));
         if (tags.Count == 0) throw TableException.Validation("Atleast one Tag needs to be provided as Input.");
         _ = await tables.UpdateTable(name, table => TagRequests.Add(table, tags), call.Invocation) ?? throw NotFound(call);
-        return Reply.Empty;
+        return ApiReply.Empty;
     }
 
-    private async Task<Reply> Untag(Call call)
+    private async Task<ApiReply> Untag(Call call)
     {
         var (name, keys) = (TableOf(call, UntagInput), call.Json.Elements("TagKeys").Select(key => key.GetString()).ToHashSet());
         if (keys.Count == 0) throw TableException.Validation("Atleast one Tag Key needs to be provided as Input.");
         var changed = await tables.UpdateTable(
             name, table => table with { Tags = table.Tags.Where(tag => !keys.Contains(tag.Key)).ToDictionary() },
             call.Invocation);
-        return changed is null ? throw NotFound(call) : Reply.Empty;
+        return changed is null ? throw NotFound(call) : ApiReply.Empty;
     }
 
-    private async Task<Reply> List(Call call)
+    private async Task<ApiReply> List(Call call)
     {
         var table = await tables.FindTable(TableOf(call, ListInput)) ?? throw NotFound(call);
         var tags = table.Tags.OrderBy(tag => tag.Key, StringComparer.Ordinal);
-        return Reply.Of(("Tags", ReplyJson.List(tags.Select(tag => ReplyJson.Object(("Key", tag.Key), ("Value", tag.Value))))));
+        return ApiReply.Of(
+            ("Tags", ReplyJson.List(tags.Select(tag => ReplyJson.Object(("Key", tag.Key), ("Value", tag.Value))))));
     }
 }

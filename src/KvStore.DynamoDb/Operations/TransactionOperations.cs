@@ -22,27 +22,27 @@ internal sealed class TransactionOperations(ITableService tables)
             .SelectMany(action => kinds.Select(kind => action.Member(kind)?.Text("TableName"))).OfType<string>(),
     ];
 
-    private async Task<Reply> Write(Call call, TransactWriteRequest request)
+    private async Task<ApiReply> Write(Call call, TransactWriteRequest request)
     {
         foreach (var action in request.Actions) call.Authorize(action.TableName);
         var names = GivenNames(call, "ConditionCheck", "Put", "Delete", "Update");
         await call.Memory.ReserveItems(request.Actions.Count(action => action.ReturnsItemOnFailure));
         var capacities = await tables.WriteItems(request.Actions, call.TransactionToken);
         var collections = await CollectionMetrics.Of(tables, names.Zip(request.Actions));
-        return new Reply(json =>
+        return new ApiReply(json =>
         {
             json.WriteCapacities(names.Zip(capacities), request.Capacity);
             collections.WriteMember(json);
         });
     }
 
-    private async Task<Reply> Get(Call call, TransactGetRequest request)
+    private async Task<ApiReply> Get(Call call, TransactGetRequest request)
     {
         foreach (var read in request.Reads) call.Authorize(read.TableName);
         var names = GivenNames(call, "Get");
         await call.Memory.ReserveItems(names.Count);
         var found = await tables.GetItems(request.Reads);
-        return new Reply(json =>
+        return new ApiReply(json =>
         {
             json.WriteStartArray("Responses"u8);
             foreach (var (item, _) in found)

@@ -13,7 +13,7 @@ internal static class ReplyWriter
 
     /// <summary>Returns the body, which must be written before this thread encodes another.</summary>
     /// <exception cref="Tables.Errors.TableException">The node has no memory for it.</exception>
-    public static ReplyBody Encode(Reply reply, CallMemory memory, bool isRead)
+    public static ReplyBody Encode(ApiReply reply, CallMemory memory, bool isRead)
     {
         var body = new ReplyBody(memory, isRead);
         using (var json = new Utf8JsonWriter(body, ItemJson.WriterOptions))

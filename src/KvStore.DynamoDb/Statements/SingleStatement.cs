@@ -24,7 +24,7 @@ internal sealed class SingleStatement(ITableService tables)
         capacity.WriteJson(json, statement.TableName, statement.Capacity);
     }
 
-    private Task<Reply> Execute(Call call)
+    private Task<ApiReply> Execute(Call call)
     {
         var request = ExecuteStatementRequest.Parse(call.Json);
         call.Authorize(request.Statement);
@@ -33,23 +33,23 @@ internal sealed class SingleStatement(ITableService tables)
             : Write(call, (WriteStatement)request.Statement);
     }
 
-    private async Task<Reply> Write(Call call, WriteStatement statement)
+    private async Task<ApiReply> Write(Call call, WriteStatement statement)
     {
         if (statement.MayReturnItem) await call.Memory.ReserveItems(1);
         var result = await _runner.Write(call, statement);
-        if (result.Error is { } error) return Reply.Of(ErrorReply.Of(error));
-        return new Reply(json =>
+        if (result.Error is { } error) return ApiReply.Of(ErrorReply.Of(error));
+        return new ApiReply(json =>
         {
             json.WriteItems("Items", result.Attributes is { Size: > 0 } returned ? [returned] : []);
             WriteCapacity(json, result.Capacity, statement);
         });
     }
 
-    private async Task<Reply> Select(ExecuteStatementRequest request, SelectStatement select, CallMemory memory)
+    private async Task<ApiReply> Select(ExecuteStatementRequest request, SelectStatement select, CallMemory memory)
     {
         await memory.ReserveItems(CallMemory.ItemsOfScan);
         var (rows, lastKey, capacity) = await _runner.Run(select, Plan, read => read());
-        return new Reply(json =>
+        return new ApiReply(json =>
         {
             json.WriteItems("Items", rows);
             if (lastKey is not null) json.WriteString("NextToken"u8, request.Source.TokenAfter(lastKey));

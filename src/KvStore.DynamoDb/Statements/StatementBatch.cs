@@ -52,7 +52,7 @@ internal sealed class StatementBatch(ITableService tables)
         }
     }
 
-    private async Task<Reply> Execute(Call call)
+    private async Task<ApiReply> Execute(Call call)
     {
         var batch = BatchStatementsRequest.Parse(call.Json);
         foreach (var statement in batch.Statements) call.Authorize(statement);
@@ -61,7 +61,7 @@ internal sealed class StatementBatch(ITableService tables)
             batch.Statements.Count(statement => statement is not WriteStatement { MayReturnItem: false }));
         var outcomes = await Task.WhenAll(batch.Parts.Select(part =>
             part.Statement is { } statement ? Run(call, statement) : Task.FromResult(new Outcome(null, Error: part.Error))));
-        return new Reply(json =>
+        return new ApiReply(json =>
         {
             json.WriteStartArray("Responses"u8);
             foreach (var outcome in outcomes) WriteResponse(json, outcome);

@@ -15,7 +15,7 @@ namespace KvStore.DynamoDb.Statements;
 internal sealed class StatementRunner(ITableService tables)
 {
     /// <summary>Runs a write. An error that depends on the stored item is in the result.</summary>
-    public Task<WriteResult> Write(Call call, WriteStatement statement) => Run(statement, statement.Plan, async request =>
+    public Task<ItemWriteResult> Write(Call call, WriteStatement statement) => Run(statement, statement.Plan, async request =>
     {
         var (result, _) = await tables.WriteItem(request, call.Invocation);
         return result.Error is { } error ? result with { Error = statement.Translate(error) } : result;

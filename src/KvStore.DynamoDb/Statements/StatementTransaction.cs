@@ -17,7 +17,7 @@ internal sealed class StatementTransaction(ITableService tables)
 
     public Operation Operation => new(Name, Role.Write, Execute);
 
-    private Task<Reply> Execute(Call call)
+    private Task<ApiReply> Execute(Call call)
     {
         var request = ExecuteTransactionRequest.Parse(call.Json);
         foreach (var statement in request.Statements) call.Authorize(statement);
@@ -26,7 +26,7 @@ internal sealed class StatementTransaction(ITableService tables)
             : Write([.. request.Statements.Cast<WriteStatement>()], request.Capacity, call);
     }
 
-    private async Task<Reply> Read(List<SelectStatement> selects, CapacityDetail detail, CallMemory memory)
+    private async Task<ApiReply> Read(List<SelectStatement> selects, CapacityDetail detail, CallMemory memory)
     {
         await memory.ReserveItems(selects.Count);
         var found = await _runner.Run(
@@ -35,7 +35,7 @@ internal sealed class StatementTransaction(ITableService tables)
                 at, () => selects[at].PlanItem(table) ?? throw StatementErrors.NeedsKey(Name)),
             reads => tables.GetItems(reads));
         var rows = selects.Zip(found, (select, one) => select.RowOf(one.Item)).ToList();
-        return new Reply(json =>
+        return new ApiReply(json =>
         {
             json.WriteStartArray("Responses"u8);
             foreach (var row in rows)
@@ -49,7 +49,7 @@ internal sealed class StatementTransaction(ITableService tables)
         });
     }
 
-    private async Task<Reply> Write(List<WriteStatement> writes, CapacityDetail detail, Call call)
+    private async Task<ApiReply> Write(List<WriteStatement> writes, CapacityDetail detail, Call call)
     {
         var token = call.TransactionToken;
         await call.Memory.ReserveItems(writes.Count(write => write.MayReturnItem));
@@ -58,7 +58,7 @@ internal sealed class StatementTransaction(ITableService tables)
             var capacities = await _runner.Run(
                 writes, (at, table) => StatementErrors.InTransaction(at, () => writes[at].Plan(table)),
                 actions => tables.WriteItems(actions, token));
-            return new Reply(json =>
+            return new ApiReply(json =>
             {
                 json.WriteItems("Responses", []);
                 json.WriteCapacities(writes.Select(write => write.TableName).Zip(capacities), detail);

@@ -65,9 +65,9 @@ internal sealed class RecordOperations(ITableService tables, TimeProvider time)
         json.WriteEndObject();
     }
 
-    private async Task<Reply> GetIterator(Call call)
+    private async Task<ApiReply> GetIterator(Call call)
     {
-        var shards = StreamId.Of(await StreamOperations.Find(tables, call, IteratorInput)).Shards;
+        var shards = TableStreamId.Of(await StreamOperations.Find(tables, call, IteratorInput)).Shards;
         var (name, type, sequence) =
             (call.Json.Text("ShardId")!, call.Json.Text("ShardIteratorType"), call.Json.Text("SequenceNumber"));
         if (Array.FindAll(shards, one => StreamNames.Shard(one) == name) is not [var shard])
@@ -78,7 +78,7 @@ internal sealed class RecordOperations(ITableService tables, TimeProvider time)
                 $"Must either specify (1) {At} or {After} and SequenceNumber or (2) {Oldest} or {Latest} and no SequenceNumber");
         }
         var next = type == Oldest ? 0 : await PositionOf(shard, sequence, isAfter: type == After);
-        return Reply.Of(("ShardIterator", $"{new ShardIterator(shard, next, Now)}"));
+        return ApiReply.Of(("ShardIterator", $"{new ShardIterator(shard, next, Now)}"));
     }
 
     /// <summary>Returns the number of the record at or after a sequence number, or without one that of the next record.</summary>
@@ -92,7 +92,7 @@ internal sealed class RecordOperations(ITableService tables, TimeProvider time)
         return number < bounds.First ? throw Trimmed() : number;
     }
 
-    private async Task<Reply> GetRecords(Call call)
+    private async Task<ApiReply> GetRecords(Call call)
     {
         RecordsInput.Validate(call.Json);
         var (shard, from, issuedAt) = ShardIterator.Parse(call.Json.Text("ShardIterator")!);
@@ -110,7 +110,7 @@ internal sealed class RecordOperations(ITableService tables, TimeProvider time)
         if (from != 0 && from < page.First) throw Trimmed();
         var first = Math.Max(from, page.First);
         var next = new ShardIterator(shard, first + page.Records.Count, Now);
-        return new Reply(json =>
+        return new ApiReply(json =>
         {
             json.WriteStartArray("Records"u8);
             foreach (var (i, record) in page.Records.Index()) WriteRecord(json, shard, first + i, record);

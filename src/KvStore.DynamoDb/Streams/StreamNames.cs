@@ -15,18 +15,18 @@ internal static partial class StreamNames
 
     private const string LabelFormat = "yyyy-MM-dd'T'HH:mm:ss.fff";
 
-    public static string Label(StreamId stream) =>
+    public static string Label(TableStreamId stream) =>
         DateTimeOffset.FromUnixTimeMilliseconds(stream.CreatedAt).ToString(LabelFormat, CultureInfo.InvariantCulture);
 
-    public static string Arn(StreamId stream) => $"{Arns.OfTable(stream.Table)}/stream/{Label(stream)}";
+    public static string Arn(TableStreamId stream) => $"{Arns.OfTable(stream.Table)}/stream/{Label(stream)}";
 
     /// <summary>Returns null if the text is not the ARN of a stream.</summary>
-    public static StreamId? ReadArn(string arn) =>
+    public static TableStreamId? ReadArn(string arn) =>
         ArnPattern().Match(arn) is { Success: true, Groups: var parts }
         && DateTimeOffset.TryParseExact(
             parts[2].Value, LabelFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
         && time >= DateTimeOffset.UnixEpoch
-            ? new StreamId(parts[1].Value, time.ToUnixTimeMilliseconds())
+            ? new TableStreamId(parts[1].Value, time.ToUnixTimeMilliseconds())
             : null;
 
     public static string Shard(ShardId shard) => $"shardId-{shard.Stream.CreatedAt:D20}-{shard.Number:D8}";

@@ -45,7 +45,7 @@ internal sealed class StreamOperations(ITableService tables)
     public static TableException NotFound(string kind, string name) =>
         new(new TableError(ErrorType.ResourceNotFound, $"Requested resource not found: {kind}: {name} not found"));
 
-    private static StreamId? ReadArn(Call call, string member) => call.Json.Text(member) is { } arn
+    private static TableStreamId? ReadArn(Call call, string member) => call.Json.Text(member) is { } arn
         ? StreamNames.ReadArn(arn) ?? throw TableException.Validation($"Invalid {member}: {arn}")
         : null;
 
@@ -61,12 +61,12 @@ internal sealed class StreamOperations(ITableService tables)
     }
 
     /// <summary>Omits the streams that the account may not read, and does not reveal one as the last evaluated.</summary>
-    private async Task<Reply> List(Call call)
+    private async Task<ApiReply> List(Call call)
     {
         ListInput.Validate(call.Json);
         var (limit, after) = ((int)(call.Json.Integer("Limit") ?? ApiLimits.ListedStreams), ReadArn(call, Start));
         var table = call.Json.Text("TableName") is { } name ? call.Authorize(TableNames.Resolve(name)) : null;
-        var found = new List<StreamId>();
+        var found = new List<TableStreamId>();
         for (var hasMore = true; hasMore && found.Count <= limit;)
         {
             var streams = await tables.Streams.List(table, after, ApiLimits.ListedStreams + 1);
@@ -75,24 +75,24 @@ internal sealed class StreamOperations(ITableService tables)
         }
         if (table is not null && found.Count == 0 && after is null && await tables.FindTable(table) is null)
             throw NotFound("Table", table);
-        return Reply.Of(
+        return ApiReply.Of(
             ("Streams", ReplyJson.List(found.Take(limit).Select(stream => Object(
                 ("StreamArn", StreamNames.Arn(stream)), ("TableName", stream.Table),
                 ("StreamLabel", StreamNames.Label(stream)))))),
             ("LastEvaluatedStreamArn", found.Count > limit ? StreamNames.Arn(found[limit - 1]) : null));
     }
 
-    private async Task<Reply> Describe(Call call)
+    private async Task<ApiReply> Describe(Call call)
     {
         var table = await Find(tables, call, DescribeInput);
-        var (stream, status) = (StreamId.Of(table), table.Stream!.Status);
+        var (stream, status) = (TableStreamId.Of(table), table.Stream!.Status);
         var bounds = await Task.WhenAll(stream.Shards.Select(tables.Streams.Bounds));
         var isClosing = status == StreamStatus.Disabled && Array.Exists(bounds, one => !one.IsClosed);
         var (limit, after) = ((int)(call.Json.Integer("Limit") ?? ShardId.Count), call.Json.Text("ExclusiveStartShardId"));
         // No shard has children, which is all that a filter can select.
         var shards = Array.FindAll(stream.Shards, shard =>
             call.Json.Member("ShardFilter") is null && string.CompareOrdinal(StreamNames.Shard(shard), after) > 0);
-        return Reply.Of(("StreamDescription", Object(
+        return ApiReply.Of(("StreamDescription", Object(
             ("StreamArn", StreamNames.Arn(stream)), ("StreamLabel", StreamNames.Label(stream)), ("TableName", table.Name),
             ("StreamStatus", isClosing ? "DISABLING" : TableDescription.Upper(status)),
             ("StreamViewType", StreamNames.Views[(int)table.Stream.View]), ("CreationRequestDateTime", stream.CreatedAt / 1000m),

@@ -110,7 +110,7 @@ internal static class KeyEndpoints
         });
 
     /// <summary>Whether all primaries that replied have the same state.</summary>
-    private static bool AreEqual(KeyCopy[] copies) =>
+    private static bool AreEqual(ReplicaCopy[] copies) =>
         copies.Where(copy => copy.IsPrimary && copy.Answer is not null).Select(copy => (copy.Answer!.Kind, copy.Answer.Set.Hash))
             .Distinct().Count()
         <= 1;
@@ -167,7 +167,7 @@ internal static class KeyEndpoints
         : DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(milliseconds, FirstInstant, LastInstant))
             .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    private static string AnswerOf(KeyCopy copy) => copy.Answer switch
+    private static string AnswerOf(ReplicaCopy copy) => copy.Answer switch
     {
         { Kind: ReadReplyKind.Found, Provisional: false } => "found",
         { Kind: ReadReplyKind.Found } => "found, not an owner's word",

@@ -7,12 +7,12 @@ namespace KvStore.Listeners.Keys;
 
 /// <summary>A command on keys of several partitions, from its arrival until its reply. Owned by its lane.</summary>
 internal sealed class LaneCall(
-    BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
+    BucketDefinition bucket, ParsedCommand command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     : TaskCompletionSource<Outcome<Reply>>
 {
     public BucketDefinition Bucket => bucket;
 
-    public Command Command => command;
+    public ParsedCommand Command => command;
 
     public Invocation Invocation => invocation;
 

@@ -46,14 +46,14 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         ref _copyLanes, () => new CommandLanes(gateway, new CopyRunner(gateway, ring, _local, listing)));
 
     public Task<Outcome<Reply>> Run(
-        BucketDefinition bucket, Command command, Invocation invocation, CancellationToken cancelled) =>
+        BucketDefinition bucket, ParsedCommand command, Invocation invocation, CancellationToken cancelled) =>
         Run(bucket, command, invocation, origin: null, cancelled);
 
     /// <summary>
     /// Runs the command. Outside a strong bucket, a <see cref="ScatterCommand"/> whose keys are not colocated is refused.
     /// </summary>
     public async Task<Outcome<Reply>> Run(
-        BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
+        BucketDefinition bucket, ParsedCommand command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
         if (InvocationCodec.MaxSize(invocation) > CommandLimits.MaxAtomicBytes) return TooLong;
         var problem = Refuses(bucket, command.KeysIn(invocation));
@@ -86,7 +86,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
     }
 
     /// <summary>Whether a command on colocated keys is or contains a move that a log must decide.</summary>
-    public bool MovesThroughLog(BucketDefinition bucket, Command command, Invocation invocation)
+    public bool MovesThroughLog(BucketDefinition bucket, ParsedCommand command, Invocation invocation)
     {
         var moves = command is Transaction transaction
             ? transaction.Commands.Any(static step => MoveLanes.IsMove(step.Invocation))
@@ -94,11 +94,11 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         return moves && MoveLanes.IsNeeded(ring(), bucket, FirstKeyOf(bucket, command, invocation));
     }
 
-    private static BucketKey FirstKeyOf(BucketDefinition bucket, Command command, Invocation invocation) =>
+    private static BucketKey FirstKeyOf(BucketDefinition bucket, ParsedCommand command, Invocation invocation) =>
         new(bucket.Name, Key.Create(command.KeysIn(invocation).First()));
 
     private async Task<Outcome<Reply>> MoveColocated(
-        BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
+        BucketDefinition bucket, ParsedCommand command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
         var outcome = await (command is Transaction transaction
             ? RunSplit(bucket, transaction, origin, cancelled)
@@ -120,7 +120,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
     /// nothing unless it meets a writer.
     /// </summary>
     private async Task<Outcome<Reply>> RunScattered(
-        BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
+        BucketDefinition bucket, ParsedCommand command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
         if (command.KeysIn(invocation).Distinct(BytesComparer.Instance).Skip(BatchLimits.MaxKeys).Any()) return TooMany;
         // The cluster port's rule on slots would refuse an MGET that works key by key.
@@ -134,7 +134,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
     }
 
     private Task<Outcome<Reply>> RunOnCopies(
-        BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
+        BucketDefinition bucket, ParsedCommand command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
         origin?.UsesCopies = true;
         return CopyLanes.Run(
@@ -143,7 +143,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
 
     /// <summary>A command that uses no key has no leader, and runs on this node.</summary>
     private async Task<Outcome<Reply>> RunColocated(
-        BucketDefinition bucket, Command command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
+        BucketDefinition bucket, ParsedCommand command, Invocation invocation, CommandOrigin? origin, CancellationToken cancelled)
     {
         var first = command.KeysIn(invocation).FirstOrDefault();
         if (first.IsEmpty)
@@ -170,7 +170,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
 
     /// <summary>Evaluates a command without keys, under the same rules for memory as at a leader.</summary>
     private async ValueTask<(KeyValues Keys, Reply Reply)> RunHere(
-        BucketDefinition bucket, Command command, Invocation invocation)
+        BucketDefinition bucket, ParsedCommand command, Invocation invocation)
     {
         var replies = ReplyMemory.Current;
         var reserved = 0;

@@ -20,7 +20,7 @@ internal sealed class ScriptLister(KeyListing listing, LaneCall call, KeyListing
 
     private async Task<Problem?> ListWhole(ListingRequest request, IReadOnlySet<PartitionId>? share)
     {
-        List<ListedKey> found = [];
+        List<ScannedKey> found = [];
         var problem = await listing.Preferring(request.Filter.Pattern).Each(call.Bucket.Name, page =>
         {
             Collect(page, request.Filter, found);
@@ -32,7 +32,7 @@ internal sealed class ScriptLister(KeyListing listing, LaneCall call, KeyListing
 
     private async Task<Problem?> ListRange(ListingRequest request, IReadOnlySet<PartitionId>? share)
     {
-        List<ListedKey> found = [];
+        List<ScannedKey> found = [];
         var matching = listing.Preferring(request.Filter.Pattern);
         var pageKeys = Math.Min(request.Keys, KeyListing.PageKeys);
         var next = listing.Within(share, request.From);
@@ -48,7 +48,7 @@ internal sealed class ScriptLister(KeyListing listing, LaneCall call, KeyListing
         return null;
     }
 
-    private void Collect(IReadOnlyList<Key> page, KeyFilter filter, List<ListedKey> found)
+    private void Collect(IReadOnlyList<Key> page, KeyFilter filter, List<ScannedKey> found)
     {
         foreach (var key in page)
         {

@@ -17,7 +17,7 @@ internal sealed class RespCommandGroup(string group)
 
     public RespCommandInfo Async(
         string name, int arity, CommandFlags flags, string summary, Func<RespRequest, ValueTask<RespResult>> execute) =>
-        new(new CommandMetadata(name, arity, KeyRange.None, flags, group, summary), execute);
+        new(new CommandMetadata(name, arity, KeyPositions.None, flags, group, summary), execute);
 
     public RespCommandInfo Sync(
         string name, int arity, CommandFlags flags, string summary, Func<RespRequest, RespReply> execute) =>

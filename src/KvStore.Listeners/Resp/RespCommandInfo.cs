@@ -42,7 +42,7 @@ internal sealed record RespCommandInfo : CommandMetadata
     public PushEffect Pushes { get; init; }
 
     /// <summary>The arguments that COMMAND reports as keys only so that cluster clients can choose a node.</summary>
-    public KeyRange ShardChannels { get; init; } = KeyRange.None;
+    public KeyPositions ShardChannels { get; init; } = KeyPositions.None;
 
     /// <summary>Whether the command waits only for earlier ones on its first argument, whatever the others are.</summary>
     public bool IsOrderedByFirstArgument =>

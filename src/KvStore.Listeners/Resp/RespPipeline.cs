@@ -477,7 +477,7 @@ internal sealed class RespPipeline(
         var isClusterPort = session.Slots is not null;
         var origin = command.Origin = new() { KeepsSlots = isClusterPort, Share = isClusterPort ? session.Share : null };
         var (range, arguments) = request.Transaction is { } transaction
-            ? (KeyRange.All, transaction.Keys)
+            ? (KeyPositions.All, transaction.Keys)
             : info.LocateKeys(request.Arguments);
         var keys = range.CountOf(arguments.Count);
         var awaitsEarlier =

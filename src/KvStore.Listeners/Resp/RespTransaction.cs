@@ -74,7 +74,7 @@ internal sealed class RespTransaction
     private static RespReply.Error? Unfit(RespCommandInfo info, RespCommand command, int database)
     {
         if (info.InEventual == RedisCompatibility.Refused) return Resp.Commands.RefusedCommands.Explain(info.Name);
-        var isHarmless = (info.Keys == KeyRange.None && !info.IsWrite
+        var isHarmless = (info.Keys == KeyPositions.None && !info.IsWrite
             && !info.Has(CommandFlags.ChangesSession | CommandFlags.TouchesAnyKey))
             || (command.Name == "SELECT"
                 && ArgumentParser.TryInteger(command.Arguments[0], out var wanted) && wanted == database);

@@ -20,7 +20,7 @@ internal sealed class Discovery
     {
         (_system, _settings) = (system, settings);
         _actor = survey.Start(FormationActor.Props(this, settings.Cluster, survey));
-        if (settings.Cluster.InitialNodes > 0) LocalNode.Of(system).Peers = () => Members;
+        if (settings.Cluster.InitialNodes > 0) InProcessNode.Of(system).Peers = () => Members;
     }
 
     /// <summary>The actor systems through which a node without a ring can join.</summary>
@@ -60,9 +60,9 @@ internal sealed class Discovery
         _actor.Tell(new FormationActor.Begin(
             self, hasCluster, hadCluster, mayFound ? founders => StaticRing.Of(_settings, startup, founders) : null));
         if (!mayFound) return First;
-        LocalNode.Of(_system).FormingSince = _system.Scheduler.MonotonicClock;
+        InProcessNode.Of(_system).FormingSince = _system.Scheduler.MonotonicClock;
         await Task.WhenAny(_first.Task, _system.WhenTerminated);
-        LocalNode.Of(_system).FormingSince = null;
+        InProcessNode.Of(_system).FormingSince = null;
         return _first.Task.IsCompleted
             ? First
             : throw new NodeStoppedException("The actor system terminated before this node had a cluster. Nothing was stored.");

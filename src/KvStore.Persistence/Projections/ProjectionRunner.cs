@@ -23,7 +23,7 @@ internal sealed class ProjectionRunner(
     private readonly KvReadJournal _queries = new(system, projection.JournalId);
     private readonly ProjectionStore _store = projection.Store;
     private readonly Queue<FoundEvent> _page = new();
-    private IndexCursor? _cursor;
+    private EventIndexCursor? _cursor;
 
     /// <summary>The position that the page and the cursor follow; null after a failure or a conflict.</summary>
     private ProjectionPosition? _position;
@@ -63,7 +63,7 @@ internal sealed class ProjectionRunner(
         if (position.IsClearing) return await Clear(position, stopping);
         if (_cursor is null || _position?.IsSameAs(position) != true)
         {
-            _cursor = new IndexCursor(journal, projection.Index, Offset.Sequence(position.Offset), isLive: true);
+            _cursor = new EventIndexCursor(journal, projection.Index, Offset.Sequence(position.Offset), isLive: true);
             _position = position;
             _page.Clear();
         }

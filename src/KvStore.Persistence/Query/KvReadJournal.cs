@@ -67,7 +67,7 @@ public sealed class KvReadJournal :
     private static string TextOf(Key name) => System.Text.Encoding.UTF8.GetString(name.Span);
 
     private Source<string, NotUsed> Ids(bool isLive) =>
-        Stream(journal => new IndexCursor(journal, JournalKeys.PersistenceIds, NoOffset.Instance, isLive))
+        Stream(journal => new EventIndexCursor(journal, JournalKeys.PersistenceIds, NoOffset.Instance, isLive))
             .Select(found => TextOf(found.Id));
 
     private Source<EventEnvelope, NotUsed> ById(string persistenceId, long from, long to, bool isLive)
@@ -78,7 +78,7 @@ public sealed class KvReadJournal :
 
     private Source<EventEnvelope, NotUsed> ByIndex(Key index, Offset? offset, bool isLive) =>
         offset is null or NoOffset or Sequence or FromEnd
-            ? Stream(journal => new IndexCursor(journal, index, offset, isLive)).SelectMany(EnvelopesOf)
+            ? Stream(journal => new EventIndexCursor(journal, index, offset, isLive)).SelectMany(EnvelopesOf)
             : throw new ArgumentException(
                 $"The offset must be NoOffset, Sequence or FromEnd, and is {offset.GetType().Name}.", nameof(offset));
 

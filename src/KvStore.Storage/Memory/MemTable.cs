@@ -174,7 +174,7 @@ internal sealed unsafe class MemTable
             using (isShared ? _allocating.EnterScope() : default)
                 count = Prepare(ref sequence, ref operations, group);
             for (int i = 0; i < count; i++)
-                _index.Prefetch(hashes[i] = KeyHash.Of(SkipList.Node.Key(group[i].Entry)));
+                _index.Prefetch(hashes[i] = UserKeyHash.Of(SkipList.Node.Key(group[i].Entry)));
             for (int i = 0; i < count; i++)
                 _index.Find(hashes[i], SkipList.Node.Key(group[i].Entry), out group[i].Newest);
             _entries.SearchAll(group, count, isShared);
@@ -218,7 +218,7 @@ internal sealed unsafe class MemTable
 
     private void AddPoint(ReadOnlySpan<byte> key, ulong trailer, ReadOnlySpan<byte> value)
     {
-        ulong hash = KeyHash.Of(key);
+        ulong hash = UserKeyHash.Of(key);
         // Prefetch the index slot while the list is searched.
         _index.Prefetch(hash);
         _index.Set(hash, _entries.Insert(key, trailer, value));
@@ -230,7 +230,7 @@ internal sealed unsafe class MemTable
         // Skip the index of an empty memtable, to avoid needless cache misses.
         if (_entries.First == null)
             return null;
-        PointIndex.Answer answer = _index.Find(KeyHash.Of(userKey), userKey, out SkipList.Node* node);
+        PointIndex.Answer answer = _index.Find(UserKeyHash.Of(userKey), userKey, out SkipList.Node* node);
         if (answer == PointIndex.Answer.Absent)
             return null;
         int walked = 0;

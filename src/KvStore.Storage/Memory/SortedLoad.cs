@@ -86,7 +86,7 @@ internal sealed unsafe class SortedLoad : IDisposable
                 KeyOf(entry), entry->Trailer, new ReadOnlySpan<byte>(_source + entry->Value, entry->ValueLength));
             // Among equal keys the newest comes first, and only that one is indexed.
             if (before == null || !SkipList.Node.Key(before).SequenceEqual(KeyOf(entry)))
-                index.Set(KeyHash.Of(KeyOf(entry)), node);
+                index.Set(UserKeyHash.Of(KeyOf(entry)), node);
             before = node;
         }
     }

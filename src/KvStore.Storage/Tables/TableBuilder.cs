@@ -65,7 +65,7 @@ public sealed class TableBuilder : IDisposable
         if (!_cutBlock.IsNone)
             IndexCutBlock(userKey, shared);
 
-        ulong hash = KeyHash.Of(userKey);
+        ulong hash = UserKeyHash.Of(userKey);
         _filter?.Add(hash);
         _data.Add(userKey, trailer, value, BlockSearch.TagOf(hash));
         _statistics.Add(userKey.Length, trailer, value.Length);

@@ -80,7 +80,7 @@ public sealed unsafe class TableReader : IDisposable
         fixed (byte* key = lookupKey)
         {
             int length = lookupKey.Length - InternalKey.TrailerSize;
-            ulong hash = KeyHash.Of(key, length);
+            ulong hash = UserKeyHash.Of(key, length);
             if (_filterLines != 0 && !BloomFilter.MayContain(_filter, _filterLines, hash))
                 return LookupState.Absent;
             ulong trailer = Unsafe.ReadUnaligned<ulong>(key + length);
@@ -121,7 +121,7 @@ public sealed unsafe class TableReader : IDisposable
 
     /// <summary>False when the Bloom filter rules the key out. Range tombstones are not considered.</summary>
     public bool MayContain(ReadOnlySpan<byte> userKey) =>
-        _filterLines == 0 || BloomFilter.MayContain(_filter, _filterLines, KeyHash.Of(userKey));
+        _filterLines == 0 || BloomFilter.MayContain(_filter, _filterLines, UserKeyHash.Of(userKey));
 
     /// <summary>A cursor over all entries. The caller keeps the table open until it is disposed.</summary>
     /// <param name="fillCache">Whether to cache the blocks that it reads.</param>

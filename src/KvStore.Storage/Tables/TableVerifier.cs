@@ -88,7 +88,7 @@ internal sealed unsafe class TableVerifier(TableFile file, TableReader table)
         {
             int length = internalKey.Length - InternalKey.TrailerSize;
             BlockMatch match = BlockSearch.FindPoint(
-                block, key, length, InternalKey.Trailer(internalKey), KeyHash.Of(key, length), out BlockEntry entry);
+                block, key, length, InternalKey.Trailer(internalKey), UserKeyHash.Of(key, length), out BlockEntry entry);
             return match == BlockMatch.SameKey && new ReadOnlySpan<byte>(entry.Value, entry.ValueLength) == _cursor.Value;
         }
     }

@@ -33,7 +33,7 @@ internal sealed record ReadItem(ulong Table, byte[] Position, bool IsConsistent)
     }
 }
 
-/// <summary>Applies a put, an update or a delete. The reply is a <see cref="WriteResult"/>.</summary>
+/// <summary>Applies a put, an update or a delete. The reply is a <see cref="ItemWriteResult"/>.</summary>
 /// <param name="Table">The table's id.</param>
 /// <param name="SchemaVersion">The version with which the request was checked. The partition refuses any other.</param>
 /// <param name="Request">The write.</param>

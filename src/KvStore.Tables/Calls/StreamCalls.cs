@@ -9,7 +9,7 @@ using KvStore.Tables.Streams;
 namespace KvStore.Tables.Calls;
 
 /// <summary>Reads a stream's entry in the <see cref="StreamCatalogue"/>.</summary>
-internal sealed record FindStream(StreamId Stream) : TableCall
+internal sealed record FindStream(TableStreamId Stream) : TableCall
 {
     public override bool IsRead => true;
 
@@ -30,7 +30,7 @@ internal sealed record FindStream(StreamId Stream) : TableCall
 /// <param name="Table">Null for the streams of all tables.</param>
 /// <param name="After">Null to begin with the first.</param>
 /// <param name="Limit">The maximum number.</param>
-internal sealed record ListStreams(string? Table, StreamId? After, int Limit) : TableCall
+internal sealed record ListStreams(string? Table, TableStreamId? After, int Limit) : TableCall
 {
     public override bool IsRead => true;
 
@@ -39,10 +39,10 @@ internal sealed record ListStreams(string? Table, StreamId? After, int Limit) : 
     public override Evaluation Evaluation => Evaluation.AfterBatch;
 
     public static ListStreams ReadFields(ref FieldReader reader) => new(
-        reader.Flag() ? reader.Text() : null, reader.Flag() ? StreamId.Read(ref reader) : null,
+        reader.Flag() ? reader.Text() : null, reader.Flag() ? TableStreamId.Read(ref reader) : null,
         (int)reader.Count(TableLimits.Streams));
 
-    public static StreamId[] ReadReply(ref FieldReader reader) => reader.List(StreamId.Read);
+    public static TableStreamId[] ReadReply(ref FieldReader reader) => reader.List(TableStreamId.Read);
 
     protected override LogResult Run(TableBatch tables, in CallIdentity call)
     {

@@ -45,7 +45,7 @@ internal abstract record TableCall : ExtensionRequest
         CallKind.AbortItems => new AbortItems(reader.Number(), TransactionId.Read(ref reader)),
         CallKind.AwaitDeliveries => new AwaitDeliveries(),
         CallKind.ReadItems => ReadItems.ReadFields(ref reader),
-        CallKind.FindStream => new FindStream(StreamId.Read(ref reader)),
+        CallKind.FindStream => new FindStream(TableStreamId.Read(ref reader)),
         CallKind.ListStreams => ListStreams.ReadFields(ref reader),
         CallKind.ReadShard =>
             new ReadShard(ShardId.Read(ref reader), reader.Count(long.MaxValue), (int)reader.Count(ItemLimits.StreamRecords)),

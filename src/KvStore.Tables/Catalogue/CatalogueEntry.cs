@@ -9,10 +9,10 @@ namespace KvStore.Tables.Catalogue;
 /// <param name="Table">The definition.</param>
 /// <param name="Enrolled">The partitions that have been sent its schema. No other partition accepts its items.</param>
 /// <param name="Pending">The partitions that have not confirmed the last change of the schema.</param>
-internal sealed record CatalogueEntry(TableDefinition Table, PartitionSet Enrolled, PartitionSet Pending)
+internal sealed record CatalogueEntry(TableDefinition Table, PartitionBitmap Enrolled, PartitionBitmap Pending)
 {
     public static CatalogueEntry Read(ref FieldReader reader) =>
-        new(DefinitionCodec.Read(ref reader), PartitionSet.Read(ref reader), PartitionSet.Read(ref reader));
+        new(DefinitionCodec.Read(ref reader), PartitionBitmap.Read(ref reader), PartitionBitmap.Read(ref reader));
 
     public void Write(FieldBuffer fields)
     {
@@ -23,9 +23,9 @@ internal sealed record CatalogueEntry(TableDefinition Table, PartitionSet Enroll
 }
 
 /// <summary>A set of partitions, as a bitmap without trailing zero bytes. Immutable.</summary>
-internal sealed class PartitionSet(ImmutableArray<byte> bits)
+internal sealed class PartitionBitmap(ImmutableArray<byte> bits)
 {
-    public static readonly PartitionSet Empty = new([]);
+    public static readonly PartitionBitmap Empty = new([]);
 
     public bool IsEmpty => bits.IsEmpty;
 
@@ -33,25 +33,25 @@ internal sealed class PartitionSet(ImmutableArray<byte> bits)
     public IEnumerable<PartitionId> All =>
         Enumerable.Range(0, 8 * bits.Length).Select(number => new PartitionId(number)).Where(Contains);
 
-    public static PartitionSet Read(ref FieldReader reader) =>
+    public static PartitionBitmap Read(ref FieldReader reader) =>
         reader.Bytes() is var bytes && reader.Require(bytes.Length <= PartitionId.MaxCount / 8) ? new([.. bytes.Span]) : Empty;
 
     public bool Contains(PartitionId partition) =>
         partition.Value / 8 < bits.Length && (bits[partition.Value / 8] & BitOf(partition)) != 0;
 
-    public PartitionSet With(PartitionId partition) => Contains(partition) ? this : Toggle(partition);
+    public PartitionBitmap With(PartitionId partition) => Contains(partition) ? this : Toggle(partition);
 
-    public PartitionSet Without(PartitionId partition) => Contains(partition) ? Toggle(partition) : this;
+    public PartitionBitmap Without(PartitionId partition) => Contains(partition) ? Toggle(partition) : this;
 
     public void Write(FieldBuffer fields) => fields.Bytes(bits.AsSpan());
 
     private static byte BitOf(PartitionId partition) => (byte)(1 << (partition.Value % 8));
 
-    private PartitionSet Toggle(PartitionId partition)
+    private PartitionBitmap Toggle(PartitionId partition)
     {
         var changed = new byte[Math.Max(bits.Length, (partition.Value / 8) + 1)];
         bits.CopyTo(changed);
         changed[partition.Value / 8] ^= BitOf(partition);
-        return new PartitionSet([.. changed.AsSpan().TrimEnd((byte)0)]);
+        return new PartitionBitmap([.. changed.AsSpan().TrimEnd((byte)0)]);
     }
 }

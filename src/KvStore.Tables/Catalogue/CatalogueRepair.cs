@@ -14,7 +14,7 @@ namespace KvStore.Tables.Catalogue;
 /// <para>Invariants: (1) no table is created or changed meanwhile; (2) a fragment is deleted only if its table is known to have
 /// been deleted.</para>
 /// </summary>
-internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, ulong nextTable)
+internal sealed class CatalogueRepair(TableBatch tables, PartitionBitmap awaited, ulong nextTable)
 {
     /// <summary>Index ids and schema versions skip this many, because a node may have cached some that no row has.</summary>
     private const uint Margin = 64;
@@ -33,11 +33,11 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, u
     {
         if (tables.Batch.Ring.Rewinds.Count == 0 || !tables.Rows.TryGet(tables.Keys.RepairProgress, out var row)) return null;
         var reader = new FieldReader(row);
-        return new CatalogueRepair(tables, PartitionSet.Read(ref reader), reader.Number());
+        return new CatalogueRepair(tables, PartitionBitmap.Read(ref reader), reader.Number());
     }
 
     public static void Begin(TableBatch tables) =>
-        Store(tables, tables.Batch.Ring.Partitions.Aggregate(PartitionSet.Empty, (all, one) => all.With(one)), next: 0);
+        Store(tables, tables.Batch.Ring.Partitions.Aggregate(PartitionBitmap.Empty, (all, one) => all.With(one)), next: 0);
 
     /// <summary>Whether a table without an entry may have been created by a lost batch. If not, it was deleted.</summary>
     public bool MayLack(ulong table) => !awaited.IsEmpty && table > Catalogue.LastId;
@@ -77,7 +77,7 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, u
         tables.Rows.Delete(tables.Keys.RepairProgress);
     }
 
-    private static void Store(TableBatch tables, PartitionSet partitions, ulong next)
+    private static void Store(TableBatch tables, PartitionBitmap partitions, ulong next)
     {
         var fields = new FieldBuffer();
         partitions.Write(fields);
@@ -136,7 +136,7 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, u
     {
         if (table.ActiveStream is not { } stream) return table;
         table = table with { Stream = stream with { Status = StreamStatus.Disabled } };
-        new StreamCatalogue(tables).End(table, PartitionSet.Empty);
+        new StreamCatalogue(tables).End(table, PartitionBitmap.Empty);
         return table;
     }
 

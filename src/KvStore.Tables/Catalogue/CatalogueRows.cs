@@ -48,7 +48,7 @@ internal sealed class CatalogueRows(TableBatch tables)
         var id = new FieldBuffer();
         id.Number(table.Id);
         tables.Rows.Put(tables.Keys.Name(table.Name), id.Written);
-        var entry = new CatalogueEntry(table, PartitionSet.Empty, PartitionSet.Empty);
+        var entry = new CatalogueEntry(table, PartitionBitmap.Empty, PartitionBitmap.Empty);
         Store(entry);
         return entry;
     }

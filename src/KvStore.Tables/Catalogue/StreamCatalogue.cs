@@ -28,25 +28,25 @@ internal sealed class StreamCatalogue(TableBatch tables)
     }
 
     /// <summary>Ends a table's stream. Each enrolled partition is a source of it, and will report its last record.</summary>
-    public void End(TableDefinition table, PartitionSet enrolled)
+    public void End(TableDefinition table, PartitionBitmap enrolled)
     {
         Store(table);
-        foreach (var shard in StreamId.Of(table).Shards)
+        foreach (var shard in TableStreamId.Of(table).Shards)
         {
             var sources = enrolled.All.Count(partition => ShardId.Of(shard.Stream, partition) == shard);
             tables.Batch.Outbox.Add(shard.PartitionIn(tables.Batch.Ring.PartitionCount), new CloseShard(shard, sources));
         }
-        StreamTask.Schedule(tables, tables.Now + StreamShard.Retention, new ShardId(StreamId.Of(table), ShardId.Count));
+        StreamTask.Schedule(tables, tables.Now + StreamShard.Retention, new ShardId(TableStreamId.Of(table), ShardId.Count));
     }
 
-    public void Remove(StreamId stream)
+    public void Remove(TableStreamId stream)
     {
         var (last, count) = ReadHead();
         WriteHead(last, count - 1);
         tables.Rows.Delete(tables.Keys.Stream(stream));
     }
 
-    public TableDefinition? Find(StreamId stream)
+    public TableDefinition? Find(TableStreamId stream)
     {
         if (!tables.Rows.TryGet(tables.Keys.Stream(stream), out var row)) return null;
         var reader = new FieldReader(row);
@@ -58,7 +58,7 @@ internal sealed class StreamCatalogue(TableBatch tables)
     }
 
     private void Store(TableDefinition table) => tables.Rows.Put(
-        tables.Keys.Stream(StreamId.Of(table)),
+        tables.Keys.Stream(TableStreamId.Of(table)),
         DefinitionCodec.Encode(new TableDefinition(table.Id, table.Name, table.Key) { Stream = table.Stream }));
 
     private (long Last, long Count) ReadHead()

@@ -29,14 +29,14 @@ internal static class KeyAnalysis
     /// Returns disjoint ranges, with the partition keys in the condition's order and their sort keys ascending; null if any
     /// partition key may match.
     /// </summary>
-    public static List<KeyRange>? RangesOf(Condition? where, KeySchema schema)
+    public static List<QueryRange>? RangesOf(Condition? where, KeySchema schema)
     {
         if (where is null || PartitionsOf(where.Root, schema.Partition) is not { } partitions) return null;
-        var ranges = new List<KeyRange>();
+        var ranges = new List<QueryRange>();
         foreach (var partition in Limited(partitions))
         {
             Checked(partition, Operator.Equal, schema.Partition, ItemLimits.PartitionKeyBytes);
-            ranges.AddRange(SortRangesOf(where.Root, schema, partition).Select(sort => new KeyRange(partition, sort)));
+            ranges.AddRange(SortRangesOf(where.Root, schema, partition).Select(sort => new QueryRange(partition, sort)));
             Limited(ranges);
         }
         return ranges;
@@ -114,7 +114,7 @@ internal static class KeyAnalysis
 }
 
 /// <summary>The keys that one Query reads.</summary>
-internal sealed record KeyRange(AttributeValue Partition, SortRange Sort)
+internal sealed record QueryRange(AttributeValue Partition, SortRange Sort)
 {
     public bool Contains(ItemKey? key) =>
         key is var (partition, sort) && partition.Span.SequenceEqual(Partition.Payload.Span) && Sort.Contains(sort.Span);

@@ -13,7 +13,7 @@ namespace KvStore.Tables.PartiQL;
 /// <param name="Where">Null for all items.</param>
 /// <param name="Order">The terms of ORDER BY.</param>
 internal sealed record SelectStatement(
-    string TableName, string? IndexName, Columns? Columns, Condition? Where, IReadOnlyList<OrderTerm> Order)
+    string TableName, string? IndexName, SelectList? Columns, Condition? Where, IReadOnlyList<OrderTerm> Order)
     : Statement(TableName)
 {
     public override string Action => "PartiQLSelect";
@@ -83,7 +83,7 @@ internal sealed record SelectStatement(
         }
     }
 
-    private List<KeyRange> InOrder(List<KeyRange>? ranges, KeySchema schema)
+    private List<QueryRange> InOrder(List<QueryRange>? ranges, KeySchema schema)
     {
         if (Where is null) throw TableException.Validation("Must have WHERE clause in the statement when using ORDER BY clause.");
         if (ranges is null)

@@ -47,7 +47,7 @@ internal sealed class StatementParser
 
     private SelectStatement ParseSelect()
     {
-        var columns = _lexer.TryTake("*") ? null : new Columns(_terms.Several(_terms.ParsePath));
+        var columns = _lexer.TryTake("*") ? null : new SelectList(_terms.Several(_terms.ParsePath));
         _lexer.Expect("FROM");
         var table = ParseTable();
         var index = _lexer.TryTake(".") ? CheckName(_terms.ParseName(), "index") : null;

@@ -130,11 +130,11 @@ internal sealed class TableRowKeys(BucketRows bucket)
     public byte[] Ledger(long period, LedgerRow kind, byte[] id) => Numbered(LedgerArea, (ulong)period, [(byte)kind, .. id]);
 
     /// <summary>A stream's entry in the catalogue.</summary>
-    public byte[] Stream(StreamId stream) => [.. _prefix, StreamArea, .. stream.Key];
+    public byte[] Stream(TableStreamId stream) => [.. _prefix, StreamArea, .. stream.Key];
 
-    public RowRange StreamsOf(string table) => RowRange.WithPrefix([.. _prefix, StreamArea, .. StreamId.PrefixOf(table)]);
+    public RowRange StreamsOf(string table) => RowRange.WithPrefix([.. _prefix, StreamArea, .. TableStreamId.PrefixOf(table)]);
 
-    public StreamId ReadStream(byte[] key) => StreamId.FromKey(key.AsSpan(_prefix.Length + 1));
+    public TableStreamId ReadStream(byte[] key) => TableStreamId.FromKey(key.AsSpan(_prefix.Length + 1));
 
     /// <summary>Marks the time at which a shard, or a stream's entry, has work to do.</summary>
     public byte[] StreamTask(long time, ShardId shard) => Numbered(StreamTaskArea, (ulong)time, shard.Key);

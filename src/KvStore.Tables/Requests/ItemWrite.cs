@@ -76,7 +76,7 @@ internal abstract record ItemWrite(string TableName, Item Item)
     /// Evaluates a request that has passed <see cref="Check"/> with this definition. <paramref name="stored"/> is the item after
     /// the write, which is <paramref name="current"/> if the result is an error. It does not throw.
     /// </summary>
-    public WriteResult Apply(TableDefinition table, Item? current, out Item? stored)
+    public ItemWriteResult Apply(TableDefinition table, Item? current, out Item? stored)
     {
         stored = current;
         try
@@ -87,9 +87,9 @@ internal abstract record ItemWrite(string TableName, Item Item)
         }
         catch (TableException e)
         {
-            return new WriteResult { Error = e.Error };
+            return new ItemWriteResult { Error = e.Error };
         }
-        return new WriteResult
+        return new ItemWriteResult
         {
             Attributes = Returned(current, stored),
             Capacity = Capacity == CapacityDetail.None ? null : ConsumedCapacity.OfWrite(table, current, stored),

@@ -24,7 +24,7 @@ internal static class StreamSource
 
     private static ShardId? ShardOf(Fragment fragment) => fragment.Schema?.Stream is null
         ? null
-        : ShardId.Of(StreamId.Of(fragment.Schema), fragment.Tables.Batch.Partition);
+        : ShardId.Of(TableStreamId.Of(fragment.Schema), fragment.Tables.Batch.Partition);
 
     private static OutboxMark Add(Fragment fragment, ShardId shard, TableChange change) =>
         fragment.Tables.Batch.Outbox.Add(shard.PartitionIn(fragment.Tables.Batch.Ring.PartitionCount), change);

@@ -29,7 +29,7 @@ internal sealed record PartActions(
     /// <summary>Evaluates the actions without applying them. Returns the reason why that is not possible, or null.</summary>
     public CallOutcome? Evaluate(Fragment fragment, out PartResult result, out List<EvaluatedAction> evaluated)
     {
-        var (results, bytes) = (new List<WriteResult>(), 0L);
+        var (results, bytes) = (new List<ItemWriteResult>(), 0L);
         (result, evaluated) = (new PartResult([], 0), []);
         if (fragment.RefusalOfWrite(SchemaVersion) is { } refusal) return refusal;
         foreach (var (number, write) in Actions)
@@ -39,7 +39,7 @@ internal sealed record PartActions(
             if (Intents.FindConflict(fragment, position) is { } holder)
             {
                 if (TokenTag != 0 && holder.TokenTag == TokenTag) return CallOutcome.InProgress;
-                results.Add(new WriteResult { Error = TableError.Locked });
+                results.Add(new ItemWriteResult { Error = TableError.Locked });
                 continue;
             }
             var before = fragment.Find(position);
@@ -48,7 +48,7 @@ internal sealed record PartActions(
             bytes += (action.Changes ? after : applied.Error?.Item)?.Size ?? 0;
             if (bytes > ItemLimits.TransactionBytes) return CallOutcome.TooLarge;
             var isTooLarge = after?.Bytes.Length > ItemLimits.IntentBytes && action.Changes;
-            results.Add(isTooLarge ? new WriteResult { Error = TooManyElements } : applied);
+            results.Add(isTooLarge ? new ItemWriteResult { Error = TooManyElements } : applied);
             evaluated.Add(action);
         }
         result = new PartResult(results, bytes);

@@ -4,11 +4,11 @@ using KvStore.Tables.Requests;
 namespace KvStore.Tables.Transactions;
 
 /// <summary>The results of a transaction's actions in one fragment, and the size of the items that they write.</summary>
-internal sealed record PartResult(IReadOnlyList<WriteResult> Results, long Bytes)
+internal sealed record PartResult(IReadOnlyList<ItemWriteResult> Results, long Bytes)
 {
     public bool HasError => Results.Any(result => result.Error is not null);
 
-    public static PartResult Read(ref FieldReader reader) => new(reader.List(WriteResult.Read), reader.Count());
+    public static PartResult Read(ref FieldReader reader) => new(reader.List(ItemWriteResult.Read), reader.Count());
 
     public void Write(FieldBuffer fields)
     {

@@ -90,7 +90,7 @@ internal sealed class Connector(
 
     /// <summary>Passes an inbound connection to the handler of a name.</summary>
     /// <returns>A task that completes when the connection closes, or immediately if the name has no handler.</returns>
-    /// <exception cref="RefusedException">The peer is an application, and may not connect. The channel is closed.</exception>
+    /// <exception cref="PeerRefusedException">The peer is an application, and may not connect. The channel is closed.</exception>
     public Task Connect(SocketChannel channel, string name)
     {
         if (!_names.TryGetValue(name, out var answering))
@@ -124,8 +124,8 @@ internal sealed class Connector(
         try
         {
             if (Interlocked.Increment(ref _applications) > MaxApplications)
-                throw new RefusedException($"{MaxApplications} applications are connected already (3/4 of max-callers)");
-            if (!target.AdmitsApplications) throw new RefusedException("it acts as a node, and has no node certificate");
+                throw new PeerRefusedException($"{MaxApplications} applications are connected already (3/4 of max-callers)");
+            if (!target.AdmitsApplications) throw new PeerRefusedException("it acts as a node, and has no node certificate");
             place = _pendingLogins.Add(channel);
             var connection = Open(channel, target.Room);
             connection.RestrictUntilLogin(() => _pendingLogins.Remove(place));

@@ -63,12 +63,12 @@ internal sealed class TlsHandshake : IDisposable
         set => _admitsApplications = value;
     }
 
-    /// <exception cref="RefusedException">The client's certificate was rejected.</exception>
+    /// <exception cref="PeerRefusedException">The client's certificate was rejected.</exception>
     public Task<SslStream> Accept(Stream stream, CancellationToken token)
     {
         var (version, rules) = (Trusted.Version, _rules);
         var trust = new PeerTrust(rules, connectedHost: null, AdmitsApplications, Trusted.IsRevoked);
-        var certificate = rules.Keys.Presented ?? throw new RefusedException("this system has no certificate to present");
+        var certificate = rules.Keys.Presented ?? throw new PeerRefusedException("this system has no certificate to present");
         var tls = new VerifiedStream(stream);
         return Shake(tls, trust, version, tls.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
         {
@@ -81,7 +81,7 @@ internal sealed class TlsHandshake : IDisposable
         }, token));
     }
 
-    /// <exception cref="RefusedException">The server's certificate was rejected.</exception>
+    /// <exception cref="PeerRefusedException">The server's certificate was rejected.</exception>
     public Task<SslStream> OpenConnection(Stream stream, string host, CancellationToken token)
     {
         var (version, rules) = (Trusted.Version, _rules);
@@ -147,7 +147,7 @@ internal sealed class TlsHandshake : IDisposable
         catch (Exception problem)
         {
             await tls.DisposeAsync().ConfigureAwait(false);
-            if (trust.Refusal is { } reason) throw new RefusedException(reason, problem);
+            if (trust.Refusal is { } reason) throw new PeerRefusedException(reason, problem);
             throw;
         }
     }

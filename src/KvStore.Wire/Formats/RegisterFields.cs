@@ -179,7 +179,7 @@ internal static class RegisterFields
         }
     }
 
-    private static AcceptorReply<TValue> Reply<TValue>(this ref WireReader reader, ReadItem<TValue> read)
+    private static AcceptorReply<TValue> Reply<TValue>(this ref WireReader reader, ItemDecoder<TValue> read)
         where TValue : class => reader.Choice<ReplyKind>() switch
         {
             ReplyKind.Promised =>

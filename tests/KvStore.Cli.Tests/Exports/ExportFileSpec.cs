@@ -46,11 +46,11 @@ public sealed class ExportFileSpec : IDisposable
     public void An_RDB_file_has_each_key_once_and_one_checksum_however_often_it_is_interrupted()
     {
         var list = Of("list", "") with { Type = ObjectType.List, Members = [new Member(default, new byte[700_000])] };
-        Row[][] keys =
+        FileRow[][] keys =
         [
             [Of("a", "earlier") with { Sibling = 1 }, Of("a", "1") with { Sibling = 2, ExpiresAt = 5 }],
             [list with { Sibling = 1 }, list with { Sibling = 2 }, list with { Sibling = 3 }],
-            [Of("b", "2") with { Bucket = Row.BucketOf(3) }],
+            [Of("b", "2") with { Bucket = FileRow.BucketOf(3) }],
         ];
         for (var run = 0; run <= keys.Length + 1; run++)
         {

@@ -46,10 +46,11 @@ public sealed class ForeignFilesSpec
     {
         var names = new Dictionary<Column, string> { [Column.Key] = "article no", [Column.Value] = "Цена" };
         var file = TextEncodings.Named("windows-1251")!.GetBytes("Article No;type;ЦЕНА\n17;fruit;пять\n");
-        var (rows, diagnostics) = Read(file, new ReadOptions { OwnNames = names, Ignored = ["Type"], Encoding = "windows-1251" });
+        var (rows, diagnostics) =
+            Read(file, new InputOptions { OwnNames = names, Ignored = ["Type"], Encoding = "windows-1251" });
         Assert.Equal("17=пять", Pairs(rows));
         Assert.Equal(["The column 'type' is ignored."], diagnostics.Notes);
-        Assert.Equal("a=1|b=2", Pairs(Taken(Utf8("1;a\n2;b\n"), new ReadOptions { Header = ["value", "key"] })));
+        Assert.Equal("a=1|b=2", Pairs(Taken(Utf8("1;a\n2;b\n"), new InputOptions { Header = ["value", "key"] })));
     }
 
     [Theory]

@@ -13,7 +13,7 @@ public sealed class ImportEntrySpec
     [InlineData(new[] { Past, Never, Past }, new[] { 2, 3 })]
     public void An_expired_sibling_is_written_only_if_it_hides_a_live_one(long[] expiries, int[] written)
     {
-        var rows = expiries.Select((expiry, index) => new Row(null, Key.Of("k"), default, expiry, Sibling: index + 1));
+        var rows = expiries.Select((expiry, index) => new FileRow(null, Key.Of("k"), default, expiry, Sibling: index + 1));
         var entry = new ImportEntry(BucketName.Default, [.. rows]);
         Assert.Equal(written, entry.RowsToWrite(Now).Select(row => row.Sibling));
     }

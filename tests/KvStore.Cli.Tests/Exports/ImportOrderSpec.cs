@@ -23,7 +23,7 @@ public sealed class ImportOrderSpec
 
     private static ImportEntry EntryOf(int number)
     {
-        var row = new Row(null, Key.Of($"k{number}"), new byte[number % 50], ExpiresAt: number - 5) { Line = number };
+        var row = new FileRow(null, Key.Of($"k{number}"), new byte[number % 50], ExpiresAt: number - 5) { Line = number };
         var field = new Member(new byte[1], new byte[2]) { ExpiresAt = number };
         return new ImportEntry(BucketName.Default, (number % 10) switch
         {

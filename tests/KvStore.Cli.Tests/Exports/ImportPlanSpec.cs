@@ -11,7 +11,7 @@ public sealed class ImportPlanSpec
 {
     private const string Header = "bucket,key,value,sibling,ttl\n";
 
-    private static readonly ImportOptions Usual = new(new ReadOptions(), new KeyFilter([], []));
+    private static readonly ImportOptions Usual = new(new InputOptions(), new KeySelection([], []));
 
     private static readonly ImportTarget Target = new(
         name => name.Value switch
@@ -41,7 +41,7 @@ public sealed class ImportPlanSpec
         using var progress = new ProgressLine();
         var plan = new ImportPlan(
             new MemoryStream(Utf8($"{Header}locks,akka-persistence-journal,1\nlocks,a,2\n")),
-            Usual with { Filter = new KeyFilter(["locks", "crats"], []) }, Target);
+            Usual with { Filter = new KeySelection(["locks", "crats"], []) }, Target);
         var notes = string.Join('\n', plan.Check(progress, Assert.Fail, default).Notes);
         Assert.Equal("a=2", Pairs(Assert.Single(plan.Entries(now: 0)).Rows));
         Assert.Contains("events are not in an export", notes, StringComparison.Ordinal);
@@ -56,7 +56,7 @@ public sealed class ImportPlanSpec
             "old,a,1,1\nold,a,2,2\nold,b,3\ngone,ab,4\n",
             Usual with
             {
-                Filter = new KeyFilter(["old"], ["a*"]),
+                Filter = new KeySelection(["old"], ["a*"]),
                 Into = BucketName.Create("locks"),
                 TakesLatestSibling = true,
             }));
@@ -85,7 +85,7 @@ public sealed class ImportPlanSpec
         Assert.Empty(
             Checked(whole[..whole.AsSpan(..^1).LastIndexOf((byte)'\n')], Usual with { AllowsUnfinished = true }).Mistakes);
 
-        byte[] Streamed(params Row[] rows)
+        byte[] Streamed(params FileRow[] rows)
         {
             var bytes = new MemoryStream();
             using var output = new ExportStream(

@@ -22,12 +22,12 @@ public sealed class ImportedDatabasesSpec
     [Fact]
     public void The_column_may_have_another_name_or_another_meaning()
     {
-        var named = new ReadOptions { OwnNames = new Dictionary<Column, string> { [Column.Database] = "database" } };
+        var named = new InputOptions { OwnNames = new Dictionary<Column, string> { [Column.Database] = "database" } };
         Assert.Equal(["db2 a=1"], Keys("database,key,value\n2,a,1", TestImport.Usual with { Reading = named }));
         Assert.Equal(["default a=1"], Keys("db,key,value\nshop,a,1", TestImport.Usual));
         Assert.Equal(
             ["default a=1"],
-            Keys("db,key,value\n7,a,1", TestImport.Usual with { Reading = new ReadOptions { Ignored = ["db"] } }));
+            Keys("db,key,value\n7,a,1", TestImport.Usual with { Reading = new InputOptions { Ignored = ["db"] } }));
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class ImportedDatabasesSpec
     {
         var into = TestImport.Usual with { Into = BucketName.Create("db5") };
         new TestImport(Utf8(Dump), into).AssertMistake("line 2: --into would merge the databases 0 and 1");
-        Assert.Equal(["db5 mode=test"], Keys(Dump, into with { Filter = new KeyFilter(["db1"], []) }));
+        Assert.Equal(["db5 mode=test"], Keys(Dump, into with { Filter = new KeySelection(["db1"], []) }));
     }
 
     [Theory]

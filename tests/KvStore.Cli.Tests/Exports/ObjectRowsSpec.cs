@@ -65,7 +65,7 @@ public sealed class ObjectRowsSpec
     {
         using var progress = new ProgressLine();
         var plan = new ImportPlan(
-            new MemoryStream(Utf8(Header + rows)), new ImportOptions(new ReadOptions(), new KeyFilter([], [])), target);
+            new MemoryStream(Utf8(Header + rows)), new ImportOptions(new InputOptions(), new KeySelection([], [])), target);
         return (plan, plan.Check(progress, Assert.Fail, default).Mistakes);
     }
 }

@@ -23,7 +23,7 @@ public sealed class RdbImportSpec
         var (import, refused) = (new TestImport(dump.Rdb, Skipping), dump.Keys.Where(key => key.IsRefused).ToList());
         Assert.Equal(
             dump.Keys.Where(key => !key.IsRefused)
-                .Select(key => $"{Row.BucketOf(key.Database)} {key.Name} {key.ExpiresAt} {key.Contents}").Order(),
+                .Select(key => $"{FileRow.BucketOf(key.Database)} {key.Name} {key.ExpiresAt} {key.Contents}").Order(),
             import.Entries().Select(Describe).Order());
         Assert.Equal((dump.Keys.Count - refused.Count, refused.Count), (import.Plan.Keys, import.Plan.Refused));
         Assert.Equal(refused.Select(key => key.Name).Order(), import.Skipped.Select(text => text.Split('\'')[1]).Order());
@@ -37,7 +37,8 @@ public sealed class RdbImportSpec
         Assert.Matches(
             @"(?m)^byte \d+, key 'refused:module' in default: The module type", string.Join('\n', diagnostics.Mistakes));
         Assert.True(diagnostics.HasRefusals);
-        Assert.Equal(2, new TestImport(file, TestImport.Usual with { Filter = new KeyFilter([], ["list:*"]) }).Entries().Count);
+        Assert.Equal(
+            2, new TestImport(file, TestImport.Usual with { Filter = new KeySelection([], ["list:*"]) }).Entries().Count);
     }
 
     [Fact]

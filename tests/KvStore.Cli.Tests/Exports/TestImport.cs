@@ -7,7 +7,7 @@ namespace KvStore.Cli.Exports;
 /// <summary>A checked import into a cluster with the default bucket and the databases 1 to 15.</summary>
 internal sealed class TestImport
 {
-    public static readonly ImportOptions Usual = new(new ReadOptions(), new KeyFilter([], []));
+    public static readonly ImportOptions Usual = new(new InputOptions(), new KeySelection([], []));
 
     public TestImport(byte[] file, ImportOptions? options = null, int maxValueBytes = 1 << 20)
     {

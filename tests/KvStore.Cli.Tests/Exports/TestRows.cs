@@ -18,12 +18,12 @@ internal static class TestRows
         "😀", "\uFEFF", "\uFFFF", "\u2028", "\\", "{", "#", "a", "user:", "TRUE",
     ];
 
-    public static Row Of(string key, string value) => new(BucketName.Default, Key.Of(key), Encoding.UTF8.GetBytes(value));
+    public static FileRow Of(string key, string value) => new(BucketName.Default, Key.Of(key), Encoding.UTF8.GetBytes(value));
 
-    public static List<Row> Generated(Random random, int count) =>
+    public static List<FileRow> Generated(Random random, int count) =>
     [
         .. Enumerable.Range(0, count)
-            .Select(_ => new Row(
+            .Select(_ => new FileRow(
                 BucketName.Create(random.GetItems(["default", "007", "1-2", "true"], 1)[0]), Key.Create(Bytes(random, 1, 6)),
                 Bytes(random, 0, random.Next(50) == 0 ? 5_000 : 8),
                 random.GetItems([0, random.NextInt64(1, 1L << 47), random.NextInt64(1, long.MaxValue), long.MaxValue], 1)[0],
@@ -31,7 +31,7 @@ internal static class TestRows
             .Select(row => random.Next(3) == 0 ? AsObject(random, row) : row),
     ];
 
-    public static byte[] Written(IEnumerable<Row> rows, RowFormat format, bool isPlain = false)
+    public static byte[] Written(IEnumerable<FileRow> rows, RowFormat format, bool isPlain = false)
     {
         var (writer, output) = (new RowWriter(format, isPlain, isStream: false), new ArrayBufferWriter<byte>());
         writer.WriteHeader(output);
@@ -39,13 +39,13 @@ internal static class TestRows
         return output.WrittenSpan.ToArray();
     }
 
-    public static (List<Row> Rows, ReadDiagnostics Findings) Read(byte[] file, ReadOptions? options = null)
+    public static (List<FileRow> Rows, ReadDiagnostics Findings) Read(byte[] file, InputOptions? options = null)
     {
         var diagnostics = new ReadDiagnostics();
-        return ([.. RowReader.Read(new MemoryStream(file), options ?? new ReadOptions(), now: 1_000, diagnostics)], diagnostics);
+        return ([.. RowReader.Read(new MemoryStream(file), options ?? new InputOptions(), now: 1_000, diagnostics)], diagnostics);
     }
 
-    public static List<Row> Taken(byte[] file, ReadOptions? options = null)
+    public static List<FileRow> Taken(byte[] file, InputOptions? options = null)
     {
         var (rows, diagnostics) = Read(file, options);
         Assert.True(diagnostics.Mistakes.Count == 0, string.Join('\n', diagnostics.Mistakes));
@@ -54,11 +54,11 @@ internal static class TestRows
 
     public static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
 
-    public static string Pairs(IEnumerable<Row> rows) =>
+    public static string Pairs(IEnumerable<FileRow> rows) =>
         string.Join(
             '|', rows.Select(row => $"{Encoding.UTF8.GetString(row.Key.Span)}={Encoding.UTF8.GetString(row.Value.Span)}"));
 
-    public static string Whole(Row row) =>
+    public static string Whole(FileRow row) =>
         $"{row.Bucket} {Convert.ToHexString(row.Key.Span)} {Convert.ToHexString(row.Value.Span)} {row.ExpiresAt} "
         + $"{row.Sibling} {row.Type} "
         + string.Join(
@@ -66,7 +66,7 @@ internal static class TestRows
             row.Members.Select(member =>
                 $"{Convert.ToHexString(member.Name.Span)}={Convert.ToHexString(member.Value.Span)}@{member.ExpiresAt}"));
 
-    private static Row AsObject(Random random, Row row)
+    private static FileRow AsObject(Random random, FileRow row)
     {
         var type = ObjectTypes.WithCells[random.Next(ObjectTypes.WithCells.Count)];
         if (type == ObjectType.Stream) return row with { Value = default, Type = type, Members = [.. StreamCells(random)] };

@@ -131,7 +131,7 @@ public sealed class CommonTableFilesSpec
     {
         using var file = new MemoryStream("{\n  \"id\": \"a\"\n}"u8.ToArray());
         var findings = new ReadDiagnostics();
-        Assert.Empty(RowReader.Read(file, new ReadOptions(), 0, findings));
+        Assert.Empty(RowReader.Read(file, new InputOptions(), 0, findings));
         Assert.EndsWith(RowReader.TableAdvice, Assert.Single(findings.Mistakes), StringComparison.Ordinal);
     }
 

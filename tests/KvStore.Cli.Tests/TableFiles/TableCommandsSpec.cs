@@ -235,7 +235,7 @@ public sealed class TableCommandsSpec : IClassFixture<AccountCommandsSpec.OpenNo
     {
         public ExportPosition Start => file.Start;
 
-        public void Write(Row row) => file.Write(row);
+        public void Write(FileRow row) => file.Write(row);
 
         public void WriteBytes(ReadOnlySpan<byte> bytes) => file.WriteBytes(bytes);
 

@@ -183,7 +183,8 @@ public sealed class CopyEvaluationSpec
     private string ContentOf(KeyValue value) => !value.Exists || value.IsPast(_at.Now) ? "" : $"{value.Type} {value.ExpiresAt} "
         + Convert.ToBase64String(value.Members is { } members ? MembersCodec.Encode(members) : value.Bytes.ToArray());
 
-    private static Command? Parse(Invocation invocation) => CommandTable.TryParse(invocation, out var one, out _) ? one : null;
+    private static ParsedCommand? Parse(Invocation invocation) =>
+        CommandTable.TryParse(invocation, out var one, out _) ? one : null;
 
     private void Fill(string key, ObjectType type, int count)
     {

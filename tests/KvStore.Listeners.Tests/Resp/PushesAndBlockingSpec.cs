@@ -15,7 +15,7 @@ public sealed class PushesAndBlockingSpec : IDisposable
     private int _marks;
 
     public PushesAndBlockingSpec() => _node = new PipedListener(
-        RespCommandGroup.Server.Async("SLOW", 2, CommandFlags.None, "", Slow) with { Keys = KeyRange.One },
+        RespCommandGroup.Server.Async("SLOW", 2, CommandFlags.None, "", Slow) with { Keys = KeyPositions.One },
         RespCommandGroup.Server.Async("BLOCK", 1, CommandFlags.Many, "", Block) with { MayBlock = _ => true },
         RespCommandGroup.Server.Sync("READY", 1, CommandFlags.None, "", _ => RespReply.Ok) with { MayBlock = _ => true },
         RespCommandGroup.Server.Sync("MARK", 1, CommandFlags.None, "", _ => new RespReply.Integer(++_marks)));

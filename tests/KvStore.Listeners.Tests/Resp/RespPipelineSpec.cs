@@ -32,14 +32,15 @@ public sealed class RespPipelineSpec : IDisposable
 
     public RespPipelineSpec()
     {
-        RespCommandInfo Command(string name, KeyRange keys, CommandFlags flags) =>
+        RespCommandInfo Command(string name, KeyPositions keys, CommandFlags flags) =>
             new(new CommandMetadata(name, -1, keys, flags, Group: "", Summary: ""), Begin);
         _table = TestAccounts.Table(
             [
-                Command("ONE", KeyRange.One, CommandFlags.None), Command("MANY", KeyRange.All, CommandFlags.None),
-                Command("ANY", KeyRange.None, CommandFlags.TouchesAnyKey),
-                Command("SESSION", KeyRange.None, CommandFlags.ChangesSession), Command("NONE", KeyRange.None, CommandFlags.None),
-                Command("WRITE", KeyRange.One, CommandFlags.Stores),
+                Command("ONE", KeyPositions.One, CommandFlags.None), Command("MANY", KeyPositions.All, CommandFlags.None),
+                Command("ANY", KeyPositions.None, CommandFlags.TouchesAnyKey),
+                Command("SESSION", KeyPositions.None, CommandFlags.ChangesSession),
+                Command("NONE", KeyPositions.None, CommandFlags.None),
+                Command("WRITE", KeyPositions.One, CommandFlags.Stores),
                 RespCommandGroup.Server.Sync("OK", -1, CommandFlags.None, "", _ => RespReply.Ok),
             ]);
         _pipeline = new RespPipeline(_table, _session, _pipe.Writer, new RespLimits(), _memory, _metrics);

@@ -300,7 +300,7 @@ public sealed class LimitsDocumentSpec
         ("commit log kept for backups", "`kv-store.storage.backup-log-bytes`, or the free disk space",
             "the slowest backup needs a new base of that node"),
         ("checkpoint requests that wait for the disk", Number(CheckpointEndpoints.MaxAtWork), "503"),
-        ("items in a page or in one `POST`", Number(ItemJson.MaxItems), "400"),
+        ("items in a page or in one `POST`", Number(ObjectItemJson.MaxItems), "400"),
         ("body of such a `POST`", Bytes(Constant(typeof(ObjectEndpoints), "MaxItemsBytes")), "413"),
         ("parameters in a body", Bytes(Constant(typeof(BodyParameters), "MaxBytes")), "413"),
         ("body of a request on an account", Bytes(JsonBody.MaxBytes), "413"),
@@ -327,7 +327,7 @@ public sealed class LimitsDocumentSpec
 
     private static long Default(string setting) => ConfigurationFiles.Reference.GetByteSize($"kv-store.{setting}")!.Value;
 
-    private static long OfCommands(string type, string name) => Constant(typeof(Command).Assembly, type, name);
+    private static long OfCommands(string type, string name) => Constant(typeof(ParsedCommand).Assembly, type, name);
 
     private static long OfNode(string type, string name) => Constant(typeof(NodeSettings).Assembly, type, name);
 

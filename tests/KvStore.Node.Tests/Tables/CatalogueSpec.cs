@@ -148,7 +148,7 @@ public sealed class CatalogueSpec
         _cluster.Settle();
         var again = _cluster.Run(partition, add, identity with { IsRepeat = true }).EncodedReply();
         Assert.Equal(first.ToArray(), again.ToArray());
-        Assert.Equal(5000, Text(new CallReply(again).Read(WriteResult.Read).Attributes, "pad")!.Length);
+        Assert.Equal(5000, Text(new CallReply(again).Read(ItemWriteResult.Read).Attributes, "pad")!.Length);
     }
 
     [Fact]

@@ -179,7 +179,7 @@ public sealed class TableIndexSpec : IAsyncLifetime
         Assert.Single(await _table.Scan());
     }
 
-    private Task<WriteResult> Put(int sort, string attributes) => _table.Put($"{Key(_key, sort)},{attributes}");
+    private Task<ItemWriteResult> Put(int sort, string attributes) => _table.Put($"{Key(_key, sort)},{attributes}");
 
     private string Expiring(long seconds) => $"'t':{{'N':'{_cluster.Seconds + seconds}'}}";
 

@@ -39,7 +39,7 @@ public sealed class TableRewindSpec
         await PutAll(9);
         _cluster.Settle();
         await AssertIndexes();
-        var shards = StreamId.Of((await Table.Find())!).Shards.Select(shard => Table.Service.Streams.Read(shard, 0, 100));
+        var shards = TableStreamId.Of((await Table.Find())!).Shards.Select(shard => Table.Service.Streams.Read(shard, 0, 100));
         Assert.Equal(20, (await Task.WhenAll(shards)).Sum(page => page.Records.Count));
         await Table.Drop();
         _cluster.Settle();

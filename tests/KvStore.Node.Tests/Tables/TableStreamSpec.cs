@@ -35,7 +35,7 @@ public sealed class TableStreamSpec
         var key = MemoryTables.KeyApart(id);
         await _table.Put(Key(key));
         _cluster.Unreachable.Add(MemoryTables.PartitionOf(id, key));
-        var stream = StreamId.Of((await _table.SetStream(StreamView.KeysOnly))!);
+        var stream = TableStreamId.Of((await _table.SetStream(StreamView.KeysOnly))!);
         _cluster.Settle();
         Assert.Equal(StreamStatus.Enabling, (await _table.Service.Streams.Find(stream))!.Stream!.Status);
         _cluster.Unreachable.Clear();
@@ -108,11 +108,11 @@ public sealed class TableStreamSpec
     {
         var first = await _table.Create(StreamView.KeysOnly);
         await _table.Drop();
-        Assert.NotEqual(StreamId.Of(first), StreamId.Of(await _table.Create(StreamView.KeysOnly)));
+        Assert.NotEqual(TableStreamId.Of(first), TableStreamId.Of(await _table.Create(StreamView.KeysOnly)));
     }
 
     private static ShardId ShardOf(TableDefinition table, string key) =>
-        ShardId.Of(StreamId.Of(table), MemoryTables.PartitionOf(table.Id, key));
+        ShardId.Of(TableStreamId.Of(table), MemoryTables.PartitionOf(table.Id, key));
 
     private Task<ShardPage> Read(ShardId shard) => _table.Service.Streams.Read(shard, from: 0, ItemLimits.StreamRecords);
 }

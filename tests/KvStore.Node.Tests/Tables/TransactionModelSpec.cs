@@ -70,7 +70,7 @@ public sealed class TransactionModelSpec
             Assert.Equal(expected, await _table.Numbers(Accounts));
 
             _cluster.Settle();
-            var mirror = new StreamMirror(StreamId.Of(definition));
+            var mirror = new StreamMirror(TableStreamId.Of(definition));
             for (var shard = 0; shard < ShardId.Count;)
             {
                 if (!mirror.Apply(shard, await mirror.Read(_table.Service, shard, limit: 7))) shard++;

@@ -9,7 +9,7 @@ namespace KvStore.Simulator.Tables;
 /// Rebuilds a table from a stream with both images. Each record's old image must be the last new one, so a record that is lost,
 /// repeated or out of order shows even if a later one replaces its item.
 /// </summary>
-internal sealed class StreamMirror(StreamId stream)
+internal sealed class StreamMirror(TableStreamId stream)
 {
     private readonly long[] _next = [.. stream.Shards.Select(_ => 1)];
     private readonly Dictionary<string, Item> _items = [];

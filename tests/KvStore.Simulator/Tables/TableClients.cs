@@ -40,7 +40,7 @@ internal sealed class TableClients(World world, SimulatedCluster cluster)
     {
         await (_transfers = new TableTransfers(world, _session)).Create();
         await _session.Until(table => table.Create(StreamView.NewAndOldImages, Local, Global));
-        _mirror = new StreamMirror(StreamId.Of((await _session.Until(table => table.SetTimeToLive("t")))!));
+        _mirror = new StreamMirror(TableStreamId.Of((await _session.Until(table => table.SetTimeToLive("t")))!));
         await Task.WhenAll(Enumerable.Range(0, StableItems).Select(number =>
             _session.Until(table => table.Put($"{Key($"stable{number % 3}", number)},'x':{{'S':'stable{number % 4}'}}"))));
     }

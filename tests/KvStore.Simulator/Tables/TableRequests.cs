@@ -110,12 +110,12 @@ internal sealed class TableRequests(ITableService service, string name = TableRe
     public async Task<long[]> Numbers(params string[] keys) => Array.ConvertAll(
         await service.GetItems([.. keys.Select(key => new GetItemRequest(name, ItemOf(key)))]), one => Number(one.Item));
 
-    public Task<WriteResult> Put(string attributes) => Write(PutItemRequest.Parse, $"'Item':{{{attributes}}}");
+    public Task<ItemWriteResult> Put(string attributes) => Write(PutItemRequest.Parse, $"'Item':{{{attributes}}}");
 
-    public Task<WriteResult> Delete(string key) => Write(DeleteItemRequest.Parse, $"'Key':{{{key}}}");
+    public Task<ItemWriteResult> Delete(string key) => Write(DeleteItemRequest.Parse, $"'Key':{{{key}}}");
 
     /// <summary>Returns the new item, or in the error of a failed condition the old one.</summary>
-    public Task<WriteResult> Update(string key, string expression, string? values = null, string? condition = null) => Write(
+    public Task<ItemWriteResult> Update(string key, string expression, string? values = null, string? condition = null) => Write(
         UpdateItemRequest.Parse,
         $"'Key':{{{key}}},'UpdateExpression':'{expression}','ReturnValues':'ALL_NEW'"
         + (values is null ? "" : $",'ExpressionAttributeValues':{{{values}}}")
@@ -158,6 +158,6 @@ internal sealed class TableRequests(ITableService service, string name = TableRe
 
     private static byte[] Json(string text) => Encoding.UTF8.GetBytes(text.Replace('\'', '"'));
 
-    private async Task<WriteResult> Write(Func<JsonElement, ItemWrite> parse, string members) =>
+    private async Task<ItemWriteResult> Write(Func<JsonElement, ItemWrite> parse, string members) =>
         (await service.WriteItem(Parse(parse, members), Invocation)).Result;
 }

@@ -49,7 +49,7 @@ internal sealed class SimulatedImport(Application application, BucketName name) 
     private ImportEntry EntryOf(UserRequest request, int index)
     {
         var expiresAt = (application.Process.UtcNow + request.TimeToLive)?.ToUnixTimeMilliseconds() ?? 0;
-        var row = new Row(name, Key.Of(request.Key), Encoding.UTF8.GetBytes(request.Value!), expiresAt) { Line = index + 1 };
+        var row = new FileRow(name, Key.Of(request.Key), Encoding.UTF8.GetBytes(request.Value!), expiresAt) { Line = index + 1 };
         return new ImportEntry(name, [row]);
     }
 }

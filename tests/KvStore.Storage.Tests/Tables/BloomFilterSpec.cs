@@ -11,8 +11,8 @@ public sealed class BloomFilterSpec
     public void Every_key_that_was_added_passes() =>
         Prop.ForAll<byte[][]>(keys =>
         {
-            byte[] filter = FilterOf(keys.Select(key => KeyHash.Of(key)));
-            Assert.All(keys, key => Assert.True(MayContain(filter, KeyHash.Of(key))));
+            byte[] filter = FilterOf(keys.Select(key => UserKeyHash.Of(key)));
+            Assert.All(keys, key => Assert.True(MayContain(filter, UserKeyHash.Of(key))));
         }).QuickCheckThrowOnFailure();
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class BloomFilterSpec
         Span<byte> bytes = stackalloc byte[16];
         bytes.Fill((byte)'0');
         BinaryPrimitives.WriteInt64BigEndian(bytes, key);
-        return KeyHash.Of(bytes);
+        return UserKeyHash.Of(bytes);
     }
 
     private static byte[] FilterOf(IEnumerable<ulong> hashes)

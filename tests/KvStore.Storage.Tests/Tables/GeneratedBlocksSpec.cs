@@ -51,7 +51,7 @@ public sealed unsafe class GeneratedBlocksSpec
         {
             int length = Target.Length - InternalKey.TrailerSize;
             ulong trailer = InternalKey.Trailer(Target);
-            return BlockSearch.FindPoint(block, key, length, trailer, KeyHash.Of(key, length), out _) != BlockMatch.Damaged
+            return BlockSearch.FindPoint(block, key, length, trailer, UserKeyHash.Of(key, length), out _) != BlockMatch.Damaged
                 & BlockSearch.Find(block, key, length, trailer, out _) != BlockMatch.Damaged;
         }
     }
@@ -62,7 +62,7 @@ public sealed unsafe class GeneratedBlocksSpec
         for (int i = 0; i < 40; i++)
         {
             byte[] key = Entry.Bytes($"key{i:D3}");
-            byte tag = BlockSearch.TagOf(KeyHash.Of(key));
+            byte tag = BlockSearch.TagOf(UserKeyHash.Of(key));
             builder.Add(key, InternalKey.Pack(new SequenceNumber(1), ValueKind.Put), Entry.Bytes($"value {i}"), tag);
         }
         return builder.Finish().ToArray();

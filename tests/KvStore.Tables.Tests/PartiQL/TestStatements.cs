@@ -18,7 +18,7 @@ internal static class TestStatements
 
     public static SelectStatement Select(string statement) => (SelectStatement)Request(statement).Statement;
 
-    public static (WriteResult Result, Item? Stored) Apply(Statement statement, Item? current)
+    public static (ItemWriteResult Result, Item? Stored) Apply(Statement statement, Item? current)
     {
         var reader = new FieldReader(Encode(((WriteStatement)statement).Plan(Table)));
         var write = ItemWrite.Read(ref reader);

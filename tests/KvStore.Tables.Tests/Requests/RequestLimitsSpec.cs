@@ -66,7 +66,7 @@ public sealed class RequestLimitsSpec
         AssertRefused("less than 65536 bytes", () => UpdateWithName(65_536));
         AssertRefused("attribute name", () => UpdateWithName(0));
 
-        WriteResult UpdateWithName(int bytes) =>
+        ItemWriteResult UpdateWithName(int bytes) =>
             Update(null, members.Replace("NAME", new string('a', bytes), StringComparison.Ordinal)).Result;
     }
 

@@ -34,7 +34,7 @@ internal static class TestRequests
     public static Item ItemWith(string attributes) => ItemJson.Parse(Json("{" + $"{Key},{attributes}".TrimEnd(',') + "}"));
 
     /// <summary>Applies an UpdateItem as a leader does, after it has been encoded and decoded.</summary>
-    public static (WriteResult Result, Item? Stored) Update(Item? current, string members)
+    public static (ItemWriteResult Result, Item? Stored) Update(Item? current, string members)
     {
         var reader = new FieldReader(Encode(Parse(UpdateItemRequest.Parse, "'Key':{" + Key + "}," + members)));
         var write = ItemWrite.Read(ref reader);
@@ -43,7 +43,7 @@ internal static class TestRequests
         var reply = new FieldBuffer();
         write.Apply(Table, current, out var stored).Write(reply);
         reader = new FieldReader(reply.Written);
-        var result = WriteResult.Read(ref reader);
+        var result = ItemWriteResult.Read(ref reader);
         Assert.True(reader.IsDone);
         return (result, stored);
     }

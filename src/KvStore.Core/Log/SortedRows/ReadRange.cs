@@ -36,12 +36,12 @@ internal sealed record ReadRange(BucketKey PartitionKey, byte[] From, byte[]? To
         Waits = reader.Flag(),
     };
 
-    public static RowPage ReadReply(ReadOnlyMemory<byte> reply)
+    public static RangePage ReadReply(ReadOnlyMemory<byte> reply)
     {
         var reader = new FieldReader(reply);
         var rows = new List<Row>();
         while (reader.Flag()) rows.Add(new Row(ReadSortKey(ref reader), reader.Bytes()));
-        return new RowPage(rows, reader.Flag()) { Counter = reader.Bytes() };
+        return new RangePage(rows, reader.Flag()) { Counter = reader.Bytes() };
     }
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
@@ -81,7 +81,7 @@ internal sealed record ReadRange(BucketKey PartitionKey, byte[] From, byte[]? To
 
 /// <param name="Rows">The rows, with their sort keys.</param>
 /// <param name="HasMore">Whether the range has more.</param>
-internal readonly record struct RowPage(List<Row> Rows, bool HasMore)
+internal readonly record struct RangePage(List<Row> Rows, bool HasMore)
 {
     /// <summary>The value of <see cref="ReadRange.Counter"/>; empty if there is no such row.</summary>
     public ReadOnlyMemory<byte> Counter { get; init; }

@@ -24,7 +24,7 @@ internal static class ObjectPages
     /// <param name="type">The type that the key must have; null for any.</param>
     public static ObjectCall Call(ObjectRequest asked, ObjectType? type)
     {
-        var limit = asked.Text("limit") is null ? UsualItems : (int)asked.Number("limit", 0, ItemJson.MaxItems);
+        var limit = asked.Text("limit") is null ? UsualItems : (int)asked.Number("limit", 0, ObjectItemJson.MaxItems);
         var order = asked.Flag("reverse") ? PageOrder.Highest
             : type == ObjectType.SortedSet ? PageOrder.Lowest
             : PageOrder.Stored;
@@ -72,7 +72,7 @@ internal static class ObjectPages
             type = page.Type.Name(),
             size = page.Size,
             expires = KeyEndpoints.Instant(page.ExpiresAt),
-            items = page.Members.Select(member => ItemJson.Of(member, page.Type)),
+            items = page.Members.Select(member => ObjectItemJson.Of(member, page.Type)),
             next,
         }),
         ValueResponses.Json);

@@ -80,7 +80,8 @@ internal static class ObjectRoutes
 
     private static ObjectRoute Add(string kind, ObjectType type) => new(kind, "POST", null, asked =>
         new ObjectCall(
-            ObjectCalls.Add(asked.Key, type, ItemJson.Read(asked.Body, type)), Count(type == ObjectType.List ? "size" : "added")))
+            ObjectCalls.Add(asked.Key, type, ObjectItemJson.Read(asked.Body, type)),
+            Count(type == ObjectType.List ? "size" : "added")))
     {
         Body = BodyKind.Items,
     };

@@ -36,13 +36,13 @@ internal static class CommandDescription
         {
             Name = $"{command.Name}|{subcommand.Name}",
             Arity = subcommand.Arity,
-            Keys = subcommand.Arity == 2 ? KeyRange.None : command.Keys,
+            Keys = subcommand.Arity == 2 ? KeyPositions.None : command.Keys,
             Tips = subcommand.Tips,
             Subcommands = [],
         });
 
     /// <summary>The arguments by which a cluster client chooses a node.</summary>
-    private static KeyRange Routed(CommandMetadata command) =>
+    private static KeyPositions Routed(CommandMetadata command) =>
         command is RespCommandInfo { ShardChannels: { First: > 0 } channels } ? channels : command.Keys;
 
     private static IEnumerable<string> Flags(CommandMetadata command)

@@ -18,7 +18,7 @@ internal sealed class KeyAccess(KeySpaces spaces)
         where !definition.Has(CommandFlags.Internal)
         let command = new RespCommandInfo(definition, Run) { Resolve = AsSent }
         from offered in command.Name == RestoreCommands.Restore ? RestoreCommands.All(command, this)
-            : definition.Keys == KeyRange.One ? [command with { TryStart = StarterOf(definition) }]
+            : definition.Keys == KeyPositions.One ? [command with { TryStart = StarterOf(definition) }]
             : [command]
         select offered;
 
@@ -43,7 +43,7 @@ internal sealed class KeyAccess(KeySpaces spaces)
     }
 
     /// <summary>The result starts a valid command on one key. For any other, it does nothing and returns false.</summary>
-    private Func<RespRequest, IKeyCaller, bool> StarterOf(CommandDefinition definition) => (request, caller) =>
+    private Func<RespRequest, IKeyCaller, bool> StarterOf(CommandTableEntry definition) => (request, caller) =>
     {
         var arguments = request.Arguments;
         if (!SpaceOf(request).TryGet(out var space, out _) || !Key.TryCreate(arguments[0], out var name, out _))
@@ -58,7 +58,7 @@ internal sealed class KeyAccess(KeySpaces spaces)
         return true;
     };
 
-    public async Task<Outcome<Reply>> RunTogether(RespRequest request, Command command, Invocation invocation) =>
+    public async Task<Outcome<Reply>> RunTogether(RespRequest request, ParsedCommand command, Invocation invocation) =>
         spaces.Bucket(request.Bucket).TryGet(out var bucket, out var problem)
             ? await spaces.Together.Run(bucket, command, invocation, OriginOf(request), request.Cancelled)
             : problem;

@@ -32,7 +32,7 @@ internal static class TransactionCommands
         AtOnce("UNWATCH", "Stops watching all keys.", Forget),
         RespCommandGroup.Transactions.Async("WATCH", -2, CommandFlags.ChangesSession | CommandFlags.NeedsMajority,
             "Aborts the next EXEC if one of these keys changes before it.", async request => await Watch(keys, request))
-            with { Keys = KeyRange.All, InEventual = RedisCompatibility.Eventual },
+            with { Keys = KeyPositions.All, InEventual = RedisCompatibility.Eventual },
         RespCommandGroup.Transactions.Async("EXEC", 1, CommandFlags.None,
             "Runs the commands queued since MULTI atomically.",
             async request => await Execute(keys, request)) with { InEventual = RedisCompatibility.Eventual },

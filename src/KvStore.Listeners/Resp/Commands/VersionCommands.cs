@@ -30,7 +30,7 @@ internal static class VersionCommands
     private static RespCommandInfo Define(
         string name, int arity, CommandFlags flags, string summary, Func<RespRequest, ValueTask<RespResult>> execute) =>
         RespCommandGroup.Strings.Async(name, arity, flags, summary, execute)
-            with { Keys = KeyRange.One, InEventual = RedisCompatibility.Exact };
+            with { Keys = KeyPositions.One, InEventual = RedisCompatibility.Exact };
 
     private static async ValueTask<RespResult> Get(KeyAccess keys, RespRequest request)
     {

@@ -32,14 +32,15 @@ internal sealed class PubSubCommands
     [
         Subscribing("SUBSCRIBE", TopicKind.Channel, "Subscribes to channels, for the messages of all nodes."),
         Subscribing("PSUBSCRIBE", TopicKind.Pattern, "Subscribes to the channels that match patterns."),
-        Subscribing("SSUBSCRIBE", TopicKind.ShardChannel, "Subscribes to shard channels.") with { ShardChannels = KeyRange.All },
+        Subscribing("SSUBSCRIBE", TopicKind.ShardChannel, "Subscribes to shard channels.")
+            with { ShardChannels = KeyPositions.All },
         Unsubscribing("UNSUBSCRIBE", TopicKind.Channel, "Unsubscribes from some or all channels."),
         Unsubscribing("PUNSUBSCRIBE", TopicKind.Pattern, "Unsubscribes from some or all patterns."),
         Unsubscribing("SUNSUBSCRIBE", TopicKind.ShardChannel, "Unsubscribes from some or all shard channels.")
-            with { ShardChannels = KeyRange.All },
+            with { ShardChannels = KeyPositions.All },
         Publishing("PUBLISH", TopicKind.Channel, "Sends a message to a channel's subscribers on all reachable nodes."),
         Publishing("SPUBLISH", TopicKind.ShardChannel, "Like PUBLISH, for a shard channel.")
-            with { ShardChannels = KeyRange.One },
+            with { ShardChannels = KeyPositions.One },
         Group.Sync("PUBSUB", -2, CommandFlags.None,
             "Lists and counts the cluster's subscriptions: CHANNELS, NUMSUB, NUMPAT, SHARDCHANNELS, SHARDNUMSUB.", Inspect) with
         {

@@ -70,7 +70,7 @@ internal interface ITableService
     /// Applies a put, an update or a delete at most once. An error that depends on the stored item, such as a failed condition,
     /// is not thrown but is in the result.
     /// </summary>
-    Task<(WriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request, RequestToken? invocation = null);
+    Task<(ItemWriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request, RequestToken? invocation = null);
 
     /// <summary>
     /// Applies all actions atomically, and returns the capacity of each if it has asked for that. If any fails, the error is

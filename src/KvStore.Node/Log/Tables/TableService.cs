@@ -101,11 +101,11 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
         return request.Evaluate(reply.Read(Item.ReadOptional));
     }
 
-    public Task<(WriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request, RequestToken? invocation = null) =>
+    public Task<(ItemWriteResult Result, TableDefinition Table)> WriteItem(ItemWrite request, RequestToken? invocation = null) =>
         WriteItem(request, request.Check, invocation);
 
     /// <summary>Applies a write with another check than its own. The check returns the item's key.</summary>
-    public async Task<(WriteResult Result, TableDefinition Table)> WriteItem(
+    public async Task<(ItemWriteResult Result, TableDefinition Table)> WriteItem(
         ItemWrite request, Func<TableDefinition, ItemKey> check, RequestToken? invocation = null)
     {
         var (used, reply) = await Run(request.TableName, table =>
@@ -117,7 +117,7 @@ internal sealed class TableService(ITableSender sender, bool waitsForIndexes) : 
             };
             return (Positions.TokenOf(table.Id, index: null, key.Partition), write);
         });
-        return (reply.Read(WriteResult.Read), used);
+        return (reply.Read(ItemWriteResult.Read), used);
     }
 
     public Task<ConsumedCapacity?[]> WriteItems(IReadOnlyList<ItemWrite> actions, RequestToken? token) =>

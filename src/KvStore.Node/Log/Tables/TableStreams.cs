@@ -10,14 +10,14 @@ namespace KvStore.Node.Tables;
 internal sealed class TableStreams(ITableSender sender)
 {
     /// <summary>Returns a definition with only the table's key and this stream; null if there is no such stream.</summary>
-    public async Task<TableDefinition?> Find(StreamId stream)
+    public async Task<TableDefinition?> Find(TableStreamId stream)
     {
         var reply = await sender.Send(CatalogueRows.Partition, new FindStream(stream), sender.NewDeadline());
         return reply.Outcome == CallOutcome.Done ? reply.Read(DefinitionCodec.Read) : null;
     }
 
     /// <summary>Returns the first streams after the given one, of one table or of all.</summary>
-    public async Task<StreamId[]> List(string? table, StreamId? after, int limit) =>
+    public async Task<TableStreamId[]> List(string? table, TableStreamId? after, int limit) =>
         (await sender.Send(CatalogueRows.Partition, new ListStreams(table, after, limit), sender.NewDeadline()))
             .Read(ListStreams.ReadReply);
 

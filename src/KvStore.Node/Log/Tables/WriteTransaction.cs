@@ -115,7 +115,7 @@ internal sealed class WriteTransaction(
         bool Has(CallOutcome outcome) => Array.Exists(votes, vote => vote.Outcome == outcome);
     }
 
-    private IEnumerable<WriteResult> ResultsOf(Vote[] votes) =>
+    private IEnumerable<ItemWriteResult> ResultsOf(Vote[] votes) =>
         FragmentActions.InOrder(_parts, part => votes[part].Result!.Results);
 
     /// <summary>DynamoDB charges a repeat as a read of the items. Their sizes are not known here, so it is the minimum.</summary>

@@ -18,7 +18,7 @@ internal static class KeyInspection
     /// <param name="replicasOf">Returns the actor that accepts requests for a node's replicas.</param>
     /// <param name="timeout">The timeout for each node.</param>
     /// <returns>One entry for each node, including those that did not reply, in the order of the preference list.</returns>
-    public static Task<KeyCopy[]> Ask(
+    public static Task<ReplicaCopy[]> Ask(
         PreferenceList preferenceList, BucketKey key, Func<NodeId, IActorRef> replicasOf, TimeSpan timeout)
     {
         var asked = preferenceList.Primaries.Concat(preferenceList.WriteTargets).Distinct()
@@ -26,10 +26,10 @@ internal static class KeyInspection
         return Task.WhenAll(asked.Select(node => Ask(preferenceList, key, node, replicasOf(node), timeout)));
     }
 
-    private static async Task<KeyCopy> Ask(
+    private static async Task<ReplicaCopy> Ask(
         PreferenceList preferenceList, BucketKey key, NodeId node, IActorRef replicas, TimeSpan timeout)
     {
-        var copy = new KeyCopy(node, preferenceList.IsPrimary(node));
+        var copy = new ReplicaCopy(node, preferenceList.IsPrimary(node));
         try
         {
             return await replicas.Ask<IWireMessage>(
@@ -50,7 +50,7 @@ internal static class KeyInspection
 /// <summary>One node's reply to the inspection of a key.</summary>
 /// <param name="Node">The node.</param>
 /// <param name="IsPrimary">True for an old or new primary, false for a fallback.</param>
-internal sealed record KeyCopy(NodeId Node, bool IsPrimary)
+internal sealed record ReplicaCopy(NodeId Node, bool IsPrimary)
 {
     /// <summary>The node's reply, or null if it returned no state.</summary>
     public ReadReply? Answer { get; init; }

@@ -99,7 +99,7 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
     }
 
     /// <summary>Whether a command is or contains a script, a SORT or an LCS, or is a long transaction.</summary>
-    private static bool IsLong(Command parsed, string name) => parsed switch
+    private static bool IsLong(ParsedCommand parsed, string name) => parsed switch
     {
         Transaction all => all.Keys.Count > MaxShortKeys
             || all.Commands.Any(static step => IsLong(step.Command, step.Invocation.Name)),

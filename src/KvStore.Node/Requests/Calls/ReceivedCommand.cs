@@ -15,7 +15,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Calls;
 
 /// <summary>A command that its leader has received and parsed. One thread at a time runs it.</summary>
-internal sealed class ReceivedCommand(Command command, Invocation invocation, BucketKey[] keys, TimeSpan deadline)
+internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocation, BucketKey[] keys, TimeSpan deadline)
 {
     private static readonly Reply.Error TooLate = new(
         "TRYAGAIN", "the command timed out behind earlier commands; nothing was changed, try again");
@@ -40,7 +40,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         Withdrawn,
     }
 
-    public Command Command => command;
+    public ParsedCommand Command => command;
 
     /// <inheritdoc cref="ClientProtocol.ILimitedRequest.ReplyLimit"/>
     public int ReplyLimit { get; private set; }
@@ -262,7 +262,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         return bytes;
     }
 
-    private static BucketKey[]? KeysOf(Command command, Invocation invocation, BucketKey first, int maxKeys)
+    private static BucketKey[]? KeysOf(ParsedCommand command, Invocation invocation, BucketKey first, int maxKeys)
     {
         if (command is KeyCommand) return [first];
         var keys = new List<BucketKey>();

@@ -22,7 +22,7 @@ public sealed class ClusterPortSpec
             OfKey("LMPOP", CommandFlags.Stores) with
             {
                 Arity = -4,
-                Keys = KeyRange.None,
+                Keys = KeyPositions.None,
                 MovableKeys = CommandTable.Find("LMPOP")!.MovableKeys,
             },
         ]);
@@ -198,7 +198,7 @@ public sealed class ClusterPortSpec
         buckets: new BucketCatalogue([BucketDefinition.Default(3) with { Placement = placement }], []));
 
     private static RespCommandInfo OfKey(string name, CommandFlags flags) =>
-        RespCommandGroup.Generic.Sync(name, 2, flags, "", _ => RespReply.Ok) with { Keys = KeyRange.One };
+        RespCommandGroup.Generic.Sync(name, 2, flags, "", _ => RespReply.Ok) with { Keys = KeyPositions.One };
 
     private static int SlotOf(string key) => HashSlot.Of(Key.Of(key).Span);
 

@@ -5,7 +5,7 @@ using KvStore.Tables.Values;
 namespace KvStore.Tables.Requests;
 
 /// <summary>The reply to an <see cref="ItemWrite"/>.</summary>
-internal sealed record WriteResult
+internal sealed record ItemWriteResult
 {
     /// <summary>If it is set, nothing was changed.</summary>
     public TableError? Error { get; init; }
@@ -16,7 +16,7 @@ internal sealed record WriteResult
     /// <summary>Null unless the request asked for it.</summary>
     public ConsumedCapacity? Capacity { get; init; }
 
-    public static WriteResult Read(ref FieldReader reader) => new()
+    public static ItemWriteResult Read(ref FieldReader reader) => new()
     {
         Error = reader.Flag() ? TableError.Read(ref reader) : null,
         Attributes = Item.ReadOptional(ref reader),

@@ -6,7 +6,7 @@ using KvStore.Cli.Output;
 namespace KvStore.Cli.Commands;
 
 /// <summary>Commands that show the ring, and that plan, commit, cancel or clear a ring change.</summary>
-internal static class RingCommands
+internal static class RingSubcommands
 {
     public static IEnumerable<Command> Create() =>
     [

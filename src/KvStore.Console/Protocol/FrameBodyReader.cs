@@ -4,12 +4,12 @@ using System.Text;
 namespace Petabridge.Cmd.Protocol;
 
 /// <summary>Reads the body of one frame, and validates every size in it. Owner: <see cref="ConsoleCodec"/>; used once.</summary>
-internal ref struct FrameReader(ReadOnlySpan<byte> body)
+internal ref struct FrameBodyReader(ReadOnlySpan<byte> body)
 {
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
     private ReadOnlySpan<byte> _rest = body;
 
-    public delegate T Item<out T>(ref FrameReader body);
+    public delegate T Item<out T>(ref FrameBodyReader body);
 
     public byte Byte() => Take(1)[0];
 

@@ -4,13 +4,13 @@ namespace KvStore.Commands;
 /// The positions of a command's keys, as in Redis: from <paramref name="First"/> to <paramref name="Last"/> (negative counts from
 /// the end), in steps of <paramref name="Step"/>. The name is position 0, and a first position of 0 means no keys.
 /// </summary>
-internal readonly record struct KeyRange(int First, int Last, int Step)
+internal readonly record struct KeyPositions(int First, int Last, int Step)
 {
-    public static readonly KeyRange None = new(0, 0, 0);
-    public static readonly KeyRange One = new(1, 1, 1);
-    public static readonly KeyRange Two = new(1, 2, 1);
-    public static readonly KeyRange All = new(1, -1, 1);
-    public static readonly KeyRange Pairs = new(1, -1, 2);
+    public static readonly KeyPositions None = new(0, 0, 0);
+    public static readonly KeyPositions One = new(1, 1, 1);
+    public static readonly KeyPositions Two = new(1, 2, 1);
+    public static readonly KeyPositions All = new(1, -1, 1);
+    public static readonly KeyPositions Pairs = new(1, -1, 2);
 
     /// <summary>Returns the keys among a command's arguments, which exclude the name.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Of(IReadOnlyList<ReadOnlyMemory<byte>> arguments)

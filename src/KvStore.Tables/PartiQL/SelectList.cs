@@ -9,13 +9,13 @@ namespace KvStore.Tables.PartiQL;
 /// The paths after SELECT. Unlike a <see cref="Expressions.Projection"/>, it returns each value at the top level, under the last
 /// name of its path and the indexes after that name. Immutable.
 /// </summary>
-internal sealed class Columns
+internal sealed class SelectList
 {
     private readonly PathTree _tree;
     private readonly byte[][] _names;
 
     /// <exception cref="TableException">Two paths overlap, or have the same name.</exception>
-    public Columns(IReadOnlyList<DocumentPath> paths)
+    public SelectList(IReadOnlyList<DocumentPath> paths)
     {
         var names = paths.Select(NameOf).ToList();
         if (names.CountBy(name => name).FirstOrDefault(same => same.Value > 1).Key is { } repeated)

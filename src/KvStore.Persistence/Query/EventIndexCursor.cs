@@ -8,7 +8,7 @@ using KvStore.Persistence.Storage;
 namespace KvStore.Persistence.Query;
 
 /// <summary>Reads an index in the order of its offsets, and fetches its events from their slices.</summary>
-internal sealed class IndexCursor(OpenJournal journal, Key index, Offset? start, bool isLive) : ICursor
+internal sealed class EventIndexCursor(OpenJournal journal, Key index, Offset? start, bool isLive) : ICursor
 {
     private readonly JournalReader _reader = journal.Reader;
     private readonly Queue<ListedEvent> _unfetched = new();

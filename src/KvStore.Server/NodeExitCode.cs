@@ -1,7 +1,7 @@
 namespace KvStore.Server;
 
 /// <summary>The exit codes of a node's process. docs/reference/commands.md has the same table.</summary>
-internal static class ExitCode
+internal static class NodeExitCode
 {
     /// <summary>Stopped on request, or no longer a member of the ring. No restart is needed.</summary>
     public const int Stopped = 0;

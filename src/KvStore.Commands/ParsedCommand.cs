@@ -4,9 +4,9 @@ namespace KvStore.Commands;
 /// A parsed command with syntactically valid arguments. It operates on one key (<see cref="KeyCommand"/>), on several keys
 /// independently (<see cref="ScatterCommand"/>), or on several keys atomically (<see cref="MultiKeyCommand"/>). Immutable.
 /// </summary>
-internal abstract record Command
+internal abstract record ParsedCommand
 {
-    private protected Command()
+    private protected ParsedCommand()
     {
     }
 

@@ -10,7 +10,7 @@ namespace KvStore.Cli.Upgrades;
 /// </summary>
 /// <param name="cluster">The cluster. The first node that responds supplies the member list.</param>
 /// <param name="asksOthers">Whether to query the other members too.</param>
-internal sealed class ClusterSurvey(ClusterAccess cluster, bool asksOthers)
+internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
 {
     public async Task<ClusterFacts> Take(CancellationToken cancelled)
     {

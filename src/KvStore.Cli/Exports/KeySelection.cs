@@ -7,7 +7,7 @@ namespace KvStore.Cli.Exports;
 /// <summary>
 /// Selects the keys that are in any of the buckets and match any of the patterns. An empty list matches everything.
 /// </summary>
-internal sealed record KeyFilter(IReadOnlyList<string> Buckets, IReadOnlyList<string> Patterns)
+internal sealed record KeySelection(IReadOnlyList<string> Buckets, IReadOnlyList<string> Patterns)
 {
     private readonly byte[][] _patterns = [.. Patterns.Select(Encoding.UTF8.GetBytes)];
 

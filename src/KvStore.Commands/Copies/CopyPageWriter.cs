@@ -5,7 +5,7 @@ using KvStore.Core.Objects;
 namespace KvStore.Commands.Copies;
 
 /// <summary>Writes some pages of a collection for its copy, without versions. One owner; not thread-safe.</summary>
-internal sealed class PageSelection(Members members, FieldBuffer fields, WorkBudget work)
+internal sealed class CopyPageWriter(Members members, FieldBuffer fields, WorkBudget work)
 {
     /// <summary>A collection of this size is sent in full.</summary>
     private const int SmallBytes = 4 * 1024;

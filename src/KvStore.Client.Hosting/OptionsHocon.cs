@@ -7,7 +7,7 @@ using Akka.Hosting;
 namespace KvStore.Hosting;
 
 /// <summary>Turns options into HOCON.</summary>
-internal static class HoconSettings
+internal static class OptionsHocon
 {
     private static readonly JsonSerializerOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 

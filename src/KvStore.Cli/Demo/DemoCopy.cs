@@ -7,20 +7,20 @@ namespace KvStore.Cli.Demo;
 /// <summary>One node's copy of a key, as <c>/v1/explain</c> reports it.</summary>
 /// <param name="Versions">The value, or several siblings.</param>
 /// <param name="Clock">The entries of the vector clock.</param>
-internal sealed record Replica(IReadOnlyList<Replica.Version> Versions, IReadOnlyList<Replica.Dot> Clock)
+internal sealed record DemoCopy(IReadOnlyList<DemoCopy.Version> Versions, IReadOnlyList<DemoCopy.Dot> Clock)
 {
-    public static Replica Of(JsonElement copy)
+    public static DemoCopy Of(JsonElement copy)
     {
         var versions = copy.Items("versions").Select(one => new Version(one.Text("value"), Dot.Parse(one.Text("dot"))));
         var entries = copy.Text("clock").Trim('{', '}').Split(", ", StringSplitOptions.RemoveEmptyEntries);
-        return new Replica([.. versions.OrderBy(one => one.Value, StringComparer.Ordinal)], [.. entries.Select(Dot.Parse)]);
+        return new DemoCopy([.. versions.OrderBy(one => one.Value, StringComparer.Ordinal)], [.. entries.Select(Dot.Parse)]);
     }
 
     public bool Holds(IEnumerable<string> values) =>
         Versions.Select(version => version.Value).SequenceEqual(values.Order(StringComparer.Ordinal));
 
     /// <summary>Returns whether this replica's clock includes every write that the other's does.</summary>
-    public bool Covers(Replica other) => other.Clock.All(
+    public bool Covers(DemoCopy other) => other.Clock.All(
         theirs => Clock.Any(own => own.Incarnation == theirs.Incarnation && own.Counter >= theirs.Counter));
 
     public override string ToString() =>

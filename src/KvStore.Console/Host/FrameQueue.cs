@@ -4,7 +4,7 @@ namespace Petabridge.Cmd.Host;
 /// The bounded queue of frames to write to one client. Owner: its <see cref="ConnectionActor"/>.
 /// <para>Invariant: at most one write is in progress, and its bytes count against the bound until it completes.</para>
 /// </summary>
-internal sealed class Outbox(long maxBytes)
+internal sealed class FrameQueue(long maxBytes)
 {
     private readonly Queue<byte[]> _waiting = [];
     private long _bytes;

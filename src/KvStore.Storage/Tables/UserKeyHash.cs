@@ -7,7 +7,7 @@ namespace KvStore.Storage.Tables;
 /// folded in by one 64x64-bit multiplication whose halves are XORed, and all bits of the result are usable. Words are read
 /// little-endian. It does not resist deliberate collisions, which cost extra reads but never cause wrong results.
 /// </summary>
-internal static unsafe class KeyHash
+internal static unsafe class UserKeyHash
 {
     private const ulong Seed0 = 0x9E3779B97F4A7C15; // 2^64 / golden ratio
     private const ulong Seed1 = 0xD6E8FEB86659FD93;

@@ -9,7 +9,7 @@ namespace KvStore.Client.Connection;
 /// The node in an actor system, as the clients in that system reach it: without a socket. The node registers here when it has
 /// started, so the client does not depend on the node's package. Thread-safe.
 /// </summary>
-internal sealed class LocalNode(ActorSystem system) : IExtension
+internal sealed class InProcessNode(ActorSystem system) : IExtension
 {
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource<Endpoint> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -41,7 +41,7 @@ internal sealed class LocalNode(ActorSystem system) : IExtension
 
     public Address Address => ((ExtendedActorSystem)system).Provider.DefaultAddress;
 
-    public static LocalNode Of(ActorSystem system) => system.WithExtension<LocalNode, Provider>();
+    public static InProcessNode Of(ActorSystem system) => system.WithExtension<InProcessNode, Provider>();
 
     /// <summary>Returns the node's site in a ring; null until the node has started.</summary>
     public string? SiteIn(Ring ring) => Volatile.Read(ref _endpoint) is { } own ? ring.SiteOf(own.Node) : null;
@@ -60,8 +60,8 @@ internal sealed class LocalNode(ActorSystem system) : IExtension
     /// <param name="Shards">The number of the node's shards.</param>
     public sealed record Endpoint(NodeId Node, Func<IActorRef, Send> Connect, int Shards = 1);
 
-    internal sealed class Provider : ExtensionIdProvider<LocalNode>
+    internal sealed class Provider : ExtensionIdProvider<InProcessNode>
     {
-        public override LocalNode CreateExtension(ExtendedActorSystem system) => new(system);
+        public override InProcessNode CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }

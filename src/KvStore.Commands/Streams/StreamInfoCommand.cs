@@ -5,7 +5,7 @@ using static KvStore.Commands.Streams.StreamReplies;
 namespace KvStore.Commands.Streams;
 
 /// <summary>XINFO: <c>subcommand key ...</c></summary>
-internal static class InfoCommand
+internal static class StreamInfoCommand
 {
     public static readonly ImmutableArray<Subcommand> Subcommands =
         [new("CONSUMERS", 4, CommandTips.Varies), new("GROUPS", 3), new("HELP", 2), new("STREAM", -3)];

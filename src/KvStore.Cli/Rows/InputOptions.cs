@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace KvStore.Cli.Rows;
 
 /// <summary>The user's description of an input file. Null properties are detected from the file.</summary>
-internal sealed record ReadOptions
+internal sealed record InputOptions
 {
     public RowFormat? Format { get; init; }
 

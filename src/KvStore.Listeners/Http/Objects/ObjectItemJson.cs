@@ -12,7 +12,7 @@ namespace KvStore.Listeners.Http.Objects;
 /// The JSON format of an object's items. Bytes are a string if they are valid UTF-8, and otherwise <c>{"base64":"..."}</c>.
 /// <para>Invariant: posting a page unchanged creates the same items. The entries of a stream are not posted in pages.</para>
 /// </summary>
-internal static class ItemJson
+internal static class ObjectItemJson
 {
     /// <summary>The maximum number of items in a page or a request.</summary>
     public const int MaxItems = 1000;

@@ -8,14 +8,14 @@ namespace KvStore.DynamoDb.Protocol;
 /// <summary>The result of an operation.</summary>
 /// <param name="WriteMembers">Writes the members of the reply's JSON object.</param>
 /// <param name="Error">Null for a success.</param>
-internal readonly record struct Reply(Action<Utf8JsonWriter> WriteMembers, ErrorReply? Error = null)
+internal readonly record struct ApiReply(Action<Utf8JsonWriter> WriteMembers, ErrorReply? Error = null)
 {
-    public static readonly Reply Empty = new(_ => { });
+    public static readonly ApiReply Empty = new(_ => { });
 
-    public static Reply Of(ErrorReply error) => new(error.WriteMembers, error);
+    public static ApiReply Of(ErrorReply error) => new(error.WriteMembers, error);
 
     /// <summary>Returns a reply with those members that are not null.</summary>
-    public static Reply Of(params (string Name, JsonNode? Value)[] members) => new(json =>
+    public static ApiReply Of(params (string Name, JsonNode? Value)[] members) => new(json =>
     {
         foreach (var (name, value) in members)
         {

@@ -14,7 +14,7 @@ namespace KvStore.Cli.Rows;
 /// <param name="ExpiresAt">The expiry time in Unix milliseconds, or 0 for none.</param>
 /// <param name="Sibling">The row's number within its key, starting at 1 for the oldest value or the first members. 0 if it is the
 /// only row.</param>
-internal sealed record Row(BucketName? Bucket, Key Key, ReadOnlyMemory<byte> Value, long ExpiresAt = 0, int Sibling = 0)
+internal sealed record FileRow(BucketName? Bucket, Key Key, ReadOnlyMemory<byte> Value, long ExpiresAt = 0, int Sibling = 0)
 {
     /// <summary>The target size of a row's members, small enough for their text to fit in a spreadsheet cell.</summary>
     public const int UsualBytes = 12 * 1024;
@@ -58,7 +58,7 @@ internal sealed record Row(BucketName? Bucket, Key Key, ReadOnlyMemory<byte> Val
         : null;
 
     /// <summary>Splits members into copies of this row of about <c>maxBytes</c> each. A larger member gets its own row.</summary>
-    public IEnumerable<Row> With(IEnumerable<Member> members, int maxBytes)
+    public IEnumerable<FileRow> With(IEnumerable<Member> members, int maxBytes)
     {
         var (taken, bytes) = (new List<Member>(), 0L);
         foreach (var member in members)
