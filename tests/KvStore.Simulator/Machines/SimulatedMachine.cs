@@ -38,6 +38,9 @@ internal sealed class SimulatedMachine
     /// <summary>The share of the packets to and from this machine that are lost, and sent again later.</summary>
     public double PacketLoss { get; set; }
 
+    /// <summary>The bytes per second of each direct connection to a machine that has a limit too; 0 for no limit.</summary>
+    public long Bandwidth { get; set; }
+
     public bool IsUp => !Process.IsDead;
 
     /// <summary>The current or most recent process.</summary>

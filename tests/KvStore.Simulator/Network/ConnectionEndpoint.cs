@@ -20,6 +20,10 @@ internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, 
     /// <summary>A null frame marks the end of the stream.</summary>
     private readonly Queue<(byte[]? Frame, TimeSpan Ready)> _coming = [];
     private TimeSpan _notBefore;
+
+    /// <summary>The time at which a connection of limited bandwidth has carried all its frames.</summary>
+    private TimeSpan _busyUntil;
+
     private bool _isPlanned, _isShut, _isOver;
 
     public SimulatedProcess Process => process;
@@ -85,7 +89,10 @@ internal sealed class ConnectionEndpoint(World world, SimulatedNetwork network, 
 
     private void Enqueue(byte[]? frame)
     {
-        _coming.Enqueue((frame, world.Now + network.DrawDelay(Other.Process.Machine, process.Machine)));
+        if (_busyUntil < world.Now) _busyUntil = world.Now;
+        var bandwidth = Math.Min(process.Machine.Bandwidth, Other.Process.Machine.Bandwidth);
+        if (bandwidth > 0 && frame is not null) _busyUntil += TimeSpan.FromSeconds((double)frame.Length / bandwidth);
+        _coming.Enqueue((frame, _busyUntil + network.DrawDelay(Other.Process.Machine, process.Machine)));
         PlanArrival();
     }
 
