@@ -67,9 +67,8 @@ public sealed class SmallRequestBurstSpec
     {
         var result = BurstRun.Simulate(new Burst
         {
-            Command = "INCR k#",
-            Preparation = "SET k# 1",
-            Keys = 1,
+            // The port knows this key's leader. With another key, the limit on writes that await elections would apply first.
+            Command = "INCR bystander0",
             Clients = 200,
             SyncMilliseconds = 300,
             Settings = LowLimit,
