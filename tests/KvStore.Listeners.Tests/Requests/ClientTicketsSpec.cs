@@ -30,30 +30,18 @@ public sealed class ClientTicketsSpec : ActorSpec
     private TestClock Clock => (TestClock)Sys.Scheduler;
 
     [Fact]
-    public void Only_a_repeat_passes_a_large_write_that_waits()
+    public async Task A_large_write_beyond_the_limit_neither_waits_nor_starves_the_requests_that_do()
     {
         Put(1, "a", Large);
         var first = ExpectPut(1);
+        using var other = new PortTicket(_gate, ThreadPoolQueue.Instance);
+        var waiting = other.TakeBytes(Large).AsTask();
         Put(2, "b", Large);
-        Put(3, "c", bytes: 1);
-        Send(new ClientProtocol.RunCommand(new RequestId(1, 4), KeyOf("b"), new byte[Large], Budget) { IsRepeat = true });
-        ExpectMsg<ClientProtocol.RunCommand>();
+        ExpectPut(2);
 
         first.Tell(new ClientProtocol.Busy(default));
 
-        Assert.Equal([2UL, 3UL], ReceiveN(3).OfType<ClientProtocol.Put>().Select(put => put.Request.Sequence));
-    }
-
-    [Fact]
-    public void A_large_write_is_delayed_but_not_failed_by_one_that_is_stuck()
-    {
-        Put(1, "a", Large);
-        ExpectPut(1);
-        Put(2, "b", Large);
-
-        Clock.Advance(Budget / 5);
-
-        Assert.InRange(ExpectMsg<ClientProtocol.Put>().Budget, 0.8 * Budget, 0.9 * Budget);
+        Assert.True(await waiting.WaitAsync(HangGuard.Timeout));
     }
 
     [Fact]

@@ -23,18 +23,14 @@ public sealed class LargeValueBurstSpec
     }
 
     /// <summary>Each node receives about 20 writes, and does not start them all at once.</summary>
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_short_burst_of_large_writes_is_paced_for_Redis_and_dotnet_clients(bool isDotnet)
+    [Fact]
+    public void A_short_burst_of_large_writes_is_paced()
     {
         var result = BurstRun.Simulate(new Burst
         {
             Command = "SET k# VALUE",
             ValueBytes = 500_000,
-            IsDotnet = isDotnet,
-            Clients = isDotnet ? 1 : 60,
-            RequestsPerClient = isDotnet ? 60 : 1,
+            Clients = 60,
             Ports = 3,
             Bandwidth = 20_000_000,
             BudgetMiB = 4096,
@@ -42,6 +38,23 @@ public sealed class LargeValueBurstSpec
 
         Assert.Empty(result.Failures);
         Assert.InRange(result.PeakLoad, 1, 17);
+    }
+
+    /// <summary>Their partitions need elections first, and any wait at the port would leave them too little time.</summary>
+    [Fact]
+    public void Large_dotnet_writes_do_not_spend_their_deadlines_at_the_port()
+    {
+        var result = BurstRun.Simulate(new Burst
+        {
+            Command = "SET k# VALUE",
+            ValueBytes = 500_000,
+            IsDotnet = true,
+            RequestsPerClient = 36,
+            Bandwidth = 2_000_000,
+            BudgetMiB = 4096,
+        });
+
+        Assert.Empty(result.Failures);
     }
 
     /// <summary>The first seven start before any has queued, so they have the ordinary timeout.</summary>

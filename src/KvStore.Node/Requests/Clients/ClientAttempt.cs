@@ -29,9 +29,9 @@ internal sealed class ClientAttempt : PendingRequest
         Request = request;
     }
 
-    public PortTicket Ticket => _ticket ??= Sender.NewTicket();
-
     protected override RequestSender Sender => _clients.Attempts;
+
+    private PortTicket Ticket => _ticket ??= Sender.NewTicket();
 
     private TimeSpan Now => Sender.Admission?.Now ?? SentAt;
 
@@ -39,6 +39,10 @@ internal sealed class ClientAttempt : PendingRequest
     {
         // The client would not understand the refusal of a command with a limit, so one that it has set is ignored.
         (Request as ClientProtocol.ILimitedRequest)?.ReplyLimit = _isRead ? _clients.Memory.FirstReplyBytes : 0;
+
+        // Unlike those of other ports, its deadline is already running. A wait would make writes fail that can still succeed.
+        var bytes = PortTicket.BytesOf(Request);
+        if (bytes >= PortTicket.LargeBytes) Ticket.TakeBytesIfFree(bytes);
         Sender.Enqueue(this);
     }
 

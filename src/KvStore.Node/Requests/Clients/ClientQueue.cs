@@ -8,7 +8,7 @@ using static KvStore.Wire.ClientProtocol;
 namespace KvStore.Node.Clients;
 
 /// <summary>
-/// The place where the requests of one .NET client wait for their turns and bytes at the gate. They cannot stay in the
+/// The place where the requests of one .NET client wait for their turns at the gate. They cannot stay in the
 /// socket, because pings that wait behind them would make the node look slow. Thread-safe.
 /// <para>Invariants: (1) first attempts start in order; (2) a request's deadline keeps running while it waits.</para>
 /// </summary>
@@ -42,11 +42,10 @@ internal sealed class ClientQueue(ClientSender sender, AdmissionGate gate, IWork
     /// <summary>Starts, refuses or queues a request.</summary>
     private void Admit(IClientRequest request, ClientAttempt attempt)
     {
-        var bytes = PortTicket.BytesOf(request);
         lock (_lock)
         {
             var hasTurn = _waiting.Count == 0 && gate.TryAdmitSingle();
-            if (hasTurn && bytes < PortTicket.LargeBytes)
+            if (hasTurn)
             {
                 attempt.Start();
                 return;
@@ -60,16 +59,17 @@ internal sealed class ClientQueue(ClientSender sender, AdmissionGate gate, IWork
             // The reply must arrive before the client abandons the attempt, or the outcome is unknown to it.
             var now = gate.Now;
             var wait = ClientDeadline.TimeToStart(request, now) * 2 / 3;
-            var waiter = new Waiter(attempt, bytes, now, wait < gate.ShortWait ? wait : gate.ShortWait);
+            var waiter = new Waiter(attempt, PortTicket.BytesOf(request), now, wait < gate.ShortWait ? wait : gate.ShortWait);
             _waiting.Enqueue(waiter);
             _smallBytes += waiter.SmallBytes;
-            if (_waiting.Count == 1) _ = Drain(waiter, slots: hasTurn ? 1 : 0);
+            if (_waiting.Count == 1) _ = Drain(waiter);
         }
     }
 
     /// <summary>Serves the queue until it is empty. A request stays in it until it starts, so that none overtakes it.</summary>
-    private async Task Drain(Waiter first, int slots)
+    private async Task Drain(Waiter first)
     {
+        var slots = 0;
         for (var next = first; next is not null; next = RemoveFirst())
         {
             if (slots == 0 && gate.Now < next.Until) slots = await gate.Wait(1, int.MaxValue, next.Until - gate.Now, work);
@@ -79,11 +79,6 @@ internal sealed class ClientQueue(ClientSender sender, AdmissionGate gate, IWork
                 continue;
             }
             slots--;
-
-            // Unlike those of other ports, its deadline is already running, and its client retries only a few times. So it waits
-            // briefly, and then runs without its bytes instead of failing behind the backlog of another port.
-            if (next.Bytes >= PortTicket.LargeBytes)
-                await next.Attempt.Ticket.TakeBytes(next.Bytes, within: next.Since + (next.MaxWait / 2) - gate.Now);
             next.Attempt.StartAfter(gate.Now - next.Since);
         }
     }

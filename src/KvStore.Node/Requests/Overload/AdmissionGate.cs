@@ -92,14 +92,19 @@ internal sealed class AdmissionGate(IScheduler time, TimeSpan timeout, int ceili
         return turn.Task;
     }
 
+    /// <summary>Returns null if a large request would have to wait.</summary>
+    public AdmittedBytes? TryTakeBytes(long bytes)
+    {
+        lock (_lock) return _large.TryAdmit(bytes, Now);
+    }
+
     /// <summary>Waits until a large request may start. Returns null if the deadline passes first.</summary>
     public ValueTask<AdmittedBytes?> WaitForBytes(long bytes, TimeSpan deadline, IWorkQueue queue)
     {
         lock (_lock)
         {
-            var now = Now;
-            var admitted = _large.TryAdmit(bytes, now);
-            if (admitted is not null || deadline <= now) return new(admitted);
+            var admitted = _large.TryAdmit(bytes, Now);
+            if (admitted is not null) return new(admitted);
             var waiter = new Waiter<AdmittedBytes?>(queue);
             _large.Add(waiter, bytes, deadline);
             ScheduleTick();

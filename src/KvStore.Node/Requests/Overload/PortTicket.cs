@@ -51,6 +51,12 @@ internal sealed class PortTicket(AdmissionGate? gate, IWorkQueue queue) : IDispo
         return _bytes is not null;
     }
 
+    /// <summary>
+    /// Counts the bytes of an attempt that cannot wait. If they also counted beyond the limit, a steady stream of such attempts
+    /// would starve the requests that do wait.
+    /// </summary>
+    public void TakeBytesIfFree(long bytes) => _bytes ??= gate?.TryTakeBytes(bytes);
+
     /// <summary>Counts an attempt as load, if no sender does that.</summary>
     public void OnSent()
     {
