@@ -77,7 +77,7 @@ internal static class DataKeys
     /// <summary>Present if another node has permanently rejected this one. The value is the reason, in UTF-8.</summary>
     public static ReadOnlySpan<byte> Rejected => TurnedAwayKey;
 
-    /// <summary>The first ring of a cluster that this node has founded without a member list.</summary>
+    /// <summary>The first ring of a cluster that this node has founded without a member list, or restored.</summary>
     public static ReadOnlySpan<byte> FirstRing => FirstRingKey;
 
     /// <summary>The time and progress of the last scrub.</summary>

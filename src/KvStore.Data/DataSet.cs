@@ -4,6 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Replication;
 using KvStore.Data.Backups;
 using KvStore.Storage;
+using KvStore.Storage.Vfs;
 
 namespace KvStore.Data;
 
@@ -18,6 +19,9 @@ namespace KvStore.Data;
 /// </summary>
 public sealed class DataSet : IDisposable
 {
+    /// <summary>The file that marks a directory from before a physical restore's first file until its last write.</summary>
+    internal const string RestoringMarker = "RESTORING";
+
     private const string Unreadable = "Nothing was changed. Use the release that wrote it, or replace this node.";
     private const string TakeItsPlace = "Replace it by a node with a new id and an empty data directory (kv replace).";
 
@@ -42,7 +46,7 @@ public sealed class DataSet : IDisposable
     /// <summary>Whether the last stop was clean, so that no write of the previous start can be missing.</summary>
     public bool IsUnbroken { get; }
 
-    /// <summary>The encoded first ring of a cluster that this node has founded without a member list; otherwise null.</summary>
+    /// <summary>The encoded first ring of a cluster that this node has founded without a member list or restored.</summary>
     internal byte[]? FirstRing => Store.Get(DataKeys.FirstRing);
 
     internal CutMarks Marks { get; }
@@ -65,6 +69,11 @@ public sealed class DataSet : IDisposable
     public static DataSet Open(
         string directory, EngineOptions options, NodeId expected, NodeId fresh, ulong freshBits, bool mayBeEmpty = true)
     {
+        // The directory would pass for an empty node, or for a node of the original cluster at some earlier time.
+        if (options.FileSystem.Exists($"{StorePaths.Trimmed(directory)}/{RestoringMarker}"))
+            throw new DataSetException(
+                $"{directory} holds an unfinished restore. Nothing was changed. "
+                + "Start the node with kv-store.restore.plan to finish it, or empty the directory.");
         var store = LsmStore.Open(directory, options);
         try
         {

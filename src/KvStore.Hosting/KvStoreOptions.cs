@@ -41,6 +41,12 @@ public sealed class KvStoreOptions
     /// <summary>A lost node whose place this one takes: its HOST:PORT, or four or more digits of its id.</summary>
     public string? Replaces { get; set; }
 
+    /// <summary>The file from <c>kv restore --write-plan</c>. An empty node starts from its backup.</summary>
+    public string? RestorePlan { get; set; }
+
+    /// <summary>The folder or <c>s3://</c> URL of the backup, if it is not where <see cref="RestorePlan"/> says.</summary>
+    public string? RestoreSource { get; set; }
+
     /// <summary>The node's failure domain. The copies of a key go to different racks if there are enough.</summary>
     public string? Rack { get; set; }
 

@@ -29,6 +29,7 @@ internal static class NodeOptionSettings
             ("cluster.membership", options.AutomaticMembership ? "automatic" : null),
             ("cluster.sites", options.Sites is { Count: > 0 } sites ? sites : null),
             ("cluster.remove-after", options.RemoveAfter is { } wait ? $"{(long)wait.TotalMilliseconds}ms" : null),
+            ("restore.plan", Text(options.RestorePlan)), ("restore.source", Text(options.RestoreSource)),
             ("cluster.insecure", On(options.Insecure)), ("listeners.insecure", On(options.Insecure)),
             ("storage.in-memory", On(options.InMemory)), ("node.rack", options.Rack),
             ("limits.memory-bytes", options.MemoryBytes), ("tls.certificate", Text(options.Tls?.Certificate)),

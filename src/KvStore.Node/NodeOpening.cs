@@ -12,6 +12,7 @@ using KvStore.Node.Embedding;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Persistence;
+using KvStore.Node.Restoring;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
@@ -26,12 +27,14 @@ internal static class NodeOpening
     /// <summary>An attempt to open the data replays the commit log, so it is not repeated every second for long.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(4);
 
-    /// <summary>Completes synchronously, unless the node waits for disk space or its <paramref name="discovery"/>.</summary>
+    /// <summary>Completes synchronously, unless the node is restored, or waits for disk space or for other nodes.</summary>
     public static async Task<NodeContext> Open(
         ActorSystem system, NodeSettings settings, NodeStartup startup, Discovery? discovery, StartProgress progress)
     {
         startup = Completed(system, settings, startup);
         var disk = NodeDisk.Get(system);
+        var restore = settings.Restore is null ? null : new StartupRestore(system, settings, startup);
+        if (restore is not null) await restore.Run(progress.Enter);
         if (startup.Init && settings.Id.IsNone && settings.Cluster.Members.Count > 0
             && IsEmpty(settings.Storage.Directory, startup.FileSystem))
             throw new SettingsException(
@@ -44,19 +47,28 @@ internal static class NodeOpening
             system, spaceWait, "open its data",
             () => FormerData.Open(system, settings, startup, () => OpenData(disk, settings, startup, mayBeEmpty)));
         var data = disk.Data;
+        restore?.RequireRestored(data.Identity.Cluster);
         settings = settings.Of(data.Identity.Node);
         var network = startup.Network?.Invoke(system) ?? new RemotingNetwork(system, settings.Links, settings.Shards);
         var own = network.Self;
-        var first = settings.Cluster.Members.Count > 0 ? StaticRing.Of(settings, startup, data.Identity.Cluster) : null;
-        var isListed = first is not null;
+        // The member list of a restored cluster may be that of the original, and would give the original's id.
+        var isRestored = RestoredRing.IsRestored(data.Identity.Cluster);
+        var isListed = settings.Cluster.Members.Count > 0 && !isRestored;
+        var first = isListed ? StaticRing.Of(settings, startup, data.Identity.Cluster) : null;
         if (discovery is not null)
         {
             progress.Enter(StartSteps.Discovery);
             // Guests are restricted during the wait too.
             if (settings.Cluster.Seeds.Count > 0) network.Introduce(data.Identity.Cluster, settings.Id, startup.JoinsByItself);
-            if (data.FirstRing is { } stored) discovery.Decide(WireCodec.DecodeRing(stored));
+            // Discovery shows the first ring to nodes that are not members, and a restored one has the accounts.
+            if (!isRestored && data.FirstRing is { } stored) discovery.Decide(WireCodec.DecodeRing(stored));
             var formed = await discovery.Run(JoiningMember(own, settings), isListed || !data.Identity.Cluster.IsNone, startup);
             if (!isListed) (first, startup) = (formed, startup with { Init = formed is not null });
+        }
+        if (isRestored && data.FirstRing is { } planned)
+        {
+            first = WireCodec.DecodeRing(planned);
+            startup = startup with { Init = true };
         }
         progress.Enter(StartSteps.Ring);
         if (first is not null)

@@ -19,6 +19,10 @@ internal static class BanExemptions
         // Threads that do file I/O, and are slowed on purpose.
         ["Listeners/Http/CheckpointEndpoints"] = @"Thread\.Sleep",
         ["Listeners/WebUi/Playing/SlowDisk"] = @"Thread\.Sleep",
+        // Downloads from a backup, before a node has actors.
+        ["Data/Archives/HistoryReplay"] = @"Task\.Run",
+        ["Node/Services/Restoring/StartupRestore"] = @"Task\.Run",
+        ["Node/Services/Restoring/DirectoryRestore"] = @"Parallel\.ForEachAsync",
         // It only limits the requests that a restore has in flight.
         ["Listeners/Keys/RestoredKeys"] = @"Parallel\.ForEachAsync",
         // Hashing does no I/O, despite its namespace.

@@ -23,7 +23,7 @@ public sealed partial class LayeringSpec
         ["KvStore.Client"] = ["KvStore.Commands", "KvStore.Transport", "KvStore.Wire"],
         ["KvStore.DynamoDb"] = ["KvStore.Node", "KvStore.Tables"],
         ["KvStore.Listeners"] = ["KvStore.Commands", "KvStore.DynamoDb", "KvStore.Node"],
-        ["KvStore.Server"] = ["KvStore.Listeners"],
+        ["KvStore.Server"] = ["KvStore.Backups.S3", "KvStore.Listeners"],
         ["KvStore.Persistence"] = ["KvStore.Client"],
         ["KvStore.Coordination"] = ["KvStore.Client"],
         ["KvStore.Client.Hosting"] = ["KvStore.Coordination", "KvStore.Persistence"],

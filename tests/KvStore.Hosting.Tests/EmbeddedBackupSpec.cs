@@ -45,6 +45,31 @@ public sealed class EmbeddedBackupSpec
     }
 
     [Fact]
+    public async Task An_empty_node_starts_from_a_plan_and_keeps_its_later_writes()
+    {
+        await using var original = new HostGroup(1);
+        var port = original[0].Options!.HttpPort = FreePorts.Next();
+        await original.Start();
+        await original[0].Client.Bucket<string>("default").SetAsync("k", "saved");
+        var backups = Path.Combine(original.Folder, "backups");
+        await KvCommand.Succeeds(original, "backup", backups, "--node", $"127.0.0.1:{port}");
+        await using var restored = new HostGroup(1);
+        var plan = Path.Combine(restored.Folder, "plan.json");
+        await KvCommand.Succeeds(restored, "restore", backups, "--write-plan", plan, "--address", restored[0].Address);
+        Directory.Move(backups, $"{backups}-moved");
+        restored[0].Options!.RestorePlan = plan;
+        restored[0].Options!.RestoreSource = $"{backups}-moved";
+
+        await restored.Start();
+
+        Assert.Equal("saved", await restored[0].Client.Bucket<string>("default").GetAsync("k"));
+        await restored[0].Client.Bucket<string>("default").SetAsync("k", "later");
+        await restored.Stop();
+        await restored.Start();
+        Assert.Equal("later", await restored[0].Client.Bucket<string>("default").GetAsync("k"));
+    }
+
+    [Fact]
     public async Task A_copy_of_a_folder_is_followed_under_a_name_of_its_own()
     {
         await using var group = new HostGroup(1);

@@ -7,7 +7,6 @@ using KvStore.Cli.Output;
 using KvStore.Cli.Restoring;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
@@ -79,12 +78,13 @@ internal sealed class RestoreCommand
         Description = "also restore selected keys that have expired since, and let no restored key expire",
     };
     private readonly Option<bool> _skipSpace = CapacityCheck.SkipOption();
+    private readonly WritePlanOptions _physical = new();
     private readonly ClusterOptions _cluster = new();
 
     private Option[] Options =>
     [
         _list, _backup, _at, _buckets, _tables, _keys, _hex, _match, _as, _accounts, _merge, _replace, _scratch, _dryRun,
-        _yes, _risk, _caches, _withoutExpiry, _skipSpace,
+        _yes, _risk, _caches, _withoutExpiry, _skipSpace, _physical.PlanFile, _physical.Addresses,
     ];
 
     public static Command Create()
@@ -107,12 +107,15 @@ internal sealed class RestoreCommand
             parsed.GetValue(_at) is { } text ? TimeText.Parse(text, DateTimeOffset.UtcNow, TimeZoneInfo.Local) : null;
         try
         {
+            if (_physical.IsGiven(parsed)) return await WritePlan(parsed, request, at, cancelled);
             var context = parsed.GetValue(_list) ? null : _cluster.Open(parsed, cancelled);
             var folder = Destinations.Open(parsed.GetValue(_folder)!, cancelled);
             if (context is null) return BackupReport.List(folder, _cluster.WantsJson(parsed));
-            var cut = CutOf(folder, parsed.GetValue(_backup), at, request.AcceptsRisk);
+            var cut = RequestedCut.Of(folder, parsed.GetValue(_backup), at, request.AcceptsRisk);
             if (parsed.GetValue(_accounts) && cut.At is null)
                 return await AccountsRestore.Run(cut.Plan.Manifest, request, context);
+            var isFullRestore = request.Selection.IsWhole && !parsed.GetValue(_accounts);
+            if (isFullRestore && RestoreAdvice.FasterWay(cut) is { } hint) HttpVerb.Remark(hint);
             using var target = await TargetCluster.Open(context.Cluster, context.Cancelled);
             using var scratch = parsed.GetValue(_scratch) is var given && given is null && folder.IsLocal
                 ? ScratchDirectory.OrMemory(Path.GetTempPath(), cut.LogBytes)
@@ -141,22 +144,15 @@ internal sealed class RestoreCommand
         }
     }
 
-    private static ChosenCut CutOf(BackupFolder folder, string? backup, DateTimeOffset? at, bool acceptsRisk)
+    private async Task<int> WritePlan(ParseResult parsed, RestoreRequest request, DateTimeOffset? at, CancellationToken cancelled)
     {
-        if (backup is not null) return ChosenCut.Of(folder.Read(backup));
-        var catalog = folder.ReadCatalog();
-        if ((at ?? LatestInLogs(folder, catalog)) is not { } time) return ChosenCut.Of(folder.Read());
-        HttpVerb.Remark($"restoring the state at {TimeText.Describe(time, DateTimeOffset.UtcNow)}");
-        return ChosenCut.Of(folder, catalog, time, acceptsRisk);
-    }
-
-    /// <summary>Returns the last restorable time, unless a single backup was made after it.</summary>
-    private static DateTimeOffset? LatestInLogs(BackupFolder folder, Catalog catalog)
-    {
-        if (catalog.LastRestorable is not { } last) return null;
-        var isSuperseded = folder.TryRead(folder.Find(null), out var newest, out _)
-            && catalog.Bases.All(one => one.Backup != newest.Name) && (newest.Cut?.Time ?? newest.BegunAt) > last.Time;
-        return isSuperseded ? null : last.Time.ToLocalTime();
+        Option[] allowed = [_physical.PlanFile, _physical.Addresses, _backup, _at, _scratch, _dryRun, _yes];
+        if (Options.Except(allowed).FirstOrDefault(one => parsed.GetResult(one) is { Implicit: false }) is { } other)
+            throw Usage($"--write-plan restores a whole cluster as it was, so it takes no {other.Name}.");
+        var folder = Destinations.Open(parsed.GetValue(_folder)!, cancelled);
+        var cut = RequestedCut.Of(folder, parsed.GetValue(_backup), at, acceptsRisk: false);
+        var survey = await PhysicalPlanning.Survey(folder, cut, parsed.GetValue(_scratch), cancelled);
+        return await _physical.Run(parsed, survey, request, _cluster.WantsJson(parsed), cancelled);
     }
 
     private static async Task<SavedCluster> Replay(
@@ -205,7 +201,7 @@ internal sealed class RestoreCommand
             throw Usage($"{(merges ? "--merge" : "--replace")} needs --bucket, --table, --key or --match.");
         if (selection.IsWhole && selection.DropsExpiry)
             throw Usage("--without-expiry needs --bucket, --table, --key or --match.");
-        return selection.RenamingProblem() is { } problem ? throw Usage(problem) : request;
+        return (selection.RenamingProblem() ?? _physical.ProblemIn(parsed)) is { } problem ? throw Usage(problem) : request;
     }
 
     private RestoreSelection Chosen(ParseResult parsed)

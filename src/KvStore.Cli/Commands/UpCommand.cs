@@ -52,11 +52,14 @@ internal static class UpCommand
         {
             nodes, offset, data, detach, tls, policy, placement, sites.Count, sites.Delay, sites.Jitter, json,
         };
+        var restore = new UpRestoreOptions();
+        restore.AddTo(command, excluded: [nodes, policy, placement, sites.Count]);
         command.SetAction(async (parsed, cancelled) =>
         {
             var directory = ClusterDirectory.At(parsed.GetValue(data));
             var size = parsed.GetValue(nodes) ?? Math.Max(DefaultNodes, sites.CountIn(parsed));
-            var cluster = directory.Load() is { } known
+            var cluster = await restore.Prepare(parsed, directory, parsed.GetValue(offset), parsed.GetValue(tls), cancelled);
+            cluster ??= directory.Load() is { } known
                 ? await LocalRing.Follow(directory, known, cancelled)
                 : ClusterLayout.New(size, parsed.GetValue(offset), parsed.GetValue(tls)).InSites(sites.CountIn(parsed))
                     with { Policy = parsed.GetValue(policy), Placement = parsed.GetValue(placement) };
@@ -189,8 +192,10 @@ internal static class UpCommand
         }
 
         if (waiting is not null) throw new CliException(ExitCode.Failed, waiting);
-        cluster = cluster with { IsFounded = true };
+        var wasRestoring = cluster.IsRestoring;
+        cluster = cluster with { IsFounded = true, IsRestoring = false };
         directory.Save(cluster);
+        if (wasRestoring) directory.EndRestore(cluster);
         return cluster;
     }
 

@@ -19,7 +19,7 @@ internal sealed class ClusterDirectory
     /// <summary>The default directory name.</summary>
     private const string OwnName = ".kv";
 
-    private const string LayoutName = "cluster.json";
+    private const string LayoutName = "cluster.json", RestorePlanName = "restore-plan.json";
 
     /// <summary>The name of the certificate that kv itself uses.</summary>
     private const string Own = "kv";
@@ -29,6 +29,8 @@ internal sealed class ClusterDirectory
     public string Path { get; }
 
     public string NetworkFile => System.IO.Path.Combine(Path, NetworkConditions.FileName);
+
+    public string RestorePlanFile => System.IO.Path.Combine(Path, RestorePlanName);
 
     private string LayoutFile => System.IO.Path.Combine(Path, LayoutName);
 
@@ -147,6 +149,13 @@ internal sealed class ClusterDirectory
         }
     }
 
+    /// <summary>Removes the plan, so that a node which loses its data does not return with the backup's.</summary>
+    public void EndRestore(ClusterLayout cluster)
+    {
+        WriteNodeFiles(cluster);
+        File.Delete(RestorePlanFile);
+    }
+
     private LocalNode WithOwnProcess(LocalNode node)
     {
         if (!node.Process.IsRunning) return node;
@@ -201,6 +210,7 @@ internal sealed class ClusterDirectory
                 .Select(member => $"    \"{member.Id}@127.0.0.1:{member.RemotingPort}{RackSuffixOf(member)}\"")));
             text.AppendLine("  ]");
             if (cluster.Sites is { } sites) text.AppendLine($"  cluster.sites = [{string.Join(", ", sites)}]");
+            if (cluster.IsRestoring) text.AppendLine($"  restore.plan = \"../{RestorePlanName}\"");
             if (cluster.Policy is { } policy) text.AppendLine($"  cluster.policy = {policy}");
             if (cluster.Placement is { } placement) text.AppendLine($"  cluster.placement = {placement}");
         }

@@ -16,6 +16,10 @@ internal sealed record ClusterLayout(IReadOnlyList<LocalNode> Nodes, bool IsFoun
     /// <summary>Whether the nodes use TLS with each other and with clients.</summary>
     public bool HasTls { get; init; }
 
+    /// <summary>Whether empty nodes start from a backup. It ends when the cluster is founded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRestoring { get; init; }
+
     /// <summary>The policy of the default bucket, if it was chosen when the cluster was created.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Policy { get; init; }

@@ -2,7 +2,6 @@ using KvStore.Data;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage;
-using KvStore.Storage.Format;
 using KvStore.Storage.Scheduling;
 
 namespace KvStore.Cli.Restoring;
@@ -14,13 +13,10 @@ namespace KvStore.Cli.Restoring;
 /// </summary>
 internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string directory, ReplayOptions options)
 {
-    private const int ChunksAhead = 4, BatchBytes = 64 << 10;
-
-    /// <summary>The prefixes in partition 0 of the indexes that no restore reads.</summary>
+    /// <summary>The prefixes in partition 0 of the indexes that a logical restore does not read.</summary>
     private static readonly byte[] Names = DataKeys.Names(default), Due = DataKeys.DueIndex(default);
 
     private readonly ScratchFileSystem _files = new(options.Scratch);
-    private readonly WriteBatch _batch = new();
     private string? _damage;
 
     public NodeCopy Copy => node.Base;
@@ -46,15 +42,14 @@ internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string d
                 }
                 else _files.Borrow(file.Name, folder.FileSystem, folder.PathOf(file));
             }
-            if (Copy.Log is not { } log) return;
-            if (log.Stamp > stamp) throw new BackupException("its base is later than the cut");
+            if (Copy.Log is null) return;
             await Replay(stamp, onRead, cancelled);
             foreach (var name in _files.List(directory).Where(one => !CheckpointStore.IsFileName(one)))
                 _files.Delete($"{directory}/{name}");
         }
         catch (Exception problem) when (IsDamage(problem))
         {
-            _damage = problem.Message.Split(". Nothing was changed")[0];
+            _damage = BackupException.CauseOf(problem);
         }
     }
 
@@ -75,33 +70,18 @@ internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string d
     {
         var scheduler = new ManualScheduler();
         using var store = LsmStore.Open(directory, EngineOf(scheduler));
-        var ahead = new Queue<Task<byte[]>>();
-        for (var i = 0; i < node.Chunks.Count; i++)
+        var replay = new HistoryReplay(folder, node, stamp)
         {
-            cancelled.ThrowIfCancellationRequested();
-            while (ahead.Count < (options.IsSingleThreaded ? 1 : ChunksAhead) && i + ahead.Count < node.Chunks.Count)
-                ahead.Enqueue(Fetch(i + ahead.Count));
-            foreach (var entry in LogEntries.In(await ahead.Dequeue()))
-            {
-                if (entry.Last <= Copy.Log!.Sequence) continue;
-                if (entry.Mark?.Stamp > stamp)
-                {
-                    Write(store);
-                    store.Flush();
-                    return;
-                }
-                Add(entry.Operations.Span);
-                if (_batch.Bytes < BatchBytes) continue;
-                Write(store);
-                scheduler.RunAll();
-            }
-            onRead(node.Chunks[i].Bytes);
-        }
-        throw new BackupException("its log ends before the cut");
-
-        Task<byte[]> Fetch(int chunk) => options.IsSingleThreaded
-            ? Task.FromResult(node.Read(folder, chunk).First())
-            : Task.Run(() => node.Read(folder, chunk).First(), cancelled);
+            IsSingleThreaded = options.IsSingleThreaded,
+            OnRead = onRead,
+            Omits = IsIndexEntry,
+        };
+        await replay.Apply(batch =>
+        {
+            if (!store.Write(batch).IsDone) throw ReplayScheduler.Full(directory);
+            scheduler.RunAll();
+        }, cancelled);
+        store.Flush();
     }
 
     /// <summary>The copy is read only twice, so it is compacted only to bound the number of tables that a read merges.</summary>
@@ -115,7 +95,7 @@ internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string d
         ReserveBytes = 0,
         ReclaimInterval = TimeSpan.Zero,
         TombstoneCompactionRatio = double.MaxValue,
-        MemtableBytes = Math.Min(options.MaxMemtableBytes, BatchBytes + (16 * node.Chunks.Sum(chunk => chunk.Bytes))),
+        MemtableBytes = Math.Min(options.MaxMemtableBytes, HistoryReplay.BatchBytes + (16 * node.Chunks.Sum(one => one.Bytes))),
         BlockCacheBytes = 8 << 20,
         MaxOpenTables = 64,
         Level0CompactionTrigger = 32,
@@ -126,22 +106,4 @@ internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string d
         MaxValueBytes = 256 << 20,
         MaxBatchBytes = 1 << 30,
     };
-
-    private void Add(ReadOnlySpan<byte> operations)
-    {
-        while (!operations.IsEmpty)
-        {
-            if (!LogEntries.TryTake(ref operations, out var kind, out var key, out var value)) throw LogEntries.Malformed();
-            if (kind == ValueKind.RangeDelete) _batch.DeleteRange(key, value);
-            else if (IsIndexEntry(key)) continue;
-            else if (kind == ValueKind.Put) _batch.Put(key, value);
-            else _batch.Delete(key);
-        }
-    }
-
-    private void Write(LsmStore store)
-    {
-        if (!store.Write(_batch).IsDone) throw ReplayScheduler.Full(directory);
-        _batch.Clear();
-    }
 }

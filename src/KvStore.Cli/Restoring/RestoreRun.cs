@@ -32,6 +32,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
     private static readonly TimeSpan SaveInterval = TimeSpan.FromMinutes(1);
 
     private RemainingWork _work = RemainingWork.Everything;
+    private bool _hasChanged;
 
     private RestoreSelection Selection => request.Selection with { Scope = _work.Scope, IsRepeat = _work.IsRepeat };
 
@@ -81,14 +82,11 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         }
         catch (Exception problem) when (problem is CliException or DamagedCopyException or OperationCanceledException)
         {
-            var why = problem is OperationCanceledException ? "" : $"\nIts last step ended with: {problem.Message}";
             // A relative time, or the latest one, would be another by then.
             var options = (saved.At is { } at ? $" --at {TimeText.Exact(at)}" : "")
                 + (!Selection.IsWhole && (saved.At is not null || request.NeedsEmptyTarget) ? " --merge" : "");
             var again = options.Length == 0 ? "again" : $"with{options}";
-            throw new CliException(
-                ExitCode.Unknown,
-                $"the restore was interrupted, and is incomplete. Run the same command {again} to finish it.{why}");
+            throw RestoreAdvice.Failure(problem, _hasChanged, again);
         }
     }
 
@@ -194,7 +192,10 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         {
             if (change is BucketChange.Empty { Policy: null }) await CheckStillUnused(change.Name);
             await target.Change(change, context.Cancelled);
+            _hasChanged = true;
         }
+        // A batch that fails may have been written in part.
+        _hasChanged = true;
         var ring = (await target.Describe(whole: false, context.Cancelled)).Ring;
         var note = new RestoreMarker($"{Manifest.Ring.Cluster}", Manifest.Name, ring.Epoch, plan.From)
         {

@@ -35,15 +35,17 @@ internal sealed class DiskScan(DiskState first, RingReader ringIn)
     public void Read(ReadOnlyMemory<byte> entries, CutMark before)
     {
         _stamp = Math.Max(_stamp, before.Stamp);
-        foreach (var entry in LogEntries.In(entries))
+        foreach (var entry in LogEntries.In(entries)) Read(entry);
+    }
+
+    public void Read(LogEntry entry)
+    {
+        _stamp = Math.Max(_stamp, entry.Mark?.Stamp ?? 0);
+        var rest = entry.Operations.Span;
+        while (LogEntries.TryTake(ref rest, out var kind, out var key, out var value))
         {
-            _stamp = Math.Max(_stamp, entry.Mark?.Stamp ?? 0);
-            var rest = entry.Operations.Span;
-            while (LogEntries.TryTake(ref rest, out var kind, out var key, out var value))
-            {
-                if (kind == ValueKind.RangeDelete) DeleteRange(key, value);
-                else Write(key, kind == ValueKind.Put ? value : []);
-            }
+            if (kind == ValueKind.RangeDelete) DeleteRange(key, value);
+            else Write(key, kind == ValueKind.Put ? value : []);
         }
     }
 

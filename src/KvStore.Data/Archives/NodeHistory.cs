@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using KvStore.Data.Backups;
 
 namespace KvStore.Data.Archives;
@@ -5,6 +6,10 @@ namespace KvStore.Data.Archives;
 /// <summary>A node's checkpoint in a backup, and the log that follows it. The first chunk may begin before it.</summary>
 internal sealed record NodeHistory(string Backup, NodeCopy Base, IReadOnlyList<LogChunk> Chunks)
 {
+    /// <summary>The stored size of the base and the log.</summary>
+    [JsonIgnore]
+    public long Bytes => Base.Files.Sum(file => file.Bytes) + Chunks.Sum(chunk => chunk.Bytes);
+
     /// <summary>Returns the entries of each chunk from an index on.</summary>
     /// <exception cref="BackupException">A chunk is missing, is damaged, or does not continue its predecessor.</exception>
     public IEnumerable<byte[]> Read(BackupFolder folder, int from = 0)

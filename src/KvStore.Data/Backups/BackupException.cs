@@ -5,6 +5,9 @@ internal class BackupException(string message) : Exception(message)
 {
     /// <summary>The problem with a manifest, without its path and without advice.</summary>
     internal string? Detail { get; init; }
+
+    /// <summary>Returns what has failed, without a final period, for a message that has its own outcome and advice.</summary>
+    internal static string CauseOf(Exception problem) => problem.Message.Split(". Nothing was changed")[0].TrimEnd('.');
 }
 
 /// <summary>Object storage has failed a request. Unlike damage, this may pass. A write may have been applied.</summary>

@@ -6,13 +6,16 @@ using KvStore.Data.Archives;
 
 namespace KvStore.Data.Backups;
 
-/// <summary>Encodes and decodes manifests and the catalog: JSON in an envelope with the format number and a checksum.</summary>
+/// <summary>Encodes and decodes manifests, catalogs and plans: JSON in an envelope with a format number and a checksum.</summary>
 internal static class ManifestFile
 {
     private static readonly Kind OfBackup = new("backup", "manifest", "Use another backup.");
     private static readonly Kind OfCatalog = new(
         "catalog", "catalog",
         "kv restore --backup NAME restores a single backup. Deleting the catalog keeps those, but not the times between them.");
+    private static readonly Kind OfPlan = new("plan", "restore plan", "Copy the file of kv restore --write-plan again.");
+
+    public static byte[] Write(PhysicalPlan plan) => Wrap(OfPlan, plan);
 
     public static byte[] Write(BackupManifest manifest) => Wrap(OfBackup, manifest);
 
@@ -37,6 +40,13 @@ internal static class ManifestFile
             throw TooNew(path, $"data of cluster version {newer.Level}");
         var names = catalog.Bases.Select(one => one.Backup).Concat(catalog.Backups ?? []);
         return catalog.Pages.All(Checksum.IsValid) && names.All(BackupName.IsValid) ? catalog : throw new JsonException();
+    });
+
+    /// <exception cref="BackupException">The file is damaged, or a newer release wrote it.</exception>
+    public static PhysicalPlan ReadPlan(string path, byte[] bytes) => Unwrap(OfPlan, path, bytes, body =>
+    {
+        var plan = body.Deserialize<PhysicalPlan>(BackupJson.Options) ?? throw new JsonException();
+        return plan.Nodes.All(node => node is { Base.Log: not null } && IsSound(node.Base)) ? plan : throw new JsonException();
     });
 
     private static byte[] Wrap<T>(Kind kind, T value)

@@ -33,9 +33,7 @@ internal sealed class EmbeddedBackup
             throw Invalid("needs a positive Keep of at most 100 years");
         if (isInMemory) throw Invalid("cannot be used with InMemory");
         if (!BackupFolder.IsInS3(options.Destination)) return;
-        _openS3 = Type.GetType("KvStore.Backups.S3.S3Storage, KvStore.Backups.S3")?.GetMethod("Open")
-            ?.CreateDelegate<Func<string, CancellationToken, IArchiveStorage>>()
-            ?? throw Invalid("needs the package KvStore.Backups.S3 for an s3:// destination");
+        _openS3 = S3Package.FindOpener() ?? throw Invalid("needs the package KvStore.Backups.S3 for an s3:// destination");
     }
 
     /// <summary>Serves and runs the backup from the node's start until it, or the actor system, stops.</summary>

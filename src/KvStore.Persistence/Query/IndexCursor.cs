@@ -49,8 +49,8 @@ internal sealed class IndexCursor(OpenJournal journal, Key index, Offset? start,
         if (offset <= await _reader.LastOffset(index)) return;
         // After a restore, an index without entries begins above the floor.
         if (offset <= JournalKeys.ReadCounter(await journal.Get(journal.Slice(0), JournalKeys.OffsetFloor))) return;
-        // So does the next entry after a rewind, which may have lost the last ones.
-        if ((await journal.Client.RequireRing(isFresh: true, CancellationToken.None)).Rewinds.Count > 0) return;
+        // So does the next entry after a rewind or a physical restore, which may have lost the last ones.
+        if ((await journal.Client.RequireRing(isFresh: true, CancellationToken.None)).HasLogFloors) return;
         await _reader.AwaitIndex(index);
         if (await _reader.LastOffset(index) is var last && offset > last)
             throw new KvException(

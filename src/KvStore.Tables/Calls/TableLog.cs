@@ -40,6 +40,12 @@ internal sealed class TableLog : ILogExtension
         FragmentReports.Begin(tables);
     }
 
+    public void ResumeRestored(BatchContext batch)
+    {
+        var hadTables = batch.Ring.Buckets.Find(TableBucket.Name)?.CreatedAt < batch.Ring.StrongEpochs.Restored;
+        if (hadTables && batch.Partition == CatalogueRows.Partition) CatalogueRepair.BeginWithStreams(TableBatch.Of(batch)!);
+    }
+
     public IEnumerable<(byte[] Key, RowCounts Counts)> Totals(IRowReader rows, BucketRows bucket)
     {
         var keys = new TableRowKeys(bucket);

@@ -10,11 +10,11 @@ namespace KvStore.Tables.Catalogue;
 /// <summary>
 /// Makes the catalogue and the fragments agree after a rewind, in which either may have lost changes. The catalogue first learns
 /// what it lacks from the reports of all partitions. It then gives each table a new schema version, with new global indexes and a
-/// new stream. Valid within one call.
+/// new stream. After a physical restore, it only replaces the streams. Valid within one call.
 /// <para>Invariants: (1) no table is created or changed meanwhile; (2) a fragment is deleted only if its table is known to have
 /// been deleted.</para>
 /// </summary>
-internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, ulong nextTable)
+internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, ulong nextTable, bool onlyStreams)
 {
     /// <summary>Index ids and schema versions skip this many, because a node may have cached some that no row has.</summary>
     private const uint Margin = 64;
@@ -31,20 +31,27 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, u
     /// <summary>Returns null if no repair is in progress in this partition.</summary>
     public static CatalogueRepair? Of(TableBatch tables)
     {
-        if (tables.Batch.Ring.Rewinds.Count == 0 || !tables.Rows.TryGet(tables.Keys.RepairProgress, out var row)) return null;
+        if (!tables.Batch.Ring.HasLogFloors || !tables.Rows.TryGet(tables.Keys.RepairProgress, out var row)) return null;
         var reader = new FieldReader(row);
-        return new CatalogueRepair(tables, PartitionSet.Read(ref reader), reader.Number());
+        return new CatalogueRepair(tables, PartitionSet.Read(ref reader), reader.Number(), !reader.IsDone && reader.Flag());
     }
 
-    public static void Begin(TableBatch tables) =>
-        Store(tables, tables.Batch.Ring.Partitions.Aggregate(PartitionSet.Empty, (all, one) => all.With(one)), next: 0);
+    public static void Begin(TableBatch tables)
+    {
+        var all = tables.Batch.Ring.Partitions.Aggregate(PartitionSet.Empty, (some, one) => some.With(one));
+        new CatalogueRepair(tables, all, nextTable: 0, onlyStreams: false).Restart();
+    }
+
+    /// <summary>A repair that the cut has interrupted begins again with the first table, and also replaces the streams.</summary>
+    public static void BeginWithStreams(TableBatch tables) =>
+        (Of(tables) ?? new CatalogueRepair(tables, PartitionSet.Empty, nextTable: 0, onlyStreams: true)).Restart();
 
     /// <summary>Whether a table without an entry may have been created by a lost batch. If not, it was deleted.</summary>
     public bool MayLack(ulong table) => !awaited.IsEmpty && table > Catalogue.LastId;
 
     public void OnReport(PartitionId partition, TableDefinition? schema)
     {
-        if (schema is null) Store(tables, awaited.Without(partition), nextTable);
+        if (schema is null) Store(awaited.Without(partition), nextTable);
         else if ((Catalogue.Find(schema.Id) ?? Adopt(schema)) is { } entry)
         {
             var table = entry.Table.SchemaVersion < schema.SchemaVersion ? WithSchema(entry.Table, schema) : entry.Table;
@@ -68,20 +75,24 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, u
             var id = RowKeys.ReadNumber(key, key.Length - sizeof(ulong));
             if (left-- == 0 || tables.Batch.Outbox.Bytes >= MaxOutboxBytes)
             {
-                Store(tables, awaited, id);
+                Store(awaited, id);
                 return;
             }
-            Renew(Catalogue.Find(id)!);
+            if (onlyStreams) RenewStream(Catalogue.Find(id)!);
+            else Renew(Catalogue.Find(id)!);
         }
-        Catalogue.SkipIdsTo((ulong)tables.Batch.Ring.Rewinds.Count << IdBits);
+        if (!onlyStreams) Catalogue.SkipIdsTo((ulong)tables.Batch.Ring.Rewinds.Count << IdBits);
         tables.Rows.Delete(tables.Keys.RepairProgress);
     }
 
-    private static void Store(TableBatch tables, PartitionSet partitions, ulong next)
+    private void Restart() => Store(awaited, next: 0);
+
+    private void Store(PartitionSet partitions, ulong next)
     {
         var fields = new FieldBuffer();
         partitions.Write(fields);
         fields.Number(next);
+        if (onlyStreams) fields.Flag(true);
         tables.Rows.Put(tables.Keys.RepairProgress, fields.Written);
         if (partitions.IsEmpty) tables.Batch.SweepAt(tables.ScheduleTime);
     }
@@ -129,6 +140,15 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, u
             Version = table.Version + Margin, SchemaVersion = table.SchemaVersion + Margin, LastIndexId = lastId,
             Indexes = indexes,
         });
+    }
+
+    /// <summary>The original has continued the stream, so its consumers' positions would skip the records written here.</summary>
+    private void RenewStream(CatalogueEntry entry)
+    {
+        if (entry.Table.ActiveStream is not { } stream) return;
+        var table = WithoutStream(entry.Table);
+        var renewed = WithNewStream(table, stream) with { Version = table.Version + 1, SchemaVersion = table.SchemaVersion + 1 };
+        Catalogue.Change(entry with { Table = table }, renewed);
     }
 
     /// <summary>Closes the stream's shards without waiting for its sources, which may have forgotten it.</summary>

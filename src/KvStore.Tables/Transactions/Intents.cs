@@ -90,7 +90,8 @@ internal static class Intents
     public static void WarnIfSplit(Fragment fragment, TransactionId transaction, bool isCommitted)
     {
         var batch = fragment.Tables.Batch;
-        if (transaction.StartedAt * 1000 > batch.RewindFloor || fragment.Schema is not { } schema) return;
+        var precedesRewind = batch.Ring.Rewinds.Count > 0 && transaction.StartedAt * 1000 <= batch.RewindFloor;
+        if (!precedesRewind || fragment.Schema is not { } schema) return;
         var part = Find(fragment, transaction);
         if (isCommitted && part is null) batch.Warn($"A committed transaction has lost its change of an item in {schema.Name}");
         if (isCommitted || part is null) return;

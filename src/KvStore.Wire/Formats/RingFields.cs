@@ -21,6 +21,13 @@ internal static class RingFields
 {
     private const int MinMember = NodeId.Size + 4;
 
+    private enum ClusterOrigin : byte
+    {
+        Unidentified,
+        Founded,
+        Restored,
+    }
+
     public static void Ring(this WireWriter writer, Ring ring) => writer.Ring(ring, ring.Accounts);
 
     /// <summary>Writes a ring without its accounts.</summary>
@@ -69,20 +76,32 @@ internal static class RingFields
             return;
         writer.SplitBrainProtections(ring.Buckets);
         writer.EvictionOrders(ring.Buckets);
-        writer.Identity(ring.Identity);
+        writer.Identity(ring);
         writer.BucketNames(ring.Paused);
     }
 
-    private static void Identity(this WireWriter writer, ImmutableArray<ulong>? identity)
+    private static void Identity(this WireWriter writer, Ring ring)
     {
-        writer.Flag(identity is not null);
-        if (identity is { } dataSets)
-            writer.List(dataSets, static (target, dataSet) => target.Number(dataSet));
+        if (ring.Identity is not { } dataSets)
+        {
+            writer.Byte((byte)ClusterOrigin.Unidentified);
+            return;
+        }
+        var restored = ring.StrongEpochs.Restored;
+        writer.Byte((byte)(restored.IsNone ? ClusterOrigin.Founded : ClusterOrigin.Restored));
+        writer.List(dataSets, static (target, dataSet) => target.Number(dataSet));
+        if (!restored.IsNone)
+            writer.Epoch(restored);
     }
 
-    private static ImmutableArray<ulong>? Identity(this ref WireReader reader) => reader.Flag()
-        ? reader.List(Core.Placement.Ring.MaxMembers, 1, static (ref WireReader source) => source.Number())
-        : null;
+    private static (ImmutableArray<ulong>? DataSets, RingEpoch Restored) Identity(this ref WireReader reader)
+    {
+        var origin = reader.Choice<ClusterOrigin>();
+        if (origin == ClusterOrigin.Unidentified)
+            return default;
+        var dataSets = reader.List(Core.Placement.Ring.MaxMembers, 1, static (ref WireReader source) => source.Number());
+        return (dataSets, origin == ClusterOrigin.Restored ? reader.Epoch() : RingEpoch.None);
+    }
 
     public static Ring Ring(this ref WireReader reader)
     {
@@ -118,14 +137,14 @@ internal static class RingFields
             : null;
         if (clusterVersion >= ClusterVersion.V6)
             buckets = reader.EvictionOrders(reader.SplitBrainProtections(buckets));
-        var identity = clusterVersion >= ClusterVersion.V6 ? reader.Identity() : null;
+        var (identity, restored) = clusterVersion >= ClusterVersion.V6 ? reader.Identity() : default;
         var paused = clusterVersion >= ClusterVersion.V6 ? reader.BucketNames() : [];
         try
         {
             return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)
             {
                 Level = clusterVersion,
-                StrongEpochs = strongEpochs,
+                StrongEpochs = strongEpochs with { Restored = restored },
                 Accounts = accounts,
                 Membership = membership,
                 ChosenSites = sites,

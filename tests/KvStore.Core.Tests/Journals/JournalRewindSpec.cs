@@ -58,6 +58,25 @@ public sealed class JournalRewindSpec
         Assert.Empty(_rows.Disks.Values.SelectMany(disk => disk.Scan(Core.Rows.RowKeys.Outbox)));
     }
 
+    [Fact]
+    public void A_physical_restore_repeats_no_offset_and_delivers_its_outboxes_without_a_scan()
+    {
+        AppendToAll(1);
+        var cut = _rows.Disks;
+        AppendToAll(9);
+        _rows.DeliverAll();
+        var lastOffset = _rows.Index(JournalKeys.Tag(Tag))[^1].Offset;
+
+        _rows.Restore(cut);
+        Assert.Empty(_rows.Disks.Values.SelectMany(disk => disk.Scan(Core.Rows.RowKeys.Reindexes)));
+        AppendToAll(1);
+        _rows.DeliverAll();
+
+        var index = _rows.Index(JournalKeys.Tag(Tag));
+        Assert.Equal([1L, 1, 1, 1, 2, 2, 2, 2], index.Select(entry => entry.SequenceNr).Order());
+        Assert.All(index.Where(entry => entry.SequenceNr == 2), entry => Assert.True(entry.Offset > lastOffset));
+    }
+
     private static bool HasSlice(Dictionary<PartitionId, MemoryLog> disks, PartitionId partition) =>
         JournalRows.SortedRowsOf([disks.GetValueOrDefault(partition, MemoryLog.Empty)])
             .Any(row => JournalKeys.SliceNumberOf(row.PartitionKey) is not null);

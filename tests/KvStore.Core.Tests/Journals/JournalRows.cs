@@ -71,13 +71,27 @@ internal sealed class JournalRows(int level = ClusterVersion.Highest)
     public void Rewind(Func<PartitionId, MemoryLog> survivorOf)
     {
         _ring = LogRewinds.Rewind(_ring, _ring.Next(), [.. _ring.Partitions]);
+        Resume(survivorOf, last: default);
+    }
+
+    /// <summary>Continues as a cluster that is physically restored from these disks.</summary>
+    public void Restore(Dictionary<PartitionId, MemoryLog> disks)
+    {
+        var last = default(LogAgenda) with { Epoch = _ring.Epoch };
+        _ring = RestoredRing.Of(_ring, RestoredRing.NewClusterId(1), new Dictionary<NodeId, string>());
+        Assert.True(LogResumption.IsDue(_ring, last));
+        Resume(partition => disks.GetValueOrDefault(partition, MemoryLog.Empty), last);
+    }
+
+    private void Resume(Func<PartitionId, MemoryLog> survivorOf, LogAgenda last)
+    {
         foreach (var partition in _ring.Partitions)
         {
             _partitions[partition] = (survivorOf(partition), default);
             Run(partition, batch =>
             {
                 batch.Agenda = batch.Agenda with { HasOutbox = batch.Outbox.Bytes > 0 };
-                LogResumption.Run(batch);
+                LogResumption.Run(batch, last);
                 return 0;
             });
         }

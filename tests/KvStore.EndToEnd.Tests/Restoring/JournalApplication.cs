@@ -13,7 +13,7 @@ using KvStore.Simulator.Restoring;
 namespace KvStore.EndToEnd.Restoring;
 
 /// <summary>An actor system that persists and queries tagged events in a cluster. Each entity has one caller.</summary>
-internal sealed class JournalApplication(NodeGroup cluster) : IAsyncDisposable
+internal sealed class JournalApplication(ProcessCluster cluster) : IAsyncDisposable
 {
     public const int Entities = 3;
 
@@ -51,9 +51,9 @@ internal sealed class JournalApplication(NodeGroup cluster) : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await _system.Terminate();
 
-    private static Config ConfigOf(NodeGroup nodes)
+    private static Config ConfigOf(ProcessCluster nodes)
     {
-        var contacts = string.Join(", ", nodes.Nodes.Select(node => $"\"{nodes.Contact(node.Number)}\""));
+        var contacts = string.Join(", ", Enumerable.Range(1, nodes.Endpoints.Count).Select(node => $"\"{nodes.Contact(node)}\""));
         return ConfigurationFactory.ParseString($"akka.loglevel = OFF\n{KvPersistence.JournalId}.contact-points = [{contacts}]")
             .WithFallback(KvPersistence.DefaultConfig());
     }

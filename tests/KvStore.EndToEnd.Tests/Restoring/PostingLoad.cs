@@ -34,7 +34,7 @@ internal sealed class PostingLoad(NodeGroup cluster) : IAsyncDisposable
     public int Requests => _requests;
 
     /// <summary>Reads the postings in a restored cluster.</summary>
-    public static async Task<RestoredBooks> Read(NodeGroup restored)
+    public static async Task<RestoredBooks> Read(ProcessCluster restored)
     {
         var books = new RestoredBooks();
         using var client = await RespClient.Connect(restored.RespPort(1));

@@ -163,7 +163,22 @@ internal sealed class MemoryTables : ITableSender
             if (survivorOf(partition) is { } rows) _partitions[partition.Value] = rows.Copy();
             InBatch(partition, batch =>
             {
-                LogResumption.Run(batch);
+                LogResumption.Run(batch, last: default);
+                return 0;
+            });
+        }
+    }
+
+    /// <summary>Continues as a physically restored cluster.</summary>
+    public void Restore()
+    {
+        var last = default(LogAgenda) with { Epoch = _ring.Epoch };
+        _ring = RestoredRing.Of(_ring, RestoredRing.NewClusterId(1), new Dictionary<NodeId, string>());
+        foreach (var partition in Ring.Partitions)
+        {
+            InBatch(partition, batch =>
+            {
+                LogResumption.Run(batch, last);
                 return 0;
             });
         }

@@ -94,6 +94,28 @@ public sealed class TableRewindSpec
         await Table.Put(Key(names[1]));
     }
 
+    [Fact]
+    public async Task A_physical_restore_replaces_the_stream_and_keeps_the_indexes_with_their_undelivered_entries()
+    {
+        await Table.Create(StreamView.KeysOnly, Global);
+        await Table.AddIndex(Late);
+        _cluster.Settle();
+        await PutAll(1);
+        var before = (await Table.Find())!;
+
+        _cluster.Restore();
+        _cluster.Settle();
+
+        var after = (await Table.Find())!;
+        Assert.Equal(before.Indexes.Select(index => index.Id), after.Indexes.Select(index => index.Id));
+        Assert.NotEqual(StreamId.Of(before), StreamId.Of(after));
+        await AssertIndexes();
+        await PutAll(2);
+        _cluster.Settle();
+        var shards = StreamId.Of(after).Shards.Select(shard => Table.Service.Streams.Read(shard, 0, 100));
+        Assert.Equal(20, (await Task.WhenAll(shards)).Sum(page => page.Records.Count));
+    }
+
     private async Task PutAll(int step)
     {
         for (var i = 0; i < 20; i++)

@@ -6,6 +6,8 @@ internal static class StartSteps
     /// <summary>Precedes a step.</summary>
     public const string StillStarting = "This node is still starting: ";
 
+    public const string Restore = "it is restoring its data";
+
     public const string Data = "it is opening its data";
 
     public const string Discovery = "it is looking for the other nodes";

@@ -118,6 +118,9 @@ public sealed class Ring
 
     internal LogRewinds Rewinds => StrongEpochs.Rewinds ?? LogRewinds.None;
 
+    /// <summary>Whether a rewind or a physical restore has made the logs continue above a floor.</summary>
+    internal bool HasLogFloors => Rewinds.Count > 0 || !StrongEpochs.Restored.IsNone;
+
     /// <summary>The accounts and revoked certificates, from cluster version 4. A client's copy of the ring has none.</summary>
     internal AccountCatalogue Accounts { get; init; } = AccountCatalogue.Empty;
 

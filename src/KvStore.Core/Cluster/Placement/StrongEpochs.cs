@@ -9,4 +9,7 @@ internal readonly record struct StrongEpochs(RingEpoch FirstBucket, RingEpoch Mi
 {
     /// <summary>Null if no log has been rewound since <see cref="FirstBucket"/>.</summary>
     public LogRewinds? Rewinds { get; init; }
+
+    /// <summary>The first epoch after the last physical restore, or none. Stored from cluster version 6.</summary>
+    public RingEpoch Restored { get; init; }
 }

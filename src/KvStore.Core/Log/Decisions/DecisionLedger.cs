@@ -29,7 +29,8 @@ internal sealed class DecisionLedger(BatchContext batch)
     {
         var key = RowKeys.Decision(name.StartedAt, name.DecisionId);
         if (batch.Rows.TryGet(key, out var row)) return Decode(row);
-        if (proposal.Kind == DecisionKind.Aborted && name.StartedAt < batch.RewindFloor / 1000)
+        var precedesRewind = batch.Ring.Rewinds.Count > 0 && name.StartedAt < batch.RewindFloor / 1000;
+        if (proposal.Kind == DecisionKind.Aborted && precedesRewind)
             batch.Warn(
                 $"Transaction {name.Id} has no decision in {batch.Partition}, and is aborted. If its commit was lost, it is "
                 + "applied in part. Check the keys that your transactions keep consistent.");

@@ -65,7 +65,7 @@ internal sealed class BatchContext(RowDraft rows, in LogView view, LogAgenda age
     /// </summary>
     public long RewindFloor
     {
-        get => _rewindFloor ??= Ring.Rewinds.Count > 0 && rows.TryGet(RowKeys.RewindFloor, out var stored)
+        get => _rewindFloor ??= Ring.HasLogFloors && rows.TryGet(RowKeys.RewindFloor, out var stored)
             ? (long)RowKeys.ReadNumber(stored.ToArray(), 0)
             : 0;
         set => _rewindFloor = value;

@@ -92,7 +92,7 @@ internal sealed class BatchEvaluation
             ClosesSlot = NeedsBatch,
             Slots = (_state.Trimmed.Slot, _state.Applied.Slot),
         };
-        if (!IsReadOnly && LogResumption.IsDue(_view.Ring, _state.Agenda)) LogResumption.Run(context);
+        if (!IsReadOnly && LogResumption.IsDue(_view.Ring, _state.Agenda)) LogResumption.Run(context, _state.Agenda);
         foreach (var (function, identity) in _calls.AsSpan(0, maxCalls))
         {
             Results.Add(function.Evaluation == Evaluation.InBatch ? function.Run(context, identity) : DetachedRead.Admitted);

@@ -22,6 +22,9 @@ internal interface ILogExtension
     /// <summary>Begins the repairs that follow a rewind. It is part of the <see cref="LogResumption"/>.</summary>
     void Resume(BatchContext batch);
 
+    /// <summary>Begins to replace the ids that a restored cluster must not share with its original.</summary>
+    void ResumeRestored(BatchContext batch);
+
     /// <summary>Enumerates the rows of a bucket that hold totals.</summary>
     IEnumerable<(byte[] Key, RowCounts Counts)> Totals(IRowReader rows, BucketRows bucket);
 

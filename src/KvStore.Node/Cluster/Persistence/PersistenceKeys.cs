@@ -23,6 +23,9 @@ internal static class PersistenceKeys
     /// <summary>One event.</summary>
     public static byte[] Event(string persistenceId, long sequenceNr) => Numbered(EventArea, persistenceId, sequenceNr);
 
+    /// <summary>All events of one persistence id.</summary>
+    public static byte[] Events(string persistenceId) => Of(EventArea, persistenceId, room: 0);
+
     /// <summary>The highest sequence number ever written: eight bytes, big-endian.</summary>
     public static byte[] Highest(string persistenceId) => Of(HighestArea, persistenceId, room: 0);
 

@@ -33,6 +33,8 @@ public sealed record NodeSettings(
 
     internal MemoryBudget Memory { get; init; } = MemoryBudget.Automatic(null, ProcessMemory.Available, isStandalone: false);
 
+    internal RestoreSettings? Restore { get; init; }
+
     internal EventClasses KeyspaceEvents { get; init; }
 
     internal DefaultAccountMode DefaultAccount { get; init; }
@@ -70,6 +72,7 @@ public sealed record NodeSettings(
             StorageSettings.Read(reader, memory))
         {
             Memory = memory,
+            Restore = RestoreSettings.Read(reader),
             ChosenShards = ReadShards(reader),
             KeyspaceEvents = ReadKeyspaceEvents(reader),
             DefaultAccount = ReadDefaultAccount(reader),
@@ -83,12 +86,14 @@ public sealed record NodeSettings(
             reader.Mistake("kv-store.node.id", "is not in kv-store.cluster.members");
         if (!cluster.Sites.IsEmpty && settings.Quorum.N < 2 && reader.AreGood("kv-store.quorum.n"))
             reader.Mistake("kv-store.quorum.n", "is 1, and kv-store.cluster.sites needs at least 2 copies");
+        if (settings is { Restore: not null, Storage.InMemory: true })
+            reader.Mistake(RestoreSettings.PlanPath, "needs a data directory. Turn kv-store.storage.in-memory off");
         return settings;
     }
 
-    /// <summary>The same settings, with the data directory taken relative to a folder.</summary>
+    /// <summary>The same settings, with the data directory and the paths of a restore taken relative to a folder.</summary>
     public NodeSettings Under(string folder) =>
-        this with { Storage = Storage with { Directory = Path.Combine(folder, Storage.Directory) } };
+        this with { Storage = Storage with { Directory = Path.Combine(folder, Storage.Directory) }, Restore = Restore?.Under(folder) };
 
     /// <summary>Returns the same settings with the node id from the data directory.</summary>
     /// <exception cref="SettingsException">The id is not in the member list.</exception>

@@ -327,7 +327,7 @@ public sealed class NodeDisk : IExtension
     /// <summary>
     /// Returns the id of a new data set. It includes the time, so that it differs from the node's earlier data sets.
     /// </summary>
-    private ulong FreshBits(NodeStartup startup)
+    internal ulong FreshBits(NodeStartup startup)
     {
         Span<byte> bytes = stackalloc byte[NodeId.Size + sizeof(long)];
         startup.FreshId.Write(bytes);

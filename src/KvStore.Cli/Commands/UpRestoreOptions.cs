@@ -1,0 +1,99 @@
+using System.CommandLine;
+using KvStore.Cli.Backups;
+using KvStore.Cli.LocalCluster;
+using KvStore.Cli.Restoring;
+using KvStore.Data.Backups;
+using KvStore.Storage;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>kv up --restore: lays out a local cluster like the one in a backup, and writes the plan for its nodes.</summary>
+internal sealed class UpRestoreOptions
+{
+    private readonly Option<string?> _source = new("--restore")
+    {
+        Description = "create the cluster from this directory or s3:// URL of kv backup",
+    };
+    private readonly Option<string?> _backup = new("--backup")
+    {
+        Description = "with --restore: the name of a backup (default: the latest state)",
+    };
+    private readonly Option<string?> _at = new("--at") { Description = "with --restore: a time of a continuous backup" };
+    private readonly Option<bool> _yes = new("--yes") { Description = "with --restore: accept the backup's accounts" };
+
+    /// <param name="command">kv up.</param>
+    /// <param name="excluded">Its options for what a backup determines.</param>
+    public void AddTo(Command command, params Option[] excluded)
+    {
+        Option[] dependent = [_backup, _at, _yes];
+        foreach (var option in dependent.Prepend(_source)) command.Add(option);
+        command.Validators.Add(result =>
+        {
+            if (!Has(_source) && Array.Find(dependent, Has) is { } alone) result.AddError($"{alone.Name} needs --restore.");
+            else if (Has(_source) && Array.Find(excluded, Has) is { } other)
+                result.AddError($"--restore creates the cluster as it was, so it takes no {other.Name}.");
+            else if (Has(_backup) && Has(_at)) result.AddError("Give either --at or --backup.");
+
+            bool Has(Option option) => result.GetResult(option) is { Implicit: false };
+        });
+    }
+
+    /// <summary>Returns the new cluster's layout, or null without --restore.</summary>
+    public async Task<ClusterLayout?> Prepare(
+        ParseResult parsed, ClusterDirectory directory, int portOffset, bool hasTls, CancellationToken cancelled)
+    {
+        if (parsed.GetValue(_source) is not { } source) return null;
+        if (directory.Load() is { } known)
+            throw new CliException(
+                ExitCode.Failed,
+                $"{directory.Path} has a cluster; nothing was changed. Restore beside it with another --data and --port-offset, "
+                + $"or leave out --restore to {(known.IsRestoring ? "continue its restore" : "start it")}.");
+        var survey = await Survey(parsed, source, cancelled);
+        if (survey.Copies.Count > UpCommand.MaxNodes)
+            throw new CliException(
+                ExitCode.Failed,
+                $"the backup has {survey.Copies.Count} nodes, and a local cluster at most {UpCommand.MaxNodes}; "
+                + $"nothing was changed. Start an empty cluster, and run {Installation.Kv} restore.");
+        var cluster = LayoutOf(survey, ClusterLayout.New(survey.Copies.Count, portOffset, hasTls));
+        LocalPorts.RequireFree([.. cluster.Nodes], LocalPorts.StopOrMove);
+        var plan = survey.PlanAt(cluster.Nodes.Select(node => $"127.0.0.1:{node.RemotingPort}"));
+        PhysicalPlanning.Show(survey, plan, Console.Error);
+        if (!parsed.GetValue(_yes)) await PhysicalPlanning.ConfirmAccounts(survey, cancelled);
+        directory.WriteNodeFiles(cluster);
+        // Without a layout, no node has started from an earlier plan.
+        File.Delete(directory.RestorePlanFile);
+        PhysicalPlanning.Save(plan, directory.RestorePlanFile);
+        return cluster;
+    }
+
+    private static ClusterLayout LayoutOf(PhysicalSurvey survey, ClusterLayout empty)
+    {
+        var ring = survey.Saved;
+        var nodes = empty.Nodes.Zip(
+            survey.Members, (node, member) => node with { Id = $"{member.Id}", Site = ring.HasSites ? member.Rack : null });
+        return empty with { Nodes = [.. nodes], Sites = ring.HasSites ? [.. ring.Sites] : null, IsRestoring = true };
+    }
+
+    private async Task<PhysicalSurvey> Survey(ParseResult parsed, string source, CancellationToken cancelled)
+    {
+        DateTimeOffset? at =
+            parsed.GetValue(_at) is { } text ? TimeText.Parse(text, DateTimeOffset.UtcNow, TimeZoneInfo.Local) : null;
+        try
+        {
+            var folder = Destinations.Open(source, cancelled);
+            var cut = RequestedCut.Of(folder, parsed.GetValue(_backup), at, acceptsRisk: false);
+            return await PhysicalPlanning.Survey(folder, cut, scratchParent: null, cancelled);
+        }
+        catch (BackupException problem)
+        {
+            throw new CliException(ExitCode.Failed, problem.Message);
+        }
+        catch (StorageException problem)
+        {
+            throw new CliException(
+                ExitCode.Failed,
+                $"{BackupException.CauseOf(problem)}. Nothing was changed. Check that this user can read the folder, "
+                + "and that the directory for temporary files has room.");
+        }
+    }
+}

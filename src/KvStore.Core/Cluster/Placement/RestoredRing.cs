@@ -1,0 +1,60 @@
+using System.Collections.Immutable;
+using KvStore.Core.Binary;
+using KvStore.Core.Identity;
+
+namespace KvStore.Core.Placement;
+
+/// <summary>
+/// Derives the first ring of a physically restored cluster from the newest ring of the cut. Pure.
+/// <para>Invariants: (1) it places all data as the saved ring does, in the same generation; (2) it has no address, id or identity
+/// by which a node or a causal context of the original would be accepted.</para>
+/// </summary>
+internal static class RestoredRing
+{
+    /// <summary>Returns a cluster id whose second half is a hash of the first, so that <see cref="IsRestored"/> holds.</summary>
+    public static ClusterId NewClusterId(ulong random) => new(random, StableHash.Of("restored"u8, random));
+
+    /// <summary>Whether an id comes from a restore, and so cannot be derived from any member list.</summary>
+    public static bool IsRestored(ClusterId cluster) => cluster == NewClusterId(cluster.High);
+
+    /// <summary>Returns why nodes cannot start from a ring, as a clause, or null if they can.</summary>
+    public static string? ProblemOf(Ring saved, IReadOnlySet<NodeId> copied)
+    {
+        if (saved.Level < ClusterVersion.V5) return $"it has cluster version {saved.Level}";
+        if (saved.IsMigrating) return "its strong keys were being migrated";
+
+        // The restored ring needs version 6, and a version must not rise while partitions move.
+        if (saved.Level < ClusterVersion.V6 && saved.IsChanging) return "its ring was changing at cluster version 5";
+
+        // The restored nodes could never decide a ring, not even one that removes the others.
+        var voters = saved.Members.Count(member => copied.Contains(member.Id) && saved.Voters().Contains(member.Id));
+        return voters < saved.Majority ? $"it has only {voters} of {saved.Members.Length} nodes" : null;
+    }
+
+    /// <param name="saved">A ring without a <see cref="ProblemOf"/>.</param>
+    /// <param name="cluster">From <see cref="NewClusterId"/>.</param>
+    /// <param name="addresses">The new address of each member that has a copy.</param>
+    public static Ring Of(Ring saved, ClusterId cluster, IReadOnlyDictionary<NodeId, string> addresses)
+    {
+        // A member without a copy may have decided the next epoch, and have sent ballots of it. That epoch is skipped.
+        var skipped = RingSteps.Raise(saved, _ => ClusterVersion.V6) ?? saved.Next();
+        var epoch = skipped.Epoch.Next();
+        var members = saved.Members.Select(
+            (member, index) => member with { Address = addresses.GetValueOrDefault(member.Id) ?? Unreachable(index) });
+        return new Ring(
+            cluster, epoch, saved.Replicas, [.. members], saved.Owners, saved.NextOwners, saved.Phases, saved.Removed,
+            skipped.Buckets)
+        {
+            Level = skipped.Level,
+            StrongEpochs = skipped.StrongEpochs with { Restored = epoch },
+            Accounts = saved.Accounts,
+            Membership = saved.Membership,
+            ChosenSites = saved.ChosenSites,
+            // As in a new cluster, the nodes' new data sets become the identity.
+            Identity = ImmutableArray<ulong>.Empty,
+        };
+    }
+
+    /// <summary>At its former address, a lost member would lead the others to the original. Nothing listens at port 0.</summary>
+    private static string Unreachable(int index) => $"127.0.{index / 250}.{1 + (index % 250)}:0";
+}

@@ -1,0 +1,81 @@
+using KvStore.Data.Backups;
+using KvStore.Storage;
+using KvStore.Storage.Format;
+
+namespace KvStore.Data.Archives;
+
+/// <summary>
+/// Reads a node's log from its base up to a cut. Not thread-safe.
+/// <para>Invariants: (1) it yields exactly the writes before the node's first mark above the cut, or fails; (2) its memory does
+/// not depend on the log's length.</para>
+/// </summary>
+internal sealed class HistoryReplay(BackupFolder folder, NodeHistory node, long stamp)
+{
+    public const int BatchBytes = 64 << 10;
+
+    private const int ChunksAhead = 4;
+
+    /// <summary>Whether everything runs on the caller's thread, as the simulator requires.</summary>
+    public bool IsSingleThreaded { get; init; }
+
+    /// <summary>Receives the stored size of each chunk that has been read to its end.</summary>
+    public Action<long>? OnRead { get; init; }
+
+    /// <summary>Selects the keys that <see cref="Apply"/> leaves out. A node cannot run on such a copy.</summary>
+    public Func<ReadOnlySpan<byte>, bool>? Omits { get; init; }
+
+    /// <summary>Passes the writes to a function, in batches that are valid only during the call.</summary>
+    /// <exception cref="BackupException">The log is damaged or unavailable.</exception>
+    public async Task Apply(Action<WriteBatch> write, CancellationToken cancelled)
+    {
+        var batch = new WriteBatch();
+        await Read(entry =>
+        {
+            Add(batch, entry.Operations.Span);
+            if (batch.Bytes < BatchBytes) return;
+            write(batch);
+            batch.Clear();
+        }, cancelled);
+        write(batch);
+    }
+
+    /// <exception cref="BackupException">The log is damaged or unavailable.</exception>
+    public async Task Read(Action<LogEntry> onEntry, CancellationToken cancelled)
+    {
+        var log = node.Base.Log!;
+        if (log.Stamp > stamp) throw new BackupException("its base is later than the cut");
+        var ahead = new Queue<Task<byte[]>>();
+        for (var i = 0; i < node.Chunks.Count; i++)
+        {
+            cancelled.ThrowIfCancellationRequested();
+            while (ahead.Count < (IsSingleThreaded ? 1 : ChunksAhead) && i + ahead.Count < node.Chunks.Count)
+                ahead.Enqueue(Fetch(i + ahead.Count, cancelled));
+            foreach (var entry in LogEntries.In(await ahead.Dequeue()))
+            {
+                if (entry.Last <= log.Sequence) continue;
+                if (entry.Mark?.Stamp > stamp) return;
+                onEntry(entry);
+            }
+            OnRead?.Invoke(node.Chunks[i].Bytes);
+        }
+        throw new BackupException("its log ends before the cut");
+    }
+
+#pragma warning disable RS0030 // A download blocks its thread.
+    private Task<byte[]> Fetch(int chunk, CancellationToken cancelled) => IsSingleThreaded
+        ? Task.FromResult(node.Read(folder, chunk).First())
+        : Task.Run(() => node.Read(folder, chunk).First(), cancelled);
+#pragma warning restore RS0030
+
+    private void Add(WriteBatch batch, ReadOnlySpan<byte> operations)
+    {
+        while (!operations.IsEmpty)
+        {
+            if (!LogEntries.TryTake(ref operations, out var kind, out var key, out var value)) throw LogEntries.Malformed();
+            if (kind == ValueKind.RangeDelete) batch.DeleteRange(key, value);
+            else if (Omits?.Invoke(key) == true) continue;
+            else if (kind == ValueKind.Put) batch.Put(key, value);
+            else batch.Delete(key);
+        }
+    }
+}

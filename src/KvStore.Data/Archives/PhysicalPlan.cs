@@ -1,0 +1,11 @@
+namespace KvStore.Data.Archives;
+
+/// <summary>
+/// The plan of a physical restore, which all its nodes read (docs/internals/physical-restore.md). Immutable.
+/// <para>Invariant: it leaves no choice to a node, so all restore the same cut, whenever they start.</para>
+/// </summary>
+/// <param name="Source">The absolute path or the URL of the backups.</param>
+/// <param name="Stamp">The cut.</param>
+/// <param name="Ring">The first ring of the restored cluster, encoded as on the wire.</param>
+/// <param name="Nodes">The files of each member that has a copy.</param>
+internal sealed record PhysicalPlan(string Source, long Stamp, byte[] Ring, IReadOnlyList<NodeHistory> Nodes);
