@@ -21,7 +21,7 @@ internal static class BanExemptions
         ["Listeners/WebUi/Playing/SlowDisk"] = @"Thread\.Sleep",
         // Downloads from a backup, before a node has actors.
         ["Data/Archives/HistoryReplay"] = @"Task\.Run",
-        ["Node/Services/Restoring/StartupRestore"] = @"Task\.Run",
+        ["Node/StartupRestore"] = @"Task\.Run",
         ["Node/Services/Restoring/DirectoryRestore"] = @"Parallel\.ForEachAsync",
         // It only limits the requests that a restore has in flight.
         ["Listeners/Keys/RestoredKeys"] = @"Parallel\.ForEachAsync",

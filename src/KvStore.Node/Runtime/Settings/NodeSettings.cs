@@ -92,8 +92,11 @@ public sealed record NodeSettings(
     }
 
     /// <summary>The same settings, with the data directory and the paths of a restore taken relative to a folder.</summary>
-    public NodeSettings Under(string folder) =>
-        this with { Storage = Storage with { Directory = Path.Combine(folder, Storage.Directory) }, Restore = Restore?.Under(folder) };
+    public NodeSettings Under(string folder) => this with
+    {
+        Storage = Storage with { Directory = Path.Combine(folder, Storage.Directory) },
+        Restore = Restore?.Under(folder),
+    };
 
     /// <summary>Returns the same settings with the node id from the data directory.</summary>
     /// <exception cref="SettingsException">The id is not in the member list.</exception>

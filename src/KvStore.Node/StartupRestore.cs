@@ -8,12 +8,13 @@ using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Node.Disk;
 using KvStore.Node.Membership;
+using KvStore.Node.Restoring;
 using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
 
-namespace KvStore.Node.Restoring;
+namespace KvStore.Node;
 
 /// <summary>
 /// Applies <c>kv-store.restore</c> to a node's start, which owns it.
@@ -55,7 +56,7 @@ internal sealed class StartupRestore(ActorSystem system, NodeSettings settings, 
         enterStep(StartSteps.Data);
     }
 
-    /// <summary>Keeps an operator from taking other data for the restored data. The plan may be deleted once it is done.</summary>
+    /// <summary>Keeps an operator from taking other data for the restored data. The plan may be gone by now.</summary>
     /// <exception cref="DataSetException">The opened data is not that of the plan.</exception>
     public void RequireRestored(ClusterId cluster)
     {
