@@ -14,7 +14,7 @@ namespace KvStore.Tables.Catalogue;
 /// <para>Invariants: (1) no table is created or changed meanwhile; (2) a fragment is deleted only if its table is known to have
 /// been deleted.</para>
 /// </summary>
-internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, ulong nextTable, bool onlyStreams)
+internal sealed class CatalogueRepair(TableBatch tables, PartitionBitmap awaited, ulong nextTable, bool onlyStreams)
 {
     /// <summary>Index ids and schema versions skip this many, because a node may have cached some that no row has.</summary>
     private const uint Margin = 64;
@@ -33,18 +33,18 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, u
     {
         if (!tables.Batch.Ring.HasLogFloors || !tables.Rows.TryGet(tables.Keys.RepairProgress, out var row)) return null;
         var reader = new FieldReader(row);
-        return new CatalogueRepair(tables, PartitionSet.Read(ref reader), reader.Number(), !reader.IsDone && reader.Flag());
+        return new CatalogueRepair(tables, PartitionBitmap.Read(ref reader), reader.Number(), !reader.IsDone && reader.Flag());
     }
 
     public static void Begin(TableBatch tables)
     {
-        var all = tables.Batch.Ring.Partitions.Aggregate(PartitionSet.Empty, (some, one) => some.With(one));
+        var all = tables.Batch.Ring.Partitions.Aggregate(PartitionBitmap.Empty, (some, one) => some.With(one));
         new CatalogueRepair(tables, all, nextTable: 0, onlyStreams: false).Restart();
     }
 
     /// <summary>A repair that the cut has interrupted begins again with the first table, and also replaces the streams.</summary>
     public static void BeginWithStreams(TableBatch tables) =>
-        (Of(tables) ?? new CatalogueRepair(tables, PartitionSet.Empty, nextTable: 0, onlyStreams: true)).Restart();
+        (Of(tables) ?? new CatalogueRepair(tables, PartitionBitmap.Empty, nextTable: 0, onlyStreams: true)).Restart();
 
     /// <summary>Whether a table without an entry may have been created by a lost batch. If not, it was deleted.</summary>
     public bool MayLack(ulong table) => !awaited.IsEmpty && table > Catalogue.LastId;
@@ -87,7 +87,7 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, u
 
     private void Restart() => Store(awaited, next: 0);
 
-    private void Store(PartitionSet partitions, ulong next)
+    private void Store(PartitionBitmap partitions, ulong next)
     {
         var fields = new FieldBuffer();
         partitions.Write(fields);
@@ -156,7 +156,7 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionSet awaited, u
     {
         if (table.ActiveStream is not { } stream) return table;
         table = table with { Stream = stream with { Status = StreamStatus.Disabled } };
-        new StreamCatalogue(tables).End(table, PartitionSet.Empty);
+        new StreamCatalogue(tables).End(table, PartitionBitmap.Empty);
         return table;
     }
 

@@ -15,7 +15,7 @@ using KvStore.Wire;
 namespace KvStore.Node.Calls;
 
 /// <summary>A command that its leader has received and parsed. One thread at a time runs it.</summary>
-internal sealed class ReceivedCommand(Command command, Invocation invocation, BucketKey[] keys, TimeSpan deadline)
+internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocation, BucketKey[] keys, TimeSpan deadline)
 {
     private static readonly Reply.Error TooLate = new(
         "TRYAGAIN", "the command timed out behind earlier commands; nothing was changed, try again");
@@ -40,7 +40,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         Withdrawn,
     }
 
-    public Command Command => command;
+    public ParsedCommand Command => command;
 
     /// <inheritdoc cref="ClientProtocol.ILimitedRequest.ReplyLimit"/>
     public int ReplyLimit { get; private set; }
@@ -59,7 +59,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
     public BucketKey[] Keys => keys;
 
     /// <summary>A command that was admitted as small gets its ticket when it first needs memory.</summary>
-    public LeaderTicket Ticket => _ticket ??= new LeaderTicket(_gate!, deadline);
+    private LeaderTicket Ticket => _ticket ??= new LeaderTicket(_gate!, deadline);
 
     public static Reply.Error FullError(string reason) => new(BadRequestCodec.FullCode, BadRequestCodec.FullWords + reason);
 
@@ -262,7 +262,7 @@ internal sealed class ReceivedCommand(Command command, Invocation invocation, Bu
         return bytes;
     }
 
-    private static BucketKey[]? KeysOf(Command command, Invocation invocation, BucketKey first, int maxKeys)
+    private static BucketKey[]? KeysOf(ParsedCommand command, Invocation invocation, BucketKey first, int maxKeys)
     {
         if (command is KeyCommand) return [first];
         var keys = new List<BucketKey>();
