@@ -108,11 +108,11 @@ public sealed class TableRewindSpec
 
         var after = (await Table.Find())!;
         Assert.Equal(before.Indexes.Select(index => index.Id), after.Indexes.Select(index => index.Id));
-        Assert.NotEqual(StreamId.Of(before), StreamId.Of(after));
+        Assert.NotEqual(TableStreamId.Of(before), TableStreamId.Of(after));
         await AssertIndexes();
         await PutAll(2);
         _cluster.Settle();
-        var shards = StreamId.Of(after).Shards.Select(shard => Table.Service.Streams.Read(shard, 0, 100));
+        var shards = TableStreamId.Of(after).Shards.Select(shard => Table.Service.Streams.Read(shard, 0, 100));
         Assert.Equal(20, (await Task.WhenAll(shards)).Sum(page => page.Records.Count));
     }
 
