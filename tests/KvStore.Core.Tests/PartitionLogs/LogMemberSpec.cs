@@ -107,6 +107,19 @@ public sealed class LogMemberSpec
         Assert.Empty(_output.Effects.OfType<LogEffect.ComputeChecksum>());
     }
 
+    /// <summary>A source sends such a page behind a batch that fills the reply.</summary>
+    [Fact]
+    public void An_empty_page_in_the_middle_of_a_copy_can_be_stored()
+    {
+        _member.Distrust();
+        _member.Apply(FetchedPage(from: [], next: [1]), copyFrom: [], keepAfter: default);
+
+        _member.Apply(FetchedPage(from: [1], next: [1]), copyFrom: [1], keepAfter: default);
+
+        var disk = _output.Effects.OfType<LogEffect.Store>().Aggregate(MemoryLog.Empty, (log, store) => log.With(store));
+        Assert.Equal([1], disk.State!.CopyFrom);
+    }
+
     private static LogMessage.Fetched FetchedPage(byte[] from, byte[]? next) =>
         new(Start: default, [], SourceSlot: 0, new RowPage(from, [], next));
 

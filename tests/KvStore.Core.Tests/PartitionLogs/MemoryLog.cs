@@ -48,6 +48,7 @@ internal sealed record MemoryLog(
         if (write.Kind == RowWriteKind.Put) return log with { Rows = log.Rows.Remove(write.Key).Add(write.Key, write.Value) };
         if (write.Kind == RowWriteKind.Delete) return log with { Rows = log.Rows.Remove(write.Key) };
         var range = new RowRange(write.Key, write.Value.ToArray());
+        Assert.False(range.IsEmpty, "The engine refuses to delete an empty range.");
         return log with
         {
             Rows = log.Rows.RemoveRange(log.Rows.Keys.Where(key => range.Contains(key))),

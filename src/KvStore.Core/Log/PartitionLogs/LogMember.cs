@@ -280,11 +280,13 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
     /// <summary>Replaces only the page's range, so that an interrupted copy destroys no rows that it has not replaced.</summary>
     private void Apply(RowPage page)
     {
-        RowWrite[] writes =
-        [
-            RowWrite.Delete(new RowRange(page.From, page.Next ?? RowRange.All.End)),
-            .. page.Rows.Select(row => RowWrite.Put(row.Key, row.Value)),
-        ];
+        var range = new RowRange(page.From, page.Next ?? RowRange.All.End);
+
+        // Behind a batch that fills the reply, the page ends where it begins. The engine refuses to delete an empty range, so the
+        // store would fail, and the member would fetch the same reply forever.
+        RowWrite[] writes = range.IsEmpty
+            ? []
+            : [RowWrite.Delete(range), .. page.Rows.Select(row => RowWrite.Put(row.Key, row.Value))];
         _writer.Add(new LogChange.WriteRows(writes), writes.Sum(write => write.Bytes));
         State = State with { CopyFrom = page.Next };
         RowsVersion++;
