@@ -18,7 +18,7 @@ public sealed class CommandMemorySpec
     private readonly RequestMemory _node = RequestMemory.OfNode(1 << 20);
     private readonly LeaderGate _gate;
     private TimeSpan _now, _delay;
-    private bool _isCommitted, _isWithdrawn;
+    private bool _isCommitted, _isWithdrawn, _isAbandoned;
 
     public CommandMemorySpec() => _gate = new LeaderGate(_node);
 
@@ -86,6 +86,14 @@ public sealed class CommandMemorySpec
     }
 
     [Fact]
+    public void An_evaluation_that_ends_after_its_batch_has_timed_out_keeps_no_memory()
+    {
+        _isAbandoned = true;
+        Assert.True(Run(Heavy, "GETDEL", "k").HasChanged);
+        Assert.Equal(0, _node.Held);
+    }
+
+    [Fact]
     public void A_command_that_never_ends_loses_its_memory_after_its_deadline()
     {
         Run(Heavy, "GETDEL", "k");
@@ -115,6 +123,7 @@ public sealed class CommandMemorySpec
         Assert.True(ReceivedCommand.TryRead(request, _now, out var command, out _));
         command.ChargeTo(_gate, request, ticket: null);
         command.WritesToLog = true;
+        if (_isAbandoned) command.Abandon();
         if (_isWithdrawn) Assert.True(command.TryWithdraw());
         KeyValue?[] values = [words[0] == "SADD" ? KeyValue.Nothing : new KeyValue(true, new byte[ValueBytes], 0)];
         var at = new CommandContext(1, 1, 1 << 20, () => _now + _delay) { IsCommitted = _isCommitted };

@@ -266,7 +266,13 @@ internal sealed class PartitionLeader : IHostedPart
         for (var i = 0; i < batch.Calls.Count; i++) ended += isDone && batch.Calls[i].Postponement is not null ? 0 : 1;
         ReleaseSlots(ended);
         if (isDone && ended > 0 && batch.Part is { } part) OnPartDone(part, (LeaderCall)batch.Calls[0]);
-        for (var i = 0; i < batch.Calls.Count; i++) CommandFunction.CommandOf(batch.Calls[i].Function)?.ReleaseMemory();
+        for (var i = 0; i < batch.Calls.Count; i++)
+        {
+            // A batch that has timed out may still be running at the replica.
+            var command = CommandFunction.CommandOf(batch.Calls[i].Function);
+            if (isDone) command?.ReleaseMemory();
+            else command?.Abandon();
+        }
         if (batch.Mandate is null) _termless.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
         else _inTerm.OnBatchEnded(batch, isDone, confirmedAt, View(), _effects);
     }

@@ -32,6 +32,7 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
     private bool _isPart, _isInspection, _scriptNeedsRoom;
     private TimeSpan _budget;
     private Progress _progress;
+    private bool _isAbandoned;
 
     private enum Progress
     {
@@ -102,6 +103,13 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
 
     public void ReleaseMemory() => _ticket?.ReleaseWork();
 
+    /// <summary>Releases its memory, and also what an evaluation that is still running will charge.</summary>
+    public void Abandon()
+    {
+        Interlocked.Exchange(ref _isAbandoned, true);
+        ReleaseMemory();
+    }
+
     /// <summary>Hands over the charge of a large write whose client can wait. The caller must release it.</summary>
     public LeaderTicket? TakeLargeWrite() => _memory is { IsLargeWrite: true } && ReplyLimit > 0 ? Ticket.SplitOffWork() : null;
 
@@ -153,6 +161,7 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
             {
                 if (values[i] is { } changed) _gate?.Memory.LargeValues.Record(names[i], changed.Bytes.Length);
             }
+            if (Volatile.Read(ref _isAbandoned)) ReleaseMemory();
             return Encoded(result, result.Reply is Reply.Bytes ? (int)size : 0);
         }
         values.Clear();
