@@ -35,7 +35,7 @@ internal sealed record MemoryLog(
         this with { State = store.State is null ? null : LogState.Decode(store.State.Encode())! },
         static (log, change) => change switch
         {
-            LogChange.WriteRows rows => log.With(rows.Writes),
+            LogChange.WriteRows rows => log.With(rows.Writes.Select(Storable)),
             LogChange.PutBatch put => log with { Batches = log.Batches.SetItem(put.Slot, LogBatch.Decode(put.Batch.Encoded)!) },
             LogChange.DeleteBatches old =>
                 log with { Batches = log.Batches.RemoveRange(
@@ -48,13 +48,19 @@ internal sealed record MemoryLog(
         if (write.Kind == RowWriteKind.Put) return log with { Rows = log.Rows.Remove(write.Key).Add(write.Key, write.Value) };
         if (write.Kind == RowWriteKind.Delete) return log with { Rows = log.Rows.Remove(write.Key) };
         var range = new RowRange(write.Key, write.Value.ToArray());
-        Assert.False(range.IsEmpty, "The engine refuses to delete an empty range.");
         return log with
         {
             Rows = log.Rows.RemoveRange(log.Rows.Keys.Where(key => range.Contains(key))),
             Damaged = log.Damaged is { } key && range.Contains(key) ? null : log.Damaged,
         };
     });
+
+    private static RowWrite Storable(RowWrite write)
+    {
+        var isEmptyRange = write.Kind == RowWriteKind.DeleteRange && new RowRange(write.Key, write.Value.ToArray()).IsEmpty;
+        Assert.False(isEmptyRange, "The engine refuses to delete an empty range.");
+        return write;
+    }
 
     private byte[] Checked(byte[] key) =>
         Damaged is not null && KeyOrder.Instance.Equals(key, Damaged)
