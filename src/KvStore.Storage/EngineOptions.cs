@@ -61,7 +61,7 @@ public sealed record EngineOptions
 
     /// <summary>
     /// The size of one partition of a two-level index. A table gets a second level if its index would exceed 16 partitions.
-    /// Smaller indexes stay entirely in memory while the table is open.
+    /// Smaller indexes stay entirely in memory while the table is open. From level 3 down, a partition is at most a block.
     /// </summary>
     public int IndexPartitionSize { get; init; } = 64 * 1024;
 
@@ -106,7 +106,7 @@ public sealed record EngineOptions
 
     public int LevelMultiplier { get; init; } = 10;
 
-    /// <summary>Bytes at which compaction begins another table.</summary>
+    /// <summary>Bytes at which compaction begins another table; twice as many in level 4, and four times as many below.</summary>
     public long TargetTableBytes { get; init; } = 32L << 20;
 
     /// <summary>Compactions that may run at the same time.</summary>
@@ -163,6 +163,14 @@ public sealed record EngineOptions
     /// the next one then finds nothing to discard.
     /// </summary>
     internal Action<string>? OnDiscardedTail { get; init; }
+
+    /// <summary>
+    /// The memory of open tables beyond which further ones read their filters through the block cache, if there is one.
+    /// </summary>
+    internal long PageFiltersAboveBytes { get; init; } = long.MaxValue;
+
+    /// <summary>The keys that new tables omit from their filters. Releases before 0.5.0 cannot read such tables.</summary>
+    internal Tables.KeyPattern? UnfilteredKeys { get; init; }
 
     /// <summary>Flushes that are closer together than this form a <see cref="Compactions.WriteBurst"/>; 0 for never.</summary>
     internal TimeSpan BurstPause { get; init; }

@@ -380,6 +380,9 @@ public sealed class LsmStore : IDisposable
         _context.SetCompression(compression, level0Compression);
     }
 
+    /// <summary>Sets <see cref="EngineOptions.UnfilteredKeys"/> until the store is closed.</summary>
+    internal void OmitFromFilters(Tables.KeyPattern keys) => _context.UnfilteredKeys = keys;
+
     /// <summary>Returns when no flush or compaction is due.</summary>
     public void WaitForBackgroundWork() => _background.WaitIdle();
 

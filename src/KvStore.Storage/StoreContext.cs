@@ -49,6 +49,9 @@ internal sealed class StoreContext(string directory, EngineOptions options, IEng
         set => Volatile.Write(ref _closing, value);
     }
 
+    /// <summary>Overrides <see cref="EngineOptions.UnfilteredKeys"/>.</summary>
+    internal KeyPattern? UnfilteredKeys { get; set; } = options.UnfilteredKeys;
+
     private bool _closing;
     private volatile Compression _compression = options.Compression;
     private volatile Compression _level0Compression = options.Level0Compression ?? options.Compression;
@@ -56,8 +59,13 @@ internal sealed class StoreContext(string directory, EngineOptions options, IEng
     internal void SetCompression(Compression deeper, Compression level0) => (_compression, _level0Compression) = (deeper, level0);
 
     /// <summary>Returns the options for a new table of a level.</summary>
-    internal EngineOptions TableOptions(int level) =>
-        Options with { Compression = level == 0 ? _level0Compression : _compression };
+    internal EngineOptions TableOptions(int level) => Options with
+    {
+        Compression = level == 0 ? _level0Compression : _compression,
+        UnfilteredKeys = UnfilteredKeys,
+        // A whole index takes about 1 % of its table's size in memory, which is too much for the deep levels.
+        IndexPartitionSize = level < 3 ? Options.IndexPartitionSize : Math.Min(Options.IndexPartitionSize, Options.BlockSize),
+    };
 
     internal string PathOf(string name) => $"{Directory}/{name}";
 

@@ -48,8 +48,7 @@ internal static class CompactionJob
         DeeperTables? deeper = compaction.OutputLevel == 0 ? null : new DeeperTables(tables, compaction.OutputLevel);
         var filter = new EntryFilter(snapshots, ranges, deeper);
         List<RangeTombstone> kept = filter.KeptRanges();
-        // Level 0 is limited by its number of tables.
-        long targetBytes = compaction.OutputLevel == 0 ? long.MaxValue : context.Options.TargetTableBytes;
+        long targetBytes = TargetBytesOf(compaction.OutputLevel, context.Options);
         // Outside a burst, a table that is merged within level 0 lives long, so it is compressed like a deeper one.
         int codecLevel = compaction.IsShortLived ? 0 : Math.Max(1, compaction.OutputLevel);
         using var writing = new TableWriting(context, catalog, codecLevel, kept, targetBytes);
@@ -72,6 +71,18 @@ internal static class CompactionJob
         foreach (TableInfo table in writing.Finish())
             edit.Added.Add((compaction.OutputLevel, table));
     }
+
+    /// <summary>
+    /// Level 0 is limited by its number of tables. Deep levels have larger tables, so that a large store has fewer files. The
+    /// factor is small, because the duration of a merge and the free space that it needs grow with it.
+    /// </summary>
+    private static long TargetBytesOf(int level, EngineOptions options) => level switch
+    {
+        0 => long.MaxValue,
+        < 4 => options.TargetTableBytes,
+        4 => long.CreateSaturating(2.0 * options.TargetTableBytes),
+        _ => long.CreateSaturating(4.0 * options.TargetTableBytes),
+    };
 
     private static MergingIterator Open(StoreContext context, Compaction compaction)
     {

@@ -49,33 +49,30 @@ internal static class ManifestReader
         string path = $"{directory}/{FileNames.Manifest(number)}";
         if (!files.Exists(path))
             throw new CorruptionException(path, 0, "CURRENT names it, but it does not exist");
-        var state = new ManifestState(TableSet.Empty, new FileNumber(1), SequenceNumber.Zero, new FileNumber(0));
-        int edits = 0;
         byte[] bytes = ReadAll(files, path);
-        foreach ((long offset, ManifestEdit edit) in Edits(bytes, number, path))
+        List<(long Offset, ManifestEdit Edit)> edits = Edits(bytes, number, path);
+        if (edits.Count == 0)
+            throw new CorruptionException(path, ManifestFormat.HeaderSize, "its first edit, the whole set, cannot be read");
+
+        // Building a set for each edit would take time in proportion to the tables times the edits.
+        ManifestEdit whole = Combine(edits, path);
+        long lastOffset = edits[^1].Offset;
+        try
         {
-            try
+            return new ManifestState(
+                TableSet.Empty.With(whole),
+                whole.NextFile ?? new FileNumber(1),
+                whole.LastSequence ?? SequenceNumber.Zero,
+                whole.FirstLog ?? new FileNumber(0))
             {
-                state = new ManifestState(
-                    state.Tables.With(edit),
-                    edit.NextFile ?? state.NextFile,
-                    edit.LastSequence ?? state.LastSequence,
-                    edit.FirstLog ?? state.FirstLog)
-                {
-                    IsTorn = HasRoom(bytes, (int)offset, out int length)
-                        && offset + ManifestFormat.RecordHeaderSize + length < bytes.Length,
-                };
-            }
-            catch (InvalidDataException e)
-            {
-                throw new CorruptionException(path, offset, e.Message);
-            }
-
-            edits++;
+                IsTorn = HasRoom(bytes, (int)lastOffset, out int length)
+                    && lastOffset + ManifestFormat.RecordHeaderSize + length < bytes.Length,
+            };
         }
-
-        return edits > 0 ? state : throw new CorruptionException(
-            path, ManifestFormat.HeaderSize, "its first edit, the whole set, cannot be read");
+        catch (InvalidDataException e)
+        {
+            throw new CorruptionException(path, lastOffset, e.Message);
+        }
     }
 
     /// <summary>The edits in order, each with its offset.</summary>
@@ -104,6 +101,36 @@ internal static class ManifestReader
         var bytes = new byte[file.Length];
         int read = file.Read(0, bytes);
         return read == bytes.Length ? bytes : throw new CorruptionException(path, read, "the file is shorter than its length");
+    }
+
+    /// <summary>Returns one edit that has the same effect on an empty set as all the edits.</summary>
+    private static ManifestEdit Combine(List<(long Offset, ManifestEdit Edit)> edits, string path)
+    {
+        var whole = new ManifestEdit();
+        var tables = new Dictionary<FileNumber, (int Level, TableInfo Table)>();
+        foreach ((long offset, ManifestEdit edit) in edits)
+        {
+            foreach ((int level, FileNumber table) in edit.Removed)
+            {
+                bool wasListed = tables.Remove(table, out (int Level, TableInfo Table) listed);
+                if (!wasListed || listed.Level != level)
+                    throw new CorruptionException(path, offset, $"table {table} is not in level {level}");
+            }
+
+            foreach ((int level, TableInfo table) in edit.Added)
+            {
+                bool isNew = tables.TryAdd(table.Number, (level, table));
+                if (!isNew)
+                    throw new CorruptionException(path, offset, $"table {table.Number} is listed twice");
+            }
+
+            whole.NextFile = edit.NextFile ?? whole.NextFile;
+            whole.LastSequence = edit.LastSequence ?? whole.LastSequence;
+            whole.FirstLog = edit.FirstLog ?? whole.FirstLog;
+        }
+
+        whole.Added.AddRange(tables.Values);
+        return whole;
     }
 
     private static string Checksum(string name) =>

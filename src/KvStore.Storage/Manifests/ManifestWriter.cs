@@ -8,8 +8,11 @@ namespace KvStore.Storage.Manifests;
 /// </summary>
 internal sealed class ManifestWriter : IDisposable
 {
+    private const long MinRotationBytes = 4 << 20;
+
     private readonly IWritableFile _file;
     private readonly FileNumber _number;
+    private long _initialBytes;
 
     private ManifestWriter(IWritableFile file, FileNumber number)
     {
@@ -20,6 +23,9 @@ internal sealed class ManifestWriter : IDisposable
     internal FileNumber Number => _number;
 
     internal long Bytes => _file.Position;
+
+    /// <summary>The limit grows with the list of tables, which every edit of a large store would otherwise rewrite.</summary>
+    internal bool IsDueForRotation => Bytes > Math.Max(MinRotationBytes, 2 * _initialBytes);
 
     /// <summary>Starts a manifest with the full table set, and makes it current by atomically replacing CURRENT.</summary>
     /// <exception cref="DiskFullException">The previous manifest remains current.</exception>
@@ -33,6 +39,7 @@ internal sealed class ManifestWriter : IDisposable
         {
             file.Append(ManifestFormat.Header(number));
             writer.Append(whole);
+            writer._initialBytes = writer.Bytes;
             Name(files, directory, number);
         }
         catch (StorageIOException)

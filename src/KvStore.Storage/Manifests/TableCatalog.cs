@@ -12,10 +12,9 @@ namespace KvStore.Storage.Manifests;
 /// </summary>
 internal sealed class TableCatalog : IDisposable
 {
-    private const long ManifestLimit = 4 << 20;
     private readonly StoreContext _context;
     private readonly Lock _editing = new();
-    private readonly Dictionary<FileNumber, int> _pins = [];
+    private readonly TablePins _pins;
     private ManifestWriter? _manifest;
     private ulong _nextFile;
 
@@ -23,13 +22,12 @@ internal sealed class TableCatalog : IDisposable
     {
         _context = context;
         _nextFile = state.NextFile.Value;
-        Current = state.Tables;
+        _pins = new TablePins(state.Tables);
         LastSequence = state.LastSequence;
         FirstLog = state.FirstLog;
-        Pin(Current);
     }
 
-    internal TableSet Current { get; private set; }
+    internal TableSet Current => _pins.Current;
 
     /// <summary>The highest sequence number in any table.</summary>
     internal SequenceNumber LastSequence { get; private set; }
@@ -86,53 +84,15 @@ internal sealed class TableCatalog : IDisposable
 
             LastSequence = edit.LastSequence is { } last && last > LastSequence ? last : LastSequence;
             FirstLog = edit.FirstLog ?? FirstLog;
-            Pin(next);
-            TableSet former = Current;
-            Current = next;
-            Unpin(former);
-            if (_manifest.Bytes > ManifestLimit)
+            DeleteLater(_pins.Advance(next, edit));
+            if (_manifest.IsDueForRotation)
                 TryRollManifest();
         }
     }
 
-    internal void Pin(TableSet set)
-    {
-        lock (_pins)
-        {
-            foreach (TableInfo table in set.All)
-                _pins[table.Number] = _pins.GetValueOrDefault(table.Number) + 1;
-        }
-    }
+    internal TableSet PinCurrent() => _pins.PinCurrent();
 
-    internal TableSet PinCurrent()
-    {
-        lock (_pins)
-        {
-            TableSet set = Current;
-            Pin(set);
-            return set;
-        }
-    }
-
-    internal void Unpin(TableSet set)
-    {
-        List<FileNumber>? gone = null;
-        lock (_pins)
-        {
-            foreach (TableInfo table in set.All)
-            {
-                int left = _pins[table.Number] - 1;
-                _pins[table.Number] = left;
-                if (left > 0)
-                    continue;
-                _pins.Remove(table.Number);
-                (gone ??= []).Add(table.Number);
-            }
-        }
-
-        if (gone is not null)
-            _context.Scheduler.Enqueue(Scheduling.JobLane.Flush, () => gone.ForEach(DeleteTable));
-    }
+    internal void Unpin(TableSet set) => DeleteLater(_pins.Unpin(set));
 
     internal ManifestEdit Whole()
     {
@@ -189,6 +149,17 @@ internal sealed class TableCatalog : IDisposable
         {
             throw _context.Health.Fail("a new manifest could not be made current", e);
         }
+    }
+
+    private void DeleteLater(IReadOnlyList<FileNumber> unused)
+    {
+        if (unused.Count == 0)
+            return;
+        _context.Scheduler.Enqueue(Scheduling.JobLane.Flush, () =>
+        {
+            foreach (FileNumber number in unused)
+                DeleteTable(number);
+        });
     }
 
     private void DeleteTable(FileNumber number)

@@ -13,15 +13,19 @@ namespace KvStore.Storage.Manifests;
 internal sealed class TableSet
 {
     internal const int LevelCount = 7;
-    internal static readonly TableSet Empty = new(Enumerable.Repeat(Array.Empty<TableInfo>(), LevelCount).ToArray());
+    internal static readonly TableSet Empty =
+        new([.. Enumerable.Range(0, LevelCount).Select(level => new TableLevel(level, []))]);
 
-    private TableSet(TableInfo[][] levels)
+    private readonly TableLevel[] _levels;
+
+    private TableSet(TableLevel[] levels)
     {
-        Levels = levels;
-        HasRangeTombstones = levels.Any(level => level.Any(table => table.RangeTombstones > 0));
+        _levels = levels;
+        Levels = [.. levels.Select(level => level.Tables)];
+        HasRangeTombstones = levels.Any(level => level.HasRangeTombstones);
         for (int i = 0; i < LevelCount; i++)
         {
-            if (levels[i].Length > 0)
+            if (Levels[i].Length > 0)
                 Depth = i + 1;
         }
     }
@@ -35,38 +39,12 @@ internal sealed class TableSet
 
     internal IEnumerable<TableInfo> All => Levels.SelectMany(level => level);
 
-    internal long BytesOf(int level) => Levels[level].Sum(table => table.FileSize);
+    internal long BytesOf(int level) => _levels[level].Bytes;
 
     /// <summary>Returns the set that results from an edit.</summary>
     /// <exception cref="InvalidDataException">The edit removes a table that is not in the set, or breaks an
     /// invariant.</exception>
-    internal TableSet With(ManifestEdit edit)
-    {
-        List<TableInfo>[] levels = [.. Levels.Select(level => level.ToList())];
-        foreach ((int level, FileNumber number) in edit.Removed)
-        {
-            if (levels[level].RemoveAll(table => table.Number == number) != 1)
-                throw new InvalidDataException($"table {number} is not in level {level}");
-        }
-
-        foreach ((int level, TableInfo table) in edit.Added)
-            levels[level].Add(table);
-        levels[0].Sort((a, b) => b.LargestSequence != a.LargestSequence
-            ? b.LargestSequence.CompareTo(a.LargestSequence)
-            : b.Number.Value.CompareTo(a.Number.Value));
-        for (int level = 1; level < LevelCount; level++)
-        {
-            levels[level].Sort((a, b) => InternalKey.Compare(a.Smallest, b.Smallest));
-            for (int i = 1; i < levels[level].Count; i++)
-            {
-                if (InternalKey.Compare(levels[level][i - 1].Largest, levels[level][i].Smallest) >= 0)
-                    throw new InvalidDataException(
-                        $"tables {levels[level][i - 1].Number} and {levels[level][i].Number} of level {level} overlap");
-            }
-        }
-
-        return new TableSet([.. levels.Select(level => level.ToArray())]);
-    }
+    internal TableSet With(ManifestEdit edit) => new([.. _levels.Select(level => level.With(edit))]);
 
     /// <summary>Returns the tables of a level that overlap an inclusive key range; a null bound is open.</summary>
     internal IEnumerable<TableInfo> Overlapping(int level, byte[]? begin, byte[]? end)

@@ -25,15 +25,14 @@ internal static unsafe class TableSalvage
         if (Try(() => TableMetadata.ReadFooter(file)) && footer.IndexLevels == 1)
             Try(() => index = TableMetadata.ReadIndex(file, footer.Index));
         index ??= RebuildIndex(file, info);
-        (nint Memory, uint Lines) filter = default;
-        Try(() => filter = TableMetadata.ReadFilter(file, footer.Filter));
+        TableFilter? filter = null;
+        Try(() => filter = TableFilter.Read(file, footer.Filter));
         return new TableMetadata
         {
             Index = index,
             IndexLevels = 1,
             RangeTombstones = ranges,
-            Filter = (byte*)filter.Memory,
-            FilterLines = filter.Lines,
+            Filter = filter,
             Properties = new TableProperties
             {
                 DataSize = index.Count == 0 ? 0 : index[index.Count - 1].End, Smallest = info.Smallest, Largest = info.Largest,

@@ -57,8 +57,10 @@ internal static unsafe class BloomFilter
 
     // The upper half of the hash chooses the line, the lower half the bits: they must not depend on each other.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static byte* LineOf(byte* lines, uint lineCount, ulong hash) =>
-        lines + ((hash >> 32) * lineCount >> 32) * LineSize;
+    public static int OffsetOf(uint lineCount, ulong hash) => (int)((hash >> 32) * lineCount >> 32) * LineSize;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static byte* LineOf(byte* lines, uint lineCount, ulong hash) => lines + OffsetOf(lineCount, hash);
 
     private static int BitOf(uint hash, int word) => (int)(hash * Multipliers[word] >> 26);
 

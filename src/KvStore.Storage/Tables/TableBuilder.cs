@@ -31,6 +31,7 @@ public sealed class TableBuilder : IDisposable
     private ulong _lastTrailer;
     private BlockLocation _cutBlock; // A written block whose separator depends on the next key.
     private int _largestValue;
+    private KeyPattern? _omitted;   // Set once a key has been left out of the filter.
     private bool _finished;
 
     public TableBuilder(IWritableFile file, FileNumber number, EngineOptions options)
@@ -66,7 +67,10 @@ public sealed class TableBuilder : IDisposable
             IndexCutBlock(userKey, shared);
 
         ulong hash = UserKeyHash.Of(userKey);
-        _filter?.Add(hash);
+        if (_options.UnfilteredKeys is { } unfiltered && unfiltered.Matches(userKey))
+            _omitted = unfiltered;
+        else
+            _filter?.Add(hash);
         _data.Add(userKey, trailer, value, BlockSearch.TagOf(hash));
         _statistics.Add(userKey.Length, trailer, value.Length);
         if (_lastLength < 0)
@@ -183,8 +187,9 @@ public sealed class TableBuilder : IDisposable
     {
         if (_filter is null || _filter.Size == 0)
             return BlockLocation.None;
-        var filter = new byte[_filter.Size];
-        _filter.WriteTo(filter);
+        var filter = new byte[_filter.Size + (_omitted is null ? 0 : KeyPattern.Size)];
+        _omitted?.Write(filter.AsSpan(_filter.Size));
+        _filter.WriteTo(filter.AsSpan(0, _filter.Size));
         return _output.WriteBlock(filter, Compression.None);
     }
 

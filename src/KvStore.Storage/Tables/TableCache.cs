@@ -127,6 +127,9 @@ public sealed class TableCache(IFileSystem fileSystem, string directory, EngineO
         TableReader reader = Damage is null
             ? TableReader.Open(fileSystem, path, info.Number, blocks)
             : TableReader.OpenOrSalvage(fileSystem.OpenRead(path), info, blocks, Damage);
+        bool hasRoomForFilter = MemorySize + reader.MemorySize <= options.PageFiltersAboveBytes;
+        if (blocks is not null && !hasRoomForFilter)
+            reader.Filter?.PageOut();
         var opened = new OpenTable(reader, info);
         lock (_lock)
         {

@@ -75,6 +75,26 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
         return true;
     }
 
+    /// <summary>
+    /// Pins a part of an uncompressed block, whose CRC the caller knows. Returns none if it is unreadable, or if it is only on
+    /// the disk and <paramref name="cachedOnly"/> is set. REQUIRES: there is a cache.
+    /// </summary>
+    public BlockPin PinPage(BlockLocation page, uint checksum, bool cachedOnly)
+    {
+        bool isCached = cache!.TryPin(_number, page.Offset, out BlockPin pin);
+        if (isCached)
+            return pin;
+        byte* memory = BlockMemory.Allocate(page.Size);
+        bool isRead = TryReadPage(page.Offset, new Span<byte>(memory, page.Size), checksum, cachedOnly);
+        if (!isRead)
+        {
+            BlockMemory.Free(memory);
+            return default;
+        }
+        cache.NoteMiss();
+        return cache.Insert(_number, page.Offset, memory, page.Size);
+    }
+
     /// <summary>Reads a block with restart points from disk, without caching it.</summary>
     public BlockPin Read(BlockLocation location) => Read(location, null);
 
@@ -210,6 +230,24 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
         {
             if (memory != null)
                 BlockMemory.Free(memory);
+        }
+    }
+
+    private bool TryReadPage(long offset, Span<byte> page, uint checksum, bool cachedOnly)
+    {
+        try
+        {
+            if (cachedOnly)
+                return file is PosixFile posix && posix.TryReadCached(offset, page) && Crc32C.Of(page) == checksum;
+            ReadExactly(offset, page);
+            if (Crc32C.Of(page) != checksum)
+                throw Damaged(offset, $"the checksum of a page of {page.Length} bytes does not match");
+            return true;
+        }
+        catch (StorageException)
+        {
+            // OnDamage has been called, and the lookup can do without the page.
+            return false;
         }
     }
 

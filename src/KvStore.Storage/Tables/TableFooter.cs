@@ -36,7 +36,8 @@ internal readonly record struct TableFooter(
         WriteLocation(footer[PropertiesAt..], Properties);
         BinaryPrimitives.WriteUInt64LittleEndian(footer[IndexLevelsAt..], (ulong)IndexLevels);
         BinaryPrimitives.WriteUInt32LittleEndian(footer[ChecksumAt..], Crc32C.Mask(Crc32C.Of(footer[..ChecksumAt])));
-        BinaryPrimitives.WriteUInt32LittleEndian(footer[VersionAt..], TableFormat.Version);
+        bool omitsKeys = Filter.Size % BloomFilter.LineSize == KeyPattern.Size;
+        BinaryPrimitives.WriteUInt32LittleEndian(footer[VersionAt..], omitsKeys ? TableFormat.Version : TableFormat.FirstVersion);
         BinaryPrimitives.WriteUInt64LittleEndian(footer[MagicAt..], TableFormat.Magic);
     }
 
@@ -87,9 +88,9 @@ internal readonly record struct TableFooter(
     private static void CheckVersion(ReadOnlySpan<byte> footer, string path)
     {
         uint version = BinaryPrimitives.ReadUInt32LittleEndian(footer[VersionAt..]);
-        if (version != TableFormat.Version)
+        if (version is < TableFormat.FirstVersion or > TableFormat.Version)
             throw new UnsupportedFormatException(
-                path, $"it has SSTable format version {version}, and this release reads version {TableFormat.Version}");
+                path, $"it has SSTable format version {version}, and this release reads up to version {TableFormat.Version}");
     }
 
     private static void WriteLocation(Span<byte> destination, BlockLocation location)

@@ -8,7 +8,11 @@ internal static class TableFormat
     /// <summary>The last eight bytes of every table: the ASCII letters KVSTABLE.</summary>
     public const ulong Magic = 0x454C42415453564B;
 
-    public const uint Version = 1;
+    /// <summary>In version 2, the filter may omit keys.</summary>
+    public const uint Version = 2;
+
+    /// <summary>The version of a table whose filter omits no key, so that earlier releases can read it.</summary>
+    public const uint FirstVersion = 1;
 
     public const int FooterSize = 80;
 

@@ -1,10 +1,9 @@
-using System.Runtime.InteropServices;
 using KvStore.Storage.Format;
 
 namespace KvStore.Storage.Tables;
 
 /// <summary>The data read when a table is opened: footer, properties, index root, filter and range tombstones.</summary>
-internal sealed unsafe class TableMetadata
+internal sealed class TableMetadata
 {
     public required RootIndex Index { get; init; }
 
@@ -14,17 +13,14 @@ internal sealed unsafe class TableMetadata
 
     public required IReadOnlyList<RangeTombstone> RangeTombstones { get; init; }
 
-    /// <summary>Aligned native memory, or null.</summary>
-    public required byte* Filter { get; init; }
-
-    public required uint FilterLines { get; init; }
+    public required TableFilter? Filter { get; init; }
 
     public static TableMetadata Read(TableFile file)
     {
         TableFooter footer = ReadFooter(file);
         TableProperties properties = ReadProperties(file, footer);
         RangeTombstone[] tombstones = footer.RangeTombstones.IsNone ? [] : ReadRanges(file, footer.RangeTombstones);
-        (nint filter, uint lines) = ReadFilter(file, footer.Filter);
+        TableFilter? filter = TableFilter.Read(file, footer.Filter);
         try
         {
             return new TableMetadata
@@ -33,13 +29,12 @@ internal sealed unsafe class TableMetadata
                 IndexLevels = footer.IndexLevels,
                 Properties = properties,
                 RangeTombstones = tombstones,
-                Filter = (byte*)filter,
-                FilterLines = lines,
+                Filter = filter,
             };
         }
         catch
         {
-            NativeMemory.AlignedFree((void*)filter);
+            filter?.Dispose();
             throw;
         }
     }
@@ -49,7 +44,7 @@ internal sealed unsafe class TableMetadata
     {
         TableMetadata again = Read(file);
         again.Index.Dispose();
-        NativeMemory.AlignedFree(again.Filter);
+        again.Filter?.Dispose();
     }
 
     public static TableProperties ReadProperties(TableFile file, TableFooter footer) =>
@@ -99,24 +94,5 @@ internal sealed unsafe class TableMetadata
                 InternalKey.UserKey(cursor.Key).ToArray(), cursor.Value.ToArray(), InternalKey.Sequence(cursor.Key)));
         }
         return whole ? [.. tombstones] : null;
-    }
-
-    public static (nint Filter, uint Lines) ReadFilter(TableFile file, BlockLocation location)
-    {
-        if (location.IsNone)
-            return (0, 0);
-        BlockPin pin = file.ReadRaw(location);
-        try
-        {
-            if (pin.Length % BloomFilter.LineSize != 0)
-                throw file.Damaged(location.Offset, "the filter is not a whole number of lines");
-            void* filter = NativeMemory.AlignedAlloc((nuint)pin.Length, BloomFilter.LineSize);
-            NativeMemory.Copy(pin.Start, filter, (nuint)pin.Length);
-            return ((nint)filter, (uint)(pin.Length / BloomFilter.LineSize));
-        }
-        finally
-        {
-            pin.Release();
-        }
     }
 }

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using KvStore.Storage.Format;
 using KvStore.Storage.Iterators;
 using KvStore.Storage.Repairs;
@@ -8,16 +7,15 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Storage.Tables;
 
 /// <summary>
-/// One open SSTable. Its filter and index root stay in memory, and other blocks are read through the block cache. Immutable and
-/// thread-safe. Owned by the <see cref="TableCache"/>, which disposes it when it has no readers.
+/// One open SSTable. Its index root stays in memory, as does its filter unless that is paged. Other blocks are read through the
+/// block cache. Immutable and thread-safe. Owned by the <see cref="TableCache"/>, which disposes it when it has no readers.
 /// </summary>
 public sealed unsafe class TableReader : IDisposable
 {
     private readonly TableFile _file;
     private readonly RootIndex _index;
     private readonly int _indexLevels;
-    private readonly byte* _filter;
-    private readonly uint _filterLines;
+    private readonly TableFilter? _filter;
 
     private TableReader(TableFile file, TableMetadata metadata)
     {
@@ -25,7 +23,6 @@ public sealed unsafe class TableReader : IDisposable
         _index = metadata.Index;
         _indexLevels = metadata.IndexLevels;
         _filter = metadata.Filter;
-        _filterLines = metadata.FilterLines;
         Properties = metadata.Properties;
         Info = metadata.Properties.ToInfo(file.Number, file.Length);
         RangeTombstones = metadata.RangeTombstones;
@@ -38,11 +35,13 @@ public sealed unsafe class TableReader : IDisposable
     public IReadOnlyList<RangeTombstone> RangeTombstones { get; }
 
     /// <summary>Bytes of filter and index that are in memory while the table is open.</summary>
-    public long MemorySize => _index.MemorySize + (long)_filterLines * BloomFilter.LineSize;
+    public long MemorySize => _index.MemorySize + (_filter?.MemorySize ?? 0);
 
     internal TableProperties Properties { get; }
 
     internal TableFile File => _file;
+
+    internal TableFilter? Filter => _filter;
 
     /// <summary>
     /// Opens the table <paramref name="number"/>. Reading needs no options, because the file is self-describing.
@@ -81,7 +80,7 @@ public sealed unsafe class TableReader : IDisposable
         {
             int length = lookupKey.Length - InternalKey.TrailerSize;
             ulong hash = UserKeyHash.Of(key, length);
-            if (_filterLines != 0 && !BloomFilter.MayContain(_filter, _filterLines, hash))
+            if (_filter is not null && !_filter.MayContain(lookupKey[..length], hash, cachedOnly))
                 return LookupState.Absent;
             ulong trailer = Unsafe.ReadUnaligned<ulong>(key + length);
             int ordinal = _index.FirstAtOrAfter(key, length, trailer);
@@ -121,7 +120,7 @@ public sealed unsafe class TableReader : IDisposable
 
     /// <summary>False when the Bloom filter rules the key out. Range tombstones are not considered.</summary>
     public bool MayContain(ReadOnlySpan<byte> userKey) =>
-        _filterLines == 0 || BloomFilter.MayContain(_filter, _filterLines, UserKeyHash.Of(userKey));
+        _filter is null || _filter.MayContain(userKey, UserKeyHash.Of(userKey), cachedOnly: false);
 
     /// <summary>A cursor over all entries. The caller keeps the table open until it is disposed.</summary>
     /// <param name="fillCache">Whether to cache the blocks that it reads.</param>
@@ -146,7 +145,7 @@ public sealed unsafe class TableReader : IDisposable
     public void Dispose()
     {
         _index.Dispose();
-        NativeMemory.AlignedFree(_filter);
+        _filter?.Dispose();
         _file.Dispose();
     }
 
@@ -206,7 +205,7 @@ public sealed unsafe class TableReader : IDisposable
 
     private BlockLocation BlockAt(long offset)
     {
-        IndexCursor index = NewIndexCursor(fillCache: true);
+        IndexCursor index = NewIndexCursor(fillCache: false);
         try
         {
             index.SeekToFirst();

@@ -324,5 +324,7 @@ public sealed class ModelRun : IDisposable
         TargetTableBytes = 1024 << _random.Next(5),
         ReclaimInterval = TimeSpan.FromSeconds(_random.Next(2) * 15),
         ReserveBytes = 0,
+        PageFiltersAboveBytes = 1024,
+        UnfilteredKeys = new Storage.Tables.KeyPattern(Mask: 1, Value: 1),
     };
 }

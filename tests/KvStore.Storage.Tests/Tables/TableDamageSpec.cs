@@ -98,11 +98,11 @@ public sealed class TableDamageSpec
     {
         _files.Write(Number, _entries);
         byte[] bytes = _files[TableFiles.PathOf(Number)];
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(bytes.Length - 12), 2);
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(bytes.Length - 12), 3);
 
         UnsupportedFormatException error = Assert.Throws<UnsupportedFormatException>(() => _files.Open(Number));
 
-        Assert.Contains("version 2, and this release reads version 1", error.Message, StringComparison.Ordinal);
+        Assert.Contains("version 3, and this release reads up to version 2", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

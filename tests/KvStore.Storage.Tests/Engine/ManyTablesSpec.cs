@@ -1,0 +1,94 @@
+using System.Text;
+using KvStore.Storage.Manifests;
+using KvStore.Storage.Scheduling;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Storage.Tests.Engine;
+
+/// <summary>A store has as many tables as a terabyte needs, with one key in each.</summary>
+[Trait("Run", "Release")]
+public sealed class ManyTablesSpec
+{
+    private const string Directory = "/store";
+    private const int Tables = 32_000, Edits = 20;
+
+    private readonly MemoryFileSystem _files = new();
+    private readonly SortedDictionary<int, byte> _versions = [];
+
+    [Fact]
+    public void A_store_with_32000_tables_keeps_its_data_through_compactions_and_a_restart()
+    {
+        var scheduler = new ManualScheduler();
+        using (LsmStore store = Open(scheduler))
+        {
+            for (int key = 0; key < Tables; key++)
+                Put(store, key, version: 1);
+            store.Compact();
+            Assert.Equal(Tables, TablesOf(store));
+
+            FlushesShareOneManifest(store);
+            store.DeleteRange(KeyOf(100), KeyOf(200)).ThrowIfRefused();
+            for (int key = 100; key < 200; key++)
+                _versions.Remove(key);
+            store.Compact(KeyOf(100), KeyOf(200));
+            scheduler.RunAll();
+            Assert.Equal(TablesOf(store), _files.List(Directory).Count(name => name.EndsWith(".sst", StringComparison.Ordinal)));
+        }
+
+        using LsmStore reopened = Open(new ManualScheduler());
+        HoldsEveryVersion(reopened);
+        Assert.Equal(new EngineOptions().MaxOpenTables, reopened.Statistics().OpenTables);
+        Assert.Empty(reopened.Verify());
+    }
+
+    private static int TablesOf(LsmStore store) => store.Statistics().Levels.Sum(level => level.Tables);
+
+    /// <summary>With keys of this length, the list of all tables exceeds 4 MiB.</summary>
+    private static byte[] KeyOf(int number) => Encoding.ASCII.GetBytes($"{number:D64}");
+
+    private void FlushesShareOneManifest(LsmStore store)
+    {
+        var manifests = new HashSet<ulong>();
+        for (int edit = 0; edit < Edits; edit++)
+        {
+            Put(store, edit * (Tables / Edits), version: 2);
+            store.Flush();
+            store.WaitForBackgroundWork();
+            manifests.Add(ManifestReader.ReadCurrent(_files, Directory)!.Value.Value);
+        }
+
+        Assert.Single(manifests);
+    }
+
+    private void HoldsEveryVersion(LsmStore store)
+    {
+        using StoreIterator scan = store.NewIterator();
+        scan.SeekToFirst();
+        foreach ((int key, byte version) in _versions)
+        {
+            Assert.True(scan.Key.SequenceEqual(KeyOf(key)));
+            Assert.Equal(version, scan.Value[0]);
+            Assert.Equal(version, store.Get(KeyOf(key))![0]);
+            scan.Next();
+        }
+
+        Assert.False(scan.Valid);
+    }
+
+    private void Put(LsmStore store, int key, byte version)
+    {
+        var value = new byte[1024];
+        value[0] = version;
+        store.Put(KeyOf(key), value).ThrowIfRefused();
+        _versions[key] = version;
+    }
+
+    private LsmStore Open(ManualScheduler scheduler) => LsmStore.Open(Directory, new EngineOptions
+    {
+        FileSystem = _files,
+        Scheduler = () => scheduler,
+        Durability = Durability.None,
+        TargetTableBytes = 1024,
+        ReserveBytes = 0,
+    });
+}
