@@ -5,6 +5,7 @@ using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Storage.Tables;
 
 namespace KvStore.Data;
 
@@ -333,6 +334,9 @@ internal static class DataKeys
     /// <summary>The ranges of a partition's name index outside the given buckets, which must be sorted.</summary>
     public static IEnumerable<(byte[] Begin, byte[] End)> NamesOfOthers(
         PartitionId partition, IReadOnlyList<BucketName> buckets) => OfOthers(partition, NameArea, buckets);
+
+    /// <summary>The name indexes of all partitions. They are only read in ranges, so they need no Bloom filter.</summary>
+    public static KeyPattern AllNames { get; } = new(Mask: 0xFF0000FF, Value: (PartitionSpace << 24) | NameArea);
 
     /// <summary>Present if the partition's name index is complete. Its value is empty.</summary>
     public static byte[] NameIndexMark(PartitionId partition) => InPartition(partition, NameMarkArea);

@@ -139,7 +139,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         if (tls is not null)
             builder.Services.AddSingleton(
                 _ => new ListenerTls(tls, node.Accounts, Akka.Event.Logging.GetLogger(ActorSystem, typeof(ListenerTls))));
-        ListenerBindings.SpareDescriptors(builder.Services, listeners, tls, Loop);
+        ListenerBindings.SpareDescriptors(builder.Services, listeners, tls, node.Settings.Storage.OpenTables, Loop);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;

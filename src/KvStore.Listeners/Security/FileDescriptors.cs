@@ -1,5 +1,6 @@
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
+using KvStore.Node.Settings;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Listeners.Security;
 
@@ -12,30 +13,27 @@ namespace KvStore.Listeners.Security;
 /// </summary>
 /// <param name="Most">The limit; descriptors are numbered from 0.</param>
 /// <param name="Taken">The number in use before the first client connects.</param>
-internal sealed partial record FileDescriptors(long Most, long Taken)
+internal sealed record FileDescriptors(long Most, long Taken)
 {
-    private const int SmallestReserve = 32, LargestReserve = 1024, NumberOfFilesOnLinux = 7, NumberOfFilesOnMac = 8;
+    private const int SmallestReserve = 32, LargestReserve = 1024;
+
+    /// <summary>The most tables that the engine keeps open.</summary>
+    public int OpenTables { get; init; }
 
     /// <summary>The lowest descriptor that no client may use.</summary>
-    public long FirstReserved => Most - Math.Clamp((Most - Taken) / 4, SmallestReserve, LargestReserve);
+    public long FirstReserved => Most - Math.Clamp((Most - Taken) / 4, SmallestReserve, LargestReserve) - ReservedForTables;
+
+    /// <summary>
+    /// The engine may open its tables after the clients have connected. The general reserve allows for the first ones. The upper
+    /// bound keeps a very high setting from locking all clients out.
+    /// </summary>
+    private long ReservedForTables => Math.Clamp(OpenTables - StorageSettings.MinAutoOpenTables, 0, Most / 4);
 
     /// <summary>Returns this process's limits. Windows has none.</summary>
     public static FileDescriptors OfThisProcess()
     {
-        var resource = OperatingSystem.IsMacOS() ? NumberOfFilesOnMac : NumberOfFilesOnLinux;
-        if (OperatingSystem.IsWindows() || GetLimit(resource, out var limit) != 0 || limit.Now > int.MaxValue)
-            return new FileDescriptors(long.MaxValue, 0);
+        if (DescriptorLimit.OfThisProcess() is not { } limit) return new FileDescriptors(long.MaxValue, 0);
         using var next = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        return new FileDescriptors((long)limit.Now, next.Handle);
-    }
-
-    [LibraryImport("libc", EntryPoint = "getrlimit")]
-    private static partial int GetLimit(int resource, out Limit limit);
-
-    /// <summary>struct rlimit: the soft limit and the hard limit.</summary>
-    private readonly struct Limit
-    {
-        public readonly nuint Now;
-        private readonly nuint _highest;
+        return new FileDescriptors(limit, next.Handle);
     }
 }

@@ -74,10 +74,11 @@ internal static class ListenerBindings
 
     /// <summary>Registers the descriptor-limited listener factory. Kestrel uses the factory that was registered last.</summary>
     public static void SpareDescriptors(
-        IServiceCollection services, ListenerSettings listeners, TlsSettings? tls, EventLoop? loop = null)
+        IServiceCollection services, ListenerSettings listeners, TlsSettings? tls, int openTables, EventLoop? loop = null)
     {
         services.AddSingleton<IConnectionListenerFactory>(provider => new DescriptorLimitedListeners(
-            Sockets(ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider)), FileDescriptors.OfThisProcess(),
+            Sockets(ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider)),
+            FileDescriptors.OfThisProcess() with { OpenTables = openTables },
             endpoint => tls is not null ? default(ReadOnlyMemory<byte>) : IsRedis(endpoint) ? TooManyForRedis : TooManyForHttp,
             provider.GetRequiredService<ILogger<DescriptorLimitedListeners>>()));
 

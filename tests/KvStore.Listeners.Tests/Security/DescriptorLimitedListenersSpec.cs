@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using KvStore.Listeners.Security;
+using KvStore.Node.Settings;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -20,6 +21,16 @@ public sealed class DescriptorLimitedListenersSpec
     [InlineData(20_000, 250, 18_976)]
     public void A_part_of_the_descriptors_is_kept_for_the_node(long most, long taken, long firstReserved) =>
         Assert.Equal(firstReserved, new FileDescriptors(most, taken).FirstReserved);
+
+    [Theory]
+    [InlineData(1024, 500, 824)]
+    [InlineData(65_536, 16_384, 48_628)]
+    [InlineData(1_048_576, 65_536, 982_516)]
+    public void Open_tables_follow_the_limit_and_clients_cannot_take_their_descriptors(int most, int tables, long firstReserved)
+    {
+        Assert.Equal(tables, StorageSettings.AutoOpenTables(most));
+        Assert.Equal(firstReserved, new FileDescriptors(most, Taken: 224) { OpenTables = tables }.FirstReserved);
+    }
 
     [Fact]
     public async Task A_client_is_refused_with_an_error_when_descriptors_run_low_and_the_listener_keeps_accepting()

@@ -65,6 +65,13 @@ public sealed class SettingsReader(Config config, Func<string, string?>? where =
         return OfTheRuntime(path) == "auto" ? null : Bytes(path, min, max);
     }
 
+    /// <summary>Returns null for <c>auto</c>.</summary>
+    internal int? IntOrAuto(string path, int min, int max)
+    {
+        _read.Add(path);
+        return OfTheRuntime(path) == "auto" ? null : Int(path, min, max);
+    }
+
     public bool Flag(string path) =>
         TryRead(path, "on or off", value => SettingValueParser.Flag(TextOf(value)) ?? throw new FormatException(), out var flag)
         && flag;

@@ -1,4 +1,5 @@
 using KvStore.Storage;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Node.Settings;
 
@@ -15,6 +16,8 @@ public sealed record StorageSettings(
 
     /// <summary>The dispatcher of the actors that read ranges of keys.</summary>
     internal const string ScanDispatcher = "kv-store.storage.scan-dispatcher";
+
+    internal const int MinAutoOpenTables = 500, MaxAutoOpenTables = 65_536;
 
     private const string Section = "kv-store.storage";
 
@@ -45,7 +48,7 @@ public sealed record StorageSettings(
             reader.BytesOrAuto($"{Section}.memtable-bytes", 64 << 10, 1 << 30) ?? memory.MemtableBytes,
             reader.Int($"{Section}.memtables", 1, 16),
             cacheBytes ?? memory.CacheBytes,
-            reader.Int($"{Section}.open-tables", 10, 1_000_000),
+            reader.IntOrAuto($"{Section}.open-tables", 10, 1_000_000) ?? AutoOpenTables(DescriptorLimit.OfThisProcess()),
             reader.Int($"{Section}.compaction-threads", 1, 64),
             reader.Bytes($"{Section}.compaction-rate", 0, 1L << 40),
             reader.Bytes($"{Section}.reserve-bytes", 0, 1L << 40),
@@ -59,6 +62,10 @@ public sealed record StorageSettings(
             BackupLogBytes = reader.Bytes($"{Section}.backup-log-bytes", 64 << 10, 1L << 40),
         };
     }
+
+    /// <summary>Leaves three quarters of the process's descriptors to connections, and to the host of an embedded node.</summary>
+    internal static int AutoOpenTables(int? descriptorLimit) =>
+        Math.Clamp((descriptorLimit ?? int.MaxValue) / 4, MinAutoOpenTables, MaxAutoOpenTables);
 
     internal EngineOptions EngineOptions(NodeStartup startup) => new()
     {
@@ -74,6 +81,7 @@ public sealed record StorageSettings(
         BlockSize = 8 << 10,
         BlockCacheBytes = CacheBytes,
         CacheIncludesIndexes = CacheIncludesIndexes,
+        PageFiltersAboveBytes = CacheBytes / 4,
         // A small cache has no room for whole indexes, so it loads them in parts.
         IndexPartitionSize = (int)Math.Clamp(CacheBytes / 8192, 4 << 10, 64 << 10),
         MaxOpenTables = OpenTables,

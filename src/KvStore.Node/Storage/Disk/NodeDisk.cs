@@ -270,11 +270,12 @@ public sealed class NodeDisk : IExtension
         lock (_rowsGate) _rows = _rows.Plus(change);
     }
 
-    /// <summary>Starts to compress tables and to stamp writes once no node can go back to a release without that.</summary>
+    /// <summary>Starts to use each stored format once no node can go back to a release without it.</summary>
     internal void OnClusterVersion(int version)
     {
         if (version >= ClusterVersion.V4) Store.SetCompression(Settings.Compressions.Deeper, Settings.Compressions.Level0);
         if (version >= ClusterVersion.V5) Data.Marks.Begin();
+        if (version >= ClusterVersion.V6) Store.OmitFromFilters(DataKeys.AllNames);
     }
 
     /// <summary>Returns the node's only set of checkpoints, which the first call creates.</summary>
