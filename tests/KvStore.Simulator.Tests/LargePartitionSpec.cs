@@ -5,6 +5,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Data;
+using KvStore.Node.AntiEntropy;
 using KvStore.Node.Counting;
 using KvStore.Simulator.Machines;
 using KvStore.Simulator.Worlds;
@@ -126,6 +127,36 @@ public sealed class LargePartitionSpec : IDisposable
         Assert.All(Enumerable.Range(0, keys), key => Assert.True(IsReadable(KeyOf(key))));
     });
 
+    [Fact]
+    public void An_exchange_in_many_steps_finds_the_keys_that_either_side_lacks() => Run(async () =>
+    {
+        await Write(1, 200);
+        int[] lone = [0, 1000, 555, 777, 999];
+        foreach (var key in lone) await StoreOn(node: key % 2, key);
+        _cluster.Node(0)!.AntiEntropy.Tell(AntiEntropyActor.Repair.Instance, ActorRefs.NoSender);
+        await _world.Delay(TimeSpan.FromMinutes(1));
+        foreach (var key in lone)
+        {
+            Assert.NotNull(Stored(KeyOf(key)));
+            Assert.Equal(Stored(KeyOf(key)), _cluster.Node(1)!.Disk.Store.Get(DataKeys.State(Partition, KeyOf(key))));
+        }
+    });
+
+    [Theory]
+    [InlineData(ClusterVersion.V5, 1)]
+    [InlineData(ClusterVersion.V6, 2)]
+    public void Filters_omit_the_name_index_only_from_cluster_version_6(int version, byte tableFormat) => Run(async () =>
+    {
+        await Write(0, 2 * IndexedFrom);
+        _cluster.Node(0)!.Disk.Store.Flush();
+        var newest = _cluster.Files(0).List("/data").Where(name => name.EndsWith(".sst", StringComparison.Ordinal)).Max();
+        using var table = _cluster.Files(0).OpenRead($"/data/{newest}");
+        var versionAndMagic = new byte[12];
+        table.Read(table.Length - versionAndMagic.Length, versionAndMagic);
+        Assert.Equal(tableFormat, versionAndMagic[0]);
+        await Listed([.. Enumerable.Range(0, 2 * IndexedFrom)]);
+    }, version);
+
     public void Dispose() => _world.Dispose();
 
     private static BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"{{tag}}{number}"));
@@ -134,7 +165,7 @@ public sealed class LargePartitionSpec : IDisposable
     {
         _cluster = new SimulatedCluster(_world, nodes: 3)
         {
-            ReplicaOptions = new ReplicaOptions { IndexedFromKeys = IndexedFrom },
+            ReplicaOptions = new ReplicaOptions { IndexedFromKeys = IndexedFrom, ExchangeStepBytes = 10 * ValueBytes },
         };
         for (var node = 0; node < 3; node++) _cluster.Install(node, version);
         _world.Run(async () =>
@@ -172,15 +203,18 @@ public sealed class LargePartitionSpec : IDisposable
     /// <summary>Sends keys to every replica, as a coordinator of an earlier release does.</summary>
     private async Task Replicate(int keys)
     {
-        var ring = _cluster.Ring(0)!;
         for (var key = 0; key < keys; key++)
         {
-            var dot = new Dot(Incarnation.Of(new NodeId(9, 9), 1, 1), (ulong)key + 1);
-            var state = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(dot, new byte[ValueBytes]));
-            var request = new ReplicaProtocol.StoreReplica(ring.Epoch, Partition, KeyOf(key), state, null, Budget);
-            for (var node = 0; node < 3; node++)
-                await _cluster.Replicas(node).Ask<ReplicaProtocol.ReplicaStored>(request, Timeout.InfiniteTimeSpan);
+            for (var node = 0; node < 3; node++) await StoreOn(node, key);
         }
+    }
+
+    private async Task StoreOn(int node, int key)
+    {
+        var dot = new Dot(Incarnation.Of(new NodeId(9, 9), 1, 1), (ulong)key + 1);
+        var state = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(dot, new byte[ValueBytes]));
+        var request = new ReplicaProtocol.StoreReplica(_cluster.Ring(0)!.Epoch, Partition, KeyOf(key), state, null, Budget);
+        await _cluster.Replicas(node).Ask<ReplicaProtocol.ReplicaStored>(request, Timeout.InfiniteTimeSpan);
     }
 
     private async Task Listed(int[] expected)

@@ -86,7 +86,7 @@ internal static class ExchangeCost
             Action<List<ExchangeEffect>> told,
             ExchangeReplica replica,
             Action<ExchangeMessage> send,
-            Action<IReadOnlyList<KeyHash>, List<ExchangeEffect>> onListed,
+            Action<LeafKeys, List<ExchangeEffect>> onListed,
             Action<IReadOnlyList<KeyState>, List<ExchangeEffect>> onRead,
             Action<IReadOnlyList<KeyState>, List<ExchangeEffect>> onMerged,
             Action<List<ExchangeEffect>> onSecondLook)

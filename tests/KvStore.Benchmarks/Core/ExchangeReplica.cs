@@ -35,10 +35,10 @@ internal sealed class ExchangeReplica
     public static BucketKey KeyOf(int number) =>
         new(BucketName.Default, Key.Of(string.Create(CultureInfo.InvariantCulture, $"user:{number:d10}")));
 
-    public KeyHash[] List(ExchangeEffect.ListKeys list)
+    public LeafKeys List(ExchangeEffect.ListKeys list)
     {
         var wanted = list.Leaves.ToHashSet();
-        return
+        KeyHash[] entries =
         [
             .. _keys.Where(entry => wanted.Contains(HashTree.IndexOf(entry.Token, list.Level)))
                 .Select(entry => new KeyHash(KeyOf(entry.Number), StateOf(entry.Number).Hash))
@@ -46,6 +46,7 @@ internal sealed class ExchangeReplica
                 .OrderBy(entry => entry.Key)
                 .Take(list.Most),
         ];
+        return new LeafKeys(entries, entries.Length == list.Most ? entries[^1].Key : null);
     }
 
     public List<KeyState> Read(IReadOnlyList<BucketKey> keys) =>

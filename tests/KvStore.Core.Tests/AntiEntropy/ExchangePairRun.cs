@@ -20,6 +20,9 @@ internal sealed class ExchangePairRun
     /// <summary>The number of states that the responder has read.</summary>
     public int ReadByResponder => _responder.Reads;
 
+    /// <summary>The number of keys that the listings of the responder have passed.</summary>
+    public int ExaminedByResponder => _responder.Examined;
+
     public long Bytes { get; private set; }
 
     /// <summary>The largest number of keys or marks in one message.</summary>
@@ -50,6 +53,13 @@ internal sealed class ExchangePairRun
     {
         _initiator.Tree = new HashTree(atInitiator);
         _responder.Tree = new HashTree(atResponder);
+    }
+
+    /// <summary>Makes each listing stop after this many keys, whether or not they are in its leaves.</summary>
+    public void LimitSteps(int atInitiator, int atResponder)
+    {
+        _initiator.KeysPerStep = atInitiator;
+        _responder.KeysPerStep = atResponder;
     }
 
     public void PutBoth(BucketKey key, SiblingSet set)
@@ -120,7 +130,7 @@ internal sealed class ExchangePairRun
 
     private static void Perform(
         Store store, ExchangeEffect effect, Action<Action<List<ExchangeEffect>>> then,
-        Action<IReadOnlyList<KeyHash>, List<ExchangeEffect>> onListed,
+        Action<LeafKeys, List<ExchangeEffect>> onListed,
         Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> onRead,
         Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> onMerged)
     {
@@ -189,6 +199,10 @@ internal sealed class ExchangePairRun
 
         public int Reads { get; set; }
 
+        public int Examined { get; private set; }
+
+        public int KeysPerStep { get; set; } = int.MaxValue;
+
         public void Put(BucketKey key, SiblingSet set)
         {
             var before = _states.GetValueOrDefault(key, SiblingSet.Empty);
@@ -198,19 +212,24 @@ internal sealed class ExchangePairRun
             _keys.Add(key);
         }
 
-        public List<KeyHash> List(ExchangeEffect.ListKeys list)
+        public LeafKeys List(ExchangeEffect.ListKeys list)
         {
             var leaves = list.Leaves.ToHashSet();
             var behind = list.Range.After is { } after && _keys.Count > 0 && after < _keys.Max
                 ? _keys.GetViewBetween(after, _keys.Max)
                 : _keys;
-            return
-            [
-                .. behind.TakeWhile(key => !list.Range.IsBeyond(key))
-                    .Where(key => list.Range.Contains(key) && leaves.Contains(HashTree.IndexOf(Token.Of(key), list.Level)))
-                    .Take(list.Most)
-                    .Select(key => new KeyHash(key, _states[key].Hash)),
-            ];
+            var entries = new List<KeyHash>();
+            var examinedBefore = Examined;
+            foreach (var key in behind.TakeWhile(key => !list.Range.IsBeyond(key)).Where(list.Range.Contains))
+            {
+                if (leaves.Contains(HashTree.IndexOf(Token.Of(key), list.Level)))
+                    entries.Add(new KeyHash(key, _states[key].Hash));
+                Examined++;
+                if (entries.Count == list.Most || Examined - examinedBefore == KeysPerStep)
+                    return new LeafKeys(entries, key);
+            }
+
+            return new LeafKeys(entries, Through: null);
         }
 
         public List<KeyState> Read(IEnumerable<BucketKey> keys) =>

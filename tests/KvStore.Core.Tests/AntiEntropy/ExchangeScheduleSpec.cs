@@ -31,6 +31,16 @@ public sealed class ExchangeScheduleSpec
     }
 
     [Fact]
+    public void An_exchange_is_abandoned_only_after_a_timeout_without_progress()
+    {
+        var schedule = Started(limit: 1);
+        var pair = schedule.TakeDue(Interval, AllReachable)!.Value;
+        schedule.OnProgress(pair, Interval + (Timeout / 2));
+        Assert.Null(schedule.TakeDue(Interval + Timeout, AllReachable));
+        Assert.NotNull(schedule.TakeDue(Interval + (2 * Timeout), AllReachable));
+    }
+
+    [Fact]
     public void A_failed_pair_is_retried_with_backoff()
     {
         var schedule = Started(limit: 2);

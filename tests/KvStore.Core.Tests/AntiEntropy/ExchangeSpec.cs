@@ -62,6 +62,42 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Many_differing_leaves_take_one_pass_and_small_states_share_their_messages()
+    {
+        const int keys = 10_000;
+        var run = new ExchangePairRun();
+        run.Rebuild(depth: 4);
+        for (var i = 0; i < keys; i++)
+            run.PutResponder(ExchangePairRun.KeyOf(i), Large(B, i, size: 100));
+        run.Run();
+        output.WriteLine($"{run.ExaminedByResponder} keys examined, {run.Messages} messages");
+        Assert.True(run.AreEqual && run.WatermarksRaised);
+        Assert.Equal(keys, run.ExaminedByResponder);
+        Assert.InRange(run.Messages, 1, 300);
+    }
+
+    [Fact]
+    public void No_difference_is_missed_wherever_the_listings_of_the_two_sides_stop()
+    {
+        for (var seed = 0; seed < 300; seed++)
+        {
+            var random = new Random(seed);
+            var run = new ExchangePairRun();
+            run.LimitSteps(random.Next(1, 12), random.Next(1, 12));
+            var oneIn = random.Next(3, 30);
+            for (var i = 0; i < 60; i++)
+            {
+                // 0 and 1: one side lacks the key. 2: the sides have different versions.
+                var kind = random.Next(oneIn);
+                if (kind != 0) run.PutInitiator(ExchangePairRun.KeyOf(i), Single(A, (ulong)i + 1));
+                if (kind != 1) run.PutResponder(ExchangePairRun.KeyOf(i), Single(kind == 2 ? B : A, (ulong)i + 1));
+            }
+            run.Run();
+            Assert.True(run.AreEqual && run.WatermarksRaised, $"seed {seed}");
+        }
+    }
+
+    [Fact]
     public void Both_sides_get_what_only_the_other_has()
     {
         var run = Filled();
@@ -213,7 +249,7 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
         var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
         var session = new ExchangeSession(RingEpoch.First, tree, seenClaim, new ExchangeOptions());
         OpenOneLeaf(session, seenClaim, effects);
-        session.OnListed([], effects);
+        session.OnListed(new LeafKeys([], Through: null), effects);
         var theirs = new KeyHash(ExchangePairRun.KeyOf(1), 5);
         session.OnMessage(new ExchangeMessage.Listed([theirs], [], null) { Step = 4 }, effects);
         session.OnMessage(new ExchangeMessage.Pulled([], [theirs.Key]) { Step = 5 }, effects);
@@ -227,11 +263,11 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
         var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
         var session = new ExchangeSession(RingEpoch.First, tree, seenClaim, new ExchangeOptions { KeysPerMessage = 1 });
         OpenOneLeaf(session, seenClaim, effects);
-        session.OnListed([], effects);
+        session.OnListed(new LeafKeys([], Through: null), effects);
         var first = new KeyHash(ExchangePairRun.KeyOf(1), 5);
         session.OnMessage(new ExchangeMessage.Listed([], [], first.Key) { Step = 4 }, effects);
         Assert.Equal(first.Key, Assert.IsType<ExchangeEffect.ListKeys>(effects[^1]).Range.After);
-        session.OnListed([], effects);
+        session.OnListed(new LeafKeys([], Through: null), effects);
         session.OnMessage(new ExchangeMessage.Listed([], [], first.Key) { Step = 5 }, effects);
         Assert.Equal(ExchangeEnd.Failed, Assert.IsType<ExchangeEffect.End>(effects[^1]).Outcome);
     }

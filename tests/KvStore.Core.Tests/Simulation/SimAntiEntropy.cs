@@ -10,6 +10,8 @@ namespace KvStore.Core.Tests.Simulation;
 /// <summary>A node's exchanges and reap rounds, both sides of each.</summary>
 internal sealed class SimAntiEntropy(SimNode node)
 {
+    private const int KeysPerStep = 3;
+
     private static readonly ExchangeOptions Options = new()
     {
         SecondLookAfter = TimeSpan.FromMilliseconds(100),
@@ -192,16 +194,21 @@ internal sealed class SimAntiEntropy(SimNode node)
     }
 
     /// <summary>Unreadable keys are not listed, so the other side's copy is transferred.</summary>
-    private KeyHash[] List(ExchangeEffect.ListKeys list) =>
-    [
-        .. node.Disk.States
-            .Where(entry =>
-                list.Leaves.Contains(HashTree.IndexOf(Token.Of(entry.Key), list.Level)) && !node.Disk.Damaged.Contains(entry.Key))
-            .Where(entry => list.Range.Contains(entry.Key))
-            .OrderBy(entry => entry.Key)
-            .Take(list.Most)
-            .Select(entry => new KeyHash(entry.Key, entry.Value.Hash)),
-    ];
+    private LeafKeys List(ExchangeEffect.ListKeys list)
+    {
+        var entries = new List<KeyHash>();
+        var examined = 0;
+        foreach (var (key, state) in node.Disk.States.Where(entry => list.Range.Contains(entry.Key)).OrderBy(entry => entry.Key))
+        {
+            if (list.Leaves.Contains(HashTree.IndexOf(Token.Of(key), list.Level)) && !node.Disk.Damaged.Contains(key))
+                entries.Add(new KeyHash(key, state.Hash));
+            examined++;
+            if (entries.Count == list.Most || examined == KeysPerStep)
+                return new LeafKeys(entries, key);
+        }
+
+        return new LeafKeys(entries, Through: null);
+    }
 
     private List<KeyState>? Read(IReadOnlyList<BucketKey> keys)
     {
@@ -232,7 +239,7 @@ internal sealed class SimAntiEntropy(SimNode node)
     private sealed record Side(
         NodeId Peer,
         Action<ExchangeMessage> Send,
-        Action<IReadOnlyList<KeyHash>, List<ExchangeEffect>> OnListed,
+        Action<LeafKeys, List<ExchangeEffect>> OnListed,
         Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnRead,
         Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnMerged,
         Action<List<ExchangeEffect>> OnRecheck,

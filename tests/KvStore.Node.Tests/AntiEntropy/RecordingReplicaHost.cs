@@ -47,6 +47,8 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
 
     public void List(ListingFilter wanted, Action<IReadOnlyList<KeyHash>> done) => OnListed = done;
 
+    public void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done) => throw new NotSupportedException();
+
     public void MayHold(ListingFilter filter, Action<bool> done) => throw new NotSupportedException();
 
     public void ListDue(long? dueBy, byte[]? from, Action<StorageProtocol.DueListed> done) => Listings++;

@@ -105,7 +105,11 @@ internal sealed class Testbed
         {
             ReplicaOptions = random.Chance(0.5)
                 ? new ReplicaOptions()
-                : new ReplicaOptions { SmallObjectBytes = 128, FetchStepBytes = 1024, IndexedFromKeys = 3, IngestedFromKeys = 4 },
+                : new ReplicaOptions
+                {
+                    SmallObjectBytes = 128, FetchStepBytes = 1024, IndexedFromKeys = 3, IngestedFromKeys = 4,
+                    ExchangeStepBytes = 512,
+                },
             LogOptions = random.Chance(0.5)
                 ? new LogOptions()
                 : new LogOptions { SmallObjectBytes = 128, MaxRetainedBytes = 2000, PageBytes = 1000 },

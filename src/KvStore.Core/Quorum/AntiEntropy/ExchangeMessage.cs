@@ -64,7 +64,7 @@ internal abstract record ExchangeMessage
     /// <param name="Entries">The keys that the initiator lacks or has in another state.</param>
     /// <param name="Missing">The indexes of the marks that match no key of the responder. Meaningless for keys after
     /// <paramref name="Through"/>.</param>
-    /// <param name="Through">The last key examined if the limit was reached; null if the whole range was examined.</param>
+    /// <param name="Through">The last key examined if a limit was reached; null if the whole range was examined.</param>
     public sealed record Listed(IReadOnlyList<KeyHash> Entries, IReadOnlyList<int> Missing, BucketKey? Through) : ExchangeMessage;
 
     /// <summary>Initiator: states for the responder to merge.</summary>

@@ -10,7 +10,7 @@ public sealed record ExchangeOptions
     public int NodesPerMessage { get; init; } = 64;
 
     /// <summary>The maximum number of leaves whose keys are compared in one pass through the partition.</summary>
-    public int LeavesPerPage { get; init; } = 2_000;
+    public int LeavesPerPage { get; init; } = 65_536;
 
     /// <summary>
     /// The maximum number of keys that either side examines for one message. Leaves with more keys are compared in several
@@ -18,7 +18,7 @@ public sealed record ExchangeOptions
     /// </summary>
     public int KeysPerMessage { get; init; } = 4_000;
 
-    /// <summary>The maximum number of states read for one message.</summary>
+    /// <summary>The maximum number of states that are read or merged at once. A message takes several reads.</summary>
     public int StatesPerMessage { get; init; } = 32;
 
     /// <summary>The approximate limit on the bytes of states in one message. A larger state is sent alone.</summary>

@@ -15,7 +15,7 @@ internal sealed class ExchangeResponder
     private readonly ulong _number;
     private readonly ExchangeOptions _options;
 
-    // A distant initiator sends many keys at once. They are handled in groups, because their states here may be large.
+    // The initiator sends many keys at once. They are handled in groups, because their states here may be large.
     private Queue<BucketKey[]> _toRead = [];
     private Queue<KeyState[]> _toMerge = [];
     private ReplyStates _reply = new(0);
@@ -71,18 +71,17 @@ internal sealed class ExchangeResponder
         }
     }
 
-    /// <summary>Handles the keys that storage listed. If their number equals the limit, more may follow.</summary>
-    public void OnListed(IReadOnlyList<KeyHash> entries, List<ExchangeEffect> effects)
+    /// <summary>Handles the keys that storage listed.</summary>
+    public void OnListed(LeafKeys listed, List<ExchangeEffect> effects)
     {
-        if (_keysRequest is not { Marks: var marks } request)
+        if (_keysRequest is not { Marks: var marks })
             return;
         _keysRequest = null;
         var theirs = marks.ToHashSet();
-        var ours = entries.Select(HashTree.MarkOf).ToHashSet();
-        KeyHash[] differing = [.. entries.Where(entry => !theirs.Contains(HashTree.MarkOf(entry)))];
+        var ours = listed.Entries.Select(HashTree.MarkOf).ToHashSet();
+        KeyHash[] differing = [.. listed.Entries.Where(entry => !theirs.Contains(HashTree.MarkOf(entry)))];
         int[] missing = [.. Enumerable.Range(0, marks.Count).Where(index => !ours.Contains(marks[index]))];
-        BucketKey? through = entries.Count < request.Most ? null : entries[^1].Key;
-        Reply(new ExchangeMessage.Listed(differing, missing, through), effects);
+        Reply(new ExchangeMessage.Listed(differing, missing, listed.Through), effects);
     }
 
     /// <summary>Handles the states that storage read; null if one of them was unreadable.</summary>

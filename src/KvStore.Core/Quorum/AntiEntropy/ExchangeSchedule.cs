@@ -9,7 +9,8 @@ namespace KvStore.Core.AntiEntropy;
 /// <para>Invariants: (1) the number of exchanges in flight never exceeds the limit; (2) a pair has at most one exchange in
 /// flight; (3) a pair that fails or differs is retried with exponential backoff; (4) a pair stays dirty until an exchange that
 /// started after it was marked completes; (5) an unreachable peer is skipped, and its overdue pairs start as soon as it is
-/// reachable; (6) an exchange that outlasts the timeout counts as failed, because its driver may have lost it.</para>
+/// reachable; (6) an exchange without progress for the timeout counts as failed, because its driver may have lost
+/// it.</para>
 /// </summary>
 internal sealed class ExchangeSchedule
 {
@@ -22,8 +23,7 @@ internal sealed class ExchangeSchedule
 
     /// <param name="interval">The time between two exchanges of a pair, with 25% jitter.</param>
     /// <param name="retryAfter">The delay before a retry. It doubles with each failure, up to the interval.</param>
-    /// <param name="timeout">The time after which an unfinished exchange is abandoned. It must exceed any normal
-    /// duration.</param>
+    /// <param name="timeout">The time after which an exchange without progress is abandoned.</param>
     /// <param name="limit">The maximum number of exchanges in flight.</param>
     public ExchangeSchedule(TimeSpan interval, TimeSpan retryAfter, TimeSpan timeout, int limit)
     {
@@ -91,8 +91,15 @@ internal sealed class ExchangeSchedule
         if (best is not { } taken)
             return null;
         _inFlight++;
-        (_entries[taken].IsInFlight, _entries[taken].IsMarkedAgain, _entries[taken].StartedAt) = (true, false, now);
+        (_entries[taken].IsInFlight, _entries[taken].IsMarkedAgain, _entries[taken].ActiveAt) = (true, false, now);
         return taken;
+    }
+
+    /// <summary>Restarts the timeout, so that a long exchange is not joined by a second one of the same pair.</summary>
+    public void OnProgress(ExchangePair pair, TimeSpan now)
+    {
+        if (_entries.TryGetValue(pair, out var entry))
+            entry.ActiveAt = now;
     }
 
     /// <summary>Records the end of an exchange. <paramref name="random"/> (0 to 1) adds jitter to the next one.</summary>
@@ -115,7 +122,7 @@ internal sealed class ExchangeSchedule
     private void ExpireInFlight(TimeSpan now)
     {
         foreach (var (pair, entry) in _entries)
-            if (entry.IsInFlight && now - entry.StartedAt >= _timeout)
+            if (entry.IsInFlight && now - entry.ActiveAt >= _timeout)
                 OnEnded(pair, complete: false, now, random: 0.5);
     }
 
@@ -130,8 +137,8 @@ internal sealed class ExchangeSchedule
 
         public bool IsInFlight { get; set; }
 
-        /// <summary>The start time of the latest exchange; meaningless before the first.</summary>
-        public TimeSpan StartedAt { get; set; }
+        /// <summary>The time at which the latest exchange began or made progress; meaningless before the first.</summary>
+        public TimeSpan ActiveAt { get; set; }
 
         /// <summary>Whether the pair was marked dirty during an exchange, which may have missed the cause.</summary>
         public bool IsMarkedAgain { get; set; }

@@ -16,6 +16,9 @@ namespace KvStore.Core.AntiEntropy;
 /// </summary>
 internal sealed class ExchangeSession
 {
+    /// <summary>Limits a message of small states, which become calls to the receiving replica.</summary>
+    private const int ReadsPerMessage = 64;
+
     private readonly RingEpoch _epoch;
     private readonly HashTree _tree;
     private readonly SeenClaim _seenClaim;
@@ -51,14 +54,16 @@ internal sealed class ExchangeSession
     public ExchangeSession(RingEpoch epoch, HashTree tree, SeenClaim seenClaim, ExchangeOptions options) =>
         (_epoch, _tree, _seenClaim, _options) = (epoch, tree, seenClaim, options);
 
-    /// <summary>The round trip to the peer. A longer one puts more states and tree nodes into each message.</summary>
+    /// <summary>The round trip to the peer. A longer one puts more tree nodes into each message.</summary>
     public TimeSpan RoundTrip { get; set; }
 
     private int Scale => LinkWindow.Scale(RoundTrip, milliseconds: 1, most: 64);
 
+    private int MaxStates => _options.StatesPerMessage * ReadsPerMessage;
+
     /// <summary>Whether the next push has room for the states of another read.</summary>
     private bool CanReadMore =>
-        _toPush.Count > 0 && _read.Count <= _options.StatesPerMessage * (Scale - 1) && _readBytes < _options.BytesPerMessage;
+        _toPush.Count > 0 && _read.Count + _options.StatesPerMessage <= MaxStates && _readBytes < _options.BytesPerMessage;
 
     public void Start(List<ExchangeEffect> effects)
     {
@@ -119,15 +124,22 @@ internal sealed class ExchangeSession
         CompareMore(effects);
     }
 
-    /// <summary>Handles the keys that storage listed. If their number equals the limit, more may follow.</summary>
-    public void OnListed(IReadOnlyList<KeyHash> entries, List<ExchangeEffect> effects)
+    /// <summary>Handles the keys that storage listed.</summary>
+    public void OnListed(LeafKeys listed, List<ExchangeEffect> effects)
     {
         if (_ended || _remainingRange is not { } range)
             return;
-        _listed = entries;
-        if (entries.Count >= _options.KeysPerMessage)
-            _remainingRange = range = range with { Through = entries[^1].Key };
-        var marks = entries.Select(HashTree.MarkOf).ToList();
+        _listed = listed.Entries;
+        if (listed.Through is { } last)
+        {
+            // The local keys after this one are unknown. If they counted as compared, the peer's watermarks would cover writes
+            // that it lacks.
+            Invariant.Check(range.Contains(last), "a listing stops within its range");
+            range = range with { Through = last };
+            _remainingRange = range;
+        }
+
+        var marks = listed.Entries.Select(HashTree.MarkOf).ToList();
         Send(new ExchangeMessage.GetKeys(_leafLevel, _page, range, _options.KeysPerMessage, marks), effects);
     }
 
@@ -274,7 +286,7 @@ internal sealed class ExchangeSession
         }
         else if (_toPull.Count > 0)
         {
-            var batch = Take(_toPull, _options.StatesPerMessage * Scale);
+            var batch = Take(_toPull, MaxStates);
             _requestedCount = batch.Count;
             Send(new ExchangeMessage.Pull(batch), effects);
         }

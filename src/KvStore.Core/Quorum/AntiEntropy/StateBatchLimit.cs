@@ -8,6 +8,12 @@ namespace KvStore.Core.AntiEntropy;
 internal static class StateBatchLimit
 {
     /// <summary>
+    /// The digest of a large object is small, but its receiver fetches the cells before it continues. Thousands in one message
+    /// would outlast the exchange's timeout.
+    /// </summary>
+    private const int LargeObjectCharge = 32 << 10;
+
+    /// <summary>
     /// Returns the number of leading states that fit into <c>bytes</c>. The first state always fits, and empty states take no
     /// space.
     /// </summary>
@@ -25,7 +31,12 @@ internal static class StateBatchLimit
         return count;
     }
 
-    /// <summary>Returns the approximate encoded size in bytes; 0 for an empty state.</summary>
-    public static long SizeOf(KeyState state) =>
-        state.Set.IsEmpty ? 0 : state.Key.Key.Length + SiblingSetCodec.MaxSize(state.Set);
+    /// <summary>Returns the approximate encoded size in bytes, and more for a large object; 0 for an empty state.</summary>
+    public static long SizeOf(KeyState state)
+    {
+        if (state.Set.IsEmpty)
+            return 0;
+        var encoded = state.Key.Key.Length + SiblingSetCodec.MaxSize(state.Set);
+        return state.Set.Cells.IsLarge ? encoded + LargeObjectCharge : encoded;
+    }
 }

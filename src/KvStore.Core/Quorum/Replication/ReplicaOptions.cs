@@ -35,6 +35,9 @@ internal sealed record ReplicaOptions
     /// <summary>The maximum number of calls in flight; further calls are refused with <c>Busy</c>.</summary>
     public int MaxPending { get; init; } = 10_000;
 
+    /// <summary>The bytes of records after which one step of an exchange stops listing keys.</summary>
+    internal long ExchangeStepBytes { get; init; } = 4 << 20;
+
     /// <summary>The number of counters per lease. Each lease costs one synced write.</summary>
     public ulong LeaseBlock { get; init; } = 65_536;
 }

@@ -62,6 +62,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         Receive<Tick>(_ => OnTick());
         Receive<MarkDirty>(m => _schedule.MarkDirty(new ExchangePair(m.Partition, m.Primary), Now));
         Receive<ReplicaExchanges.Ended>(OnEnded);
+        Receive<ReplicaExchanges.Progressed>(m => _schedule.OnProgress(m.Pair, Now));
         Receive<ReplicaExchanges.ReplicaIncomplete>(m => MarkAll(pair => pair.Partition == m.Partition));
         Receive<ReplicaReaping.Ended>(OnReaped);
         Receive<ReplicaClosing.EpochMustEnd>(OnEpochMustEnd);
@@ -88,6 +89,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Subscribe(Self, typeof(ReplicaExchanges.ReplicaIncomplete));
         Context.System.EventStream.Subscribe(Self, typeof(ReplicaExchanges.Ended));
+        Context.System.EventStream.Subscribe(Self, typeof(ReplicaExchanges.Progressed));
         Context.System.EventStream.Subscribe(Self, typeof(ReplicaClosing.EpochMustEnd));
         Context.System.EventStream.Subscribe(Self, typeof(MarkDirty));
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));

@@ -42,6 +42,9 @@ internal interface IUpkeepRequests
     /// <summary>Lists the matching keys. Unreadable keys are reported to the replica before the callback runs.</summary>
     void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done);
 
+    /// <summary>Like <see cref="List"/>, but for one step of an exchange, which reads a bounded part of the range.</summary>
+    void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done);
+
     /// <summary>Like <see cref="List"/>, but only tells whether a key matches. An unreadable key might.</summary>
     void MayHold(ListingFilter filter, Action<bool> done);
 

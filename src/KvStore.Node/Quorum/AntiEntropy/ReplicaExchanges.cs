@@ -135,7 +135,8 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
                 host.StartTimer(side.RecheckTimer, recheck.After, () => Run(side, side.OnRecheck));
                 break;
             case ExchangeEffect.ListKeys list:
-                host.List(ListingFilter.Of(list), entries => Run(side, effects => side.OnListed(entries, effects)));
+                if (side.IsInitiator) host.Publish(new Progressed(new ExchangePair(host.Partition, side.Peer)));
+                host.ListLeaves(list, listed => Run(side, effects => side.OnListed(listed, effects)));
                 break;
             case ExchangeEffect.ReadStates read:
                 Read(read.Keys, states => SendPaced(side, states));
@@ -162,7 +163,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     private void SendPaced(Side side, IReadOnlyList<KeyState>? states)
     {
         var delay = host.Pace.Take(PacedWork.Transfer, states?.Sum(StateBatchLimit.SizeOf) ?? 0);
-        // One message to another site takes many reads, and the peer's timeout covers them all.
+        // One message takes many reads, and the peer's timeout covers them all.
         side.PacedFor += delay;
         if (delay == TimeSpan.Zero || side.PacedFor >= settings.Timeout / 2) Continue();
         else host.StartTimer(new object(), delay, Continue);
@@ -221,6 +222,9 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     /// <summary>Compares this partition with another primary. <see cref="Ended"/> follows.</summary>
     public sealed record Start(PartitionId Partition, NodeId Peer, ulong Session) : ILocalMessage;
 
+    /// <summary>Published on the event stream when an exchange that this node began compares its next range of keys.</summary>
+    public sealed record Progressed(ExchangePair Pair) : ILocalMessage;
+
     /// <summary>Published on the event stream when an exchange has ended on this node.</summary>
     public sealed record Ended(ExchangePair Pair, bool WasInitiator, ExchangeEnd Outcome, long Sent, long Received)
         : ILocalMessage;
@@ -250,7 +254,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
 
         public required Action<ExchangeMessage, List<ExchangeEffect>> OnMessage { get; init; }
 
-        public required Action<IReadOnlyList<KeyHash>, List<ExchangeEffect>> OnListed { get; init; }
+        public required Action<LeafKeys, List<ExchangeEffect>> OnListed { get; init; }
 
         public required Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnRead { get; init; }
 

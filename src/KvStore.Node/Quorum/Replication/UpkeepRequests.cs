@@ -60,6 +60,14 @@ internal sealed class UpkeepRequests(
 
     public void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done) => Scan(filter, listed => done(listed.Entries));
 
+    public void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done)
+    {
+        // An initiator of release 0.4.0 would scan the whole rest of its partition again after each short reply.
+        var maxReadBytes = context.Ring.Level >= ClusterVersion.V6 ? context.Options.ExchangeStepBytes : long.MaxValue;
+        var filter = ListingFilter.Of(list) with { MaxReadBytes = maxReadBytes };
+        Scan(filter, listed => done(new LeafKeys(listed.Entries, listed.Through)));
+    }
+
     public void MayHold(ListingFilter filter, Action<bool> done) =>
         Scan(filter, listed => done(listed.Entries.Count > 0 || listed.Unreadable.Count > 0 || listed.HasHoles));
 

@@ -10,40 +10,68 @@ namespace KvStore.Node.Disk;
 
 /// <summary>
 /// Scans one partition for the keys that match a filter, and returns them with the hashes of their states. Runs on a scanner.
+/// <para>Invariants: (1) a listing that stops at a limit names the last key that it has examined; (2) that key is in the range,
+/// so a caller that continues after it makes progress.</para>
 /// </summary>
-internal static class PartitionListing
+internal sealed class PartitionListing(ListingFilter filter)
 {
+    private readonly List<KeyHash> _entries = [];
+    private readonly List<BucketKey> _unreadable = [];
+    private long _readBytes;
+    private long _keyBytes;
+
+    private bool IsAtLimit =>
+        _entries.Count >= filter.Max || _readBytes >= filter.MaxReadBytes || _keyBytes >= filter.MaxKeyBytes;
+
     public static (StorageProtocol.Listed Page, long BytesRead) Read(LsmStore store, StorageProtocol.ListStates request)
     {
-        var (entries, unreadable, hasHoles, bytes) = (new List<KeyHash>(), new List<BucketKey>(), false, 0L);
+        var listing = new PartitionListing(request.Filter);
+        BucketKey? through = null;
+        var hasHoles = false;
         try
         {
-            using var iterator = store.NewIterator(
-                new IterateOptions { Prefix = DataKeys.States(request.Partition), FillCache = false });
-            if (request.Filter.Range.After is { } after) iterator.Seek(DataKeys.State(request.Partition, after));
-            else iterator.SeekToFirst();
-            while (iterator.Valid && entries.Count < request.Filter.Max && Add(iterator, request.Filter, entries, unreadable))
-            {
-                bytes += iterator.Value.Length;
-                iterator.Next();
-            }
+            through = listing.Scan(store, request.Partition);
         }
         catch (StorageException)
         {
             // Keys after the damage are not listed, and the replica is notified of the hole.
             hasHoles = true;
         }
-        return (new StorageProtocol.Listed(request.WriterId, request.Tag, entries, unreadable, hasHoles), bytes);
+        var page = new StorageProtocol.Listed(request.WriterId, request.Tag, listing._entries, listing._unreadable, hasHoles)
+        {
+            Through = through,
+        };
+        return (page, listing._readBytes);
     }
 
-    /// <summary>Returns false once the key is beyond the requested range.</summary>
-    private static bool Add(StoreIterator at, ListingFilter filter, List<KeyHash> entries, List<BucketKey> unreadable)
+    /// <summary>Returns the key at which a limit was reached, or null at the end of the range.</summary>
+    private BucketKey? Scan(LsmStore store, PartitionId partition)
     {
-        if (!DataKeys.TryReadState(at.Key, out _, out var name)) return true;
-        if (!filter.Range.Contains(name)) return !filter.Range.IsBeyond(name);
-        if (filter.Leaves is { } leaves && !leaves.Contains(HashTree.IndexOf(Token.Of(name), filter.Level))) return true;
-        if (!SiblingSetCodec.TryRead(at.Value.ToArray(), out var set)) unreadable.Add(name);
-        else if (filter.If?.Invoke(set) != false) entries.Add(new KeyHash(name, set.Hash));
-        return true;
+        using var at = store.NewIterator(new IterateOptions { Prefix = DataKeys.States(partition), FillCache = false });
+        if (filter.Range.After is { } after) at.Seek(DataKeys.State(partition, after));
+        else at.SeekToFirst();
+        for (; at.Valid; at.Next())
+        {
+            if (!DataKeys.TryReadState(at.Key, out _, out var name)) continue;
+            if (filter.Range.IsBeyond(name)) return null;
+            if (!filter.Range.Contains(name)) continue;
+            _readBytes += at.Key.Length + at.Value.Length;
+            Examine(name, at.Value);
+            if (IsAtLimit) return name;
+        }
+        return null;
+    }
+
+    private void Examine(BucketKey name, ReadOnlySpan<byte> record)
+    {
+        if (filter.Leaves is { } leaves && !leaves.Contains(HashTree.IndexOf(Token.Of(name), filter.Level))) return;
+        if (!SiblingSetCodec.TryRead(record.ToArray(), out var set))
+        {
+            _unreadable.Add(name);
+            return;
+        }
+        if (filter.If?.Invoke(set) == false) return;
+        _entries.Add(new KeyHash(name, set.Hash));
+        _keyBytes += name.Key.Length;
     }
 }

@@ -144,7 +144,11 @@ internal static class StorageProtocol
     /// known.</param>
     public sealed record Listed(
         long WriterId, long Tag, IReadOnlyList<KeyHash> Entries, IReadOnlyList<BucketKey> Unreadable, bool HasHoles)
-        : ILocalMessage;
+        : ILocalMessage
+    {
+        /// <summary>The last key examined, if a limit of the filter has stopped the listing.</summary>
+        public BucketKey? Through { get; init; }
+    }
 
     /// <summary>Lists a page of a partition's due index. The reply is <see cref="DueListed"/>.</summary>
     /// <param name="DueBy">Lists the entries that are due at this time. Null scans the states instead, and lists the entries that
