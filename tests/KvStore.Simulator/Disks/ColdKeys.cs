@@ -76,8 +76,11 @@ internal sealed class ColdKeys(World world, SimulatedCluster cluster)
         if (!_deleted.Contains(key)) value = Enumerable.Range(0, ValueBytes).Select(_ => (byte)world.Random.Next(256)).ToArray();
         do
         {
-            await cluster.Coordinator(0)!.Ask(
+            var reply = cluster.Coordinator(0)!.Ask(
                 new ClientProtocol.Put(new RequestId(0xC01D, ++_requests), KeyOf(key), value, Budget), Timeout.InfiniteTimeSpan);
+
+            // A link drops a request or reply that arrives after its deadline, so every caller needs its own timeout.
+            await Task.WhenAny(reply, world.Delay(2 * Budget));
             await world.Delay(TimeSpan.FromMilliseconds(300));
         }
         while (Enumerable.Range(0, cluster.Count).Any(node => IsStored(node, key) != value.HasValue));
