@@ -62,6 +62,9 @@ internal sealed class ExchangePairRun
         _responder.KeysPerStep = atResponder;
     }
 
+    /// <summary>Makes the listings of one side end at a damaged block before its first key.</summary>
+    public void Damage(bool atInitiator) => (atInitiator ? _initiator : _responder).HasHoles = true;
+
     public void PutBoth(BucketKey key, SiblingSet set)
     {
         _initiator.Put(key, set);
@@ -201,6 +204,8 @@ internal sealed class ExchangePairRun
 
         public int Examined { get; private set; }
 
+        public bool HasHoles { get; set; }
+
         public int KeysPerStep { get; set; } = int.MaxValue;
 
         public void Put(BucketKey key, SiblingSet set)
@@ -214,6 +219,8 @@ internal sealed class ExchangePairRun
 
         public LeafKeys List(ExchangeEffect.ListKeys list)
         {
+            if (HasHoles)
+                return new LeafKeys([], Through: null) { HasHoles = true };
             var leaves = list.Leaves.ToHashSet();
             var behind = list.Range.After is { } after && _keys.Count > 0 && after < _keys.Max
                 ? _keys.GetViewBetween(after, _keys.Max)

@@ -27,6 +27,22 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void No_watermark_rises_over_a_write_that_lies_behind_a_damaged_block(bool atInitiator)
+    {
+        var run = new ExchangePairRun();
+        Action<BucketKey, SiblingSet> put = atInitiator ? run.PutInitiator : run.PutResponder;
+        put(ExchangePairRun.KeyOf(1), Single(B, 1));
+        run.Damage(atInitiator);
+
+        run.Run();
+
+        Assert.False(run.WatermarksRaised);
+        Assert.Equal(ExchangeEnd.Failed, run.Ended!.Outcome);
+    }
+
+    [Theory]
     [InlineData(1)]
     [InlineData(10)]
     [InlineData(100)]

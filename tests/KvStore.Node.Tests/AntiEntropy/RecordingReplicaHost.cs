@@ -20,7 +20,7 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
 
     public Action<object>? OnReply { get; private set; }
 
-    public Action<IReadOnlyList<KeyHash>>? OnListed { get; private set; }
+    public Action<IReadOnlyList<KeyHash>?>? OnListed { get; private set; }
 
     public NodeId Self => new(1, 2);
 
@@ -45,7 +45,7 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
 
     public List<ReplicaEffect> Effects { get; } = [];
 
-    public void List(ListingFilter wanted, Action<IReadOnlyList<KeyHash>> done) => OnListed = done;
+    public void List(ListingFilter wanted, Action<IReadOnlyList<KeyHash>?> done) => OnListed = done;
 
     public void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done) => throw new NotSupportedException();
 

@@ -42,6 +42,16 @@ public sealed class ReplicaRetirementSpec() : ActorSpec(TestNodes.ConfigOf(TestN
     }
 
     [Fact]
+    public void No_primary_adopts_dots_after_a_listing_that_known_damage_has_cut_short()
+    {
+        var host = AwaitListingOnFallback();
+        host.OnListed!(null);
+
+        Assert.IsType<ReplicaProtocol.AskSeen>(Assert.Single(host.Sent));
+        Assert.Equal(Settings.RetryAfter, host.LastTimer.After);
+    }
+
+    [Fact]
     public void The_timeout_of_a_round_begins_again_with_each_stored_write()
     {
         var host = ListOnFallback(First, Second);

@@ -77,6 +77,14 @@ internal sealed class ExchangeResponder
         if (_keysRequest is not { Marks: var marks })
             return;
         _keysRequest = null;
+
+        // The initiator would take the listing for complete, and raise its watermarks over writes that it has not received.
+        if (listed.HasHoles)
+        {
+            Reply(new ExchangeMessage.Failed(), effects);
+            return;
+        }
+
         var theirs = marks.ToHashSet();
         var ours = listed.Entries.Select(HashTree.MarkOf).ToHashSet();
         KeyHash[] differing = [.. listed.Entries.Where(entry => !theirs.Contains(HashTree.MarkOf(entry)))];

@@ -129,6 +129,11 @@ internal sealed class ExchangeSession
     {
         if (_ended || _remainingRange is not { } range)
             return;
+
+        // A block is found damaged, and this replica then stores a write behind it. The listing misses that write. If the peer's
+        // watermarks rose over it, the peer would report it as reaped, and the other replicas would delete it.
+        if (listed.HasHoles)
+            _hasNoFailures = false;
         _listed = listed.Entries;
         if (listed.Through is { } last)
         {

@@ -39,8 +39,11 @@ internal interface IUpkeepRequests
     /// <summary>Registers a call to the replica. The callback receives its result (stored, answered or refused) once.</summary>
     CallId Call(Action<ReplicaEffect> done);
 
-    /// <summary>Lists the matching keys. Unreadable keys are reported to the replica before the callback runs.</summary>
-    void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done);
+    /// <summary>
+    /// Lists the matching keys, or null if damage has cut the listing short. Unreadable keys are reported to the replica before
+    /// the callback runs.
+    /// </summary>
+    void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>?> done);
 
     /// <summary>Like <see cref="List"/>, but for one step of an exchange, which reads a bounded part of the range.</summary>
     void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done);

@@ -171,8 +171,13 @@ internal sealed class ReplicaRetirement(IUpkeepRequests host, AntiEntropySetting
                 });
                 break;
             case RetireEffect.ListKeys:
-                host.List(ListingFilter.Where(round.Needs), entries => RunIf(
-                    round, followUps => round.OnListed(entries.Select(entry => entry.Key), host.Replica.Origins, followUps)));
+                host.List(ListingFilter.Where(round.Needs), entries => RunIf(round, followUps =>
+                {
+                    // Writes were stored behind a block that is already known to be damaged. The primary would adopt their dots
+                    // without having them, and then drop their other copies as reaped.
+                    if (entries is null) round.OnFailed(followUps);
+                    else round.OnListed(entries.Select(entry => entry.Key), host.Replica.Origins, followUps);
+                }));
                 break;
             case RetireEffect.Push push:
                 _pushes.Enqueue(push);

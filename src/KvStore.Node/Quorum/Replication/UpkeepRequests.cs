@@ -58,14 +58,15 @@ internal sealed class UpkeepRequests(
 
     public CallId Call(Action<ReplicaEffect> done) => calls.Add(done);
 
-    public void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>> done) => Scan(filter, listed => done(listed.Entries));
+    public void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>?> done) =>
+        Scan(filter, listed => done(listed.HasHoles ? null : listed.Entries));
 
     public void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done)
     {
         // An initiator of release 0.4.0 would scan the whole rest of its partition again after each short reply.
         var maxReadBytes = context.Ring.Level >= ClusterVersion.V6 ? context.Options.ExchangeStepBytes : long.MaxValue;
         var filter = ListingFilter.Of(list) with { MaxReadBytes = maxReadBytes };
-        Scan(filter, listed => done(new LeafKeys(listed.Entries, listed.Through)));
+        Scan(filter, listed => done(new LeafKeys(listed.Entries, listed.Through) { HasHoles = listed.HasHoles }));
     }
 
     public void MayHold(ListingFilter filter, Action<bool> done) =>
