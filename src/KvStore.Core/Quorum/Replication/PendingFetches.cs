@@ -35,6 +35,9 @@ internal sealed class PendingFetches(
         evaluator.ObserveFetched(pending, fetch.Cause, result, time);
         queues.Enter(call);
         pending.InFlight.Add(call);
+
+        // The store may wait behind a proposal, and is then written after the key has forgotten this fetch.
+        pending.EndsStaging = fetch.HasStagedPages;
         stores.Store(pending, result, state.Incarnation.LastMinted, effects);
         pending.Fetch = null;
         // A leader serves its state without the change that it is proposing. That state is the base to which the change applies.

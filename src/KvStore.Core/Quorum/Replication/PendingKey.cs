@@ -20,6 +20,9 @@ internal sealed class PendingKey(BucketKey key)
 
     public CellFetch? Fetch { get; set; }
 
+    /// <summary>Whether its next store completes a fetch that has staged pages, and so must remove their mark.</summary>
+    public bool EndsStaging { get; set; }
+
     /// <summary>Whether it is not being read, written or fetched.</summary>
     public bool IsFree => StoredState is not null && Storing is null && Fetch is null;
 

@@ -340,13 +340,15 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
             return null;
         var stored = pending.StoredState!.Cells;
         var cells = next.Cells;
-        var mayChangePages = wasDamaged || stored.IsLarge || cells.IsLarge || cells.Bytes > smallObjectBytes;
+        var endsStaging = pending.EndsStaging;
+        pending.EndsStaging = false;
+        var mayChangePages = wasDamaged || endsStaging || stored.IsLarge || cells.IsLarge || cells.Bytes > smallObjectBytes;
         if (!mayChangePages)
             return null;
 
         // An unreadable record does not tell which pages it had. Unless all others are deleted, they stay on disk forever.
         var pages = wasDamaged ? PageBatch.DeletingBeyond(cells) : new PageBatch();
-        pages.EndsStaging |= pending.Fetch is { HasStagedPages: true };
+        pages.EndsStaging |= endsStaging;
         next = Open(pending.Key, next.With(pages.ToStoredForm(stored, cells, smallObjectBytes, Pages.Holder)));
         return pages;
     }
