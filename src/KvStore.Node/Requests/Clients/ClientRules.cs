@@ -74,6 +74,8 @@ internal static class ClientRules
             Level = ring.Level,
             StrongEpochs = ring.StrongEpochs,
             ChosenSites = ring.ChosenSites,
+            // The epoch of a physical restore is encoded only in a ring that has an identity.
+            Identity = ring.Identity,
         };
 
         bool IsHidden(BucketName name) => name != BucketName.Default && !rights.Allows(Access.InBucket(Role.Read, name));
