@@ -146,17 +146,22 @@ internal sealed class CatalogueRepair(TableBatch tables, PartitionBitmap awaited
     private void RenewStream(CatalogueEntry entry)
     {
         if (entry.Table.ActiveStream is not { } stream) return;
-        var table = WithoutStream(entry.Table);
+
+        // A closed shard would discard the records that are still in the outboxes of its sources.
+        var table = WithoutStream(entry.Table, sources: entry.Enrolled);
         var renewed = WithNewStream(table, stream) with { Version = table.Version + 1, SchemaVersion = table.SchemaVersion + 1 };
         Catalogue.Change(entry with { Table = table }, renewed);
     }
 
     /// <summary>Closes the stream's shards without waiting for its sources, which may have forgotten it.</summary>
-    private TableDefinition WithoutStream(TableDefinition table)
+    private TableDefinition WithoutStream(TableDefinition table) => WithoutStream(table, PartitionBitmap.Empty);
+
+    /// <summary>Closes the stream's shards after the last records of these partitions.</summary>
+    private TableDefinition WithoutStream(TableDefinition table, PartitionBitmap sources)
     {
         if (table.ActiveStream is not { } stream) return table;
         table = table with { Stream = stream with { Status = StreamStatus.Disabled } };
-        new StreamCatalogue(tables).End(table, PartitionBitmap.Empty);
+        new StreamCatalogue(tables).End(table, sources);
         return table;
     }
 

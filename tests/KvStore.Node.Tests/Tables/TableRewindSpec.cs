@@ -116,6 +116,25 @@ public sealed class TableRewindSpec
         Assert.Equal(20, (await Task.WhenAll(shards)).Sum(page => page.Records.Count));
     }
 
+    [Fact]
+    public async Task The_stream_that_a_physical_restore_ends_gets_the_record_of_every_earlier_write()
+    {
+        var stream = TableStreamId.Of(await Table.Create(StreamView.KeysOnly));
+        await PutAll(1);
+        _cluster.Settle();
+        await PutAll(2);
+
+        _cluster.Restore();
+        await PutAll(3);
+        _cluster.Sweep(CatalogueRows.Partition);
+        _cluster.Deliver(CatalogueRows.Partition);
+        _cluster.Settle();
+
+        var pages = await Task.WhenAll(stream.Shards.Select(shard => Table.Service.Streams.Read(shard, 0, 100)));
+        Assert.Equal(60, pages.Sum(page => page.Records.Count));
+        Assert.All(pages, page => Assert.True(page.IsClosed));
+    }
+
     private async Task PutAll(int step)
     {
         for (var i = 0; i < 20; i++)
