@@ -2,6 +2,7 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
+using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Elections;
 using KvStore.Core.Identity;
@@ -25,11 +26,12 @@ internal sealed class ReplicaInTerm
     private int _loadedUpTo;
     private int _storedUpTo;
 
-    public ReplicaInTerm(ReplicaMeta? meta = null, bool isCached = true)
+    public ReplicaInTerm(ReplicaMeta? meta = null, bool isCached = true, IPageStore? pages = null)
     {
         meta ??= ReplicaMeta.New with { Fence = Epoch, Term = First };
         Replica = new Replica(Partition, meta, stoppedCleanly: false, new HashTree(1), new ReplicaOptions())
         {
+            Pages = pages,
             ReadCached = key => isCached ? _disk.GetValueOrDefault(key, SiblingSet.Empty) : null,
         };
         Replica.Start([]);

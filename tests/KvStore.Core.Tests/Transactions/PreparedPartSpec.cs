@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Leaders;
 using KvStore.Core.Objects;
 using KvStore.Core.Replication;
+using KvStore.Core.Tests.Objects;
 using KvStore.Core.Tests.Replication;
 using KvStore.Core.Transactions;
 using static KvStore.Core.Tests.Nodes;
@@ -166,21 +167,35 @@ public sealed class PreparedPartSpec
     [Fact]
     public void A_repaired_result_does_not_reach_the_disk_before_lower_dots()
     {
-        var (leader, step) = (new ReplicaInTerm(), Prepare(1, Increment));
+        var leader = new ReplicaInTerm();
         var earlier = leader.Put(0, ReplicaInTerm.First);
-        var call = new BatchCall(new RequestId(9, 1), step, TimeSpan.MaxValue)
-        {
-            KeyIndexes = [0, 1],
-            Mandate = new Mandate(ReplicaInTerm.First, Settled()),
-        };
-        var batch = new CommandBatch([new(step.Record), new(SomeKey)], _a.Bucket, [call]);
-        var prepare = leader.Step(id => leader.Replica.OnBatch(id, ReplicaInTerm.Epoch, batch, leader.Now, leader.Effects));
-        leader.Decide(prepare, ProposalVerdict.Accepted);
+        var batch = PrepareInTerm(leader);
         var result = PreparedPart.In(batch.States[0].Set)[0].Results().First().Set;
         leader.Step(id => leader.Replica.OnMerge(id, ReplicaInTerm.Epoch, SomeKey, result, null, leader.Now, leader.Effects));
         Assert.Empty(leader.Of<ReplicaEffect.Store>());
         leader.Decide(earlier, ProposalVerdict.Accepted);
         Assert.Equal(SomeKey, leader.Of<ReplicaEffect.Store>()[2].Key);
+    }
+
+    [Fact]
+    public void A_fetched_state_that_waits_behind_a_part_still_removes_the_mark_of_its_fetch()
+    {
+        var (_, pages, source) = new TestReplicaSet();
+        source.Run(found => WithFields(found, from: 0, count: 10_000));
+        var leader = new ReplicaInTerm(pages: pages);
+        var earlier = leader.Put(0, ReplicaInTerm.First);
+        PrepareInTerm(leader);
+        var large = source.State;
+        leader.Step(id => leader.Replica.OnMerge(id, ReplicaInTerm.Epoch, SomeKey, large, null, leader.Now, leader.Effects));
+        var fetch = Assert.Single(leader.Of<ReplicaEffect.Fetch>()).Cells;
+        pages.Drive(fetch);
+        leader.Step(_ => leader.Replica.OnFetched(fetch, leader.Now, leader.Effects));
+        Assert.True(fetch.HasStagedPages);
+        Assert.Empty(leader.Of<ReplicaEffect.Store>());
+
+        leader.Decide(earlier, ProposalVerdict.Accepted);
+
+        Assert.True(leader.Of<ReplicaEffect.Store>()[2].Pages!.EndsStaging, "the mark stays");
     }
 
     [Fact]
@@ -274,6 +289,20 @@ public sealed class PreparedPartSpec
         Members = Enumerable.Range(from, count)
             .Aggregate(found.Members ?? Members.Empty(ObjectType.Hash), (all, i) => all.With(Counter.TextOf(i), new byte[8])),
     };
+
+    private CommandBatch PrepareInTerm(ReplicaInTerm leader)
+    {
+        var step = Prepare(1, Increment);
+        var call = new BatchCall(new RequestId(9, 1), step, TimeSpan.MaxValue)
+        {
+            KeyIndexes = [0, 1],
+            Mandate = new Mandate(ReplicaInTerm.First, Settled()),
+        };
+        var batch = new CommandBatch([new(step.Record), new(SomeKey)], _a.Bucket, [call]);
+        var prepare = leader.Step(id => leader.Replica.OnBatch(id, ReplicaInTerm.Epoch, batch, leader.Now, leader.Effects));
+        leader.Decide(prepare, ProposalVerdict.Accepted);
+        return batch;
+    }
 
     private TransactionDecision PrepareOnTwo(Func<KeyContent, KeyContent?> command)
     {
