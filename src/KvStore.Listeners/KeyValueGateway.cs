@@ -105,6 +105,10 @@ internal sealed class KeyValueGateway(
 
     public PortTicket NewTicket() => _sender.Attempts.NewTicket();
 
+    /// <summary>Returns the memory for a command that a port evaluates itself.</summary>
+    public CommandMemory NewCommandMemory(int replyLimit) =>
+        CommandMemory.AtPort(LeaderGate, replyLimit, () => Admission?.Now ?? TimeSpan.Zero);
+
     /// <summary>Waits for a turn for further requests of a command that has begun. It is never refused.</summary>
     public Task NextWindow(int requests) =>
         Admission is { IsOpen: false } gate ? gate.Wait(requests, requests, gate.LongWait, Queue) : Task.CompletedTask;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Akka.Actor;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
@@ -68,15 +69,30 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
     public async Task A_running_script_delays_no_other_log()
     {
         await Start();
-        var script = new Invocation("EVAL", ["return 1"u8.ToArray(), "1"u8.ToArray(), "first"u8.ToArray()]);
-        Add(First, new ClientProtocol.RunCommand(Next(), First, InvocationCodec.Encode(script), HangGuard.Timeout));
-        _pass.Flush();
+        AddScript("return 1");
         await _gate.Entered.Task.WaitAsync(HangGuard.Timeout);
 
         Assert.Equal([2UL], Put(Second));
 
         _gate.Opened.SetResult();
         Assert.Equal(RequestResult.Done, ExpectMsg<ClientProtocol.CommandDone>().Result);
+    }
+
+    [Fact]
+    public async Task A_script_that_ends_after_its_log_has_closed_keeps_no_memory()
+    {
+        await Start();
+        AddScript("redis.call('set', KEYS[1], string.rep('x', 1e6))");
+        await _gate.Entered.Task.WaitAsync(HangGuard.Timeout);
+        Sys.EventStream.Publish(new StorageProtocol.StorageRestarted(Generation: 0));
+        Assert.Equal(RequestResult.NotDone, ExpectMsg<ClientProtocol.CommandDone>().Result);
+
+        _gate.Opened.SetResult();
+
+        // The log's evaluator runs the next script after the first.
+        AddScript("return 1");
+        Assert.Equal(RequestResult.Done, ExpectMsg<ClientProtocol.CommandDone>().Result);
+        Assert.Equal(0, _context.LeaderGate.Memory.Held);
     }
 
     /// <summary>Starts a shard with four request slots, in which the logs of both keys have a leader.</summary>
@@ -93,7 +109,7 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
             Contexts: null!, new BallotSource(settings.Id, 1))
         {
             Hints = TestActor, AntiEntropy = TestActor, Requests = new(), Alarms = new(Sys.Scheduler), Clock = NodeClock.Get(Sys),
-            Observers = [_gate], LeaderGate = new(RequestMemory.Unlimited(), maxCommands: 4),
+            Observers = [_gate], LeaderGate = new(RequestMemory.OfNode(64 << 20), maxCommands: 4),
         };
         var storage = new Recorder(await Sys.ActorSelection("/user/kv/storage").ResolveOne(HangGuard.Timeout), _toStorage);
         var logs = new LogContext(_context, node.Disk, storage, new LogOptions { CommitAfter = Never, ResendAfter = Never })
@@ -111,6 +127,13 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
         _pass.Flush();
         return [.. keys.Select(_ => ExpectMsg<ClientProtocol.StrongKeyDone>()).OrderBy(done => done.Request.Sequence)
             .Select(done => Assert.IsType<RegisterOutcome.Done>(done.Outcome).Version)];
+    }
+
+    private void AddScript(string source)
+    {
+        var script = new Invocation("EVAL", [Encoding.ASCII.GetBytes(source), "1"u8.ToArray(), "first"u8.ToArray()]);
+        Add(First, new ClientProtocol.RunCommand(Next(), First, InvocationCodec.Encode(script), HangGuard.Timeout));
+        _pass.Flush();
     }
 
     private void Add(BucketKey key, ClientProtocol.ILeaderRequest request)

@@ -153,7 +153,7 @@ internal sealed class CopyAttempt(
 
     private CopyStep Advance(CopyEvaluation evaluation, CommandContext at)
     {
-        var work = CommandMemory.AtPort(gateway.LeaderGate, replyLimit: 0);
+        var work = gateway.NewCommandMemory(replyLimit: 0);
         try
         {
             var step = evaluation.Advance(at, work);

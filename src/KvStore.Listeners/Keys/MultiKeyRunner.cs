@@ -178,7 +178,7 @@ internal sealed class MultiKeyRunner(KeyValueGateway gateway, Func<Ring> ring, K
         while (true)
         {
             var limit = replies is null ? 0 : Math.Max(reserved, gateway.Memory.SmallReplyBytes);
-            var memory = CommandMemory.AtPort(gateway.LeaderGate, limit);
+            var memory = gateway.NewCommandMemory(limit);
             try
             {
                 var keys = new KeyValues { Work = new WorkBudget { Memory = memory } };

@@ -1,7 +1,10 @@
 using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Codecs;
+using KvStore.Core.Buckets;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
+using KvStore.Core.SizeLimits;
 using KvStore.Node.Calls;
 using KvStore.Node.Memory;
 using KvStore.Node.Overload;
@@ -18,6 +21,7 @@ public sealed class CommandMemorySpec
     private readonly RequestMemory _node = RequestMemory.OfNode(1 << 20);
     private readonly LeaderGate _gate;
     private TimeSpan _now, _delay;
+    private BucketUse? _use;
     private bool _isCommitted, _isWithdrawn, _isAbandoned;
 
     public CommandMemorySpec() => _gate = new LeaderGate(_node);
@@ -94,11 +98,32 @@ public sealed class CommandMemorySpec
     }
 
     [Fact]
+    public void A_late_evaluation_that_a_full_bucket_refuses_keeps_no_memory()
+    {
+        _isAbandoned = true;
+        _use = new BucketUse(BucketCatalogue.New(Quorum.Create(1, 1, 1)).Find(BucketName.Default)!, recent: null)
+        {
+            WhyFull = "it is full",
+        };
+        Assert.False(Run(Heavy, "EVAL", "redis.call('append', KEYS[1], string.rep('x', 2e4))", "1", "k").HasChanged);
+        Assert.Equal(0, _node.Held);
+    }
+
+    [Fact]
     public void A_command_that_never_ends_loses_its_memory_after_its_deadline()
     {
         Run(Heavy, "GETDEL", "k");
         _now = TimeSpan.FromMinutes(1);
         Assert.True(Run(Heavy, "GETDEL", "k").HasChanged);
+    }
+
+    [Fact]
+    public void An_evaluation_at_a_port_gets_the_memory_of_an_overdue_command()
+    {
+        Run(Heavy, "GETDEL", "k");
+        Assert.False(CommandMemory.AtPort(_gate, Heavy, () => _now).TryHold(ValueBytes));
+        _now = TimeSpan.FromMinutes(1);
+        Assert.True(CommandMemory.AtPort(_gate, Heavy, () => _now).TryHold(ValueBytes));
     }
 
     [Fact]
@@ -123,6 +148,7 @@ public sealed class CommandMemorySpec
         Assert.True(ReceivedCommand.TryRead(request, _now, out var command, out _));
         command.ChargeTo(_gate, request, ticket: null);
         command.WritesToLog = true;
+        command.Use = _use;
         if (_isAbandoned) command.Abandon();
         if (_isWithdrawn) Assert.True(command.TryWithdraw());
         KeyValue?[] values = [words[0] == "SADD" ? KeyValue.Nothing : new KeyValue(true, new byte[ValueBytes], 0)];

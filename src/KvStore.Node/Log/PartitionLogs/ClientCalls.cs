@@ -101,6 +101,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         if (hasSlot)
         {
             _open++;
+            CommandOf(call)?.Resume();
             return true;
         }
         run.Envelope.Reply(RoutedReplies.NoQuorum(run.Request, call.Failure(CommandFailure.TooFewPrimaries).Status));
@@ -216,9 +217,14 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         _open--;
         Invariant.Check(_open >= 0, "the slot of a request is released once");
         context.LeaderGate.Slots.Release(1);
-        ((call.Function is StrongPart part ? part.Commands : call.Function) as StrongCommandFunction)?.Command.ReleaseMemory();
+
+        // A leader that steps down ends its calls while their batch may still be running on another thread.
+        CommandOf(call)?.Abandon();
         return (Caller)call.Tag!;
     }
+
+    private static ReceivedCommand? CommandOf(LogCall call) =>
+        ((call.Function is StrongPart part ? part.Commands : call.Function) as StrongCommandFunction)?.Command;
 
     private sealed record Caller(LogRequest Run, TimeSpan Since);
 }

@@ -46,8 +46,11 @@ internal sealed class CommandMemory(LeaderTicket ticket, int replyLimit, int inp
     private bool CanWaitAtPort => replyLimit > 0;
 
     /// <summary>Returns the memory for an evaluation at a port, which always releases it.</summary>
-    public static CommandMemory AtPort(LeaderGate gate, int replyLimit) =>
-        new(new LeaderTicket(gate, deadline: TimeSpan.MaxValue), replyLimit, inputBytes: 0, clock: null);
+    /// <param name="gate">The node's gate.</param>
+    /// <param name="replyLimit">The largest reply that the port has memory for.</param>
+    /// <param name="clock">The node's monotonic clock, by which the tickets of other commands are overdue.</param>
+    public static CommandMemory AtPort(LeaderGate gate, int replyLimit, Func<TimeSpan> clock) =>
+        new(new LeaderTicket(gate, deadline: TimeSpan.MaxValue), replyLimit, inputBytes: 0, clock);
 
     public static long SizeOf(Reply reply) => ItemBytes + reply switch
     {

@@ -110,6 +110,9 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
         ReleaseMemory();
     }
 
+    /// <summary>Keeps the charges of later evaluations again, after its log has taken it back from another member.</summary>
+    public void Resume() => Volatile.Write(ref _isAbandoned, false);
+
     /// <summary>Hands over the charge of a large write whose client can wait. The caller must release it.</summary>
     public LeaderTicket? TakeLargeWrite() => _memory is { IsLargeWrite: true } && ReplyLimit > 0 ? Ticket.SplitOffWork() : null;
 
@@ -128,6 +131,19 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
     /// <param name="at">The command's other inputs, such as the time.</param>
     /// <param name="evaluation">The number of this evaluation, from 1.</param>
     public CommandResult Run(ReadOnlySpan<BucketKey> names, Span<KeyValue?> values, CommandContext at, int evaluation = 1)
+    {
+        try
+        {
+            return Evaluate(names, values, at, evaluation);
+        }
+        finally
+        {
+            // Its caller has given it up while it ran, and will not release what it has charged since.
+            if (Volatile.Read(ref _isAbandoned)) ReleaseMemory();
+        }
+    }
+
+    private CommandResult Evaluate(ReadOnlySpan<BucketKey> names, Span<KeyValue?> values, CommandContext at, int evaluation)
     {
         ReleaseMemory();
         _memory = null;
@@ -161,7 +177,6 @@ internal sealed class ReceivedCommand(ParsedCommand command, Invocation invocati
             {
                 if (values[i] is { } changed) _gate?.Memory.LargeValues.Record(names[i], changed.Bytes.Length);
             }
-            if (Volatile.Read(ref _isAbandoned)) ReleaseMemory();
             return Encoded(result, result.Reply is Reply.Bytes ? (int)size : 0);
         }
         values.Clear();

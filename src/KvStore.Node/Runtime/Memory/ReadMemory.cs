@@ -16,7 +16,9 @@ internal sealed class ReadMemory(RequestMemory node, TimeSpan within) : IReplyMe
         try
         {
             await _share.TakeForReply(RequestMemory.CopiesOfReply * limit, CancellationToken.None);
-            return true;
+
+            // The timer may have disposed of the share before this thread continued.
+            return _share.Held > 0;
         }
         catch (OperationCanceledException)
         {
