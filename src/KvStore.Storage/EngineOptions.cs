@@ -106,7 +106,10 @@ public sealed record EngineOptions
 
     public int LevelMultiplier { get; init; } = 10;
 
-    /// <summary>Bytes at which compaction begins another table; twice as many in level 4, and four times as many below.</summary>
+    /// <summary>
+    /// Bytes at which compaction begins another table. Level 4 has twice as many, and deeper levels four times as many, but at
+    /// most half of <see cref="ReserveBytes"/> if there is a reserve.
+    /// </summary>
     public long TargetTableBytes { get; init; } = 32L << 20;
 
     /// <summary>Compactions that may run at the same time.</summary>

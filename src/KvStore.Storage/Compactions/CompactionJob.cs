@@ -76,13 +76,19 @@ internal static class CompactionJob
     /// Level 0 is limited by its number of tables. Deep levels have larger tables, so that a large store has fewer files. The
     /// factor is small, because the duration of a merge and the free space that it needs grow with it.
     /// </summary>
-    private static long TargetBytesOf(int level, EngineOptions options) => level switch
+    private static long TargetBytesOf(int level, EngineOptions options)
     {
-        0 => long.MaxValue,
-        < 4 => options.TargetTableBytes,
-        4 => long.CreateSaturating(2.0 * options.TargetTableBytes),
-        _ => long.CreateSaturating(4.0 * options.TargetTableBytes),
-    };
+        if (level == 0)
+            return long.MaxValue;
+        if (level < 4)
+            return options.TargetTableBytes;
+        long enlarged = long.CreateSaturating((level == 4 ? 2.0 : 4.0) * options.TargetTableBytes);
+        if (options.ReserveBytes == 0)
+            return enlarged;
+
+        // A full disk frees deleted data by rewriting one table at a time within the reserve, which also holds the deletes.
+        return Math.Clamp(options.ReserveBytes / 2, options.TargetTableBytes, enlarged);
+    }
 
     private static MergingIterator Open(StoreContext context, Compaction compaction)
     {

@@ -66,9 +66,12 @@ public sealed class TableSetSpec(ITestOutputHelper output)
         }
     }
 
-    [Fact]
+    [Theory]
     [Trait("Run", "Release")]
-    public void Deep_levels_have_larger_tables()
+    [InlineData(0, 2, 5)]
+    [InlineData(8, 2, 5)]
+    [InlineData(2, 1, 2)]
+    public void Deep_levels_have_larger_tables_if_the_reserve_has_room_to_rewrite_one(int reserve, int least, int most)
     {
         var options = new EngineOptions
         {
@@ -77,7 +80,7 @@ public sealed class TableSetSpec(ITestOutputHelper output)
             LevelBaseBytes = 4096,
             LevelMultiplier = 2,
             TargetTableBytes = 4096,
-            ReserveBytes = 0,
+            ReserveBytes = reserve * 4096,
         };
         using LsmStore store = LsmStore.Open("/store", options);
         for (int round = 0; round < 2; round++)
@@ -90,7 +93,7 @@ public sealed class TableSetSpec(ITestOutputHelper output)
         }
 
         LevelStatistics deepest = store.Statistics().Levels[^1];
-        Assert.InRange(deepest.Bytes / deepest.Tables, 2 * options.TargetTableBytes, 5 * options.TargetTableBytes);
+        Assert.InRange(deepest.Bytes / deepest.Tables, least * options.TargetTableBytes, most * options.TargetTableBytes);
     }
 
     private static ManifestEdit Adding(int level, int first, int count)
