@@ -273,6 +273,27 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_reply_that_exceeds_the_limit_of_a_message_is_merged_in_steps()
+    {
+        var effects = new List<ExchangeEffect>();
+        var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
+        var options = new ExchangeOptions { BytesPerMessage = 2500 };
+        var session = new ExchangeSession(RingEpoch.First, new HashTree(1), seenClaim, options);
+        KeyState[] states = [.. Enumerable.Range(0, 6).Select(i => new KeyState(ExchangePairRun.KeyOf(i), Large(A, i, 1000)))];
+        OpenOneLeaf(session, seenClaim, effects);
+        session.OnListed(new LeafKeys([], Through: null), effects);
+        KeyHash[] theirs = [.. states.Select(state => new KeyHash(state.Key, state.Set.Hash))];
+        session.OnMessage(new ExchangeMessage.Listed(theirs, [], null) { Step = 4 }, effects);
+
+        // Release 0.4.0 does not count the work that a large object causes, so its reply can be too large.
+        session.OnMessage(new ExchangeMessage.Pulled(states, []) { Step = 5 }, effects);
+        while (effects[^1] is ExchangeEffect.Merge merge) session.OnMerged(merge.States, effects);
+
+        Assert.Equal([2, 2, 2], effects.OfType<ExchangeEffect.Merge>().Select(merge => merge.States.Count));
+        Assert.Equal(ExchangeEnd.Complete, Assert.IsType<ExchangeEffect.End>(effects[^1]).Outcome);
+    }
+
+    [Fact]
     public void A_listing_that_makes_no_progress_ends_the_exchange()
     {
         var (effects, tree) = (new List<ExchangeEffect>(), new HashTree(1));

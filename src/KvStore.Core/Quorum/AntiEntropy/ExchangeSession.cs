@@ -28,6 +28,7 @@ internal sealed class ExchangeSession
     private readonly Queue<BucketKey> _toPush = new();
     private readonly Queue<BucketKey> _toPull = new();
     private readonly Queue<KeyState> _read = new();
+    private readonly Queue<KeyState> _pulled = new();
     private readonly Dictionary<BucketKey, ulong> _pushedHashes = [];
     private SeenClaim? _byPeer;
     private IReadOnlyList<KeyHash>? _listed;
@@ -279,7 +280,11 @@ internal sealed class ExchangeSession
 
     private void MoveStates(List<ExchangeEffect> effects)
     {
-        if (_read.Count > 0 && !CanReadMore)
+        if (_pulled.Count > 0)
+        {
+            MergePulled(effects);
+        }
+        else if (_read.Count > 0 && !CanReadMore)
         {
             PushRead(effects);
         }
@@ -304,9 +309,7 @@ internal sealed class ExchangeSession
     /// <summary>Pushes as many of the states that were read as fit into one message.</summary>
     private void PushRead(List<ExchangeEffect> effects)
     {
-        var states = new List<KeyState>();
-        for (var left = StateBatchLimit.CountThatFit(_read, _options.BytesPerMessage); left > 0; left--)
-            states.Add(_read.Dequeue());
+        var states = TakeOneMessage(_read);
         _pushedHashes.Clear();
         foreach (var state in states)
             _pushedHashes[state.Key] = state.Set.Hash;
@@ -329,8 +332,16 @@ internal sealed class ExchangeSession
         foreach (var key in pulled.Rest)
             _toPull.Enqueue(key);
         _received += pulled.States.Count;
-        effects.Add(new ExchangeEffect.Merge(pulled.States));
+        foreach (var state in pulled.States)
+            _pulled.Enqueue(state);
+        MergePulled(effects);
     }
+
+    /// <summary>A reply of release 0.4.0 can have more large objects than the replica can fetch at once.</summary>
+    private void MergePulled(List<ExchangeEffect> effects) => effects.Add(new ExchangeEffect.Merge(TakeOneMessage(_pulled)));
+
+    private List<KeyState> TakeOneMessage(Queue<KeyState> states) =>
+        Take(states, StateBatchLimit.CountThatFit(states, _options.BytesPerMessage));
 
     private void OnPushed(ExchangeMessage.Pushed pushed, List<ExchangeEffect> effects)
     {
@@ -352,11 +363,11 @@ internal sealed class ExchangeSession
             MoveStates(effects);
     }
 
-    private static List<BucketKey> Take(Queue<BucketKey> queue, int most)
+    private static List<T> Take<T>(Queue<T> queue, int most)
     {
-        var batch = new List<BucketKey>();
-        while (batch.Count < most && queue.TryDequeue(out var key))
-            batch.Add(key);
+        var batch = new List<T>();
+        while (batch.Count < most && queue.Count > 0)
+            batch.Add(queue.Dequeue());
         return batch;
     }
 
