@@ -23,13 +23,22 @@ namespace KvStore.Node;
 /// </summary>
 internal sealed class StartupRestore(ActorSystem system, NodeSettings settings, NodeStartup startup)
 {
+    /// <summary>With a cluster's id, the name of an empty file that stays when the node's data is set aside.</summary>
+    private const string MarkerPrefix = "RESTORED-";
+
     private readonly RestoreSettings _restore = settings.Restore!;
     private readonly string _directory = StorePaths.Trimmed(settings.Storage.Directory);
 
     private IFileSystem Files => startup.FileSystem;
 
-    /// <summary>A node that has set its data aside joins under a new id. Its copy would only be rejected again.</summary>
-    private bool IsRejoining => FormerData.Exists(settings, Files);
+    /// <summary>
+    /// A node that has set aside its data of the restored cluster joins under a new id. Its copy would only be rejected again.
+    /// </summary>
+    private bool IsRejoining => FormerData.Exists(settings, Files) && HasServedRestoredCluster;
+
+    private bool HasServedRestoredCluster => Files.Exists(_restore.Plan)
+        ? Files.Exists(MarkerOf(ReadPlan().Ring.Cluster))
+        : Files.List(_directory).Any(name => name.StartsWith(MarkerPrefix, StringComparison.Ordinal));
 
     /// <summary>Checks the plan on the caller's thread, and restores on others. Does nothing if the node has data.</summary>
     /// <param name="enterStep">Receives the progress.</param>
@@ -38,6 +47,12 @@ internal sealed class StartupRestore(ActorSystem system, NodeSettings settings, 
     public async Task Run(Action<string> enterStep)
     {
         if (IsRejoining || !DirectoryRestore.IsDue(Files, _directory)) return;
+
+        // The next start would set the restored data aside, or take this node for one that may not form a cluster.
+        if (FormerData.Exists(settings, Files) || FormerData.IsMarked(settings, Files))
+            throw new DataSetException(
+                $"{_directory} has the data of an earlier node. Nothing was restored. "
+                + "Move former and RETIRED out of it, or give this node an empty data directory.");
         var (plan, ring) = ReadPlan();
         var node = OwnCopy(plan, ring);
         var source = _restore.Source ?? plan.Source;
@@ -66,7 +81,13 @@ internal sealed class StartupRestore(ActorSystem system, NodeSettings settings, 
             throw new DataSetException(
                 $"{_directory} has data that is not from the plan {_restore.Plan}. Nothing was restored. "
                 + $"Give this node an empty data directory, or remove {RestoreSettings.PlanPath}.");
+        if (Files.Exists(MarkerOf(cluster))) return;
+        using var marker = Files.Create(MarkerOf(cluster));
+        marker.Sync();
+        Files.SyncDirectory(_directory);
     }
+
+    private string MarkerOf(ClusterId cluster) => $"{_directory}/{MarkerPrefix}{cluster}";
 
     private static SettingsException Mistake(string what) => new([$"{RestoreSettings.PlanPath}: {what}"]);
 

@@ -60,6 +60,12 @@ public sealed class EmbeddedBackupSpec
         restored[0].Options!.RestorePlan = plan;
         restored[0].Options!.RestoreSource = $"{backups}-moved";
 
+        // The original node has set its data aside. That must not make the new one skip the restore and start empty.
+        var leftover = Directory.CreateDirectory(Path.Combine(restored[0].Options!.DataDirectory, "former"));
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(restored[0].Start);
+        Assert.Contains("Move former and RETIRED out of it", $"{refusal}", StringComparison.Ordinal);
+        leftover.Delete();
+
         await restored.Start();
 
         Assert.Equal("saved", await restored[0].Client.Bucket<string>("default").GetAsync("k"));

@@ -29,10 +29,12 @@ internal static class FormerData
     /// <summary>Whether the node has belonged to a cluster under another id. It must then not found one.</summary>
     public static bool Exists(NodeSettings settings, IFileSystem files) => files.DirectoryExists(PathOf(settings, Folder));
 
+    public static bool IsMarked(NodeSettings settings, IFileSystem files) => files.Exists(PathOf(settings, Marker));
+
     /// <summary>Makes a start at or after the given time set the data aside. An earlier mark stays.</summary>
     public static void Mark(NodeSettings settings, IFileSystem files, DateTimeOffset from)
     {
-        if (files.Exists(PathOf(settings, Marker))) return;
+        if (IsMarked(settings, files)) return;
         DiskSpace.LetGoIfShort(files, DirectoryOf(settings));
         using var marker = files.Create(PathOf(settings, Marker));
         marker.Append(Encoding.ASCII.GetBytes(from.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture)));
@@ -43,7 +45,7 @@ internal static class FormerData
     /// <summary>Whether a start would now set the data aside.</summary>
     public static bool IsDue(NodeSettings settings, IFileSystem files, DateTimeOffset now)
     {
-        if (!settings.Cluster.GeneratesId || !files.Exists(PathOf(settings, Marker))) return false;
+        if (!settings.Cluster.GeneratesId || !IsMarked(settings, files)) return false;
         using var marker = files.OpenRead(PathOf(settings, Marker));
         Span<byte> text = stackalloc byte[20];
         return !long.TryParse(text[..marker.Read(0, text)], CultureInfo.InvariantCulture, out var from)
