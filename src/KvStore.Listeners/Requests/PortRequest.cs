@@ -125,10 +125,11 @@ internal abstract class PortRequest : PendingRequest
     /// <summary>Repeats a command that has timed out in a burst. It keeps its id, so it takes effect at most once.</summary>
     private bool TryResolve()
     {
-        if (_isResolving || Request is not ClientProtocol.RunCommand { ReplyLimit: > 0 } command
-            || (LastReply is not null && RequestOutcomes.Of(LastReply) is RequestOutcome.Answered or RequestOutcome.Lost)
-            || IsCancelled || !IsInBurst || !Memory!.IsAwaited)
-            return false;
+        if (_isResolving || Request is not ClientProtocol.RunCommand { ReplyLimit: > 0 } command) return false;
+        var isReplyFinal = LastReply is not null
+            && RequestOutcomes.Of(LastReply) is RequestOutcome.Answered or RequestOutcome.NeedsMemory or RequestOutcome.Lost;
+        if (isReplyFinal) return false;
+        if (IsCancelled || !IsInBurst || !Memory!.IsAwaited) return false;
         StartOver(command with { IsRepeat = true });
         _isResolving = true;
         ExtendTimeout();
@@ -142,7 +143,7 @@ internal abstract class PortRequest : PendingRequest
         if (isRepeated) return;
         if (_isResolving && LastReply is not null) LastReply = (IWireMessage)RoutedReplies.AfterUnknown(Request, LastReply);
         var lacks = HasBegun ? ShortageOf(LastReply) : null;
-        Release(isServed: _ticket is not null && lacks is null && RequestOutcomes.Of(LastReply) == RequestOutcome.Answered);
+        Release(isServed: _ticket is not null && RequestOutcomes.Of(LastReply) == RequestOutcome.Answered);
         if (lacks is { } shortage && Request is ClientProtocol.ILimitedRequest { ReplyLimit: > 0 } limited)
         {
             _ = Guard(RepeatWithMemory(limited, shortage));

@@ -2,6 +2,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.Routing;
+using KvStore.Node.Calls;
 using KvStore.Node.Routing;
 using KvStore.Wire;
 
@@ -18,6 +19,10 @@ public sealed class RequestOutcomesSpec
         Assert.Equal(RequestOutcome.NoBucket, RequestOutcomes.Of(noBucket));
         Assert.Equal(RequestOutcome.Invalid, RequestOutcomes.Of(new ClientProtocol.BadRequest(Id, "The request is damaged.")));
     }
+
+    [Fact]
+    public void A_lack_of_memory_is_no_answer_although_it_is_sent_as_one() =>
+        Assert.Equal(RequestOutcome.NeedsMemory, RequestOutcomes.Of(new ReplyShortage(1 << 20).ReplyTo(Id)));
 
     [Theory]
     [InlineData(RequestResult.NotDone)]

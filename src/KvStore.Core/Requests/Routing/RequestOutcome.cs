@@ -9,6 +9,9 @@ internal enum RequestOutcome : byte
     /// <summary>The reply is the request's result.</summary>
     Answered,
 
+    /// <summary>Nothing was done, because its port must first reserve memory for it. It then sends a new request.</summary>
+    NeedsMemory,
+
     /// <summary>Nothing was done, because of the request itself, for example a value that is too large.</summary>
     Invalid,
 

@@ -2,6 +2,7 @@ using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
 using KvStore.Core.Routing;
 using KvStore.Core.StrongCalls;
+using KvStore.Node.Calls;
 using KvStore.Wire;
 using static KvStore.Wire.ClientProtocol;
 
@@ -49,6 +50,7 @@ internal static class RequestOutcomes
 
     private static RequestOutcome OfCommand(CommandDone command) => (command.Result, command.Failure) switch
     {
+        (RequestResult.Done, _) when ReplyShortage.In(command.Answer) is not null => RequestOutcome.NeedsMemory,
         (RequestResult.Done, _) => RequestOutcome.Answered,
         (RequestResult.Unknown, CommandFailure.Unreachable or CommandFailure.StaleRing) => RequestOutcome.Interrupted,
         (RequestResult.Unknown, CommandFailure.Forgotten) => RequestOutcome.Lost,

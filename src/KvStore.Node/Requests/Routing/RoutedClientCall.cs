@@ -76,7 +76,8 @@ internal sealed class RoutedClientCall(
 
     private void OnLateReply(int attempt, object reply)
     {
-        var isResult = FailureOf(reply) is null && RequestOutcomes.Of(reply) == RequestOutcome.Answered;
+        var isResult = FailureOf(reply) is null
+            && RequestOutcomes.Of(reply) is RequestOutcome.Answered or RequestOutcome.NeedsMemory;
         if (!isResult || Request is null) return;
 
         // A repetition may lack the reply, because the primaries remember only small ones.

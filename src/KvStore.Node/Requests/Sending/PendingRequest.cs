@@ -102,7 +102,7 @@ internal abstract class PendingRequest : IReplyHandler, IThreadPoolWorkItem
         try
         {
             var outcome = RequestOutcomes.Of(LastReply);
-            var isFinal = !_attempts.IsInFlight || outcome == RequestOutcome.Answered;
+            var isFinal = !_attempts.IsInFlight || outcome is RequestOutcome.Answered or RequestOutcome.NeedsMemory;
             var pause = isFinal ? null : _attempts.OnReply(outcome, now, IsCancelled);
             if (pause is not null) SendAfter(pause.Value);
             else if (ResumesOtherWork) Sender.Queue.Post(this);
