@@ -225,7 +225,8 @@ internal sealed class LogDriver : IHostedPart
     private void OnOpened(LogJob.Open opened, RowsUnavailableException? failure)
     {
         _isOpening = false;
-        _counter.Reset(opened.Tally);
+        var tally = opened.TakeBack();
+        _counter.Reset(tally);
         if (failure is not null && !_isUnreadable && IsMember)
             _shard.Logger.Error(
                 failure, "The log of {Partition} cannot be read. This node does not vote on its strong data until it has "
@@ -239,7 +240,7 @@ internal sealed class LogDriver : IHostedPart
         {
             _log = NewLog(state, opened.OpenBatch);
             if (_log.IsObsolete(_view)) Close(CommandFailure.StaleRing, erase: true);
-            else if (opened.Tally.Failure is { } unread) OnUnreadable(evaluation: null, unread);
+            else if (tally.Failure is { } unread) OnUnreadable(evaluation: null, unread);
             else _log.OnTick(_view);
         }
         ReleaseHeld();
@@ -374,14 +375,20 @@ internal sealed class LogDriver : IHostedPart
         {
             if (_repairs.OnCheckpoint(checkpoint, failure, _log)) TryGiveUp(readable: null);
         }
-        else if (job is LogJob.Detached detached) OnRead(detached.Reading, failure);
-        else if (failure is not null && job is LogJob.Evaluate { MayBlock: false } missed)
-            _disk.Run(new LogJob.Evaluate(_disk, missed.Evaluation));
-        else if (failure is not null) OnUnreadable((job as LogJob.Evaluate)?.Evaluation, failure);
-        else if (job is LogJob.Evaluate evaluate) _log?.OnEvaluated(evaluate.Evaluation, _view);
+        else if (job is LogJob.Detached detached) OnRead(detached.TakeBack(), failure);
+        else if (job is LogJob.Evaluate evaluate) OnEvaluated(evaluate, failure);
+        else if (failure is not null) OnUnreadable(evaluation: null, failure);
         else if (job is ReservationWatch.Check check) _reservations.OnChecked(check, _view.Ring);
         else if (job is LogJob.Serve serve) Send(serve.To, serve.Reply!);
         else if (job is LogJob.Checksum checksum) _log?.OnChecksum(checksum.Slot, checksum.Result.Hash, _view);
+    }
+
+    private void OnEvaluated(LogJob.Evaluate job, RowsUnavailableException? failure)
+    {
+        var evaluation = job.TakeBack();
+        if (failure is null) _log?.OnEvaluated(evaluation, _view);
+        else if (job.MayBlock) OnUnreadable(evaluation, failure);
+        else _disk.Run(new LogJob.Evaluate(_disk, evaluation));
     }
 
     private void OnRead(DetachedRead read, RowsUnavailableException? failure)

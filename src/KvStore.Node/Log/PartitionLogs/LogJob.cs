@@ -5,6 +5,7 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
 using KvStore.Core.Strong;
 using KvStore.Data;
+using KvStore.Node.Actors;
 using KvStore.Node.Disk;
 using KvStore.Storage;
 using KvStore.Wire;
@@ -42,54 +43,65 @@ internal abstract class LogJob(LogDisk disk) : DiskJob(disk.Self, disk.Partition
 
     public sealed record Done(LogJob Job, RowsUnavailableException? Failure) : ILocalMessage;
 
-    public sealed class Open(LogDisk disk, RowTally tally) : LogJob(disk)
+    /// <summary>A job that changes state of its log. It takes that state when it runs, and returns it with its result.</summary>
+    public abstract class Borrowing<TState>(LogDisk disk, TState state) : LogJob(disk)
+        where TState : class
+    {
+        private readonly Handover<TState> _handover = new(state);
+
+        /// <summary>Gives the state back to the log, which calls this once, after <see cref="Done"/>.</summary>
+        public TState TakeBack() => _handover.Take();
+
+        protected sealed override (bool, long) Read(ILogReader log)
+        {
+            var taken = _handover.Take();
+            try
+            {
+                Read(log, taken);
+                return (true, 0);
+            }
+            finally
+            {
+                _handover.Return(taken);
+            }
+        }
+
+        protected abstract void Read(ILogReader log, TState taken);
+    }
+
+    public sealed class Open(LogDisk disk, RowTally tally) : Borrowing<RowTally>(disk, tally)
     {
         public override bool Scans => false;
-
-        public RowTally Tally => tally;
 
         public LogState? State { get; private set; }
 
         public LogBatch? OpenBatch { get; private set; }
 
-        protected override (bool, long) Read(ILogReader log)
+        protected override void Read(ILogReader log, RowTally taken)
         {
             State = log.ReadState();
             OpenBatch = State is { Accepted.IsNone: false } ? log.ReadBatch(State.Applied.Slot + 1) : null;
-            if (State is not null) tally.Load(log);
-            return (true, 0);
+            if (State is not null) taken.Load(log);
         }
     }
 
-    public sealed class Evaluate(LogDisk disk, BatchEvaluation evaluation) : LogJob(disk)
+    public sealed class Evaluate(LogDisk disk, BatchEvaluation evaluation) : Borrowing<BatchEvaluation>(disk, evaluation)
     {
-        public BatchEvaluation Evaluation => evaluation;
-
-        public override bool Scans => evaluation.Scans || evaluation.MayRunLong;
+        public override bool Scans { get; } = evaluation.Scans || evaluation.MayRunLong;
 
         protected override bool FillsCache => true;
 
-        protected override (bool, long) Read(ILogReader log)
-        {
-            evaluation.Run(log);
-            return (true, 0);
-        }
+        protected override void Read(ILogReader log, BatchEvaluation taken) => taken.Run(log);
     }
 
     /// <summary>Its creator takes the snapshot, because the read need not wait for the stores in flight.</summary>
-    public sealed class Detached(LogDisk disk, DetachedRead read) : LogJob(disk)
+    public sealed class Detached(LogDisk disk, DetachedRead read) : Borrowing<DetachedRead>(disk, read)
     {
-        public DetachedRead Reading => read;
-
-        public override bool Scans => read.Call.Function.Scans;
+        public override bool Scans { get; } = read.Call.Function.Scans;
 
         protected override bool FillsCache => true;
 
-        protected override (bool, long) Read(ILogReader log)
-        {
-            read.Run(log);
-            return (true, 0);
-        }
+        protected override void Read(ILogReader log, DetachedRead taken) => taken.Run(log);
     }
 
     public sealed class Serve(LogDisk disk, LogEffect.Serve request, LogOptions options) : LogJob(disk)
