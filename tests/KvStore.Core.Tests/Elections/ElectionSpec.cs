@@ -77,7 +77,7 @@ public sealed class ElectionSpec
     [Fact]
     public void One_broken_link_deposes_no_leader()
     {
-        _view = _view with { IsReachable = Without(A) };
+        _view = _view with { IsRoutable = Without(A) };
         LookUp();
         Assert.Equal([B, C], Polled());
         Vote(B, new PreVote(OfA, Unreachable: [A], Slow: []));
@@ -88,7 +88,7 @@ public sealed class ElectionSpec
     [Fact]
     public void An_unreachable_leader_has_a_relay_even_if_that_finds_it_slow()
     {
-        _view = _view with { IsReachable = Without(A) };
+        _view = _view with { IsRoutable = Without(A) };
         LookUp();
         Vote(B, new PreVote(OfA, Unreachable: [A], Slow: []));
         Vote(C, OfA, slow: [A, B]);
@@ -299,7 +299,7 @@ public sealed class ElectionSpec
     public void A_node_declines_if_it_is_not_a_primary_or_reaches_no_majority()
     {
         new Election(D).OnLookup(Term.None, _view, _effects);
-        _view = _view with { IsReachable = Without(A, C) };
+        _view = _view with { IsRoutable = Without(A, C) };
         LookUp();
         Assert.Equal([Candidacy.Declined, Candidacy.Declined], Results().Select(result => result.Status));
         Assert.Empty(Polled());

@@ -116,7 +116,7 @@ internal sealed class ElectionWorld
     {
         if (_processes[term.Leader].Election.Mandate is not { IsRevoked: false } mandate || mandate.Term != term) return false;
         var view = ViewOf(term.Leader);
-        if (_promised[term.Leader] == term && view.IsMajority(node => view.IsReachable(node) && Promise(node, term) == term))
+        if (_promised[term.Leader] == term && view.IsMajority(node => view.IsRoutable(node) && Promise(node, term) == term))
             return true;
         mandate.Revoke();
         return false;

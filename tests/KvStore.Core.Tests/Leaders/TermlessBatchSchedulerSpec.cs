@@ -90,7 +90,7 @@ public sealed class TermlessBatchSchedulerSpec
         Assert.IsType<LeaderEffect.Yield>(Assert.Single(effects));
         effects.Clear();
 
-        view = view with { ReachabilityVersion = 2, IsReachable = Without(A, C) };
+        view = view with { ReachabilityVersion = 2, IsRoutable = Without(A, C) };
         leader.OnCall([SomeKey], Bucket, Call(1), view, effects);
         Assert.Equal(A, Assert.Single(effects.OfType<LeaderEffect.RequestYield>()).Node);
         Assert.Empty(effects.OfType<LeaderEffect.Begin>());
@@ -131,7 +131,7 @@ public sealed class TermlessBatchSchedulerSpec
         var view = new LeaderView(Settled(), 1, Without(A), TimeSpan.FromSeconds(10));
         leader.OnAsked(A, A, 1, [], view, effects);
         Assert.IsType<LeaderEffect.StartTimer>(Assert.Single(effects));
-        leader.OnTick(view with { ReachabilityVersion = 2, IsReachable = AllReachable }, effects);
+        leader.OnTick(view with { ReachabilityVersion = 2, IsRoutable = AllReachable }, effects);
         Assert.IsType<LeaderEffect.Yield>(effects[^1]);
     }
 
@@ -143,7 +143,7 @@ public sealed class TermlessBatchSchedulerSpec
         leader.OnCall([SomeKey], Bucket, Call(1), view, effects);
         leader.OnYielded(C, A, effects.OfType<LeaderEffect.RequestYield>().Single(ask => ask.Node == C).Number, view, effects);
         effects.Clear();
-        leader.OnYieldFailed(B, isUnreachable: true, view with { IsReachable = Without(B) }, effects);
+        leader.OnYieldFailed(B, isUnreachable: true, view with { IsRoutable = Without(B) }, effects);
         var again = Assert.Single(effects.OfType<LeaderEffect.RequestYield>());
         Assert.Equal((C, B), (again.Node, Assert.Single(again.Unreachable)));
         Assert.Empty(effects.OfType<LeaderEffect.Begin>());

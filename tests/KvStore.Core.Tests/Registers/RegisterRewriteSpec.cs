@@ -125,7 +125,7 @@ public sealed class RegisterRewriteSpec
     }
 
     private RegisterRewrite Rewrite(Func<NodeId, bool>? reachable = null) =>
-        new(Settled(), TimeSpan.FromSeconds(5), _ballots, new RegisterOptions()) { IsReachable = reachable ?? (_ => true) };
+        new(Settled(), TimeSpan.FromSeconds(5), _ballots, new RegisterOptions()) { IsUnsuspected = reachable ?? (_ => true) };
 
     private static RequestResult ResultOf(List<RegisterRewriteEffect> effects) =>
         Assert.Single(effects.OfType<RegisterRewriteEffect.Reply>()).Result;

@@ -162,7 +162,7 @@ public sealed class PartitionRouteSpec
         Slow(A);
         Leads(OfB);
         Assert.Empty(Sent());
-        _view = _view with { IsReachable = node => node != A };
+        _view = _view with { IsRoutable = node => node != A };
         _route.OnAvailabilityChanged(_view, Cleared());
         Assert.Equal([call], Sent());
     }
@@ -312,7 +312,7 @@ public sealed class PartitionRouteSpec
     public void A_side_without_a_majority_handles_its_calls_without_a_term()
     {
         var waiting = Call();
-        _view = _view with { IsReachable = Without(A, B) };
+        _view = _view with { IsRoutable = Without(A, B) };
         var next = Call();
         Assert.Equal((0, true), (_effects.Count, _route.NeedsTick));
         Tick(PartitionRoute.ReconnectGrace.TotalSeconds);
@@ -324,7 +324,7 @@ public sealed class PartitionRouteSpec
     [Fact]
     public void A_route_that_was_idle_since_an_outage_waits_for_a_reconnect_again()
     {
-        _view = _view with { IsReachable = Without(C) };
+        _view = _view with { IsRoutable = Without(C) };
         for (var outage = 0; outage < 2; outage++)
         {
             var call = Call();
@@ -340,7 +340,7 @@ public sealed class PartitionRouteSpec
     [Fact]
     public void Candidates_that_decline_during_a_reconnect_are_asked_again()
     {
-        _view = _view with { IsReachable = Without(C) };
+        _view = _view with { IsRoutable = Without(C) };
         var call = Call();
         Result(A, A, new ElectionResult(Candidacy.Declined));
         Result(B, B, new ElectionResult(Candidacy.Declined));

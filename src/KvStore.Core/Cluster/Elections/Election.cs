@@ -75,7 +75,7 @@ internal sealed class Election(NodeId self)
             _votes.Clear();
             Send(view, effects);
         }
-        else if (view.Now - _sentAt >= ResendAfter + view.AllowanceForMajority(view.IsReachable))
+        else if (view.Now - _sentAt >= ResendAfter + view.AllowanceForMajority(view.IsRoutable))
         {
             Send(view, effects);
         }
@@ -206,7 +206,7 @@ internal sealed class Election(NodeId self)
     /// Whether the term's leader is unreachable, and a majority lacks the term except for this node. Two nodes that have promised
     /// each other's terms just before their link failed would otherwise defer to each other forever.
     /// </summary>
-    private bool IsStranded(Term highest, in PartitionView view) => !view.IsReachable(highest.Leader) && view.IsMajority(
+    private bool IsStranded(Term highest, in PartitionView view) => !view.IsRoutable(highest.Leader) && view.IsMajority(
         node => node == self || (_votes.TryGetValue(node, out var vote) && vote.Promised < highest));
 
     /// <summary>
@@ -220,7 +220,7 @@ internal sealed class Election(NodeId self)
         {
             if (node == incumbent || !_votes.TryGetValue(node, out var vote)) continue;
             if (vote.FindsHealthy(incumbent)) return node;
-            if (!view.IsReachable(incumbent) && !vote.Unreachable.Contains(incumbent)) relay = node;
+            if (!view.IsRoutable(incumbent) && !vote.Unreachable.Contains(incumbent)) relay = node;
         }
         return relay;
     }
@@ -252,7 +252,7 @@ internal sealed class Election(NodeId self)
         if (_first is { } first && !view.IsHealthy(first)) _first = null;
         foreach (var node in view.PreferenceList.AllPrimaries)
         {
-            if (!view.IsReachable(node)) continue;
+            if (!view.IsRoutable(node)) continue;
             if (_proposed.IsNone)
             {
                 effects.Add(new ElectionEffect.Poll(node, _round));

@@ -7,11 +7,11 @@ namespace KvStore.Core.Elections;
 
 /// <summary>One node's view of a partition's primaries at the time of an event.</summary>
 /// <param name="PreferenceList">The partition's preference list in the current ring.</param>
-/// <param name="IsReachable">Tests whether a node is reachable. This node always is.</param>
+/// <param name="IsRoutable">Tests whether a request may be sent to a node. This node always qualifies.</param>
 /// <param name="IsSlow">Tests whether a node is slow. This node may be.</param>
 /// <param name="Now">The node's monotonic clock.</param>
 internal readonly record struct PartitionView(
-    PreferenceList PreferenceList, Func<NodeId, bool> IsReachable, Func<NodeId, bool> IsSlow, TimeSpan Now)
+    PreferenceList PreferenceList, Func<NodeId, bool> IsRoutable, Func<NodeId, bool> IsSlow, TimeSpan Now)
 {
     public Distances Distances { get => field ?? Distances.None; init; }
 
@@ -19,9 +19,9 @@ internal readonly record struct PartitionView(
     public TimeSpan AllowanceForMajority(Func<NodeId, bool> matches) =>
         Distances.AllowanceForNearest(PreferenceList.Primaries, (PreferenceList.Primaries.Length / 2) + 1, matches);
 
-    public bool ReachesMajority => IsMajority(IsReachable);
+    public bool ReachesMajority => IsMajority(IsRoutable);
 
-    public bool IsHealthy(NodeId node) => IsReachable(node) && !IsSlow(node);
+    public bool IsHealthy(NodeId node) => IsRoutable(node) && !IsSlow(node);
 
     /// <summary>Whether the matching nodes are a majority of the primaries; during a move, of both sets.</summary>
     public bool IsMajority(Func<NodeId, bool> matches) =>

@@ -16,7 +16,7 @@ internal sealed record PreVote(Term Promised, ImmutableArray<NodeId> Unreachable
     public bool IsDiskStalled { get; init; }
 
     public static PreVote Of(Term promised, PartitionView view) => new(
-        promised, [.. view.PreferenceList.WriteTargets.Where(node => !view.IsReachable(node))],
+        promised, [.. view.PreferenceList.WriteTargets.Where(node => !view.IsRoutable(node))],
         [.. view.PreferenceList.WriteTargets.Where(view.IsSlow)]);
 
     public bool FindsHealthy(NodeId node) => !Unreachable.Contains(node) && !Slow.Contains(node);

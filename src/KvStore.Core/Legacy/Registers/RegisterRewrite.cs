@@ -31,7 +31,7 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
     private bool _replied;
 
     /// <summary>The driver's current view of reachability. No new round begins while a majority is unreachable.</summary>
-    public Func<NodeId, bool> IsReachable { get; init; } = static _ => true;
+    public Func<NodeId, bool> IsUnsuspected { get; init; } = static _ => true;
 
     private Electorate Voting => _electorate ??= Electorate.Of(_list);
 
@@ -142,7 +142,7 @@ internal sealed class RegisterRewrite(PreferenceList list, TimeSpan deadline, Ba
         effects.Add(new RegisterRewriteEffect.StartTimer(_attempt, options.RoundTimeout + _transferAllowance));
     }
 
-    private bool IsMajorityReachable() => !Voting.IsBlockedBy(Voting.Voters.Where(voter => !IsReachable(voter)).ToHashSet());
+    private bool IsMajorityReachable() => !Voting.IsBlockedBy(Voting.Voters.Where(voter => !IsUnsuspected(voter)).ToHashSet());
 
     private void BeginRound(List<RegisterRewriteEffect> effects)
     {

@@ -163,7 +163,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         if (IsDamaged && member.State is { Applied.Slot: 0, Abstains: false }) member.Clear();
 
         BehindSince = IsBehind ? BehindSince ?? view.Now : null;
-        if (IsFetching && (view.Now >= _nextAt || !view.IsReachable(Source)))
+        if (IsFetching && (view.Now >= _nextAt || !view.IsUnsuspected(Source)))
         {
             IsFetching = false;
             _nextAt = view.Now;
@@ -192,7 +192,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     private void TryFetch(in LogView view)
     {
         Invariant.Check(!IsFetching && _heldBudget == 0, "one fetch is in flight at a time");
-        if (Source.IsNone || !view.IsReachable(Source)) ChooseNextSource(view);
+        if (Source.IsNone || !view.IsUnsuspected(Source)) ChooseNextSource(view);
         if (Source.IsNone)
         {
             Pause(view.Now);
@@ -271,7 +271,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         for (var i = 1; i <= members.Length && Source.IsNone; i++)
         {
             var next = members[(last + i) % members.Length];
-            if (next != output.Self && view.IsReachable(next)) Source = next;
+            if (next != output.Self && view.IsUnsuspected(next)) Source = next;
         }
     }
 }

@@ -16,7 +16,7 @@ internal sealed class ChecksumVote(NodeId self)
 
     /// <summary>Returns whether the reachable primaries agree at a later slot; null until all of them have reported.</summary>
     public bool? AgreeAfter(ulong slot, in LogView view) =>
-        _slot > slot && view.List.Primaries.Where(view.IsReachable).All(_hashes.ContainsKey)
+        _slot > slot && view.List.Primaries.Where(view.IsUnsuspected).All(_hashes.ContainsKey)
             ? !_wasOutvoted && _hashes.Values.Distinct().Count() == 1
             : null;
 

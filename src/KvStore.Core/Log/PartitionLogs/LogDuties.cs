@@ -91,7 +91,7 @@ internal sealed class LogDuties(LogMember member, LogLeader leader, PeerProgress
         foreach (var node in view.List.AllPrimaries)
         {
             if (node == self) break;
-            if (view.IsReachable(node)) rank++;
+            if (view.IsUnsuspected(node)) rank++;
         }
         var hasLeader = !member.State.Accepted.IsNone || member.State.Agenda.HasOutbox;
         // A large batch takes its leader longer, and a takeover sends it several more times.

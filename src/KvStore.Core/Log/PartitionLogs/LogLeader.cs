@@ -269,11 +269,11 @@ internal sealed class LogLeader(
     /// <summary>Whether a majority is reachable.</summary>
     public bool CanWin(in LogView view)
     {
-        var isReachable = view.IsReachable;
+        var isUnsuspected = view.IsUnsuspected;
         foreach (var node in view.List.AllPrimaries)
         {
-            if (!isReachable(node))
-                return LogQuorums.ToAccept(view, member.State).IsMajority(view.List.AllPrimaries.Where(isReachable).ToHashSet());
+            if (!isUnsuspected(node))
+                return LogQuorums.ToAccept(view, member.State).IsMajority(view.List.AllPrimaries.Where(isUnsuspected).ToHashSet());
         }
         return true;
     }
@@ -429,7 +429,7 @@ internal sealed class LogLeader(
         for (var i = 0; i < members.Length; i++)
         {
             var node = members[i];
-            if (node == output.Self || (view.IsReachable(node) && (!isFull(node) || peers.IsClose(node)))) able |= 1UL << i;
+            if (node == output.Self || (view.IsUnsuspected(node) && (!isFull(node) || peers.IsClose(node)))) able |= 1UL << i;
         }
         return LogQuorums.ToAccept(view, member.State).IsMajority(members, able);
     }

@@ -38,7 +38,7 @@ internal sealed class LogRound(LogMessage message, ImmutableArray<NodeId> member
         var asked = isHedged ? nearest : ~_votes;
         for (var i = 0; i < members.Length; i++)
         {
-            if ((asked & (1UL << i)) != 0 && (isHedged || view.IsReachable(members[i]))) output.Send(members[i], message);
+            if ((asked & (1UL << i)) != 0 && (isHedged || view.IsUnsuspected(members[i]))) output.Send(members[i], message);
         }
         if (isHedged) NextTick = repliesAt + options.HedgeAfter;
         else (NextTick, _pause) = (repliesAt + _pause, options.Doubled(_pause));

@@ -10,9 +10,9 @@ namespace KvStore.Core.PartitionLogs;
 /// <param name="Partition">The partition.</param>
 /// <param name="Time">The clocks.</param>
 /// <param name="Random">A random number, new for each pass.</param>
-/// <param name="IsReachable">Whether a node, which may be this one, is reachable.</param>
+/// <param name="IsUnsuspected">Whether the failure detector considers a node alive. It may be this one.</param>
 internal readonly record struct LogView(
-    Ring Ring, PartitionId Partition, ReplicaTime Time, ulong Random, Func<NodeId, bool> IsReachable)
+    Ring Ring, PartitionId Partition, ReplicaTime Time, ulong Random, Func<NodeId, bool> IsUnsuspected)
 {
     public Ring Ring { get; } = Ring;
 
@@ -46,7 +46,7 @@ internal readonly record struct LogView(
     /// <summary>The members of the log are the partition's primaries, old and new.</summary>
     public PreferenceList List { get; } = Ring.PreferenceList(Partition, Ring.Replicas);
 
-    public bool IsHealthy(NodeId node) => IsReachable(node) && IsSlow?.Invoke(node) != true;
+    public bool IsHealthy(NodeId node) => IsUnsuspected(node) && IsSlow?.Invoke(node) != true;
 
     /// <summary>Whether this node's disk is full, or full disks leave no reachable majority with space.</summary>
     public bool LacksSpace()
@@ -56,7 +56,7 @@ internal readonly record struct LogView(
         foreach (var node in List.Primaries)
         {
             if (IsFull(node)) full++;
-            else if (IsReachable(node)) writable++;
+            else if (IsUnsuspected(node)) writable++;
         }
         return full > 0 && writable <= List.Primaries.Length / 2;
     }

@@ -107,7 +107,7 @@ internal sealed class OutboxRelay(LogMember member, LogOptions options, LogOutpu
     {
         const int MillisecondsPerWindow = 50, MaxWindows = 4;
         var members = view.List.Primaries;
-        var round = view.Distances.AllowanceForNearest(members, (members.Length / 2) + 1, view.IsReachable);
+        var round = view.Distances.AllowanceForNearest(members, (members.Length / 2) + 1, view.IsUnsuspected);
         return OutboxPickup.MaxDeliveries * Math.Min(MaxWindows, 1 + ((int)round.TotalMilliseconds / MillisecondsPerWindow));
     }
 

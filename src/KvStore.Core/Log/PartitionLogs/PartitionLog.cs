@@ -205,13 +205,13 @@ internal sealed class PartitionLog
 
         // Keeping the rows loses those in the block, so even an operator's consent applies only if no copy can be had.
         var hasCopyBegun = _containsAfter != _member.RenewedBy;
-        var isAlone = members.Count(view.IsReachable) == 1;
+        var isAlone = members.Count(view.IsUnsuspected) == 1;
         var hasNoSource = isAlone || _catchUp.Failures >= members.Length;
         if (acceptsRisk && !hasCopyBegun && hasNoSource)
         {
             _member.KeepDamagedRows();
             // A member that returns may still have a better copy.
-            if (!members.All(view.IsReachable)) _catchUp.OnDamaged();
+            if (!members.All(view.IsUnsuspected)) _catchUp.OnDamaged();
         }
         Step(view);
     }
@@ -439,7 +439,7 @@ internal sealed class PartitionLog
         if (!view.List.IsMoving) return;
         foreach (var node in view.List.OldPrimaries)
         {
-            if (node != source && node != _output.Self && view.IsReachable(node)) _output.Send(node, progress);
+            if (node != source && node != _output.Self && view.IsUnsuspected(node)) _output.Send(node, progress);
         }
     }
 
@@ -513,7 +513,7 @@ internal sealed class PartitionLog
     {
         _leader.StepDown();
         if (!_leader.Calls.HasWaiting) return;
-        var others = view.List.ServingCandidates.Remove(_output.Self).Where(view.IsReachable).ToList();
+        var others = view.List.ServingCandidates.Remove(_output.Self).Where(view.IsUnsuspected).ToList();
         if (others.Count > view.List.Primaries.Length / 2)
             _leader.Calls.RelayWaiting(HealthyPeer(others[0], view), includeRelayed: false);
         _leader.Calls.FailWaiting(CommandFailure.TooFewPrimaries);
@@ -525,7 +525,7 @@ internal sealed class PartitionLog
         // A copy can take longer than any deadline, while the other members could serve the calls.
         var wouldCallsWait = _catchUp.IsDamaged || !State.IsComplete || IsSourceFaster(view);
         if (!wouldCallsWait) return null;
-        if (_catchUp.Source.IsNone || !view.IsReachable(_catchUp.Source)) return null;
+        if (_catchUp.Source.IsNone || !view.IsUnsuspected(_catchUp.Source)) return null;
         return HealthyPeer(_catchUp.Source, view);
     }
 

@@ -90,7 +90,7 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
     /// <summary>Takes over from an unreachable member that may have been announcing. The delay spares the failover.</summary>
     public bool TryTakeOver(in LogView view)
     {
-        if (NextTick is not null || member.State.IsEmpty || view.List.AllPrimaries.All(view.IsReachable)) return false;
+        if (NextTick is not null || member.State.IsEmpty || view.List.AllPrimaries.All(view.IsUnsuspected)) return false;
         AnnounceAt(view.Now + options.LongestPause / 2);
         return true;
     }
@@ -104,7 +104,7 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
         foreach (var peer in view.List.AllPrimaries)
         {
             if (peer == output.Self || HasApplied(peer, slot)) continue;
-            if (view.IsReachable(peer)) output.Send(peer, new LogMessage.Commit(slot, member.ChosenAt));
+            if (view.IsUnsuspected(peer)) output.Send(peer, new LogMessage.Commit(slot, member.ChosenAt));
             NextTick = view.Now + _pause;
         }
         _pause = options.Doubled(_pause);

@@ -97,7 +97,7 @@ internal sealed class Standings(LogMember member, LogOptions options, LogOutput 
         (NextTick, _pause, _askedIn) = (view.Now + _pause, options.Doubled(_pause), view.Ring.Epoch);
         foreach (var node in view.List.AllPrimaries)
         {
-            if (view.IsReachable(node)) Send(node, view, wantsReply: true, open: null);
+            if (view.IsUnsuspected(node)) Send(node, view, wantsReply: true, open: null);
         }
         var rewinds = view.Ring.Rewinds.Epoch <= _rewindAfter;
         if (rewinds || member.State.AbstainsSince >= view.Epoch)

@@ -50,7 +50,7 @@ internal static class OverwriteChecks
     {
         foreach (var node in view.PreferenceList.Primaries)
         {
-            if (view.IsReachable(node) && view.IsSlow(node)) return true;
+            if (view.IsRoutable(node) && view.IsSlow(node)) return true;
         }
         return false;
     }

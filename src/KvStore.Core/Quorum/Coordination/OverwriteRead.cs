@@ -13,7 +13,7 @@ namespace KvStore.Core.Coordination;
 /// <param name="start">The coordinator's view at the start.</param>
 internal sealed class OverwriteRead(PartitionView start)
 {
-    private readonly HashSet<NodeId> _awaited = [.. start.PreferenceList.Primaries.Where(start.IsReachable)];
+    private readonly HashSet<NodeId> _awaited = [.. start.PreferenceList.Primaries.Where(start.IsRoutable)];
     private readonly HashSet<NodeId> _asked = [];
     private int _complete;
     private int _busy;
@@ -53,7 +53,7 @@ internal sealed class OverwriteRead(PartitionView start)
     public bool? MayWrite(PartitionView view)
     {
         if (_complete >= Majority) return true;
-        if (_awaited.Any(view.IsReachable)) return null;
+        if (_awaited.Any(view.IsRoutable)) return null;
 
         // A primary that has refused the read may accept the write, and be the only reachable one with the old value.
         return _complete + _busy < Majority;

@@ -18,7 +18,7 @@ namespace KvStore.Core.Leaders;
 /// <param name="quorum">The write's quorum.</param>
 internal sealed class EarlierWriteSearch(RequestId request, EarlierAttempts earlier, PartitionView start, Quorum quorum)
 {
-    private readonly HashSet<NodeId> _awaited = [.. start.PreferenceList.AllPrimaries.Where(start.IsReachable)];
+    private readonly HashSet<NodeId> _awaited = [.. start.PreferenceList.AllPrimaries.Where(start.IsRoutable)];
     private readonly HashSet<NodeId> _answered = [];
 
     /// <summary>The primaries that would remember an earlier attempt if they had led or accepted it.</summary>
@@ -45,7 +45,7 @@ internal sealed class EarlierWriteSearch(RequestId request, EarlierAttempts earl
 
     /// <summary>Whether a reachable primary has not been read, so that another search may learn more.</summary>
     public bool IsWorthRepeating(PartitionView view) =>
-        view.PreferenceList.AllPrimaries.Any(node => view.IsReachable(node) && !_answered.Contains(node));
+        view.PreferenceList.AllPrimaries.Any(node => view.IsRoutable(node) && !_answered.Contains(node));
 
     /// <summary>Returns true if the write may run, false if it must not, and null while replies are awaited.</summary>
     public bool? MayWrite(PartitionView view)
@@ -59,7 +59,7 @@ internal sealed class EarlierWriteSearch(RequestId request, EarlierAttempts earl
         // Without the proof, an attempt may have been read and then deleted. A second version would undo that delete.
         var isRuledOut = earlier.IsCoveredBy(_witnesses.Contains, view.PreferenceList) && !MayBeOnOtherSide(view);
         if (isRuledOut) return true;
-        if (_awaited.Any(view.IsReachable)) return null;
+        if (_awaited.Any(view.IsRoutable)) return null;
         return false;
     }
 

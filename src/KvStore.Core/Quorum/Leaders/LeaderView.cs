@@ -6,7 +6,7 @@ namespace KvStore.Core.Leaders;
 /// <summary>A leader's view of the cluster at the time of an event.</summary>
 /// <param name="PreferenceList">The partition's preference list in the current ring.</param>
 /// <param name="ReachabilityVersion">A number that changes whenever a node becomes reachable or unreachable.</param>
-/// <param name="IsReachable">Tests whether a node is reachable now.</param>
+/// <param name="IsRoutable">Tests whether a request may be sent to a node now.</param>
 /// <param name="Now">The node's monotonic clock.</param>
 internal readonly record struct LeaderView(
-    PreferenceList PreferenceList, ulong ReachabilityVersion, Func<NodeId, bool> IsReachable, TimeSpan Now);
+    PreferenceList PreferenceList, ulong ReachabilityVersion, Func<NodeId, bool> IsRoutable, TimeSpan Now);

@@ -114,7 +114,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
             if (request.Node == by) _pendingRequests.Remove(request);
         }
         // A node that is reachable again may have a batch in flight.
-        if (!isUnreachable || view.IsReachable(by))
+        if (!isUnreachable || view.IsRoutable(by))
         {
             effects.Add(LeaderEffect.StartTimer.Instance);
             return;
@@ -206,7 +206,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
     {
         foreach (var requester in _requesters)
         {
-            if (view.IsReachable(requester.By)) return true;
+            if (view.IsRoutable(requester.By)) return true;
         }
         return false;
     }
@@ -220,7 +220,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
         for (var i = 0; i < _requesters.Count;)
         {
             var (by, @for, number, unreachable, at) = _requesters[i];
-            if (!view.IsReachable(by))
+            if (!view.IsRoutable(by))
             {
                 // A reply would wait for a connection and arrive stale. A live requester asks again.
                 if (view.Now - at >= Freshness) _requesters.RemoveAt(i);
@@ -256,7 +256,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
         var isConfirmed = true;
         foreach (var node in unreachable)
         {
-            if (node == self || node == @for || _relayedYields.Contains((node, @for)) || !view.IsReachable(node)) continue;
+            if (node == self || node == @for || _relayedYields.Contains((node, @for)) || !view.IsRoutable(node)) continue;
             isConfirmed = false;
             RequestYield(node, @for, view, effects);
         }
@@ -293,7 +293,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
     /// round trip.
     /// </summary>
     private bool MayBeLeading(NodeId node, in LeaderView view) =>
-        view.IsReachable(node)
+        view.IsRoutable(node)
         || (node == _lastKnownLeader && !_isLastLeaderUnreachable
             && !(_pendingRequests.TryGetValue((node, self), out var request)
                 && view.Now - request.At >= (view.PreferenceList.HasSites ? Freshness / 2 : Freshness)));
@@ -314,7 +314,7 @@ internal sealed class TermlessBatchScheduler(NodeId self)
         ImmutableArray<NodeId> unreachable = [];
         foreach (var primary in view.PreferenceList.AllPrimaries)
         {
-            if (primary != self && !view.IsReachable(primary)) unreachable = unreachable.Add(primary);
+            if (primary != self && !view.IsRoutable(primary)) unreachable = unreachable.Add(primary);
         }
         return unreachable;
     }

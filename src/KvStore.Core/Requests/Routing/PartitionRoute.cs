@@ -184,7 +184,7 @@ internal sealed class PartitionRoute
         Advance(view, effects, releaseWaiting: true);
     }
 
-    private bool IsUsable(in PartitionView view) => _term >= _minTerm && view.IsReachable(_via);
+    private bool IsUsable(in PartitionView view) => _term >= _minTerm && view.IsRoutable(_via);
 
     private static bool MayRetry(RoutedCall call, AttemptFailure failure, TimeSpan now)
     {
@@ -219,7 +219,7 @@ internal sealed class PartitionRoute
         if (term < _minTerm) return;
 
         // A late result arrives over the bad link that a relay has replaced. The calls would return to that link.
-        var isWorseHop = term == _term && !view.IsHealthy(via) && view.IsReachable(_via);
+        var isWorseHop = term == _term && !view.IsHealthy(via) && view.IsRoutable(_via);
         if (isWorseHop) return;
         _term = term;
         _minTerm = term;
@@ -232,7 +232,7 @@ internal sealed class PartitionRoute
     {
         var leader = result.Term.Leader;
         var hop = leader;
-        if (!view.IsHealthy(leader)) hop = view.IsReachable(result.Relay) ? result.Relay : candidate;
+        if (!view.IsHealthy(leader)) hop = view.IsRoutable(result.Relay) ? result.Relay : candidate;
 
         // The voters know only that the term was promised. Its leader may never have won it, or may have restarted since.
         var isPresentRoute = result.Term == _term && hop == _via && IsUsable(view);
@@ -305,7 +305,7 @@ internal sealed class PartitionRoute
     private bool IsWorthWaiting(RoutedCall call, NodeId node, in PartitionView view)
     {
         if (view.IsHealthy(node)) return true;
-        if (!view.IsReachable(node)) return false;
+        if (!view.IsRoutable(node)) return false;
 
         // A node joins, and is slow when it first leads. The new primaries cannot prove that a call from that time had no effect,
         // so its repetition would return an unknown outcome although no node has failed.
@@ -423,7 +423,7 @@ internal sealed class PartitionRoute
         NodeId? slow = null;
         foreach (var node in view.PreferenceList.Candidates)
         {
-            if (!view.IsReachable(node) || view.Now < _declinedUntil.GetValueOrDefault(node)) continue;
+            if (!view.IsRoutable(node) || view.Now < _declinedUntil.GetValueOrDefault(node)) continue;
             if (!view.IsSlow(node)) return node;
 
             // In an overloaded cluster, replacing one slow leader by another would only add elections and repetitions.

@@ -37,7 +37,7 @@ internal sealed class RegisterRewriteActor : ReceiveActor, IWithTimers
         _rewrite = new RegisterRewrite(preferenceList, Now + request.Budget, context.Ballots, new RegisterOptions())
         {
             // Reachability comes from gossip, not from link state, so that a reconnecting link does not fail the request.
-            IsReachable = context.Reachability.IsUnsuspected,
+            IsUnsuspected = context.Reachability.IsUnsuspected,
         };
         Receive<ReplicaProtocol.RegisterAnswered>(m => Do(() => _rewrite.OnReply(m.Node, m.Reply, NextRandom(), _effects)));
         Receive<ReplicaProtocol.ReplicaRefused>(

@@ -70,7 +70,7 @@ internal sealed class ClientCalls(RequestContext context, ILogExtension? extensi
         else if (result.Answer is StrongFinish.Finished finished) Parts.OnFinished(request, finished);
 
         if (call.Function is not (RowRequest or StrongPart or StrongFinish))
-            context.Requests.OnRegister(result.Status, (result.Answer as StrongCommand.Decided)?.Outcome, clock() - since);
+            context.Requests.OnStrongCall(result.Status, (result.Answer as StrongCommand.Decided)?.Outcome, clock() - since);
         else if (call.Function is SortedRequest rows) JournalMetrics.OnReplied(rows, result, clock() - since);
         var reply = ReplyTo(request, result);
         if (call.Function.IsRead) reply = ReplyShortage.Limit(request, reply, context.Memory);

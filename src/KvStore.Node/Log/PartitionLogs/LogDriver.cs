@@ -50,7 +50,7 @@ internal sealed class LogDriver : IHostedPart
     private readonly PartitionClock _clock;
     private readonly ClientCalls _clients;
     private readonly RelayedCalls _relayed = new();
-    private readonly Func<NodeId, bool> _isReachable;
+    private readonly Func<NodeId, bool> _isUnsuspected;
     private readonly Func<NodeId, bool> _isFull;
     private readonly LogRepairs _repairs;
     private readonly Backlog _held;
@@ -89,7 +89,7 @@ internal sealed class LogDriver : IHostedPart
             Messages = shard.Messages,
         };
         // Reachability comes from gossip, not from link state, so that a reconnecting link does not fail requests.
-        _isReachable = node => node == requests.Self || requests.Reachability.IsUnsuspected(node);
+        _isUnsuspected = node => node == requests.Self || requests.Reachability.IsUnsuspected(node);
         _isFull = node => requests.Peers.Health.Slow.GetValueOrDefault(node) == SlowReason.DiskFull;
         _repairs = new LogRepairs(shard, partition);
         _random = requests.Self.Low ^ (ulong)scheduler.Now.UtcTicks ^ ((ulong)partition.Value << 48);
@@ -179,7 +179,7 @@ internal sealed class LogDriver : IHostedPart
         _isInPass = true;
         _shard.InPass.Add(this);
         var disk = _context.Disk;
-        _view = new LogView(_context.Requests.Ring, _partition, _clock.At(_shard.Time), Mix64.Finish(++_random), _isReachable)
+        _view = new LogView(_context.Requests.Ring, _partition, _clock.At(_shard.Time), Mix64.Finish(++_random), _isUnsuspected)
         {
             IsDiskStalled = disk.IsBehind && !disk.IsFull,
             SpareBytes = MaxStalledBytes - _context.Requests.Memory.LogBacklog,
@@ -344,7 +344,7 @@ internal sealed class LogDriver : IHostedPart
     /// <summary>Returns a primary that can lead without this node's vote, or null.</summary>
     private NodeId? Substitute()
     {
-        var others = _view.List.ServingCandidates.Where(node => node != Me && _isReachable(node)).ToList();
+        var others = _view.List.ServingCandidates.Where(node => node != Me && _isUnsuspected(node)).ToList();
         var slow = _context.Requests.Peers.Health.Slow;
         if (!_isUnreadable) others.RemoveAll(_isFull.Invoke);
         return others.Count > _view.List.Primaries.Length / 2 ? others.MinBy(slow.ContainsKey) : null;

@@ -104,7 +104,7 @@ public sealed class RequestCounters
     /// <summary>Records the rewrite of a strong key during a move, which is itself background work.</summary>
     internal static void OnRewrite(RequestResult result, TimeSpan took) => Record("register", LabelOf(result), took);
 
-    internal void OnRegister(RequestResult result, RegisterOutcome? answer, TimeSpan took) =>
+    internal void OnStrongCall(RequestResult result, RegisterOutcome? answer, TimeSpan took) =>
         OnReplied("register", answer is RegisterOutcome.Mismatch ? "mismatch" : LabelOf(result), took);
 
     /// <summary>Records that a batch has replied to all its commands.</summary>

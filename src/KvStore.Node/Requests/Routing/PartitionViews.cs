@@ -15,19 +15,19 @@ internal sealed class PartitionViews
     private const int MaxRemembered = 12;
 
     private readonly RequestContext _context;
-    private readonly List<(NodeId Node, bool IsReachable)> _known = [];
+    private readonly List<(NodeId Node, bool IsRoutable)> _known = [];
 
     public PartitionViews(RequestContext context)
     {
         _context = context;
-        IsReachable = Reaches;
+        IsRoutable = Reaches;
         IsHealthy = node => Reaches(node) && !context.Peers.Health.IsSlow(node);
     }
 
     /// <summary>The time at which the pass began.</summary>
     public TimeSpan Now { get; private set; }
 
-    public Func<NodeId, bool> IsReachable { get; }
+    public Func<NodeId, bool> IsRoutable { get; }
 
     public Func<NodeId, bool> IsHealthy { get; }
 
@@ -40,7 +40,7 @@ internal sealed class PartitionViews
     public PartitionView Of(PartitionId partition)
     {
         var ring = _context.Ring;
-        return new PartitionView(ring.PreferenceList(partition, ring.Replicas), IsReachable, _context.IsSlow, Now)
+        return new PartitionView(ring.PreferenceList(partition, ring.Replicas), IsRoutable, _context.IsSlow, Now)
         {
             Distances = _context.Peers.Distances,
         };
@@ -50,10 +50,10 @@ internal sealed class PartitionViews
     {
         foreach (ref var known in CollectionsMarshal.AsSpan(_known))
         {
-            if (known.Node == node) return known.IsReachable;
+            if (known.Node == node) return known.IsRoutable;
         }
-        var isReachable = _context.IsRoutable(node);
-        if (_known.Count < MaxRemembered) _known.Add((node, isReachable));
-        return isReachable;
+        var isRoutable = _context.IsRoutable(node);
+        if (_known.Count < MaxRemembered) _known.Add((node, isRoutable));
+        return isRoutable;
     }
 }
