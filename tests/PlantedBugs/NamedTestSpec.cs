@@ -37,15 +37,23 @@ public sealed class NamedTestSpec
             Task.Run(() => Run(test, arguments)).GetAwaiter().GetResult();
     }
 
-    private static async Task Run(MethodInfo test, object[] arguments)
+    private static Task Run(MethodInfo test, object[] arguments) =>
+        Create(test.ReflectedType!, spec => test.Invoke(spec, arguments) as Task ?? Task.CompletedTask);
+
+    /// <summary>Creates a test class, after a fixture of its own if its constructor takes one.</summary>
+    private static Task Create(Type type, Func<object, Task> use) =>
+        type.GetConstructors().Single().GetParameters() is [var fixture]
+            ? Create(fixture.ParameterType, created => Use(Activator.CreateInstance(type, created)!, use))
+            : Use(Activator.CreateInstance(type)!, use);
+
+    private static async Task Use(object instance, Func<object, Task> use)
     {
-        var spec = Activator.CreateInstance(test.ReflectedType!);
-        using var disposable = spec as IDisposable;
-        var lifetime = spec as IAsyncLifetime;
+        using var disposable = instance as IDisposable;
+        var lifetime = instance as IAsyncLifetime;
         if (lifetime is not null) await lifetime.InitializeAsync();
         try
         {
-            if (test.Invoke(spec, arguments) is Task running) await running;
+            await use(instance);
         }
         finally
         {
