@@ -272,8 +272,8 @@ internal sealed class LogLeader(
         var isUnsuspected = view.IsUnsuspected;
         foreach (var node in view.List.AllPrimaries)
         {
-            if (!isUnsuspected(node))
-                return LogQuorums.ToAccept(view, member.State).IsMajority(view.List.AllPrimaries.Where(isUnsuspected).ToHashSet());
+            if (isUnsuspected(node)) continue;
+            return LogQuorums.ToAccept(view, member.State).IsMajority(view.List.AllPrimaries.Where(isUnsuspected).ToHashSet());
         }
         return true;
     }
