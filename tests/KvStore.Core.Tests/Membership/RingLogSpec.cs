@@ -1,3 +1,4 @@
+using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Paxos;
@@ -209,6 +210,23 @@ public sealed class RingLogSpec
         Assert.Null(staged.Commit(ring, acceptRisk: false, out var next));
         Assert.Same(plan!.Next, next);
         Assert.Equal(RingRefusal.ChangeInProgress, staged.Commit(next!, acceptRisk: false, out _));
+        Assert.Equal(RingRefusal.PlanOutdated, staged.Commit(Rings.Of(5, 64), acceptRisk: false, out _));
+    }
+
+    [Fact]
+    public void A_plan_outlasts_a_flush_but_not_a_change_of_the_members()
+    {
+        var ring = Rings.Of(4, 64);
+        var staged = new StagedChanges();
+        Assert.Null(staged.Stage(ring, new RingChange.Join(Rings.Member(6))));
+        Assert.Null(staged.Plan(ring, null, out var plan));
+        Assert.Null(RingSteps.ChangeBucket(ring, new BucketChange.Empty(BucketName.Default), out var flushed, default));
+
+        Assert.Null(staged.Commit(flushed!, acceptRisk: false, out var next));
+
+        Assert.Equal(flushed!.Epoch.Next(), next!.Epoch);
+        Assert.Equal(flushed.Epoch, next.Buckets.Find(BucketName.Default)!.CreatedAt);
+        Assert.Equal(plan!.Next.NextOwners.AsEnumerable(), next.NextOwners);
         Assert.Equal(RingRefusal.PlanOutdated, staged.Commit(Rings.Of(5, 64), acceptRisk: false, out _));
     }
 

@@ -33,6 +33,31 @@ public sealed class StaleFlushSpec
         }));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Concurrent_flushes_of_two_databases_both_succeed(int secondNode)
+    {
+        using var world = new World(new SimulationOptions());
+        var nodes = new SimulatedCluster(world, nodes: 3);
+        var cluster = new RedisCluster(world, nodes);
+        world.Run(() => ClusterSimulation.Bounded(world, nodes, TimeSpan.FromMinutes(1), isSound: true, async () =>
+        {
+            await nodes.StartAll();
+            await nodes.Connected();
+            await nodes.Settled();
+            var first = await cluster.Connect(node: 0);
+            var second = await cluster.Connect(secondNode);
+            Assert.Equal("+OK", $"{await second.Ask("SELECT 1")}");
+            Assert.Equal("+OK", $"{await second.Ask("SET key value")}");
+
+            var replies = await Task.WhenAll(first.Ask("FLUSHDB"), second.Ask("FLUSHDB"));
+
+            Assert.All(replies, reply => Assert.Equal("+OK", $"{reply}"));
+            Assert.Equal("_", $"{await second.Ask("GET key")}");
+        }));
+    }
+
     /// <summary>The first attempts wait at a frozen leader, while their repetitions are acknowledged and flushed.</summary>
     [Theory]
     [InlineData(RedisCluster.Default, "SET")]

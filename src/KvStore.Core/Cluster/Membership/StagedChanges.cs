@@ -79,16 +79,11 @@ internal sealed class StagedChanges(Func<NodeId, bool>? isReachable = null)
         next = null;
         if (_plan is null)
             return RingRefusal.NothingStaged;
-        var plan = _plan;
-        if (!plan.Base.IsSameAs(ring))
-        {
-            if (!plan.Base.IsChanging)
-                return ring.IsChanging ? RingRefusal.ChangeInProgress : RingRefusal.PlanOutdated;
-            // Other partitions keep moving while the operator reads the plan. It still holds if it has the same result.
-            if (RingPlanner.Plan(ring, _changes, partitionBytes: null, out plan) is not null
-                || !HasSameResult(plan!.Next, _plan.Next))
-                return RingRefusal.PlanOutdated;
-        }
+        if (ring.IsChanging && !_plan.Base.IsChanging)
+            return RingRefusal.ChangeInProgress;
+        var plan = _plan.Base.IsSameAs(ring) ? _plan : PlanAgain(_plan, ring);
+        if (plan is null)
+            return RingRefusal.PlanOutdated;
 
         // A member may have become unreachable since the plan was shown.
         var isAtRisk = plan.IsAtRisk || MissingQuorum.Of(plan, isReachable) is not null;
@@ -123,8 +118,25 @@ internal sealed class StagedChanges(Func<NodeId, bool>? isReachable = null)
             Stage(ring, change);
     }
 
-    private static bool HasSameResult(Ring one, Ring other) =>
-        one.Members.SequenceEqual(other.Members) && one.NextOwners.SequenceEqual(other.NextOwners);
+    /// <summary>
+    /// Partitions keep moving, and clients flush databases, while the operator reads a plan. Returns it for the newer ring, or
+    /// null if the operator would now read something else.
+    /// </summary>
+    private RingPlan? PlanAgain(RingPlan shown, Ring ring)
+    {
+        var refusal = RingPlanner.Plan(ring, _changes, partitionBytes: null, out var plan, isReachable);
+        if (refusal is not null)
+            return null;
+        var hasSameResult =
+            plan!.Next.Members.SequenceEqual(shown.Next.Members) && plan.Next.NextOwners.SequenceEqual(shown.Next.NextOwners);
+        if (!hasSameResult)
+            return null;
+
+        // A strong bucket is created meanwhile. The operator would accept a risk to it that the plan has not mentioned. During a
+        // change, each step can alter the warnings, and no plan would last until its commit.
+        var hasNewWarning = !shown.Base.IsChanging && plan.Warnings.Except(shown.Warnings).Any();
+        return hasNewWarning ? null : plan;
+    }
 
     private static IEnumerable<NodeId> Touched(RingChange change) =>
         change is RingChange.Replace replace ? [change.Node, replace.Member.Id] : [change.Node];

@@ -29,6 +29,9 @@ internal sealed class RingProposals(
     /// <summary>How often in a row a command is run again because another change took its epoch.</summary>
     private const int MaxRepeats = 5;
 
+    private const int MaxWaitingFlushes = 64;
+
+    private readonly Queue<(object Command, IActorRef Requester)> _waitingFlushes = [];
     private OperatorRequest? _operator;
     private int _repeats;
     private bool _isAutomatic;
@@ -41,9 +44,16 @@ internal sealed class RingProposals(
     /// </summary>
     public bool TryPropose(object command, IActorRef requester, Ring next)
     {
+        // Applications flush databases without knowing of each other, and Redis never refuses that.
+        var isFlush = IsFlush(command);
+        if (isFlush && _operator is not null && _waitingFlushes.Count < MaxWaitingFlushes)
+        {
+            _waitingFlushes.Enqueue((command, requester));
+            return true;
+        }
         var request = new OperatorRequest(
             requester, command,
-            IsRepeatable: rings.Current!.IsChanging
+            IsRepeatable: isFlush || rings.Current!.IsChanging
                 || command is RingCommands.ChangeAccounts or RingCommands.SetMembership or RingCommands.LeaveNow
                     or RingCommands.SetSites);
         if (_isAutomatic && _operator is null) Abandon();
@@ -79,20 +89,43 @@ internal sealed class RingProposals(
 
     public void OnSettled(RingLogEffect.ProposalSettled settled)
     {
-        var isDecided = settled.Outcome == ProposalOutcome.Decided;
         // The ring that settled this proposal may already have led to the next proposal of a move.
         if (!rings.IsProposing)
         {
             timers.Cancel(GiveUp.Instance);
-            if (_isAutomatic && !isDecided) onAutomaticFailed();
+            if (_isAutomatic && settled.Outcome != ProposalOutcome.Decided) onAutomaticFailed();
             _isAutomatic = false;
         }
         if (_operator is not var (requester, command, isRepeatable)) return;
         _operator = null;
+        Answer(requester, command, isRepeatable, settled);
+        while (_waitingFlushes.TryDequeue(out var flush)) self.Tell(flush.Command, flush.Requester);
+    }
+
+    public void OnTimeout()
+    {
+        Abandon();
+        var ring = rings.Current!;
+        var reachable = ring.Voters().Count(members.IsUnsuspected);
+        _operator?.Requester.Tell(
+            new RingCommands.Answered(RingCommands.Outcome.Unknown, RingRefusalMessages.Undecided(ring, reachable), Epoch));
+        _operator = null;
+
+        // Each would wait for a timeout of its own, and the last could take effect minutes after its client has given up.
+        var refusal = new RingCommands.Answered(RingCommands.Outcome.Refused, RingRefusalMessages.BehindUndecided, Epoch);
+        while (_waitingFlushes.TryDequeue(out var flush)) flush.Requester.Tell(refusal);
+    }
+
+    /// <summary>A flush that has paused its bucket's writes is bound to the ring of that pause, and does not count.</summary>
+    private static bool IsFlush(object command) =>
+        command is RingCommands.ChangeBucket { Change: BucketChange.Empty, PausedAt: null };
+
+    private void Answer(IActorRef requester, object command, bool isRepeatable, RingLogEffect.ProposalSettled settled)
+    {
         // Two flushes propose equal rings. One that was decided earlier has not removed the writes that followed it.
         // After its own pause, no equal ring can be earlier than the command.
-        var isFlush = command is RingCommands.ChangeBucket { Change: BucketChange.Empty, PausedAt: null };
-        if (isFlush && isDecided && settled.MayBeEarlier)
+        var isDecided = settled.Outcome == ProposalOutcome.Decided;
+        if (IsFlush(command) && isDecided && settled.MayBeEarlier)
         {
             self.Tell(command, requester);
             return;
@@ -116,16 +149,6 @@ internal sealed class RingProposals(
                 + "Look at the ring before you try again.",
                 Epoch),
         });
-    }
-
-    public void OnTimeout()
-    {
-        Abandon();
-        var ring = rings.Current!;
-        var reachable = ring.Voters().Count(members.IsUnsuspected);
-        _operator?.Requester.Tell(
-            new RingCommands.Answered(RingCommands.Outcome.Unknown, RingRefusalMessages.Undecided(ring, reachable), Epoch));
-        _operator = null;
     }
 
     private void StartTimer() => timers.StartSingleTimer(GiveUp.Instance, GiveUp.Instance, timeout);

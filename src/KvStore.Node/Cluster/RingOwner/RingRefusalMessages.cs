@@ -6,6 +6,9 @@ namespace KvStore.Node.RingOwner;
 /// <summary>The messages that explain why a ring change was refused and what to do. A refusal changes nothing.</summary>
 internal static class RingRefusalMessages
 {
+    public const string BehindUndecided =
+        "An earlier change of the ring was not decided in time. Nothing was changed. Check kv status, and try again.";
+
     public static string Of(RingRefusal refusal) => refusal switch
     {
         RingRefusal.ChangeInProgress =>
