@@ -1,14 +1,15 @@
 using System.Diagnostics;
 using System.Reflection.PortableExecutable;
+using System.Text.RegularExpressions;
 using KvStore.Benchmarks.Faults;
 using KvStore.Benchmarks.Requests;
 
 namespace KvStore.Benchmarks.Cost;
 
 /// <summary>Owns three nodes that measure their stages, and sends them loads. Any failed request ends the run.</summary>
-internal sealed class MeteredCluster : IDisposable
+internal sealed partial class MeteredCluster : IDisposable
 {
-    private const int Rounds = 5;
+    private const int Nodes = 3, Rounds = 5;
 
     /// <summary>One loop thread on any machine. A slow machine causes no hedged request, and no additional maintenance.</summary>
     private const string Settings = """
@@ -39,8 +40,8 @@ internal sealed class MeteredCluster : IDisposable
         {
             Settings = plan.IsQuick ? Settings : $"{Settings}\n{NoFlush}", Variables = [("DOTNET_TieredCompilation", "0")],
         };
-        Testbed.RequireFreePorts(3, plan.PortOffset);
-        _cluster = setup.Start(3, directory, plan.PortOffset);
+        Testbed.RequireFreePorts(Nodes, plan.PortOffset);
+        _cluster = setup.Start(Nodes, directory, plan.PortOffset);
     }
 
     public void WriteKeys()
@@ -64,6 +65,7 @@ internal sealed class MeteredCluster : IDisposable
         foreach (var node in _cluster.Nodes) valgrind.Wrap(node);
         Task.WhenAll(_cluster.Nodes.Select(node => _cluster.Restart(node.Number))).GetAwaiter().GetResult();
         UntilServing();
+        UntilShardsAreAllocated();
         foreach (var node in _cluster.Nodes) InstructionCounts.FollowStages(node);
     }
 
@@ -121,10 +123,29 @@ internal sealed class MeteredCluster : IDisposable
             : throw new IOException("The ReadyToRun compiler could not be restored. Check the NuGet sources.");
     }
 
+    [GeneratedRegex("shards: [1-9]")]
+    private static partial Regex RegionWithShards();
+
     private void UntilServing()
     {
         _cluster.UntilConnected().GetAwaiter().GetResult();
         Testbed.WaitUntilServing(_cluster);
+    }
+
+    /// <summary>Nodes serve before Cluster Sharding starts their timers, which costs as much as 25,000 operations.</summary>
+    private void UntilShardsAreAllocated()
+    {
+        var console = $"127.0.0.1:{_cluster.ConsolePort(1)}";
+        var earlier = "";
+        Waiting.Until(IsSteady, "the shards are allocated", everyMilliseconds: 5000).GetAwaiter().GetResult();
+
+        async Task<bool> IsSteady()
+        {
+            var shown = (await Programs.Kv("console", console, "cluster-sharding", "region-stats", "-r", "partition")).Output;
+            var isSteady = shown == earlier && RegionWithShards().Count(shown) == Nodes;
+            earlier = shown;
+            return isSteady;
+        }
     }
 
     private WorkloadRun Connect(Workload load) =>
