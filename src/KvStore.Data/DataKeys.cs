@@ -226,6 +226,13 @@ internal static class DataKeys
     /// <summary>The <see cref="Core.Registers.RegisterFloor"/> that summarizes a partition's removed registers.</summary>
     public static byte[] Floor(PartitionId partition) => InPartition(partition, FloorArea);
 
+    /// <summary>Returns the partition of a key that belongs to one.</summary>
+    public static PartitionId PartitionOf(ReadOnlySpan<byte> key) => new(BinaryPrimitives.ReadUInt16BigEndian(key[1..]));
+
+    /// <summary>Whether a record only describes or belongs to a partition's states: its tree, counts, indexes or pages.</summary>
+    public static bool IsDerivedFromStates(ReadOnlySpan<byte> key) => key is [PartitionSpace, _, _, var area, ..]
+        && area is TreeArea or PageArea or StagingArea or DueArea or NameArea or NameMarkArea or TotalArea or StateCountsArea;
+
     /// <summary>Returns the partition of a register or of a log's state, or null for any other key.</summary>
     public static PartitionId? StrongPartitionOf(ReadOnlySpan<byte> key) =>
         key is [PartitionSpace, < PartitionId.MaxCount >> 8, _, RegisterArea or LogStateArea, ..]

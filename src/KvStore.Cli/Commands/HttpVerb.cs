@@ -14,15 +14,22 @@ internal static class HttpVerb
     /// <param name="symbols">The command's own arguments and options.</param>
     public static Command Create(string name, string description, Func<VerbContext, Task<int>> run, params Symbol[] symbols)
     {
+        var cluster = new ClusterOptions();
+        var command = Declare(name, description, cluster, symbols);
+        command.SetAction((parsed, cancelled) => run(cluster.Open(parsed, cancelled)));
+        return command;
+    }
+
+    /// <summary>Returns a command without an action, for one that does not always need a cluster.</summary>
+    public static Command Declare(string name, string description, ClusterOptions cluster, Symbol[] symbols)
+    {
         var command = new Command(name, description);
         foreach (var symbol in symbols)
         {
             if (symbol is Argument argument) command.Add(argument);
             else if (symbol is Option option) command.Add(option);
         }
-        var cluster = new ClusterOptions();
         cluster.AddTo(command);
-        command.SetAction((parsed, cancelled) => run(cluster.Open(parsed, cancelled)));
         return command;
     }
 

@@ -9,6 +9,7 @@ using KvStore.Cli.Rows;
 using KvStore.Cli.TableFiles;
 using KvStore.Core.Accounts;
 using KvStore.Core.Placement;
+using KvStore.Data.Backups;
 
 namespace KvStore.Cli.Commands;
 
@@ -19,12 +20,17 @@ internal sealed class ImportCommand
     {
         Description = "the input file, - for stdin, or the folder of a DynamoDB export",
     };
+    private readonly ClusterOptions _cluster = new();
     private readonly BulkOptions _bulk = new("detected from the file's contents");
     private readonly ReadingOptions _reading = new();
     private readonly TableDefinitionOptions _definition = new();
     private readonly Option<string?> _into = new("--into")
     {
         Description = "the bucket for all keys (default: the one that a row names, or default), or the table for all items",
+    };
+    private readonly Option<string?> _intoBackup = new("--into-backup")
+    {
+        Description = "add the keys to this folder or s3:// URL with a backup of an empty cluster, from which a new one starts",
     };
     private readonly Option<bool> _keep = new("--keep-existing")
     {
@@ -48,44 +54,38 @@ internal sealed class ImportCommand
 
     private Symbol[] All =>
     [
-        _file, _into, _keep, _skip, _dry, _yes, .. _bulk.All, _latest, _unfinished, _skipSpace, .. _reading.All,
-        .. _definition.All,
+        _file, _into, _intoBackup, _keep, _skip, _dry, _yes, .. _bulk.All, _latest, _unfinished, _skipSpace,
+        .. _reading.All, .. _definition.All,
     ];
 
     public static Command Create()
     {
         var import = new ImportCommand();
-        return HttpVerb.Create(
+        var command = HttpVerb.Declare(
             "import", "Read keys and values from JSON, CSV or a Redis RDB file, or DynamoDB items. They replace existing ones.",
-            import.Run, import.All);
+            import._cluster, import.All);
+        command.SetAction(import.Run);
+        return command;
     }
 
-    /// <summary>Prints the notes on a checked file.</summary>
-    /// <exception cref="CliException">The file has errors.</exception>
-    public static void ReportFindings(ReadDiagnostics diagnostics, string name, bool skipsRefused, string things)
+    private async Task<int> Run(ParseResult parsed, CancellationToken cancelled)
     {
-        foreach (var note in diagnostics.Notes) HttpVerb.Remark(note);
-        if (diagnostics.Mistakes.Count > 0)
-            throw new CliException(
-                ExitCode.Failed,
-                $"{name} is refused; nothing was written. Correct this, and import it again:\n"
-                + $"  {string.Join("\n  ", diagnostics.Mistakes)}" + (diagnostics.IsFull ? "\nThe rest was not checked." : "")
-                + (diagnostics.HasRefusals && !skipsRefused
-                    ? $"\nWith --skip-refused, {things} that cannot be stored are left out and the others are imported." : ""));
-    }
-
-    private async Task<int> Run(VerbContext context)
-    {
-        var parsed = context.Parsed;
+        // A bulk import needs no cluster, and the one that it is for has usually been stopped.
+        var context = parsed.GetValue(_intoBackup) is null ? _cluster.Open(parsed, cancelled) : null;
         var (path, bulk) = (BulkOptions.FileOf(parsed.GetValue(_file)!), _bulk.Read(parsed));
         var (name, reading) = (path == "-" ? "the standard input" : path, _reading.Read(parsed, bulk.Format));
         try
         {
             var (definition, types) = (_definition.Read(parsed), _definition.ReadTypes(parsed));
-            await using var file = Directory.Exists(path) ? null : ImportInput.Open(path, context.Cancelled);
-            if (file is not null && bulk.Tables.Count == 0 && definition is null && types is null
-                && (reading.DescribesColumns || !TableInput.IsTableFile(file)))
-                return await ImportKeys(context, file, name, bulk, reading);
+            await using var file = Directory.Exists(path) ? null : ImportInput.Open(path, cancelled);
+            var namesTables = bulk.Tables.Count > 0 || definition is not null || types is not null;
+            var hasKeys = file is not null && !namesTables && (reading.DescribesColumns || !TableInput.IsTableFile(file));
+            if (context is null)
+            {
+                if (!hasKeys) throw BulkOptions.Wrong("--into-backup takes keys. Import DynamoDB tables into a running cluster.");
+                return await BulkImportOf(parsed, bulk, reading, cancelled).Run(file!, name);
+            }
+            if (hasKeys) return await ImportKeys(context, file!, name, bulk, OptionsOf(parsed, bulk, reading));
             bulk.CheckForTables(isImport: true);
             if (reading.OwnNames.Count > 0 || parsed.GetValue(_latest))
                 throw BulkOptions.Wrong("--latest-sibling and options such as --key-column do not apply to DynamoDB tables.");
@@ -112,11 +112,8 @@ internal sealed class ImportCommand
         }
     }
 
-    private async Task<int> ImportKeys(
-        VerbContext context, FileStream file, string name, BulkOptions.Chosen bulk, InputOptions reading)
-    {
-        var (clock, parsed) = (Stopwatch.StartNew(), context.Parsed);
-        var options = new ImportOptions(reading, bulk.Filter)
+    private ImportOptions OptionsOf(ParseResult parsed, BulkOptions.Chosen bulk, InputOptions reading) =>
+        new(reading, bulk.Filter)
         {
             Into = parsed.GetValue(_into) is { } into ? BulkOptions.BucketOf(into) : null,
             KeepsExisting = parsed.GetValue(_keep),
@@ -124,6 +121,27 @@ internal sealed class ImportCommand
             AllowsUnfinished = parsed.GetValue(_unfinished),
             SkipsRefused = parsed.GetValue(_skip),
         };
+
+    private BulkImportVerb BulkImportOf(
+        ParseResult parsed, BulkOptions.Chosen bulk, InputOptions reading, CancellationToken cancelled)
+    {
+        var options = OptionsOf(parsed, bulk, reading);
+        var destination = parsed.GetValue(_intoBackup);
+        if (!BackupFolder.IsDestination(destination)) throw BulkOptions.Wrong("--into-backup needs a folder or an s3:// URL.");
+        if (options.KeepsExisting || bulk.Unfinished != ResumeMode.Refuse || bulk.Rate is not null)
+            throw BulkOptions.Wrong("--keep-existing, --resume, --restart and --rate do not apply to --into-backup.");
+        return new BulkImportVerb(destination!, options, cancelled)
+        {
+            WantsJson = _cluster.WantsJson(parsed),
+            IsDryRun = parsed.GetValue(_dry),
+            SkipsSpaceCheck = parsed.GetValue(_skipSpace),
+        };
+    }
+
+    private async Task<int> ImportKeys(
+        VerbContext context, FileStream file, string name, BulkOptions.Chosen bulk, ImportOptions options)
+    {
+        var (clock, parsed) = (Stopwatch.StartNew(), context.Parsed);
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
         Import? import = null;
         ImportPlan plan;
@@ -133,7 +151,7 @@ internal sealed class ImportCommand
             RequiredVersion.Check(ring.Level);
             var account = await OwnAccount.ForData(context);
             plan = new ImportPlan(file, options, ImportTarget.Of(ring, client.MaxValueBytes) with { Account = account });
-            Check(plan, name, options.SkipsRefused, context.Cancelled);
+            ImportOutput.Check(plan, name, options.SkipsRefused, context.Cancelled);
             if (!parsed.GetValue(_skipSpace)) await new CapacityCheck(context).Run(plan.Loads());
             if (!parsed.GetValue(_dry))
             {
@@ -158,7 +176,7 @@ internal sealed class ImportCommand
                 $"the import is not finished. {reason} It has written {ProgressLine.Count(import.Place.Keys, "key")}, "
                 + "and possibly more. Run the same command with --resume to continue.");
         }
-        Report(context, plan, import?.Place, Math.Round(clock.Elapsed.TotalSeconds, 1));
+        ImportOutput.Print(context.WantsJson, plan, import?.Place, clock.Elapsed);
         return ExitCode.Done;
     }
 
@@ -171,17 +189,6 @@ internal sealed class ImportCommand
         if (atRisk == 0) return;
         HttpVerb.Remark($"This overwrites up to {ProgressLine.Count(atRisk, "existing key")}. --keep-existing keeps them.");
         await Confirmation.Require(context.Cancelled);
-    }
-
-    private static void Check(ImportPlan plan, string name, bool skipsRefused, CancellationToken cancelled)
-    {
-        ReadDiagnostics diagnostics;
-        using (var progress = new ProgressLine())
-            diagnostics = plan.Check(progress, key => HttpVerb.Remark($"skipping {key}"), cancelled);
-        ReportFindings(diagnostics, name, skipsRefused, "keys");
-        if (plan is { Keys: 0, Filtered: > 0 })
-            throw new CliException(
-                ExitCode.Failed, $"--bucket and --match leave out all keys of {name}; nothing was written. Check these options.");
     }
 
     private static void CheckNotEmptied(ImportPlan plan, Ring before, Ring after)
@@ -200,40 +207,5 @@ internal sealed class ImportCommand
         var buckets = plan.Buckets.Select(bucket => $"{bucket} {ring.Buckets.Find(bucket)!.CreatedAt}");
         return WorkFolder.OfImport(
             new { content = SHA256.HashData(file), options, cluster = $"{ring.Cluster}", buckets, plan.Refused });
-    }
-
-    /// <summary>Prints the result. <c>end</c> is null for a dry run.</summary>
-    private static void Report(VerbContext context, ImportPlan plan, ImportPosition? end, double seconds)
-    {
-        if (context.WantsJson)
-        {
-            Json.Write(new
-            {
-                schema = 1,
-                outcome = end is null ? "checked" : "done",
-                keys = end?.Keys ?? plan.Keys,
-                values = end?.Rows,
-                buckets = plan.Buckets.Count,
-                expired = end?.Expired,
-                kept = end?.Kept,
-                repeated = plan.Repeated,
-                filtered = plan.Filtered,
-                refused = plan.Refused,
-                seconds,
-            });
-            return;
-        }
-        var buckets = ProgressLine.Count(plan.Buckets.Count, "bucket");
-        Console.WriteLine(end is null
-            ? $"checked: {ProgressLine.Count(plan.Keys, "key")} for {buckets}; nothing was written"
-            : $"imported: {ProgressLine.Count(end.Keys, "key")} with {ProgressLine.Count(end.Rows, "value")} into "
-                + $"{buckets} in {seconds:0.0} s");
-        (long? Count, string Why)[] left =
-        [
-            (end?.Expired, "expired"), (end?.Kept, "there already"), (plan.Repeated, "again in a later row"),
-            (plan.Filtered, "by --bucket or --match"), (plan.Refused, "refused"),
-        ];
-        foreach (var (count, why) in left)
-            if (count > 0) Console.WriteLine($"left out: {ProgressLine.Count(count.Value, "key")}, {why}");
     }
 }

@@ -68,7 +68,7 @@ internal sealed class TableImportVerb(
         Rows.ReadDiagnostics diagnostics;
         using (var progress = new ProgressLine())
             diagnostics = await plan.Check(progress, item => HttpVerb.Remark($"skipping {item}"), context.Cancelled);
-        ImportCommand.ReportFindings(diagnostics, name, options.SkipsRefused, "items");
+        ImportOutput.PrintFindings(diagnostics, name, options.SkipsRefused, "items");
         // An empty batch checks the account's rights before anything is written.
         foreach (var table in plan.Tables.Where(table => table.Definition is null)) await cluster.Write(table, [], false);
         var tables = existing.Union(plan.Tables.Select(table => table.Name)).Count();

@@ -125,6 +125,14 @@ internal sealed class BackupWriter : IDisposable
         : throw new BackupException(
             "A node has named a file that this release does not know. No backup was made. Use the nodes' release.");
 
+    /// <summary>Stores a file that was created in memory instead of by a node.</summary>
+    public BackupFile Store(BackupFile file, byte[] bytes)
+    {
+        var placed = Place(file);
+        _objects.Put(placed.ObjectName, bytes);
+        return placed;
+    }
+
     /// <summary>Writes the manifest. The backup is complete and durable when this returns.</summary>
     public void Commit(BackupManifest manifest)
     {

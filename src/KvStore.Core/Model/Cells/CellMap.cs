@@ -82,6 +82,9 @@ internal sealed class CellMap
     public CellMap On(IPageStore store, BucketKey key) =>
         IsLarge ? new CellMap(_roots, Bytes, LatestExpiry, Layout, new PageReader(store, key)) : this;
 
+    /// <summary>Returns the digest of a large map for another node that stores the same pages.</summary>
+    public CellMap HeldBy(NodeId holder) => new(_roots, Bytes, LatestExpiry, Layout! with { Holder = holder });
+
     /// <summary>Returns the map with this cell under the name; null removes the cell.</summary>
     public CellMap Set(ObjectType type, ReadOnlySpan<byte> name, Cell? cell) => Replace(type, Find(type, name), cell);
 

@@ -1,0 +1,76 @@
+using KvStore.Cli.Exports;
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
+using KvStore.Core.Cells;
+using KvStore.Core.Identity;
+using KvStore.Core.Objects;
+using KvStore.Core.Replication;
+
+namespace KvStore.Cli.BulkImports;
+
+/// <summary>
+/// Turns the entries of a file into the states that a replica would store if it had written them. Not thread-safe.
+/// <para>Invariant: all dots belong to <paramref name="writer"/>, and none is used twice.</para>
+/// </summary>
+/// <param name="writer">An incarnation of no node.</param>
+/// <param name="now">The time of all writes, in Unix milliseconds.</param>
+internal sealed class ImportedStates(Incarnation writer, long now) : IDisposable
+{
+    private static readonly int SmallObjectBytes = new ReplicaOptions().SmallObjectBytes;
+
+    private readonly HybridTimestamp _timestamp = HybridTimestamp.AtMilliseconds(now);
+    private readonly ImportedPages _pages = new(writer.Node);
+    private SiblingSet _object = SiblingSet.Empty;
+    private ulong _counter;
+
+    /// <summary>Covers every dot so far.</summary>
+    public VersionVector Written => _counter == 0 ? VersionVector.Empty : VersionVector.Of(new Dot(writer, _counter));
+
+    /// <summary>The pages of the last state, if that is a large object.</summary>
+    public IEnumerable<(long Page, byte[] Bytes)> Pages => _pages.All;
+
+    /// <summary>Returns the state of the entry's key, which is complete if this is its last entry.</summary>
+    public SiblingSet Add(BucketDefinition bucket, ImportEntry entry) =>
+        entry.Rows[0].Type == ObjectType.Bytes ? StringsOf(bucket, entry) : AddMembers(bucket, entry);
+
+    public void Dispose() => _pages.Dispose();
+
+    private Dot NextDot() => new(writer, ++_counter);
+
+    private SiblingSet StringsOf(BucketDefinition bucket, ImportEntry entry)
+    {
+        var state = SiblingSet.Empty;
+        var timestamp = _timestamp;
+        foreach (var row in entry.Rows)
+        {
+            var version = Sibling.OfValue(NextDot(), row.Value).With(default, timestamp, bucket.ExpiryOf(row.ExpiresAt, now));
+            state = ObjectWrites.Replace(state, VersionVector.Empty, version);
+
+            // Redis clients read the latest sibling, which is the last in the file.
+            timestamp = timestamp.After(timestamp);
+        }
+        return state;
+    }
+
+    private SiblingSet AddMembers(BucketDefinition bucket, ImportEntry entry)
+    {
+        var members = entry.ToMembers();
+        if (entry.IsFirst)
+        {
+            _object = SiblingSet.Empty;
+            _pages.Clear();
+        }
+        else
+        {
+            members = members.From(0).Aggregate(Members.Of(members.Type, _object.Cells), (all, member) => all.With(member));
+        }
+
+        var expiresAt = bucket.ExpiryOf(entry.Rows[0].ExpiresAt, now);
+        var written = ObjectWrites.Write(_object, members, expiresAt, new CellWrite(NextDot(), _timestamp));
+        var changes = new PageBatch();
+        var cells = changes.ToStoredForm(_object.Cells, written.Cells, SmallObjectBytes, _pages.Holder);
+        _pages.Apply(changes);
+        _object = written.With(cells.On(_pages, new BucketKey(bucket.Name, entry.Rows[0].Key)));
+        return _object;
+    }
+}

@@ -1,0 +1,73 @@
+using KvStore.Cli.Exports;
+using KvStore.Cli.Output;
+using KvStore.Cli.Rows;
+
+namespace KvStore.Cli.Commands;
+
+/// <summary>Tells the user of kv import what the check of a file has found, and what was imported.</summary>
+internal static class ImportOutput
+{
+    /// <summary>Checks a file of keys.</summary>
+    /// <exception cref="CliException">The file has errors.</exception>
+    public static void Check(ImportPlan plan, string name, bool skipsRefused, CancellationToken cancelled)
+    {
+        ReadDiagnostics diagnostics;
+        using (var progress = new ProgressLine())
+            diagnostics = plan.Check(progress, key => HttpVerb.Remark($"skipping {key}"), cancelled);
+        PrintFindings(diagnostics, name, skipsRefused, "keys");
+        if (plan is { Keys: 0, Filtered: > 0 })
+            throw new CliException(
+                ExitCode.Failed, $"--bucket and --match leave out all keys of {name}; nothing was written. Check these options.");
+    }
+
+    /// <summary>Prints the notes on a checked file.</summary>
+    /// <exception cref="CliException">The file has errors.</exception>
+    public static void PrintFindings(ReadDiagnostics diagnostics, string name, bool skipsRefused, string things)
+    {
+        foreach (var note in diagnostics.Notes) HttpVerb.Remark(note);
+        if (diagnostics.Mistakes.Count > 0)
+            throw new CliException(
+                ExitCode.Failed,
+                $"{name} is refused; nothing was written. Correct this, and import it again:\n"
+                + $"  {string.Join("\n  ", diagnostics.Mistakes)}" + (diagnostics.IsFull ? "\nThe rest was not checked." : "")
+                + (diagnostics.HasRefusals && !skipsRefused
+                    ? $"\nWith --skip-refused, {things} that cannot be stored are left out and the others are imported." : ""));
+    }
+
+    /// <summary>Prints the result. <c>end</c> is null for a dry run, and only a bulk import has a <c>backup</c>.</summary>
+    public static void Print(bool wantsJson, ImportPlan plan, ImportPosition? end, TimeSpan took, string? backup = null)
+    {
+        var seconds = Math.Round(took.TotalSeconds, 1);
+        if (wantsJson)
+        {
+            Json.Write(new
+            {
+                schema = 1,
+                outcome = end is null ? "checked" : "done",
+                keys = end?.Keys ?? plan.Keys,
+                values = end?.Rows,
+                buckets = plan.Buckets.Count,
+                expired = end?.Expired,
+                kept = end?.Kept,
+                repeated = plan.Repeated,
+                filtered = plan.Filtered,
+                refused = plan.Refused,
+                seconds,
+                backup,
+            });
+            return;
+        }
+        var buckets = ProgressLine.Count(plan.Buckets.Count, "bucket");
+        Console.WriteLine(end is null
+            ? $"checked: {ProgressLine.Count(plan.Keys, "key")} for {buckets}; nothing was written"
+            : $"imported: {ProgressLine.Count(end.Keys, "key")} with {ProgressLine.Count(end.Rows, "value")} into "
+                + $"{buckets} in {seconds:0.0} s");
+        (long? Count, string Why)[] left =
+        [
+            (end?.Expired, "expired"), (end?.Kept, "there already"), (plan.Repeated, "again in a later row"),
+            (plan.Filtered, "by --bucket or --match"), (plan.Refused, "refused"),
+        ];
+        foreach (var (count, why) in left)
+            if (count > 0) Console.WriteLine($"left out: {ProgressLine.Count(count.Value, "key")}, {why}");
+    }
+}
