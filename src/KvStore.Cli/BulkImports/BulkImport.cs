@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using KvStore.Cli.Exports;
 using KvStore.Cli.Output;
 using KvStore.Cli.Restoring;
-using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -22,8 +21,8 @@ internal sealed class BulkImport(ImportPlan plan, PhysicalSurvey survey, IReadOn
 
     public ImportPosition Place { get; private set; } = ImportPosition.Beginning();
 
-    /// <summary>Whether the keys may exceed the size limit of a bucket that refuses writes when it is full.</summary>
-    public bool IgnoresSizeLimits { get; init; }
+    /// <summary>Whether the backup may exist, even if <see cref="Run"/> fails.</summary>
+    public bool HasBegunCommit { get; private set; }
 
     private Ring Ring => survey.Saved;
 
@@ -48,21 +47,13 @@ internal sealed class BulkImport(ImportPlan plan, PhysicalSurvey survey, IReadOn
         using var states = new ImportedStates(Incarnation.Of(importer, start: 1, serial: 1), Place.Began);
         using var records = new ImportedRecords(Ring, Place.Began);
         Collect(states, records, progress, cancelled);
-        var counts = plan.Buckets.Select(bucket => CountOf(Ring.Buckets.Find(bucket)!, records)).ToList();
-        var backup = new ImportedBackup(writer, copies, cancelled);
-        List<NodeCopy> filled;
-        try
-        {
-            await WritePartitions(records, backup, progress, cancelled);
-            filled = [.. copies.Select(copy => backup.Complete(copy, records, states.Written)).OrderBy(copy => copy.Node)];
-        }
-        catch
-        {
-            // This removes no backup, only the files that none refers to.
-            writer.Prune(keep: int.MaxValue);
-            throw;
-        }
 
+        // This removes no backup, only the files that an interrupted import has left.
+        writer.Prune(keep: int.MaxValue);
+        var backup = new ImportedBackup(writer, copies, cancelled);
+        await WritePartitions(records, backup, progress, cancelled);
+        var filled = copies.Select(copy => backup.Complete(copy, records, states.Written)).OrderBy(copy => copy.Node).ToList();
+        var counts = plan.Buckets.Select(bucket => CountOf(bucket, records));
         var empty = survey.Cut.Plan.Manifest;
         var now = DateTimeOffset.UtcNow;
         var manifest = empty with
@@ -70,6 +61,7 @@ internal sealed class BulkImport(ImportPlan plan, PhysicalSurvey survey, IReadOn
             Name = writer.NextName(now), BegunAt = now, Ring = Ring, Copies = filled,
             Counts = [.. counts.UnionBy(empty.Counts, count => count.Bucket).OrderBy(count => count.Bucket)],
         };
+        HasBegunCommit = true;
         writer.Commit(manifest);
         return manifest.Name;
     }
@@ -99,15 +91,10 @@ internal sealed class BulkImport(ImportPlan plan, PhysicalSurvey survey, IReadOn
         Place = Place with { Keys = keys, Rows = values, Expired = expired };
     }
 
-    private BucketCount CountOf(BucketDefinition bucket, ImportedRecords records)
+    private static BucketCount CountOf(BucketName bucket, ImportedRecords records)
     {
-        var total = records.TotalOf(bucket.Name);
-        var isOverLimit = bucket.MaxBytes > 0 && !bucket.Evicts && total.Bytes > bucket.MaxBytes;
-        if (isOverLimit && !IgnoresSizeLimits)
-            throw new TransferAbortedException(
-                $"Its keys have {total.Bytes:N0} bytes, and bucket '{bucket.Name}' has a limit of {bucket.MaxBytes:N0}. "
-                + "Raise the limit and take another backup, or add --skip-space-check.");
-        return new BucketCount(bucket.Name, total.Keys, total.Bytes);
+        var total = records.TotalOf(bucket);
+        return new BucketCount(bucket, total.Keys, total.Bytes);
     }
 
     private static Task WritePartitions(

@@ -57,7 +57,8 @@ internal sealed class EmptyCopy
 
     public static BackupException Unsuitable(string why) => new(
         $"A bulk import cannot begin with this backup, because {why}. Nothing was changed. "
-        + "Back up a new cluster into a new folder while all its nodes are up, or import into a running cluster.");
+        + "The folder's newest backup must be of an empty cluster with all its nodes up, so a folder can be filled only once. "
+        + "Take such a backup, or import into a running cluster.");
 
     /// <summary>Returns its records, as they are once the node has all imported keys of its partitions.</summary>
     /// <param name="imported">Covers the dots of those keys.</param>
@@ -91,7 +92,7 @@ internal sealed class EmptyCopy
         using var all = store.NewIterator(new IterateOptions { FillCache = false });
         for (all.SeekToFirst(); all.Valid; all.Next())
         {
-            // A key of the file could not replace it, and the counts and indexes would lack it.
+            // An existing key could collide with an imported one, and the counts and indexes would lack it.
             if (DataKeys.TryReadState(all.Key, out _, out var name))
                 throw Unsuitable($"bucket '{name.Bucket}' has keys, or deleted keys that are not yet removed");
             var isReplaced = DataKeys.IsDerivedFromStates(all.Key) || rewritten.Contains(Convert.ToHexString(all.Key));

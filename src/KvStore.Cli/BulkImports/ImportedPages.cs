@@ -7,7 +7,7 @@ using KvStore.Data;
 namespace KvStore.Cli.BulkImports;
 
 /// <summary>Keeps the pages of the large object that is being imported in a temporary file. Not thread-safe.</summary>
-/// <param name="holder">Stands for the primaries in the object's digest.</param>
+/// <param name="holder">A placeholder in the object's state, which each primary's id replaces later.</param>
 internal sealed class ImportedPages(NodeId holder) : IPageStore, IDisposable
 {
     private readonly FileStream _file = TemporaryFile.OpenStream();

@@ -16,7 +16,7 @@ namespace KvStore.Cli.BulkImports;
 /// </summary>
 internal sealed class ImportedRecords(Ring ring, long now) : IDisposable
 {
-    /// <summary>The memory for sorting one slice. It exceeds the largest key.</summary>
+    /// <summary>The memory for sorting one slice. It exceeds the largest record.</summary>
     public const int SortBytes = 64 << 20;
 
     /// <summary>Each slice has an open file.</summary>

@@ -44,19 +44,42 @@ internal sealed class BulkImportVerb(string destination, ImportOptions options, 
         var plan = new ImportPlan(file, options, ImportTarget.Of(survey.Saved, RestoreBatch.MaxValueBytes));
         ImportOutput.Check(plan, name, options.SkipsRefused, cancelled);
         RefuseStrongBuckets(plan, survey);
-        if (!SkipsSpaceCheck) RequireTemporarySpace(plan);
+        if (!SkipsSpaceCheck)
+        {
+            CheckSizeLimits(plan);
+            RequireTemporarySpace(plan);
+        }
         if (writer is null)
         {
             ImportOutput.Print(WantsJson, plan, end: null, clock.Elapsed);
             return;
         }
 
-        var import = new BulkImport(plan, survey, copies, writer) { IgnoresSizeLimits = SkipsSpaceCheck };
-        var backup = await import.Run(cancelled);
+        var import = new BulkImport(plan, survey, copies, writer);
+        var backup = await Write(import, name);
         ImportOutput.Print(WantsJson, plan, import.Place, clock.Elapsed, backup);
         HttpVerb.Remark(
             $"backup {backup} has the keys. Start a new cluster from it: {Installation.Kv} up --restore {destination}, "
             + $"or {Installation.Kv} restore {destination} --write-plan FILE");
+    }
+
+    private async Task<string> Write(BulkImport import, string name)
+    {
+        try
+        {
+            return await import.Run(cancelled);
+        }
+        catch (Exception problem) when (TransferAbortedException.ReasonOf(problem) is { } reason)
+        {
+            throw import.HasBegunCommit
+                ? new CliException(
+                    ExitCode.Unknown,
+                    $"the new backup may or may not exist. {reason} See {Installation.Kv} backup {destination} --list")
+                : new CliException(
+                    ExitCode.Failed,
+                    $"{name} was not imported. {reason} No backup was added. Run the command again, which also deletes the "
+                    + "files that this run has left in the folder.");
+        }
     }
 
     /// <summary>Their keys are rows of a log, whose members must agree on its position.</summary>
@@ -70,13 +93,33 @@ internal sealed class BulkImportVerb(string destination, ImportOptions options, 
             + $"--bucket, and import this one with --bucket {strong[0]} once the new cluster runs.");
     }
 
+    private static void CheckSizeLimits(ImportPlan plan)
+    {
+        foreach (var load in plan.Loads())
+        {
+            if (load.Bucket is not { MaxBytes: > 0 } bucket) continue;
+
+            // The volume includes repeated and expired keys, so it only tells whether the file must be read again.
+            var bytes = load.Volume.Bytes <= bucket.MaxBytes ? 0 : load.ReadKeys!().Sum(key => key.Bytes);
+            if (bytes <= bucket.MaxBytes) continue;
+            var excess =
+                $"bucket '{bucket.Name}' would hold {ByteSize.Text(bytes)}, and its limit is {ByteSize.Text(bucket.MaxBytes)}";
+            if (!bucket.Evicts)
+                throw new CliException(
+                    ExitCode.Failed,
+                    $"{excess}; nothing was written. Raise the limit and take another backup, or add --skip-space-check.");
+            HttpVerb.Remark($"warning: {excess}. It will evict keys.");
+        }
+    }
+
     private static void RequireTemporarySpace(ImportPlan plan)
     {
+        var needed = Math.Max(plan.Bytes, plan.Loads().Sum(load => load.Volume.Bytes));
         var free = new DriveInfo(Path.GetTempPath()).AvailableFreeSpace;
-        if (free >= plan.Bytes) return;
+        if (free >= needed) return;
         throw new CliException(
             ExitCode.Failed,
-            $"sorting the keys needs at least {ByteSize.Text(plan.Bytes)} in {Path.GetTempPath()}, which has "
-            + $"{ByteSize.Text(free)} free; nothing was written. Set TMPDIR to a larger disk.");
+            $"sorting the keys needs at least {ByteSize.Text(needed)} in {Path.GetTempPath()}, which has "
+            + $"{ByteSize.Text(free)} free; nothing was written. Set TMPDIR to a larger disk, or add --skip-space-check.");
     }
 }

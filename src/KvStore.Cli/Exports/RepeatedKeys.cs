@@ -34,7 +34,9 @@ internal sealed class RepeatedKeys(int inMemory = 8_000_000) : IDisposable
     public BitArray Find(CancellationToken cancelled)
     {
         var (repeated, shares, bytes) = (new BitArray(Count), Count / inMemory + 1, new byte[HashBytes]);
-        var latest = new Dictionary<(ulong, ulong), int>(Count / shares);
+
+        // Half of the shares are above the mean. Without room for them, the table would double.
+        var latest = new Dictionary<(ulong, ulong), int>((int)(1.02 * Count / shares));
         for (var share = 0; share < shares; share++)
         {
             latest.Clear();

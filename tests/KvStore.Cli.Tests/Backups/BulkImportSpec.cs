@@ -80,17 +80,32 @@ public sealed class BulkImportSpec : IAsyncLifetime
     {
         await _node.Kv("bucket create locks --policy strong");
         await _node.Kv("bucket change own --max-bytes 10");
+        await _node.Kv("bucket change other --max-bytes 10 --when-full evict");
         await _node.Kv($"backup {Folder}");
-        var before = Directory.GetFiles(Folder, "*", SearchOption.AllDirectories).Order();
+        var before = Directory.GetFiles(Folder, "*", SearchOption.AllDirectories).Order().ToList();
         var import = $"import {Write("""{"key":"k","value":"more than ten bytes"}""")} --into-backup {Folder}";
 
         await _node.Refuses($"{import} --into locks", "cannot fill the strong bucket 'locks'");
-        await _node.Refuses($"{import} --into own", "has a limit of 10");
+        await _node.Refuses($"{import} --into own --dry-run", "its limit is 10");
         await _node.Refuses($"{import} --into missing", "There is no bucket 'missing'");
         await _node.Kv($"{import} --keep-existing", ExitCode.Usage);
-        await _node.Says($"{import} --dry-run", "nothing was written");
+        await _node.Says($"{import} --into other --dry-run", "It will evict keys");
 
         Assert.Equal(before, Directory.GetFiles(Folder, "*", SearchOption.AllDirectories).Order());
+    }
+
+    [Fact]
+    public async Task The_files_of_an_interrupted_import_are_deleted_by_the_next()
+    {
+        await _node.Kv($"backup {Folder}");
+        var node = BackupFolder.Open(Folder).Read().Copies[0].Node;
+        var left = Path.Combine(Folder, "files", $"{node}-{Checksum.Of("table"u8)}");
+        await File.WriteAllTextAsync(left, "table");
+
+        await _node.Kv($"import {Write(Small)} --into-backup {Folder}");
+
+        Assert.False(File.Exists(left));
+        Assert.Equal(2, BackupFolder.Open(Folder).Names().Count);
     }
 
     [Fact]

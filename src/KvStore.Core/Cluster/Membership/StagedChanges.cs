@@ -132,8 +132,8 @@ internal sealed class StagedChanges(Func<NodeId, bool>? isReachable = null)
         if (!hasSameResult)
             return null;
 
-        // A strong bucket is created meanwhile. The operator would accept a risk to it that the plan has not mentioned. During a
-        // change, each step can alter the warnings, and no plan would last until its commit.
+        // If, for example, a strong bucket is created meanwhile, the operator would accept a risk that the plan did not mention.
+        // During a change, each step can alter the warnings, so no plan would last until its commit.
         var hasNewWarning = !shown.Base.IsChanging && plan.Warnings.Except(shown.Warnings).Any();
         return hasNewWarning ? null : plan;
     }

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace KvStore.Core.Placement;
 
 /// <summary>
-/// The effect of a set of staged changes. It is shown to the operator, and then committed unchanged or not at all.
+/// The effect of a set of staged changes. It is shown to the operator, and then committed with that result or not at all.
 /// </summary>
 /// <param name="Base">The ring that the plan is based on. A commit is refused if the plan no longer applies to the current
 /// ring.</param>

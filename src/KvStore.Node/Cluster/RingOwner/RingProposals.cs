@@ -116,7 +116,7 @@ internal sealed class RingProposals(
         while (_waitingFlushes.TryDequeue(out var flush)) flush.Requester.Tell(refusal);
     }
 
-    /// <summary>A flush that has paused its bucket's writes is bound to the ring of that pause, and does not count.</summary>
+    /// <summary>Excludes a flush that has paused writes to change a policy. It is valid only in the next epoch.</summary>
     private static bool IsFlush(object command) =>
         command is RingCommands.ChangeBucket { Change: BucketChange.Empty, PausedAt: null };
 
