@@ -35,6 +35,7 @@ using KvStore.Node.Accounts;
 using KvStore.Node.Announcements;
 using KvStore.Node.Clients;
 using KvStore.Node.Overload;
+using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -126,6 +127,8 @@ public sealed class LimitsDocumentSpec
         ("replicas of a key (N)", Number(Ring.MaxReplicas), Error),
         ("partitions", $"{Number(PartitionId.MaxCount)}, at least {Number(Ring.MinPartitions)}", "the node does not start"),
         ("buckets", Number(BucketCatalogue.MaxBuckets), "an error. Drop one first"),
+        ("`FLUSHDB`s that wait at one node for another change of the ring", Number(RingProposals.MaxWaitingFlushes),
+            "further ones are refused, and change nothing"),
         ("bucket name", $"{Number(BucketName.MaxLength)} characters", Error),
         ("requests that a node's ports have in flight",
             $"{AdmissionLimit.WhileLagging} to {Number(Default("links.requests-per-peer") / 2)}, by the measured delay",

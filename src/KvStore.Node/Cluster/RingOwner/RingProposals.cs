@@ -26,10 +26,11 @@ internal sealed class RingProposals(
     RingLog rings, Action<Action<List<RingLogEffect>>> run, MemberView members, EpochConfirmations confirmations,
     Action onAutomaticFailed, IActorRef self, ITimerScheduler timers, TimeSpan timeout)
 {
+    /// <summary>The number of flushes that can wait for another change of the ring.</summary>
+    public const int MaxWaitingFlushes = 64;
+
     /// <summary>How often in a row a command is run again because another change took its epoch.</summary>
     private const int MaxRepeats = 5;
-
-    private const int MaxWaitingFlushes = 64;
 
     private readonly Queue<(object Command, IActorRef Requester)> _waitingFlushes = [];
     private OperatorRequest? _operator;
