@@ -24,6 +24,9 @@ internal static class DataKeys
     /// <summary>The areas of <see cref="LogKeys"/>.</summary>
     public const byte LogStateArea = 0x20, LogBatchArea = 0x21, RowArea = 0x22;
 
+    /// <summary>The areas of <see cref="SavedTree"/> and <see cref="LeafIndex"/>.</summary>
+    public const byte TreeMarkArea = 0x05, TreeChangeArea = 0x06, LeafArea = 0x1A;
+
     private const byte NodeSpace = 0x00;
     private const byte PartitionSpace = 0x01;
     private const byte PeerArea = 0x04;
@@ -46,6 +49,7 @@ internal static class DataKeys
     private const byte TotalArea = 0x1B;
     private const byte StateCountsArea = 0x1C;
     private const byte RegisterCountsArea = 0x1D;
+    private const byte DueMarkArea = 0x1E;
     private const int PartitionHeader = 4;
     private const int HintHeader = 2 + NodeId.Size + sizeof(ushort);
 
@@ -162,7 +166,7 @@ internal static class DataKeys
     /// <summary>The file name of a table that is being added to the partition, bypassing the commit log.</summary>
     public static byte[] IngestionNotice(PartitionId partition) => InPartition(partition, IngestionArea);
 
-    /// <summary>A replica's hash tree. It is valid only if the clean-stop marker was present.</summary>
+    /// <summary>A replica's hash tree. It is valid after a clean stop, or as part of a <see cref="SavedTree"/>.</summary>
     public static byte[] Tree(PartitionId partition) => InPartition(partition, TreeArea);
 
     /// <summary>The <see cref="LostRange"/> of a replica that has not been compared since a block was dropped.</summary>
@@ -231,7 +235,12 @@ internal static class DataKeys
 
     /// <summary>Whether a record only describes or belongs to a partition's states: its tree, counts, indexes or pages.</summary>
     public static bool IsDerivedFromStates(ReadOnlySpan<byte> key) => key is [PartitionSpace, _, _, var area, ..]
-        && area is TreeArea or PageArea or StagingArea or DueArea or NameArea or NameMarkArea or TotalArea or StateCountsArea;
+        && area is TreeArea or TreeMarkArea or TreeChangeArea or PageArea or StagingArea or DueArea or DueMarkArea or NameArea
+            or NameMarkArea or LeafArea or TotalArea or StateCountsArea;
+
+    /// <summary>Whether a record is an entry of the due, name or leaf index, or a change of a saved tree.</summary>
+    public static bool IsIndexEntry(ReadOnlySpan<byte> key) =>
+        key is [PartitionSpace, _, _, DueArea or NameArea or LeafArea or TreeChangeArea, ..];
 
     /// <summary>Returns the partition of a register or of a log's state, or null for any other key.</summary>
     public static PartitionId? StrongPartitionOf(ReadOnlySpan<byte> key) =>
@@ -295,6 +304,9 @@ internal static class DataKeys
     /// <summary>The due index of one partition: by bucket, so that a bucket's entries are one range, then by due time.</summary>
     public static byte[] DueIndex(PartitionId partition) => InPartition(partition, DueArea);
 
+    /// <summary>Present if the partition's due index has an entry for every key that needs one. Its value is empty.</summary>
+    public static byte[] DueIndexMark(PartitionId partition) => InPartition(partition, DueMarkArea);
+
     /// <summary>An entry of the due index. Its value is empty.</summary>
     public static byte[] Due(PartitionId partition, DueKey entry) =>
         Entry(partition, DueArea, entry.Key.Bucket, (ulong)entry.Second, entry.Key.Key.Span);
@@ -322,7 +334,7 @@ internal static class DataKeys
     /// <summary>The prefix of a partition's name index.</summary>
     public static byte[] Names(PartitionId partition) => InPartition(partition, NameArea);
 
-    /// <summary>An entry of the name index, which orders a bucket's keys by token. Its value is empty.</summary>
+    /// <summary>An entry of the name index, which orders a bucket's keys by token: a <see cref="NameEntry"/>.</summary>
     public static byte[] Name(PartitionId partition, BucketKey name, Token token) =>
         Entry(partition, NameArea, name.Bucket, token.Value, name.Key.Span);
 
@@ -342,10 +354,14 @@ internal static class DataKeys
     public static IEnumerable<(byte[] Begin, byte[] End)> NamesOfOthers(
         PartitionId partition, IReadOnlyList<BucketName> buckets) => OfOthers(partition, NameArea, buckets);
 
-    /// <summary>The name indexes of all partitions. They are only read in ranges, so they need no Bloom filter.</summary>
-    public static KeyPattern AllNames { get; } = new(Mask: 0xFF0000FF, Value: (PartitionSpace << 24) | NameArea);
+    /// <summary>
+    /// The name and leaf indexes of all partitions, whose areas differ in one bit. They are only read in ranges, so they need no
+    /// Bloom filter.
+    /// </summary>
+    public static KeyPattern AllNames { get; } =
+        new(Mask: 0xFF0000FF ^ NameArea ^ LeafArea, Value: (PartitionSpace << 24) | NameArea);
 
-    /// <summary>Present if the partition's name index is complete. Its value is empty.</summary>
+    /// <summary>Present if the partition's name index is complete. See <see cref="NameEntry.IndexMark"/>.</summary>
     public static byte[] NameIndexMark(PartitionId partition) => InPartition(partition, NameMarkArea);
 
     /// <summary>The states of one bucket in a partition, in the order of their keys.</summary>
@@ -382,7 +398,7 @@ internal static class DataKeys
             && TryReadName(key[PartitionHeader..], out name);
     }
 
-    private static IEnumerable<(byte[] Begin, byte[] End)> OfOthers(
+    internal static IEnumerable<(byte[] Begin, byte[] End)> OfOthers(
         PartitionId partition, byte area, IReadOnlyList<BucketName> buckets)
     {
         var begin = InPartition(partition, area);
@@ -395,7 +411,7 @@ internal static class DataKeys
     }
 
     /// <summary>Returns the key of an index entry, which sorts by bucket, then by a number, then by key.</summary>
-    private static byte[] Entry(PartitionId partition, byte area, BucketName bucket, ulong order, ReadOnlySpan<byte> name)
+    internal static byte[] Entry(PartitionId partition, byte area, BucketName bucket, ulong order, ReadOnlySpan<byte> name)
     {
         var key = new byte[PartitionHeader + bucket.Value.Length + 1 + sizeof(ulong) + name.Length];
         (key[0], key[3]) = (PartitionSpace, area);
@@ -406,7 +422,7 @@ internal static class DataKeys
         return key;
     }
 
-    private static bool TryReadEntry(byte area, ReadOnlySpan<byte> key, out BucketKey name, out ulong order)
+    internal static bool TryReadEntry(byte area, ReadOnlySpan<byte> key, out BucketKey name, out ulong order)
     {
         (name, order) = (default, 0);
         if (key.Length <= PartitionHeader || key[0] != PartitionSpace || key[3] != area)
@@ -447,7 +463,7 @@ internal static class DataKeys
     /// <summary>
     /// Returns the start of a bucket's keys (for 0, the name's terminator) or the first position after them (for 1).
     /// </summary>
-    private static byte[] BucketStart(PartitionId partition, byte area, BucketName bucket, byte end)
+    internal static byte[] BucketStart(PartitionId partition, byte area, BucketName bucket, byte end)
     {
         var start = InPartition(partition, area);
         byte[] key = [.. start, .. Encoding.ASCII.GetBytes(bucket.Value), end];

@@ -8,12 +8,19 @@ namespace KvStore.Data;
 /// <summary>Finds the records of a replica that depend on dropped ones. The replica must have no write in flight.</summary>
 internal static class LossCleanup
 {
-    /// <summary>Deletes the hash tree, the counts and the mark of the name index, so that they are built again.</summary>
+    /// <summary>
+    /// Deletes the hash tree, the counts, the name and leaf indexes and the mark of the due index, so that they are built again.
+    /// A listing trusts the entries of the name index, so none may outlive its key.
+    /// </summary>
     public static void DeleteDerived(WriteBatch batch, PartitionId partition)
     {
-        var (begin, end) = DataKeys.TotalsOf(partition);
-        batch.Delete(DataKeys.Tree(partition)).Delete(DataKeys.StateCounts(partition)).Delete(DataKeys.NameIndexMark(partition))
-            .DeleteRange(begin, end);
+        batch.Delete(DataKeys.Tree(partition));
+        batch.Delete(DataKeys.StateCounts(partition));
+        batch.Delete(DataKeys.DueIndexMark(partition));
+        batch.Delete(DataKeys.NameIndexMark(partition));
+        batch.DeleteRange(DataKeys.Names(partition), DataKeys.NameIndexMark(partition));
+        (byte[], byte[])[] ranges = [SavedTree.RangeOf(partition), LeafIndex.Of(partition), DataKeys.TotalsOf(partition)];
+        foreach (var (begin, end) in ranges) batch.DeleteRange(begin, end);
     }
 
     /// <summary>Deletes the pages of the objects that have lost their record.</summary>
@@ -29,19 +36,16 @@ internal static class LossCleanup
     }
 
     /// <summary>
-    /// Deletes the index entries of the keys that have lost their record. A fallback gets no such key back, and runs no reap pass
+    /// Deletes the due entries of the keys that have lost their record. A fallback gets no such key back, and runs no reap pass
     /// that would correct its index.
     /// </summary>
     public static void DeleteOrphanedEntries(WriteBatch batch, LsmStore store, PartitionId partition, LostRange lost)
     {
-        foreach (var index in (byte[][])[DataKeys.DueIndex(partition), DataKeys.Names(partition)])
+        using var entries = store.NewIterator(new IterateOptions { Prefix = DataKeys.DueIndex(partition), FillCache = false });
+        for (entries.SeekToFirst(); entries.Valid; entries.Next())
         {
-            using var entries = store.NewIterator(new IterateOptions { Prefix = index, FillCache = false });
-            for (entries.SeekToFirst(); entries.Valid; entries.Next())
-            {
-                if (KeyOfEntry(entries.Key) is not { } name || !lost.Reaches(partition, name)) continue;
-                if (!store.Contains(DataKeys.State(partition, name))) batch.Delete(entries.Key);
-            }
+            if (!DataKeys.TryReadDue(entries.Key, out var due) || !lost.Reaches(partition, due.Key)) continue;
+            if (!store.Contains(DataKeys.State(partition, due.Key))) batch.Delete(entries.Key);
         }
     }
 
@@ -60,12 +64,6 @@ internal static class LossCleanup
             batch.Delete(states.Key);
             DeletePages(batch, partition, name);
         }
-    }
-
-    private static BucketKey? KeyOfEntry(ReadOnlySpan<byte> entry)
-    {
-        if (DataKeys.TryReadDue(entry, out var due)) return due.Key;
-        return DataKeys.TryReadName(entry, out var name, out _) ? name : null;
     }
 
     private static void DeletePages(WriteBatch batch, PartitionId partition, BucketKey name) =>

@@ -214,6 +214,9 @@ internal sealed class NodeComponents
         };
         if (_node.Settings.AntiEntropy.ReapInterval < options.SweepInterval)
             options = options with { SweepInterval = _node.Settings.AntiEntropy.ReapInterval };
+        var scrubInterval = _node.Settings.Storage.ScrubInterval;
+        if (scrubInterval > TimeSpan.Zero && scrubInterval < options.VerifyInterval)
+            options = options with { VerifyInterval = scrubInterval };
         var context = new LogContext(requests, Disk, Storage, options)
         {
             Coordinator = () => Dispatcher.Coordinator,

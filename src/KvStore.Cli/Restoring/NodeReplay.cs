@@ -13,9 +13,6 @@ namespace KvStore.Cli.Restoring;
 /// </summary>
 internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string directory, ReplayOptions options)
 {
-    /// <summary>The prefixes in partition 0 of the indexes that a logical restore does not read.</summary>
-    private static readonly byte[] Names = DataKeys.Names(default), Due = DataKeys.DueIndex(default);
-
     private readonly ScratchFileSystem _files = new(options.Scratch);
     private string? _damage;
 
@@ -56,9 +53,6 @@ internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string d
     /// <exception cref="StorageException">The base or the log is damaged.</exception>
     public LsmStore Open() => _damage is null ? CheckpointStore.Open(directory, _files) : throw new StorageException(_damage);
 
-    private static bool IsIndexEntry(ReadOnlySpan<byte> key) =>
-        key is [var space, _, _, var area, ..] && space == Names[0] && (area == Names[3] || area == Due[3]);
-
     private bool IsDamage(Exception problem) => problem is StorageIOException failed
         ? failed.Path.StartsWith(folder.Path, StringComparison.Ordinal)
             && !failed.Path.StartsWith(directory, StringComparison.Ordinal)
@@ -74,7 +68,7 @@ internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string d
         {
             IsSingleThreaded = options.IsSingleThreaded,
             OnRead = onRead,
-            Omits = IsIndexEntry,
+            Omits = DataKeys.IsIndexEntry,
         };
         await replay.Apply(batch =>
         {

@@ -214,7 +214,7 @@ public sealed class DivergedObjectsSpec
     public void A_counter_gets_no_more_totals_when_other_buckets_are_emptied() => InBothForms((_, a, _) =>
     {
         var first = a.Run(IncrBy(1));
-        a.Step(_ => a.Replica.OnBucketsGone(a.Now.Now, a.Effects));
+        a.Step(_ => a.Replica.OnBucketsGone(a.Now.Now));
         Assert.Equal((first.Count, "2"), (a.Run(IncrBy(1)).Count, a.Shown));
     });
 

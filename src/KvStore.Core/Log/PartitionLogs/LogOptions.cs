@@ -26,7 +26,7 @@ internal sealed record LogOptions
     /// <summary>The shortest time between two sweeps that finish their work.</summary>
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromMinutes(1);
 
-    public TimeSpan VerifyInterval { get; init; } = TimeSpan.FromDays(1);
+    public TimeSpan VerifyInterval { get; init; } = TimeSpan.FromDays(30);
 
     /// <summary>How long the reply to a write may wait for the delivery of its outbox entries.</summary>
     public TimeSpan HoldFor { get; init; } = TimeSpan.FromMilliseconds(250);

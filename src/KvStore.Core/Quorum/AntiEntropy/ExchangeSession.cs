@@ -58,6 +58,15 @@ internal sealed class ExchangeSession
     /// <summary>The round trip to the peer. A longer one puts more tree nodes into each message.</summary>
     public TimeSpan RoundTrip { get; set; }
 
+    /// <summary>Null if the local replica has no leaf index.</summary>
+    public LeafLookups? Lookups { get; init; }
+
+    /// <summary>
+    /// Whether the local replica has had no write for the recheck delay. Differences are then unlikely to be writes in flight,
+    /// and are repaired at once.
+    /// </summary>
+    public bool IsIdle { get; init; }
+
     private int Scale => LinkWindow.Scale(RoundTrip, milliseconds: 1, most: 64);
 
     private int MaxStates => _options.StatesPerMessage * ReadsPerMessage;
@@ -198,7 +207,7 @@ internal sealed class ExchangeSession
                 parents.Add(_toCompare.Dequeue().Index);
             Send(new ExchangeMessage.GetSums(first.Level, parents), effects);
         }
-        else if (_leaves.Count > 0 && !_isRecheck)
+        else if (_leaves.Count > 0 && !_isRecheck && !IsIdle)
         {
             _awaitsRecheck = true;
             effects.Add(new ExchangeEffect.StartRecheck(_options.SecondLookAfter));
@@ -245,13 +254,18 @@ internal sealed class ExchangeSession
 
         if (_remainingRange is null)
         {
-            _page = [.. _leaves.Take(_options.LeavesPerPage)];
+            _page = [.. _leaves.Take(LeavesOfNextPage())];
             _leaves.ExceptWith(_page);
             _remainingRange = KeyRange.All;
         }
 
         effects.Add(new ExchangeEffect.ListKeys(_leafLevel, _page, _remainingRange.Value, _options.KeysPerMessage));
     }
+
+    /// <summary>A pass costs the same for any number of leaves, so it takes as many as possible.</summary>
+    private int LeavesOfNextPage() => Lookups is { } lookups && lookups.AreCheaper(_leaves.Count, _leafLevel)
+        ? Math.Min(lookups.LeavesPerStep(_leafLevel), _options.LeavesPerPage)
+        : _options.LeavesPerPage;
 
     /// <summary>
     /// Queues a push for keys that the peer lacks or has in another state, and a pull for keys that only the peer has. If either

@@ -13,8 +13,8 @@ namespace KvStore.Core.AntiEntropy;
 /// of the larger.
 /// <para>Owned by one replica; not thread-safe.</para>
 /// <para>Invariants: (1) a node is the sum of its children; (2) replicas that store the same states have the same sums; (3) while
-/// a rebuild reads its snapshot, the tree is incomplete and takes part in no exchange, but still applies writes as
-/// differences.</para>
+/// a scan adds or subtracts the keys of a snapshot, the tree is incomplete and takes part in no exchange, but still applies
+/// writes as differences.</para>
 /// <para>Based on Merkle trees and Riak's mergeable trees. It uses sums instead of XOR so that duplicate entries do not cancel
 /// out.</para>
 /// </summary>
@@ -41,7 +41,7 @@ internal sealed class HashTree
     private const int PartitionBits = 12;
 
     private readonly ulong[][] _levels;
-    private bool _isRetired;
+    private int _runningScans;
 
     /// <param name="depth">The number of levels below the root; 1 for 16 leaves.</param>
     /// <param name="isComplete">False for a tree whose keys are yet to be read from a snapshot.</param>
@@ -49,7 +49,8 @@ internal sealed class HashTree
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(depth, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(depth, MaxDepth);
-        (Depth, IsComplete) = (depth, isComplete);
+        Depth = depth;
+        _runningScans = isComplete ? 0 : 1;
         _levels = new ulong[depth + 1][];
         for (var level = 0; level <= depth; level++)
             _levels[level] = new ulong[1 << (BitsPerLevel * level)];
@@ -60,8 +61,14 @@ internal sealed class HashTree
 
     public long Keys { get; private set; }
 
-    /// <summary>Whether the tree includes every stored key.</summary>
-    public bool IsComplete { get; private set; }
+    /// <summary>Whether the tree has exactly the stored keys.</summary>
+    public bool IsComplete => _runningScans == 0 && !IsRetired;
+
+    /// <summary>Whether the tree has been replaced, and will never be complete again.</summary>
+    public bool IsRetired { get; private set; }
+
+    /// <summary>The number of leaves.</summary>
+    public int Leaves => _levels[Depth].Length;
 
     /// <summary>The sum of all keys.</summary>
     public ulong Root => _levels[0][0];
@@ -71,6 +78,18 @@ internal sealed class HashTree
         var leaves = BitOperations.RoundUpToPowerOf2((ulong)Math.Max(1, keys / (KeysPerLeaf / 4)));
         return Math.Clamp((BitOperations.Log2(leaves) + BitsPerLevel - 1) / BitsPerLevel, 1, MaxDepth);
     }
+
+    /// <summary>Returns the depth of the largest tree that fits into a number of bytes, and at least 1.</summary>
+    public static int DepthWithin(long bytes)
+    {
+        // The inner nodes add a fifteenth to the leaves.
+        var leaves = bytes / sizeof(ulong) * (Fanout - 1) / Fanout;
+        return Math.Clamp(BitOperations.Log2((ulong)Math.Max(1, leaves)) / BitsPerLevel, 1, MaxDepth);
+    }
+
+    /// <summary>Describes a change of a key's <see cref="SiblingSet.Hash"/>. A hash of 0 means that the key is absent.</summary>
+    public static TreeChange ChangeOf(Token token, ulong before, ulong after) => new(
+        IndexOf(token, MaxDepth), Entry(token, after) - Entry(token, before), (after == 0 ? 0 : 1) - (before == 0 ? 0 : 1));
 
     /// <summary>Returns the position of a key within a level: 0 to 16^level - 1.</summary>
     public static int IndexOf(Token token, int level) =>
@@ -82,10 +101,17 @@ internal sealed class HashTree
     public static ulong MarkOf(KeyHash entry) => Entry(Token.Of(entry.Key), entry.Hash);
 
     /// <summary>Whether the tree should be rebuilt with more levels.</summary>
-    public bool IsCrowded => Depth < MaxDepth && Keys > (long)KeysPerLeaf * _levels[Depth].Length;
+    public bool IsCrowded => Depth < MaxDepth && Keys > (long)KeysPerLeaf * Leaves;
 
     /// <summary>The sum of a node.</summary>
     public ulong Sum(int level, int index) => _levels[level][index];
+
+    /// <summary>Returns the total of some nodes, or null if the tree is incomplete or lacks one of them.</summary>
+    public ulong? SumOf(int level, IReadOnlyCollection<int> nodes)
+    {
+        var hasAll = IsComplete && level >= 0 && level <= Depth && nodes.All(node => node >= 0 && node < _levels[level].Length);
+        return hasAll ? nodes.Aggregate(0UL, (sum, node) => sum + Sum(level, node)) : null;
+    }
 
     /// <summary>The sums of a node's children.</summary>
     public ReadOnlySpan<ulong> Children(int level, int index) => _levels[level + 1].AsSpan(index * Fanout, Fanout);
@@ -93,12 +119,15 @@ internal sealed class HashTree
     /// <summary>Applies a change of a key's <see cref="SiblingSet.Hash"/>. A hash of 0 means that the key is absent.</summary>
     public void Update(Token token, ulong before, ulong after)
     {
-        if (before == after)
-            return;
-        var difference = Entry(token, after) - Entry(token, before);
+        if (before != after)
+            Apply(ChangeOf(token, before, after));
+    }
+
+    public void Apply(TreeChange change)
+    {
         for (var level = 0; level <= Depth; level++)
-            _levels[level][IndexOf(token, level)] += difference;
-        Keys += (after == 0 ? 0 : 1) - (before == 0 ? 0 : 1);
+            _levels[level][change.Leaf >> (BitsPerLevel * (MaxDepth - level))] += change.Difference;
+        Keys += change.Keys;
     }
 
     /// <summary>
@@ -110,19 +139,35 @@ internal sealed class HashTree
         Update(token, 0, hash);
     }
 
-    /// <summary>Records that a rebuild has read its entire snapshot.</summary>
-    public void CompleteScan() => IsComplete = !_isRetired;
+    /// <summary>Makes the tree incomplete until a further scan has ended. Sums commute, so scans may overlap.</summary>
+    public void BeginScan() => _runningScans++;
+
+    /// <summary>Records that a scan has read its entire snapshot.</summary>
+    public void CompleteScan()
+    {
+        Invariant.Check(_runningScans > 0 || IsRetired, "a scan ends once");
+        _runningScans--;
+    }
 
     /// <summary>Marks the tree as replaced, which stops the exchanges that still use it.</summary>
-    public void Retire() => (_isRetired, IsComplete) = (true, false);
+    public void Retire() => IsRetired = true;
+
+    /// <summary>Returns a complete tree, or a copy of its upper levels if it is deeper than this.</summary>
+    public HashTree LimitedTo(int depth)
+    {
+        Invariant.Check(IsComplete);
+        if (depth >= Depth)
+            return this;
+        var upper = new HashTree(depth) { Keys = Keys };
+        for (var level = 0; level <= depth; level++)
+            _levels[level].CopyTo(upper._levels[level], 0);
+        return upper;
+    }
 
     /// <summary>The size of the serialized form, in bytes.</summary>
-    public int SerializedSize => HeaderSize + _levels[Depth].Length * sizeof(ulong);
+    public int SerializedSize => HeaderSize + Leaves * sizeof(ulong);
 
-    /// <summary>
-    /// Writes the format, depth, key count, root and leaves, all little-endian. Only a complete tree may be stored, together with
-    /// a clean-stop marker.
-    /// </summary>
+    /// <summary>Writes the format, depth, key count, root and leaves of a complete tree, all little-endian.</summary>
     public void Write(Span<byte> target)
     {
         Invariant.Check(IsComplete);

@@ -45,7 +45,7 @@ internal sealed class Replica
     /// <param name="stoppedCleanly">
     /// Whether the node stopped cleanly and lost nothing since; if so, the incarnation resumes.
     /// </param>
-    /// <param name="tree">The hash tree of the stored data; after an unclean stop, an incomplete one to fill.</param>
+    /// <param name="tree">The hash tree of the stored data; if none was saved, an incomplete one to fill.</param>
     /// <param name="options">The limits.</param>
     /// <param name="retries">The memory that it shares with the node's other replicas; null for one of its own.</param>
     public Replica(
@@ -55,7 +55,7 @@ internal sealed class Replica
         retries ??= new RetryMemory();
         Partition = partition;
         _stoppedCleanly = stoppedCleanly;
-        _state = new ReplicaState(meta, tree, options.LeaseBlock, retries.Replies);
+        _state = new ReplicaState(meta, tree, options, retries.Replies);
         _retired = new RetiredEvents(_state);
         _writes = new ClientWrites(options, retries.Requests);
         _queues = new KeyQueues(_state.Fence, _state.Terms, options.MaxPending);
@@ -463,15 +463,19 @@ internal sealed class Replica
     }
 
     /// <summary>
-    /// Called after storage has deleted the keys of dropped buckets, with no call in flight and before the fence is raised.
+    /// Called after storage has deleted the keys of dropped buckets, with no call in flight and before the fence is raised. The
+    /// caller subtracts those keys from the <see cref="Tree"/>, or calls <see cref="RebuildTree"/>.
     /// </summary>
-    public void OnBucketsGone(TimeSpan now, List<ReplicaEffect> effects)
+    public void OnBucketsGone(TimeSpan now)
     {
         Invariant.Check(_queues.Calls == 0 && _stores.IsEmpty);
         _queues.Clear();
         _writes.ForgetRecentRequests(now);
-        _state.OnBucketsGone(effects);
+        _state.OnBucketsGone();
     }
+
+    /// <summary>Replaces the tree with one for about this many keys, which a scan fills. That ends its exchanges.</summary>
+    public void RebuildTree(long keys, List<ReplicaEffect> effects) => _state.Tree.Rebuild(Role, effects, keys);
 
     // Large objects.
 

@@ -1,3 +1,5 @@
+using KvStore.Core.AntiEntropy;
+
 namespace KvStore.Core.Replication;
 
 /// <summary>The limits of one replica. Object limits apply only to client writes: a repair must never be refused.</summary>
@@ -26,8 +28,14 @@ internal sealed record ReplicaOptions
     /// <summary>The maximum bytes of a large object that a fallback fetches in order to store a change to it.</summary>
     public long MaxFallbackBytes { get; init; } = 8 << 20;
 
-    /// <summary>The number of keys from which a partition keeps an index of its keys in scan order.</summary>
+    /// <summary>The number of keys from which a partition is large. See <see cref="IsLarge"/>.</summary>
     public int IndexedFromKeys { get; init; } = 65_536;
+
+    /// <summary>The size of its keys and values from which a partition is large.</summary>
+    public long IndexedFromBytes { get; init; } = 2 << 20;
+
+    /// <summary>The depth beyond which a hash tree does not grow, because the memory budget has no room for it.</summary>
+    public int MaxTreeDepth { get; init; } = HashTree.MaxDepth;
 
     /// <summary>The number of keys from which a restore batch, or a stream of a single batch, is worth a table.</summary>
     public int IngestedFromKeys { get; init; } = 256;
@@ -38,6 +46,18 @@ internal sealed record ReplicaOptions
     /// <summary>The bytes of records after which one step of an exchange stops listing keys.</summary>
     internal long ExchangeStepBytes { get; init; } = 4 << 20;
 
+    /// <summary>The bytes of records that a scan reads in the time of one random read.</summary>
+    internal int RandomReadBytes { get; init; } = 4 << 10;
+
+    /// <summary>The least number of changes from one checkpoint of a saved hash tree to the next.</summary>
+    internal int MinChangesPerCheckpoint { get; init; } = 256;
+
     /// <summary>The number of counters per lease. Each lease costs one synced write.</summary>
     public ulong LeaseBlock { get; init; } = 65_536;
+
+    /// <summary>
+    /// Whether a partition is worth indexes of its keys and a saved hash tree, which add records to its writes. A smaller one is
+    /// scanned instead.
+    /// </summary>
+    public bool IsLarge(long keys, long bytes) => keys >= IndexedFromKeys || bytes >= IndexedFromBytes;
 }

@@ -16,7 +16,7 @@ namespace KvStore.Core.Replication;
 /// (2) after a loss, only exchanges with all other primaries make it complete again, unless it is the only primary of a
 /// recovered ring.</para>
 /// </summary>
-internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leaseBlock, ReplyBudget replies)
+internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ReplicaOptions options, ReplyBudget replies)
 {
     private readonly HashSet<NodeId> _exchangedWith = [];
     private readonly HashSet<BucketKey> _damaged = [];
@@ -29,9 +29,9 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
 
     public TermFence Terms { get; } = new(stored.Term);
 
-    public ReplicaIncarnation Incarnation { get; } = new(leaseBlock);
+    public ReplicaIncarnation Incarnation { get; } = new(options.LeaseBlock);
 
-    public ReplicaTree Tree { get; } = new(tree);
+    public ReplicaTree Tree { get; } = new(tree, options.MaxTreeDepth);
 
     public ReplyCache Replies { get; } = new(replies);
 
@@ -83,7 +83,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
             Meta = Meta with { LeaseEnd = end };
     }
 
-    /// <summary>Reports the highest counter of an earlier local incarnation, found by a scan after an unclean stop.</summary>
+    /// <summary>Reports the highest counter of an earlier local incarnation in the stored states, after an unclean stop.</summary>
     /// <remarks>Storage recovers a prefix of its log, so all lower counters are here unless data was dropped since.</remarks>
     public void OnRecovered(Incarnation earlier, ulong counter, List<ReplicaEffect> effects)
     {
@@ -192,15 +192,10 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ulong leas
     }
 
     /// <summary>
-    /// Rebuilds the tree, which ends the exchanges on the old one. The incarnation and watermarks stay: the deleted writes are
-    /// gone everywhere, or are refused by their epoch. A new incarnation would lengthen the clocks and counters of all other
-    /// buckets with each flush.
+    /// The incarnation and watermarks stay: the deleted writes are gone everywhere, or are refused by their epoch. A new
+    /// incarnation would lengthen the clocks and counters of all other buckets with each flush.
     /// </summary>
-    public void OnBucketsGone(List<ReplicaEffect> effects)
-    {
-        _hasDiscardedData = true;
-        Tree.Rebuild(Role, effects);
-    }
+    public void OnBucketsGone() => _hasDiscardedData = true;
 
     public void OnStorageLost(ReplicaMeta reloaded, List<ReplicaEffect> effects)
     {

@@ -9,7 +9,9 @@ namespace KvStore.Core.Replication;
 /// <para>Invariant: a fallback's tree is never complete, so it takes part in no exchange. A fallback drops keys after delivery,
 /// and a primary would mistake them for reaped keys.</para>
 /// </summary>
-internal sealed class ReplicaTree(HashTree tree)
+/// <param name="tree">The first tree.</param>
+/// <param name="maxDepth">The depth beyond which a tree does not grow. Its leaves then have more keys.</param>
+internal sealed class ReplicaTree(HashTree tree, int maxDepth)
 {
     public HashTree Current { get; private set; } = tree;
 
@@ -31,7 +33,7 @@ internal sealed class ReplicaTree(HashTree tree)
         if (Current.Keys == 0)
         {
             Current.Retire();
-            Current = new HashTree(HashTree.DepthFor(hashes.Count));
+            Current = new HashTree(DepthFor(hashes.Count));
         }
 
         foreach (var (token, hash) in hashes)
@@ -39,22 +41,27 @@ internal sealed class ReplicaTree(HashTree tree)
     }
 
     /// <summary>
-    /// Rebuilds a crowded tree one level deeper. Call it before a store: the scan does not see that store, so the new tree must
+    /// Rebuilds a crowded tree with more levels. Call it before a store: the scan does not see that store, so the new tree must
     /// receive the update.
     /// </summary>
     public void Grow(ReplicaRole role, List<ReplicaEffect> effects)
     {
-        if (Current is { IsComplete: true, IsCrowded: true })
-            Rebuild(role, effects, Current.Depth + 1);
+        if (Current is { IsCrowded: true, IsComplete: true } && Current.Depth < maxDepth)
+            Rebuild(role, effects, Current.Keys);
     }
 
     /// <summary>Retires the current tree, which ends its exchanges. A primary then builds a new one.</summary>
-    public void Rebuild(ReplicaRole role, List<ReplicaEffect> effects, int? depth = null)
+    /// <param name="role">The replica's role.</param>
+    /// <param name="effects">Receives the request for a scan.</param>
+    /// <param name="keys">The number of keys that the new tree is sized for; null keeps the depth.</param>
+    public void Rebuild(ReplicaRole role, List<ReplicaEffect> effects, long? keys = null)
     {
         Current.Retire();
         if (role == ReplicaRole.Fallback)
             return;
-        Current = new HashTree(depth ?? Current.Depth, isComplete: false);
+        Current = new HashTree(keys is { } expected ? DepthFor(expected) : Current.Depth, isComplete: false);
         effects.Add(new ReplicaEffect.RebuildTree(Current));
     }
+
+    private int DepthFor(long keys) => Math.Min(HashTree.DepthFor(keys), maxDepth);
 }

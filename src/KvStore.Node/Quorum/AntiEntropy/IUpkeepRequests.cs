@@ -33,6 +33,12 @@ internal interface IUpkeepRequests
 
     BackgroundPace Pace { get; }
 
+    /// <summary>The time at which the replica has last stored a key, or null if it has not since its start.</summary>
+    TimeSpan? LastStoredAt { get; }
+
+    /// <summary>Null unless the partition has a complete leaf index.</summary>
+    LeafLookups? Lookups { get; }
+
     /// <summary>Returns a number that this node has never used, in this or any earlier process.</summary>
     ulong NewNumber();
 
@@ -62,6 +68,9 @@ internal interface IUpkeepRequests
 
     /// <summary>Removes an entry from the due index, in order with the stores.</summary>
     void RemoveDue(DueKey entry);
+
+    /// <summary>Records for later starts whether the due index has all entries, if the cluster's version allows it.</summary>
+    void MarkDueIndex(bool isComplete);
 
     /// <summary>Sends a message to another node's replica of this partition, with this replica as the sender.</summary>
     void Send(NodeId node, IWireMessage message);

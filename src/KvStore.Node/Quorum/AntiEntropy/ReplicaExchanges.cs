@@ -37,7 +37,11 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             return;
         }
         var replica = host.Replica;
-        var session = new ExchangeSession(replica.ConfirmedFence, replica.Tree, replica.SeenClaim, settings.Exchange);
+        var session = new ExchangeSession(replica.ConfirmedFence, replica.Tree, replica.SeenClaim, settings.Exchange)
+        {
+            Lookups = host.Lookups,
+            IsIdle = host.LastStoredAt is not { } stored || host.Now.Now - stored >= settings.Exchange.SecondLookAfter,
+        };
         var side = new Side(start.Peer, start.Session)
         {
             IsInitiator = true, OnListed = session.OnListed, OnRead = session.OnRead, OnMerged = session.OnMerged,

@@ -17,19 +17,17 @@ namespace KvStore.Node.AntiEntropy;
 /// <see cref="ReapRound"/> for each batch, until nothing is due or a primary does not reply. Also responds to the rounds of the
 /// other primaries. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) one pass and one round run at a time; (2) the index is only advisory: the record decides, and a scan
-/// adds missing entries after the start and once in <see cref="ScanEvery"/>; (3) no round is started or responded to while
-/// removals wait for the disk, so the slowest primary sets the pace.</para>
+/// adds missing entries unless the index is known to be complete; (3) no round is started or responded to while removals wait for
+/// the disk, so the slowest primary sets the pace.</para>
 /// </summary>
 internal sealed class ReplicaReaping(IUpkeepRequests host, AntiEntropySettings settings)
 {
-    private static readonly TimeSpan ScanEvery = TimeSpan.FromHours(24);
-
     private readonly Queue<Action> _afterRemovals = new();
     private IActorRef _replyTo = ActorRefs.Nobody;
     private ReapPass? _pass;
     private ReapRound? _round;
     private byte[]? _nextPage;
-    private TimeSpan? _scannedAt;
+    private bool _isIndexComplete;
     private int _removing;
 
     /// <summary>Learns of each pass that has read all due keys.</summary>
@@ -44,12 +42,19 @@ internal sealed class ReplicaReaping(IUpkeepRequests host, AntiEntropySettings s
             return;
         }
         (_pass, _replyTo) = (new ReapPass(host.Now.WallMilliseconds), start.ReplyTo);
-        if (_scannedAt is { } scanned && host.Now.Now - scanned < ScanEvery) ReadIndex(_pass, from: null);
+        if (_isIndexComplete) ReadIndex(_pass, from: null);
         else Scan(_pass, from: null);
     }
 
-    /// <summary>Makes the next pass begin with a scan, because entries of the index may be lost.</summary>
-    public void DistrustIndex() => _scannedAt = null;
+    /// <param name="isIndexComplete">Whether the index has its mark. Old releases and damage leave it without.</param>
+    public void OnOpened(bool isIndexComplete) => _isIndexComplete = isIndexComplete;
+
+    /// <summary>Makes the next pass begin with a scan, because the index lacks an entry.</summary>
+    public void DistrustIndex()
+    {
+        _isIndexComplete = false;
+        host.MarkDueIndex(isComplete: false);
+    }
 
     /// <summary>Ends the pass and drops pending proposals, when the replica stops, reopens or deletes a bucket.</summary>
     public void Abort()
@@ -101,7 +106,10 @@ internal sealed class ReplicaReaping(IUpkeepRequests host, AntiEntropySettings s
             Scan(pass, next);
             return;
         }
-        _scannedAt = host.Now.Now;
+
+        // Damage ends a scan early too. Its healing deletes the mark, and reopens the replica.
+        _isIndexComplete = true;
+        host.MarkDueIndex(isComplete: true);
         ReadIndex(pass, from: null);
     }
 

@@ -12,11 +12,11 @@ namespace KvStore.Node.Replication;
 /// Stores what the streams of a fill bring to a replica: batches to merge, or whole tables. Owned by one replica; not
 /// thread-safe.
 /// <para>Invariants: (1) a batch or table gets one reply; (2) a table is added within one message, while no call is in flight and
-/// no count or name index exists that would miss its keys.</para>
+/// no count, index or saved tree exists that would miss its keys.</para>
 /// </summary>
 internal sealed class FillWriter(
     ReplicaContext context, PartitionId partition, ReplicaDriver driver, ReplicaCalls calls, PartitionCounts counts,
-    NameIndex names)
+    KeyIndexes indexes, TreeSaver treeSaver)
 {
     /// <summary>Longer than the pause between two paced batches.</summary>
     private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(5);
@@ -60,8 +60,8 @@ internal sealed class FillWriter(
 
     public void Ingest(StreamedTable table, IActorRef requester)
     {
-        if (!AwaitsStreams || !Replica.MayIngest || !counts.IsUnused || names.IsMaintained)
-            Reply(requester, Refusal.ConditionFailed);
+        var hasDerivedRecords = !counts.IsUnused || indexes.IsMaintained || treeSaver.IsSaving;
+        if (!AwaitsStreams || !Replica.MayIngest || hasDerivedRecords) Reply(requester, Refusal.ConditionFailed);
         // The scan that builds the tree may or may not see the table.
         else if (!Replica.Tree.IsComplete) Reply(requester, Refusal.Busy);
         else

@@ -48,10 +48,17 @@ internal sealed class PartitionCounts(
     /// <summary>Whether no count exists, in memory or on disk. The first one will read all keys.</summary>
     public bool IsUnused => !_isSaved && _counts.Count == 0 && _records.Buckets.Count == 0;
 
+    /// <summary>The size of the keys and values in the buckets whose counts are stored.</summary>
+    public long Bytes => _records.Bytes;
+
     private long Now => slot.Pass.Time.Now;
 
     /// <summary>Whether counts are stored with the states. Older releases would not update them.</summary>
     private bool IsStored => context.Ring.Level >= ClusterVersion.V4;
+
+    /// <summary>Returns the number of keys in some buckets, as far as they are counted.</summary>
+    public long KeysOf(Func<BucketName, bool> isIncluded) =>
+        _counts.Where(count => isIncluded(count.Key)).Sum(count => count.Value?.Count.Total.Keys ?? 0);
 
     /// <summary>
     /// Discards the counts when the replica reopens its storage, because the outcome of its last writes is unknown.
@@ -120,7 +127,7 @@ internal sealed class PartitionCounts(
         DeleteSaved();
         foreach (var bucket in _records.Buckets.Union(_counts.Keys).ToList())
         {
-            if (gone.Names.Contains(bucket) == gone.AllButThese) continue;
+            if (!gone.Includes(bucket)) continue;
             _counts.Remove(bucket);
             WriteRecord(bucket, kept: null);
         }

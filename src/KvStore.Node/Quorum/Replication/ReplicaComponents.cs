@@ -23,14 +23,16 @@ internal sealed class ReplicaComponents
         Session = new ReplicaSession(context, this);
         Calls = new ReplicaCalls(slot);
         Lifecycle = new ReplicaLifecycle(slot.Address, slot.Postponed);
-        Disk = new ReplicaDisk(context, partition, slot);
+        Disk = new ReplicaDisk(context, partition, slot) { TreeMark = () => TreeSaver!.Mark };
+        TreeSaver = new TreeSaver(partition, context.Options, records => Disk.Write(records));
         Counts = new PartitionCounts(context, partition, slot, DataKeys.StateCounts(partition), Disk.Write);
-        Names = new NameIndex(context, partition, Disk.Send, Disk.ReadNames, (records, done) => Host!.Write(records, done));
-        Driver = new ReplicaDriver(context, slot, Disk, Counts, Names, Calls, clock, Session.BeginFetch, log);
+        Indexes = new KeyIndexes(context, partition, Disk.Send, Disk.ReadNames, (records, done) => Host!.Write(records, done));
+        Driver = new ReplicaDriver(context, slot, Disk, Counts, Indexes, TreeSaver, Calls, clock, Session.BeginFetch, log);
         Reporter = new ReplicaReporter(partition, context.Disk, parent, events);
         var owner = new UpkeepRequests.Owner(slot.Address, slot.Timers, events, Session.Perform, Session.WhenOpen);
-        Host = new UpkeepRequests(context, partition, Driver, Disk, Calls, owner);
-        Fill = new FillWriter(context, partition, Driver, Calls, Counts, Names);
+        Host = new UpkeepRequests(context, partition, Driver, Disk, Indexes, Calls, owner);
+        Fill = new FillWriter(context, partition, Driver, Calls, Counts, Indexes, TreeSaver);
+        Scrub = new ReplicaScrub(Driver, Disk, onDueEntryMissing: () => Reaping!.DistrustIndex(), log);
         Closing = new ReplicaClosing(Host, context.Settings.AntiEntropy, context.Current);
         Exchanges = new ReplicaExchanges(Host, context.Settings.AntiEntropy, context.Peers) { Fill = Fill, Closing = Closing };
         Reaping = new ReplicaReaping(Host, context.Settings.AntiEntropy) { Closing = Closing };
@@ -56,7 +58,11 @@ internal sealed class ReplicaComponents
 
     public PartitionCounts Counts { get; }
 
-    public NameIndex Names { get; }
+    public KeyIndexes Indexes { get; }
+
+    public TreeSaver TreeSaver { get; }
+
+    public ReplicaScrub Scrub { get; }
 
     public ReplicaDriver Driver { get; }
 

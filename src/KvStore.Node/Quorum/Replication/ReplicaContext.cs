@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.AntiEntropy;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
@@ -53,6 +54,15 @@ internal sealed record ReplicaContext(
     public NodeAnnouncements Announcements { get; init; } = new();
 
     public ReplicaOptions Options { get; init; } = new();
+
+    /// <summary>Returns the limits of a new replica, whose hash tree gets an equal share of the trees' memory.</summary>
+    public ReplicaOptions OptionsOfNewReplica()
+    {
+        var ring = Ring;
+        var replicas = Math.Min(ring.PartitionCount, (ring.PartitionCount * ring.Replicas / ring.Members.Length) + 1);
+        var affordable = HashTree.DepthWithin(Settings.Memory.TreeBytes / replicas);
+        return Options with { MaxTreeDepth = Math.Min(Options.MaxTreeDepth, affordable) };
+    }
 
     /// <summary>Each shard has an equal share, so that shards never wait for each other's locks.</summary>
     public RetryMemory RetriesOf(PartitionId partition) => _retries[partition.Value % _retries.Length];

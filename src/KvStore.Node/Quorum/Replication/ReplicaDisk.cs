@@ -59,21 +59,13 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <summary>The tag of the last <see cref="DeleteBuckets"/>, or 0 if there was none.</summary>
     public long DeletingTag { get; private set; }
 
+    /// <summary>Returns the mark of the saved hash tree, if there is one.</summary>
+    public Func<StorageProtocol.DataWrite?> TreeMark { get; init; } = static () => null;
+
     /// <summary>
     /// Returns true if a reply's tag (correlation ID) belongs to a <see cref="Store"/>. All other requests have negative tags.
     /// </summary>
     public static bool IsStore(long tag) => tag > 0;
-
-    /// <summary>
-    /// Returns the initial hash tree: the one saved by the last clean shutdown, or an empty one of about the right size for a
-    /// scan to fill.
-    /// </summary>
-    public static HashTree TreeOf(byte[]? stored, bool stoppedCleanly)
-    {
-        if (stored is null || !HashTree.TryRead(stored, out var tree))
-            return new HashTree(HashTree.DepthFor(0), isComplete: false);
-        return stoppedCleanly ? tree : new HashTree(HashTree.DepthFor(tree.Keys), isComplete: false);
-    }
 
     /// <summary>Sends a request to the storage actor, in order with the stores.</summary>
     public void Send(object request) => slot.Pass.TellStorage(request);
@@ -156,8 +148,11 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         }
         _run.Add(store);
         if (store.HasMoreInBatch) return;
-        var commit = new StorageProtocol.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), _batch.ToArray(), _hasPart);
         var isTable = _run.End() >= context.Options.IngestedFromKeys && context.Ring.Level >= ClusterVersion.V5 && !_hasPart;
+
+        // A table and the tree's changes are not written atomically. The table writer deletes the mark meanwhile.
+        if (isTable && TreeMark() is { } mark) _batch.Add(mark);
+        var commit = new StorageProtocol.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), _batch.ToArray(), _hasPart);
         _hasPart = false;
         Send(isTable ? new TableWriterActor.TableCommit(partition, commit) : commit);
         _batch.Clear();
@@ -241,19 +236,21 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     /// <summary>Starts a scan that fills a tree. The scan sees all writes that were sent before it.</summary>
     /// <returns>The tag of the scan's replies.</returns>
-    public long Scan(HashTree tree, Incarnation? incarnation)
+    public long Scan(HashTree tree, Incarnation? incarnation) => Begin(NewScan(incarnation), tree);
+
+    /// <summary>Scans the buckets that <see cref="DeleteBuckets"/> deletes next, to subtract them from a tree.</summary>
+    public void ScanDeleted(HashTree tree, GoneBuckets gone)
     {
-        var scan = new StorageProtocol.Scan(Owner, WriterId, --_lastTag, partition, incarnation);
-        foreach (var (tag, _) in _scans.Where(earlier => scan.Supersedes(earlier.Value.Request)).ToList()) _scans.Remove(tag);
-        _scans.Add(scan.Tag, (scan, tree));
-        Send(scan);
-        return scan.Tag;
+        var ranges = RangesOf(gone, DataKeys.StatesOf, DataKeys.StatesOfOthers);
+        Begin(NewScan(incarnation: null) with { Deleted = [.. ranges] }, tree);
     }
 
     /// <summary>Reads a page of the partition's key names from a position on; NamesRead follows.</summary>
     public void ReadNames(byte[]? from) => Send(new ReadNames(Owner, WriterId, partition, from));
 
-    public HashTree? TreeOfScan(long tag) => _scans.GetValueOrDefault(tag).Tree;
+    /// <summary>Returns null if the scan has ended or was canceled.</summary>
+    public (StorageProtocol.Scan Request, HashTree Tree)? FindScan(long tag) =>
+        _scans.TryGetValue(tag, out var scan) ? scan : null;
 
     public void EndScan(long tag) => _scans.Remove(tag);
 
@@ -262,20 +259,20 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// may already have voted in a new bucket of the same name.
     /// </summary>
     /// <param name="gone">The buckets.</param>
-    /// <param name="hasNameIndex">Whether to delete their entries in the name index too.</param>
-    public void DeleteBuckets(GoneBuckets gone, bool hasNameIndex)
+    /// <param name="hasIndexes">Whether to delete their entries in the name and leaf indexes too.</param>
+    public void DeleteBuckets(GoneBuckets gone, bool hasIndexes)
     {
-        // The records of transactions may belong to buckets that remain.
-        var names = gone.AllButThese ? gone.Names.Add(TransactionKeys.Bucket).Sort() : gone.Names;
-        var ranges = gone.AllButThese
-            ? DataKeys.StatesOfOthers(partition, names).Concat(DataKeys.PagesOfOthers(partition, names))
-                .Concat(DataKeys.DueOfOthers(partition, names))
-            : names.SelectMany(name =>
-                new[] { DataKeys.StatesOf(partition, name), DataKeys.PagesOf(partition, name), DataKeys.DueOf(partition, name) });
-        if (hasNameIndex)
-            ranges = ranges.Concat(gone.AllButThese
-                ? DataKeys.NamesOfOthers(partition, names)
-                : names.Select(name => DataKeys.NamesOf(partition, name)));
+        List<(byte[] Begin, byte[] End)> ranges =
+        [
+            .. RangesOf(gone, DataKeys.StatesOf, DataKeys.StatesOfOthers),
+            .. RangesOf(gone, DataKeys.PagesOf, DataKeys.PagesOfOthers),
+            .. RangesOf(gone, DataKeys.DueOf, DataKeys.DueOfOthers),
+        ];
+        if (hasIndexes)
+        {
+            ranges.AddRange(RangesOf(gone, static (of, bucket) => DataKeys.NamesOf(of, bucket), DataKeys.NamesOfOthers));
+            ranges.AddRange(RangesOf(gone, LeafIndex.Of, LeafIndex.OfOthers));
+        }
         Send(
             DeletingTag = --_lastTag,
             [.. ranges.Select(range => new StorageProtocol.DataWrite(range.Begin, Value: null, range.End))], synced: true);
@@ -284,17 +281,38 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <summary>Saves the metadata and the hash tree for the next start; Committed follows.</summary>
     public void Close(Replica replica)
     {
-        ReadOnlyMemory<byte>? tree = null;
-        if (replica.Tree.IsComplete)
+        List<StorageProtocol.DataWrite> writes = [MetaRecord(replica.Meta)];
+
+        // The record of a saved tree is its checkpoint, to which the next start adds the changes.
+        if (TreeMark() is null)
         {
-            var bytes = new byte[replica.Tree.SerializedSize];
-            replica.Tree.Write(bytes);
-            tree = bytes;
+            ReadOnlyMemory<byte>? tree = null;
+            if (replica.Tree.IsComplete) tree = SavedTree.BytesOf(replica.Tree);
+            writes.Add(new StorageProtocol.DataWrite(DataKeys.Tree(partition), tree));
         }
         _unsynced.Clear();
-        Send(
-            ClosingTag = --_lastTag, [MetaRecord(replica.Meta), new StorageProtocol.DataWrite(DataKeys.Tree(partition), tree)],
-            synced: true);
+        Send(ClosingTag = --_lastTag, [.. writes], synced: true);
+    }
+
+    private StorageProtocol.Scan NewScan(Incarnation? incarnation) => new(Owner, WriterId, --_lastTag, partition, incarnation);
+
+    private long Begin(StorageProtocol.Scan scan, HashTree tree)
+    {
+        foreach (var (tag, _) in _scans.Where(earlier => scan.Supersedes(earlier.Value.Request)).ToList()) _scans.Remove(tag);
+        _scans.Add(scan.Tag, (scan, tree));
+        Send(scan);
+        return scan.Tag;
+    }
+
+    /// <summary>Returns what the buckets have in one area of the partition.</summary>
+    private IEnumerable<(byte[] Begin, byte[] End)> RangesOf(
+        GoneBuckets gone, Func<PartitionId, BucketName, (byte[], byte[])> ofOne,
+        Func<PartitionId, IReadOnlyList<BucketName>, IEnumerable<(byte[], byte[])>> ofOthers)
+    {
+        if (!gone.AllButThese) return gone.Names.Select(bucket => ofOne(partition, bucket));
+
+        // The records of transactions may belong to buckets that remain.
+        return ofOthers(partition, gone.Names.Add(TransactionKeys.Bucket).Sort());
     }
 
     private bool TryLoadCached(BucketKey name, out LoadResult result)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Calls;
+using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
@@ -18,26 +19,28 @@ namespace KvStore.Node.Replication;
 /// Holds a partition's <see cref="Core.Replication.Replica"/>, performs its effects, and passes the replies of storage back to
 /// it. Owned by one replica; not thread-safe.
 /// <para>Invariants: (1) effects are performed in the order in which they were produced; (2) key counts change before a write is
-/// sent to storage; (3) after a crash, the previous incarnation's last dot counter is recovered only from the first scan of the
-/// partition, and only if everything was readable.</para>
+/// sent to storage; (3) after a crash, the previous incarnation's last dot counter is recovered only from the saved tree, or
+/// from the first scan of the partition if everything was readable.</para>
 /// </summary>
 /// <param name="context">The node's replica context.</param>
 /// <param name="slot">The replica's slot.</param>
 /// <param name="disk">Receives the loads and writes.</param>
 /// <param name="counts">The partition's key counts, which each change updates.</param>
-/// <param name="names">The partition's name index.</param>
+/// <param name="indexes">The partition's indexes.</param>
+/// <param name="treeSaver">Saves the partition's hash tree.</param>
 /// <param name="calls">Receives the results of calls.</param>
 /// <param name="clock">The partition's clock.</param>
 /// <param name="beginFetch">Starts the fetch of a large object.</param>
 /// <param name="log">The shard's log.</param>
 internal sealed class ReplicaDriver(
-    ReplicaContext context, ReplicaShardView slot, ReplicaDisk disk, PartitionCounts counts, NameIndex names, ReplicaCalls calls,
-    PartitionClock clock, Action<CellFetch> beginFetch, ILoggingAdapter log)
+    ReplicaContext context, ReplicaShardView slot, ReplicaDisk disk, PartitionCounts counts, KeyIndexes indexes,
+    TreeSaver treeSaver, ReplicaCalls calls, PartitionClock clock, Action<CellFetch> beginFetch, ILoggingAdapter log)
 {
     private readonly StoreReports _reports = new(context.Announcements);
 
     /// <summary>The large objects that have calls, and some whose calls have ended.</summary>
     private readonly HashSet<BucketKey> _large = [];
+    private readonly List<StorageProtocol.DataWrite> _derived = [];
     private Replica? _replica;
     private Incarnation? _lastIncarnation;
     private long _recoveryScan;
@@ -52,13 +55,29 @@ internal sealed class ReplicaDriver(
 
     public ReplicaTime Now => clock.At(in slot.Pass.Time);
 
+    /// <summary>The time at which the last store has completed, or null if there was none.</summary>
+    public TimeSpan? LastStoredAt { get; private set; }
+
+    /// <summary>Bytes count only from cluster version 6. Primaries of release 0.4.0 would have no index.</summary>
+    public PartitionSize Size
+    {
+        get
+        {
+            var bytes = context.Ring.Level >= ClusterVersion.V6 ? counts.Bytes : 0;
+            return new PartitionSize(Replica.Tree.Keys, bytes, context.Options.IsLarge(Replica.Tree.Keys, bytes));
+        }
+    }
+
     private PartitionId Partition => slot.Address.Partition;
 
     /// <param name="replica">The new replica.</param>
     /// <param name="interrupted">The incarnation whose counter must be recovered, if it did not end in a clean shutdown.</param>
-    public void Start(Replica replica, Incarnation? interrupted)
+    /// <param name="lastDot">The last dot according to the saved tree; null without one.</param>
+    public void Start(Replica replica, Incarnation? interrupted, Dot? lastDot)
     {
-        (_replica, _lastIncarnation) = (replica, interrupted);
+        _replica = replica;
+        if (lastDot is not { } saved) _lastIncarnation = interrupted;
+        else if (saved.Incarnation == interrupted) replica.OnRecovered(saved.Incarnation, saved.Counter, Effects);
         replica.Start(Effects);
     }
 
@@ -97,6 +116,7 @@ internal sealed class ReplicaDriver(
     public void OnStored(StoreTicket ticket)
     {
         var now = Now;
+        LastStoredAt = now.Now;
         _reports.OnCommitted(ticket.Value, now.WallMilliseconds);
         Replica.OnStored(ticket, now, Effects);
     }
@@ -122,13 +142,21 @@ internal sealed class ReplicaDriver(
     }
 
     /// <summary>
-    /// Adds a part of a scan to its tree. Unreadable keys are reported before the scan is marked complete. Returns false for an
-    /// unknown scan.
+    /// Adds a part of a scan to its tree, or subtracts it. Unreadable keys are reported before the scan is marked complete.
+    /// Returns false for an unknown scan.
     /// </summary>
     public bool OnScanned(StorageProtocol.Scanned piece)
     {
-        if (disk.TreeOfScan(piece.Tag) is not { } tree) return false;
-        foreach (var (token, hash) in piece.Entries) tree.AddScanned(new Token(token), hash);
+        if (disk.FindScan(piece.Tag) is not var (scan, tree)) return false;
+        if (scan.Deleted is null)
+        {
+            foreach (var (token, hash) in piece.Entries) tree.AddScanned(new Token(token), hash);
+        }
+        else
+        {
+            foreach (var (token, hash) in piece.Entries) tree.Update(new Token(token), before: hash, after: 0);
+            treeSaver.OnSubtracted(tree, piece.Entries);
+        }
         if (piece.HasHoles || piece.Unreadable.Count > 0) _lastIncarnation = null;
         ReportDamage(piece.Unreadable, piece.HasHoles);
         if (!piece.IsLast) return true;
@@ -218,14 +246,14 @@ internal sealed class ReplicaDriver(
     }
 
     /// <summary>Updates the counts, and returns the records that change with a state.</summary>
-    private StorageProtocol.DataWrite[] DerivedFrom(ReplicaEffect.Store store) =>
-        (counts.OnChange(store.Key, store.Before, store.Set), names.OnStore(store)) switch
-        {
-            ({ } count, { } entry) => [count, entry],
-            ({ } count, null) => [count],
-            (null, { } entry) => [entry],
-            _ => [],
-        };
+    private StorageProtocol.DataWrite[] DerivedFrom(ReplicaEffect.Store store)
+    {
+        _derived.Clear();
+        if (counts.OnChange(store.Key, store.Before, store.Set) is { } count) _derived.Add(count);
+        indexes.OnStore(store, _derived);
+        treeSaver.OnStore(store, Replica.CurrentIncarnation, _derived);
+        return [.. _derived];
+    }
 
     /// <summary>Adds what the replica knows of repeated requests, which must match the state that the read returns.</summary>
     private IWireMessage ReplyTo(ReplicaEffect.Answered read)

@@ -5,6 +5,7 @@ using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.Disk;
+using KvStore.Node.Listing;
 using KvStore.Storage;
 using KvStore.Wire;
 
@@ -121,8 +122,12 @@ internal sealed class ReplicaRepair(
                 // The healing of further damage repeats this. Otherwise a read discards an object that lacks a page.
             }
             if (!hasDeletedData) return (opened with { IsCleanedUp = true }, 0);
-            var hasIndex = opened.HasNameIndex == false ? false : default(bool?);
-            return (opened with { IsCleanedUp = true, Tree = null, Counts = null, Totals = [], HasNameIndex = hasIndex }, 0);
+            var withoutDerived = opened with
+            {
+                IsCleanedUp = true, Tree = null, SavedTree = null, Counts = null, Totals = [], Indexes = IndexState.None,
+                IsDueIndexComplete = false,
+            };
+            return (withoutDerived, 0);
         }
 
         private static void Write(LsmStore store, WriteBatch batch) =>

@@ -146,7 +146,7 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
         if (Replica.RefusesListing(Renewed(m.Epoch)) is var refusal and not Refusal.None) gate.Refuse(from, refusal);
         else if (context.Ring.Buckets.Find(m.Bucket) is not { } bucket) gate.Refuse(from, Refusal.StaleEpoch);
         else if (bucket.IsStrong) gate.Refuse(from, Refusal.NotReady);
-        else parts.Names.List(m, bucket, Replica.Tree.Keys, Now.WallMilliseconds, from.ReplyTo);
+        else parts.Indexes.List(m, bucket, parts.Driver.Size, Now.WallMilliseconds, from.ReplyTo);
     }
 
     /// <summary>

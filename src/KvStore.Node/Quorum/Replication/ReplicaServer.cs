@@ -76,7 +76,7 @@ internal sealed class ReplicaServer : IHostedPart
             case ReplicaProtocol.ListReplica m: Requests.OnList(m, from); break;
             case StorageProtocol.Scanned m when m.WriterId == WriterId: OnScanned(m); break;
             case StorageProtocol.ReplicaOpened m when m.WriterId == WriterId: _session.OnOpened(m); break;
-            case NamesRead m when m.WriterId == WriterId && !_parts.Lifecycle.IsClosing: _parts.Names.OnRead(m); break;
+            case NamesRead m when m.WriterId == WriterId && !_parts.Lifecycle.IsClosing: _parts.Indexes.OnRead(m); break;
             case StorageProtocol.StorageRestarted: _session.Open(); break;
             case ReplicaRepair.Suspend when !_parts.Lifecycle.IsClosing: _session.Suspend(from.ReplyTo); break;
             case ReplicaRepair.Resume when _parts.Repair.IsHeld: _session.Open(); break;

@@ -1,4 +1,7 @@
 using Akka.Actor;
+using KvStore.Core.AntiEntropy;
+using KvStore.Core.Buckets;
+using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
 using KvStore.Core.Placement;
@@ -23,6 +26,9 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
     private PreferenceList? _primaries;
     private bool _isExpiryScheduled;
 
+    /// <summary>During a deletion of most keys: the number of those that remain, from which a new tree is built.</summary>
+    private long? _remainingKeys;
+
     /// <summary>The ring that <see cref="ApplyRing"/> has last seen.</summary>
     public Ring Applied { get; private set; } = null!;
 
@@ -41,6 +47,7 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         parts.Reaping.Abort();
         parts.Counts.OnOpening();
         parts.Repair.OnOpening();
+        parts.Scrub.End();
         parts.Disk.Open();
     }
 
@@ -51,7 +58,6 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         {
             parts.Reporter.ReportReady();
             parts.Reporter.RepeatIncomplete();
-            parts.Reaping.DistrustIndex();
             parts.Lifecycle.ReleaseQueued();
             return;
         }
@@ -59,8 +65,9 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         parts.Disk.Generation = opened.Generation;
         foreach (var write in opened.StagedPageDeletes) parts.Disk.Write(write);
         parts.Counts.OnOpened(opened.Counts, opened.Totals);
-        parts.Names.OnOpened(opened.HasNameIndex);
-        if (parts.Driver.IsStarted) parts.Driver.Reopen(meta);
+        parts.Indexes.OnOpened(opened.Indexes);
+        parts.Reaping.OnOpened(opened.IsDueIndexComplete);
+        if (parts.Driver.IsStarted) Reopen(meta, opened);
         else Begin(meta, opened);
         Replica.CachedReplies.OnOpened(meta.IsUnused, Now.Now);
         Replica.Reserved.Load(opened.Reservations);
@@ -149,7 +156,8 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
     public void OnBucketsDeleted()
     {
         var ring = parts.Lifecycle.EndDeletion();
-        Replica.OnBucketsGone(Now.Now, Effects);
+        Replica.OnBucketsGone(Now.Now);
+        if (_remainingKeys is { } keys) Replica.RebuildTree(keys, Effects);
         RaiseFence(ring);
         Perform();
         parts.Lifecycle.ReleaseQueued();
@@ -179,15 +187,10 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         if (!_isExpiryScheduled) ScheduleExpiry();
         parts.Repair.OnPerformed();
         parts.Reporter.Report(Replica, isReady: !parts.Disk.HasUnsyncedMeta);
-        if (parts.Lifecycle.IsOpen && Replica.Meta.IsWhole) parts.Names.BuildIfLarge(Replica.Tree.Keys);
+        if (parts.Lifecycle.IsOpen) MaintainDerivedRecords();
         if (parts.Lifecycle.IsOpen || Replica.PendingCalls > 0) return;
         var deletion = parts.Lifecycle.TakeDeletion();
-        if (deletion is { } gone)
-        {
-            parts.Counts.Invalidate(gone);
-            parts.Names.OnBucketsDeleted(gone);
-            parts.Disk.DeleteBuckets(gone, parts.Names.IsMaintained);
-        }
+        if (deletion is { } gone) DeleteBuckets(gone);
         else if (parts.Lifecycle.IsClosing && !parts.Lifecycle.IsDeleting && parts.Disk.ClosingTag == 0)
         {
             parts.Counts.Save();
@@ -195,21 +198,72 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         }
     }
 
+    /// <summary>A replica that is being filled gets none yet, because its streams could then not add whole tables.</summary>
+    private void MaintainDerivedRecords()
+    {
+        var isLarge = Replica.Meta.IsWhole && parts.Driver.Size.IsLarge;
+        if (isLarge) parts.Indexes.Build();
+        parts.TreeSaver.Save(Replica.Tree, mayBegin: isLarge && context.Ring.Level >= ClusterVersion.V6);
+    }
+
+    /// <summary>The tree is corrected by reading either the deleted keys or the remaining ones, whichever are fewer.</summary>
+    private void DeleteBuckets(GoneBuckets gone)
+    {
+        var tree = Replica.Tree;
+        var deleted = parts.Counts.KeysOf(gone.Includes);
+        var remaining = Math.Max(tree.Keys - deleted, parts.Counts.KeysOf(bucket => !gone.Includes(bucket)));
+        _remainingKeys = deleted > remaining ? remaining : null;
+        parts.TreeSaver.Suspend();
+        if (_remainingKeys is null && !tree.IsRetired)
+        {
+            tree.BeginScan();
+            parts.Disk.ScanDeleted(tree, gone);
+        }
+        parts.Counts.Invalidate(gone);
+        parts.Indexes.OnBucketsDeleted(gone);
+        parts.Disk.DeleteBuckets(gone, parts.Indexes.IsMaintained);
+    }
+
+    /// <summary>The outcome of the last writes is unknown, so the replica rebuilds its tree.</summary>
+    private void Reopen(ReplicaMeta meta, StorageProtocol.ReplicaOpened opened)
+    {
+        parts.TreeSaver.Reset(opened.HasSavedTreeRecords);
+        parts.Driver.Reopen(meta);
+    }
+
+    /// <summary>Returns the tree of the stored states if there is one, and otherwise an empty one for a scan to fill.</summary>
+    private HashTree FirstTree(StorageProtocol.ReplicaOpened opened, bool stoppedCleanly, int maxDepth)
+    {
+        if (opened.SavedTree is { } saved) return saved.Tree.LimitedTo(maxDepth);
+
+        // Beside other records of a saved tree, this one is a checkpoint that lacks their changes.
+        var isReadable = HashTree.TryRead(opened.Tree, out var stored);
+        if (isReadable && stoppedCleanly && !opened.HasSavedTreeRecords) return stored!.LimitedTo(maxDepth);
+        var keys = Math.Max(stored?.Keys ?? 0, parts.Counts.KeysOf(static _ => true));
+        return new HashTree(Math.Min(HashTree.DepthFor(keys), maxDepth), isComplete: false);
+    }
+
     private void Begin(ReplicaMeta meta, StorageProtocol.ReplicaOpened opened)
     {
         var stoppedCleanly = opened.Meta is not null && context.Disk.TakesOver(parts.Partition);
-        var tree = ReplicaDisk.TreeOf(opened.Tree, stoppedCleanly);
+        var options = context.OptionsOfNewReplica();
+        var tree = FirstTree(opened, stoppedCleanly, options.MaxTreeDepth);
         var pages = new StoredPages(context.Disk.Store, context.Self, parts.Partition)
         {
             BeforeDiskRead = EventLoop.BeforeBlocking,
         };
         var retries = context.RetriesOf(parts.Partition);
-        var replica = new Replica(parts.Partition, meta, stoppedCleanly, tree, context.Options, retries)
+        var replica = new Replica(parts.Partition, meta, stoppedCleanly, tree, options, retries)
         {
             Pages = pages,
             ReadCached = parts.Disk.TryReadSmall,
         };
-        parts.Driver.Start(replica, stoppedCleanly ? null : meta.Tenure);
+        if (opened.SavedTree is { } saved) parts.TreeSaver.Resume(saved, tree);
+        else parts.TreeSaver.Reset(opened.HasSavedTreeRecords);
+
+        // A resumed incarnation skips the rest of its lease, and its origins cover those counters.
+        if (stoppedCleanly && meta.Tenure is { } resumed) parts.TreeSaver.LastDot = new Dot(resumed, meta.LeaseEnd);
+        parts.Driver.Start(replica, stoppedCleanly ? null : meta.Tenure, opened.SavedTree?.LastDot);
     }
 
     private void RaiseFence(Ring ring)

@@ -8,6 +8,7 @@ using KvStore.Core.Replication;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
+using KvStore.Node.Disk;
 using KvStore.Node.Transactions;
 using KvStore.Wire;
 using static KvStore.Node.Replication.ReplicaMessages;
@@ -15,8 +16,9 @@ using static KvStore.Node.Replication.ReplicaMessages;
 namespace KvStore.Node.Replication;
 
 /// <summary>
-/// Passes the messages of background work to the components that do it: handoff, anti-entropy, reaping, fetches and the recovery
-/// of reservations. Most are ignored while the replica is not open. Owned by a <see cref="ReplicaServer"/>; not thread-safe.
+/// Passes the messages of background work to the components that do it: handoff, anti-entropy, reaping, fetches, the scrub and
+/// the recovery of reservations. Most are ignored while the replica is not open. Owned by a <see cref="ReplicaServer"/>; not
+/// thread-safe.
 /// </summary>
 internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents parts, ReplicaSession session, ReplicaGate gate)
 {
@@ -45,6 +47,8 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
             case ReplicaProtocol.CommitReap commit: WhenOpen(() => parts.Reaping.OnCommitted(commit)); break;
             case ReplicaProtocol.AskClose m: OnCloseRequest(m, from); break;
             case ReplicaReaping.RemoveOrphans orphans: OnRemoveOrphans(orphans, from); break;
+            case ReplicaScrub.Check: OnScrub(sender); break;
+            case PartitionCheck.Result result: OnScrubbed(result); break;
             case DropCopy drop: WhenOpen(() => parts.Retirement.Drop(drop, sender)); break;
             case ReplicaProtocol.AskSeen ask: WhenOpen(() => parts.Retirement.OnSeenRequest(ask, sender)); break;
             case ReplicaProtocol.AdoptOrigins adopt: WhenOpen(() => parts.Retirement.OnAdopt(adopt, sender)); break;
@@ -119,6 +123,18 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
     {
         var hasBegun = session.IfOpen(() => parts.Reaping.Begin(start));
         if (!hasBegun) start.ReplyTo.Tell(new ReplicaReaping.Ended(parts.Partition, 0, 0));
+    }
+
+    private void OnScrub(IActorRef scrub)
+    {
+        var hasBegun = session.IfOpen(() => parts.Scrub.Begin(scrub));
+        if (!hasBegun) scrub.Tell(new ReplicaScrub.Checked(parts.Partition), ActorRefs.NoSender);
+    }
+
+    private void OnScrubbed(PartitionCheck.Result result)
+    {
+        WhenOpen(() => parts.Scrub.Repair(result));
+        parts.Scrub.End(result.Of);
     }
 
     private void OnCloseRequest(ReplicaProtocol.AskClose ask, Requester from)

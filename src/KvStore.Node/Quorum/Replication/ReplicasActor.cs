@@ -73,6 +73,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<ReplicaExchanges.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaRepair.Suspend>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaRepair.Resume>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ReplicaScrub.Check>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaReaping.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<AntiEntropyActor.ReportIfIncomplete>(request =>
         {

@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
+using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
@@ -25,10 +26,11 @@ namespace KvStore.Node.Replication;
 /// <param name="partition">The replica's partition.</param>
 /// <param name="driver">Holds the replica and its effects.</param>
 /// <param name="disk">Receives the writes.</param>
+/// <param name="indexes">The partition's indexes.</param>
 /// <param name="calls">Assigns the ids of calls.</param>
 /// <param name="owner">The server that runs the callbacks.</param>
 internal sealed class UpkeepRequests(
-    ReplicaContext context, PartitionId partition, ReplicaDriver driver, ReplicaDisk disk, ReplicaCalls calls,
+    ReplicaContext context, PartitionId partition, ReplicaDriver driver, ReplicaDisk disk, KeyIndexes indexes, ReplicaCalls calls,
     UpkeepRequests.Owner owner) : IUpkeepRequests
 {
     private readonly Dictionary<long, Action<StorageProtocol.Listed>> _listings = [];
@@ -54,6 +56,12 @@ internal sealed class UpkeepRequests(
 
     public BackgroundPace Pace => context.Disk.Pace;
 
+    public TimeSpan? LastStoredAt => driver.LastStoredAt;
+
+    public LeafLookups? Lookups => indexes.HasAllLeaves && driver.Size is var size
+        ? new LeafLookups(size.Keys, size.Bytes, context.Options.RandomReadBytes)
+        : null;
+
     public ulong NewNumber() => (ulong)context.Start.Number << 40 | (ulong)context.Disk.NextLife();
 
     public CallId Call(Action<ReplicaEffect> done) => calls.Add(done);
@@ -66,7 +74,11 @@ internal sealed class UpkeepRequests(
         // An initiator of release 0.4.0 would scan the whole rest of its partition again after each short reply.
         var maxReadBytes = context.Ring.Level >= ClusterVersion.V6 ? context.Options.ExchangeStepBytes : long.MaxValue;
         var filter = ListingFilter.Of(list) with { MaxReadBytes = maxReadBytes };
-        Scan(filter, listed => done(new LeafKeys(listed.Entries, listed.Through) { HasHoles = listed.HasHoles }));
+        var request = NewListing(
+            filter, listed => done(new LeafKeys(listed.Entries, listed.Through) { HasHoles = listed.HasHoles }));
+        var isLookedUp = Lookups?.AreCheaper(list.Leaves.Count, list.Level) == true;
+        if (isLookedUp && Replica.Tree.SumOf(list.Level, filter.Leaves!) is { } sum) disk.Send(new LeafLookup(request, sum));
+        else disk.Send(request);
     }
 
     public void MayHold(ListingFilter filter, Action<bool> done) =>
@@ -85,6 +97,14 @@ internal sealed class UpkeepRequests(
     }
 
     public void RemoveDue(DueKey entry) => disk.WriteDue([entry], arePresent: false);
+
+    public void MarkDueIndex(bool isComplete)
+    {
+        if (context.Ring.Level < ClusterVersion.V6) return;
+        ReadOnlyMemory<byte>? mark = null;
+        if (isComplete) mark = ReadOnlyMemory<byte>.Empty;
+        disk.Write(new StorageProtocol.DataWrite(DataKeys.DueIndexMark(partition), mark));
+    }
 
     /// <summary>Writes pages of a large object, and calls back when they are readable, if the replica is open then.</summary>
     public void WritePages(BucketKey key, PageBatch pages, Action done) =>
@@ -161,10 +181,12 @@ internal sealed class UpkeepRequests(
         if (_pendingRequests.Remove(reply.Tag, out var done)) owner.WhenOpen(() => done(reply.Answer));
     }
 
-    private void Scan(ListingFilter filter, Action<StorageProtocol.Listed> done)
+    private void Scan(ListingFilter filter, Action<StorageProtocol.Listed> done) => disk.Send(NewListing(filter, done));
+
+    private StorageProtocol.ListStates NewListing(ListingFilter filter, Action<StorageProtocol.Listed> done)
     {
         _listings.Add(++_lastListing, done);
-        disk.Send(new StorageProtocol.ListStates(owner.Self, disk.WriterId, _lastListing, partition, filter));
+        return new StorageProtocol.ListStates(owner.Self, disk.WriterId, _lastListing, partition, filter);
     }
 
     /// <summary>The services of the <see cref="ReplicaSession"/>.</summary>

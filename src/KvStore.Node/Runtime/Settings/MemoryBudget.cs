@@ -47,6 +47,9 @@ internal sealed record MemoryBudget(long TotalBytes, bool IsStrict)
     /// <summary>The limit on the request ids and replies by which replicas recognize retries.</summary>
     public long RetryBytes => Math.Min(SpareBytes / 8, 256 * MiB);
 
+    /// <summary>The limit on the hash trees of all replicas.</summary>
+    public long TreeBytes => SpareBytes / 12;
+
     /// <summary>The limit on the number of hints, whose index is in memory.</summary>
     public long MaxHints => IsStrict ? SpareBytes / 8 / HintBytes : long.MaxValue;
 

@@ -43,10 +43,12 @@ internal sealed class Scrub(NodeDisk disk, ScrubRecord start, bool isRequested)
         var bytes = _tables.Step(StepBytes);
         ReadBytes += bytes;
         if (_tables.Position is { } next && next != table) Save(disk.Store, start with { NextTable = next });
-        return isRequested
-            ? disk.Pace.Take(PacedWork.Scan, bytes)
-            : TimeSpan.FromSeconds(bytes / (BytesPerSecond * Math.Max(MinShare, disk.Pace.Share)));
+        return isRequested ? disk.Pace.Take(PacedWork.Scan, bytes) : ScheduledTimeFor(bytes);
     }
+
+    /// <summary>Returns how long a scheduled scrub takes to read this much.</summary>
+    public TimeSpan ScheduledTimeFor(long bytes) =>
+        TimeSpan.FromSeconds(bytes / (BytesPerSecond * Math.Max(MinShare, disk.Pace.Share)));
 
     private TimeSpan? Renew()
     {

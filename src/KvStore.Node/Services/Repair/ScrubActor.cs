@@ -5,6 +5,7 @@ using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.Disk;
 using KvStore.Node.PartitionLogs;
+using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Wire;
 using static KvStore.Node.Repair.RepairProgress;
@@ -12,9 +13,9 @@ using static KvStore.Node.Repair.RepairProgress;
 namespace KvStore.Node.Repair;
 
 /// <summary>
-/// /user/kv/scrub: runs a <see cref="Scrub"/> in each scrub interval. On an operator's request it runs one now, waits for the
-/// healer, and verifies this node's logs. It blocks on the disk. A child of the node supervisor; after a restart it resumes the
-/// scrub from its record.
+/// /user/kv/scrub: runs a <see cref="Scrub"/> in each scrub interval, and then has each replica check its hash tree and its due
+/// index. On an operator's request it does so now, waits for the healer, and verifies this node's logs. It blocks on the disk. A
+/// child of the node supervisor; after a restart it resumes the scrub from its record.
 /// </summary>
 internal sealed class ScrubActor : ReceiveActor, IWithTimers
 {
@@ -27,11 +28,18 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250), VoteTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan VerifyTimeout = TimeSpan.FromMinutes(1), HealingTimeout = TimeSpan.FromMinutes(10);
 
+    /// <summary>A replica that fails during its check does not reply. A check that takes longer continues by itself.</summary>
+    private static readonly TimeSpan ReplicaTimeout = TimeSpan.FromMinutes(10);
+
     private readonly RepairContext _context;
     private readonly RepairControl _control;
     private readonly Queue<(PartitionId Partition, int Attempts)> _logs = new();
     private readonly Dictionary<PartitionId, (int Attempts, TimeSpan Deadline)> _verifying = [];
     private RepairProgress _progress = Idle;
+
+    /// <summary>The replicas that are not checked yet; null while the scrub reads the files.</summary>
+    private Queue<PartitionId>? _replicas;
+    private PartitionId? _checking;
     private Scrub? _scrub;
     private StartRepair? _request;
     private TimeSpan _healingSince;
@@ -45,6 +53,7 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
             Begin(new ScrubRecord(WallClock, NextTable: 0), request);
             control.OnStarted();
         });
+        Receive<ReplicaScrub.Checked>(reply => OnChecked(reply.Partition));
         Receive<HealerActor.HealNow>(_ => Continue());
         Receive<LogVerified>(verified =>
         {
@@ -79,7 +88,8 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
     {
         switch (_progress.Current)
         {
-            case Step.Scrubbing: ScrubMore(_scrub!); break;
+            case Step.Scrubbing when _replicas is null: ScrubMore(_scrub!); break;
+            case Step.Scrubbing: CheckNextReplica(_replicas); break;
             case Step.Healing: AwaitHealing(); break;
             case Step.Verifying: VerifyMore(); break;
             default: BeginIfDue(); break;
@@ -105,6 +115,8 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
     {
         _logs.Clear();
         _verifying.Clear();
+        _replicas = null;
+        _checking = null;
         (_scrub, _request) = (new Scrub(Disk, from, isRequested: request is not null), request);
         _progress = new RepairProgress(Step.Scrubbing) { RemainingBytes = _scrub.RemainingBytes };
         ContinueAfter(TimeSpan.Zero);
@@ -114,7 +126,29 @@ internal sealed class ScrubActor : ReceiveActor, IWithTimers
     {
         var delay = scrub.Step();
         _progress = _progress with { ScrubbedBytes = scrub.ReadBytes, RemainingBytes = scrub.RemainingBytes };
-        if (delay is not null) ContinueAfter(delay.Value);
+        if (delay is null) _replicas = new Queue<PartitionId>(Partitions);
+        ContinueAfter(delay ?? TimeSpan.Zero);
+    }
+
+    private void OnChecked(PartitionId partition)
+    {
+        if (partition != _checking) return;
+        _checking = null;
+        Timers.Cancel(Tick.Instance);
+
+        // A scheduled scrub spreads these reads like those of the files.
+        var bytes = _progress.ScrubbedBytes / Math.Max(1, Partitions.Count());
+        ContinueAfter(_request is null ? _scrub!.ScheduledTimeFor(bytes) : TimeSpan.Zero);
+    }
+
+    private void CheckNextReplica(Queue<PartitionId> replicas)
+    {
+        _checking = replicas.TryDequeue(out var next) ? next : null;
+        if (_checking is { } partition)
+        {
+            _context.Replicas.Tell(new ReplicaScrub.Check(partition));
+            ContinueAfter(ReplicaTimeout);
+        }
         else if (_request is null) End();
         else
         {

@@ -18,6 +18,9 @@ internal sealed class CountRecords(PartitionId partition)
 
     public IReadOnlyList<BucketName> Buckets => [.. _stored.Keys];
 
+    /// <summary>The size of the keys and values in all records.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>Reads a partition's records. Returns null if they are unreadable. Runs on a reader.</summary>
     public static List<(BucketName Bucket, CountRecord? Record)>? Read(LsmStore store, PartitionId partition)
     {
@@ -41,10 +44,12 @@ internal sealed class CountRecords(PartitionId partition)
     public List<MaintainedCount> Load(IEnumerable<(BucketName Bucket, CountRecord? Record)> records, BucketCatalogue buckets)
     {
         _stored.Clear();
+        Bytes = 0;
         var counts = new List<MaintainedCount>();
         foreach (var (name, record) in records)
         {
             _stored.Add(name, (DataKeys.Total(partition, name), record));
+            Bytes += BytesOf(record);
             if (record is { } valid && buckets.Find(name) is { } bucket && bucket.CreatedAt == valid.CreatedAt)
                 counts.Add(new MaintainedCount(bucket, valid.ToCount(), isComplete: true) { HasDueIndex = true });
         }
@@ -56,11 +61,22 @@ internal sealed class CountRecords(PartitionId partition)
     /// <param name="kept">Its count. The record is deleted if there is none that could be resumed after a restart.</param>
     public StorageProtocol.DataWrite? Update(BucketName bucket, MaintainedCount? kept)
     {
+        var isStored = _stored.TryGetValue(bucket, out var stored);
         if (kept is not { IsComplete: true, HasDueIndex: true })
-            return _stored.Remove(bucket, out var gone) ? new StorageProtocol.DataWrite(gone.Key, Value: null) : null;
+        {
+            if (!isStored) return null;
+            _stored.Remove(bucket);
+            Bytes -= BytesOf(stored.Record);
+            return new StorageProtocol.DataWrite(stored.Key, Value: null);
+        }
+
         var record = new CountRecord(kept.Bucket.CreatedAt, kept.Count.AsOf, kept.Count.Total);
-        if (_stored.TryGetValue(bucket, out var stored) && stored.Record == record) return null;
-        stored = _stored[bucket] = (stored.Key ?? DataKeys.Total(partition, bucket), record);
-        return new StorageProtocol.DataWrite(stored.Key, record.ToBytes());
+        if (stored.Record == record) return null;
+        var key = stored.Key ?? DataKeys.Total(partition, bucket);
+        _stored[bucket] = (key, record);
+        Bytes += BytesOf(record) - BytesOf(stored.Record);
+        return new StorageProtocol.DataWrite(key, record.ToBytes());
     }
+
+    private static long BytesOf(CountRecord? record) => record?.Total.Bytes ?? 0;
 }

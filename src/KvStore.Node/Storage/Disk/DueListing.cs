@@ -68,11 +68,12 @@ internal static class DueListing
         return states.Valid ? states.Key.ToArray() : null;
     }
 
-    private static bool Contains(LsmStore store, byte[] key)
+    /// <summary>Whether an entry exists and is readable.</summary>
+    public static bool Contains(LsmStore store, byte[] key, StoreSnapshot? snapshot = null)
     {
         try
         {
-            return store.Get(key) is not null;
+            return store.Get(key, snapshot) is not null;
         }
         catch (StorageException)
         {

@@ -7,9 +7,9 @@ using KvStore.Storage;
 namespace KvStore.Node.Disk;
 
 /// <summary>
-/// Reads all states of one partition from a snapshot, in parts, to build a hash tree. At a damaged block it continues backwards
-/// from the end of the partition until it meets damage again. The skipped range is a hole: not even its key names are known.
-/// Owned by a scanner.
+/// Reads ranges of a partition's states from a snapshot, in parts, for its hash tree. At a damaged block it continues backwards
+/// from the end of the range until it meets damage again. What it skips is a hole: not even its key names are known. Owned by a
+/// scanner.
 /// </summary>
 internal sealed class PartitionScan
 {
@@ -17,7 +17,7 @@ internal sealed class PartitionScan
 
     private readonly LsmStore _store;
     private readonly StoreSnapshot _snapshot;
-    private readonly byte[] _prefix;
+    private readonly Queue<(byte[] Begin, byte[] End)> _ranges;
     private readonly List<BucketKey> _unreadable = [];
     private StoreIterator? _iterator;
     private byte[] _lastForward = [];
@@ -30,7 +30,7 @@ internal sealed class PartitionScan
     public PartitionScan(LsmStore store, StoreSnapshot snapshot, StorageProtocol.Scan request)
     {
         (_store, _snapshot, Request) = (store, snapshot, request);
-        _prefix = DataKeys.States(request.Partition);
+        _ranges = new(request.Deleted ?? DataKeys.StatesOfOthers(request.Partition, buckets: []));
     }
 
     public StorageProtocol.Scan Request { get; }
@@ -40,19 +40,16 @@ internal sealed class PartitionScan
     {
         _pieceBytes = 0;
         var entries = new List<(ulong, ulong)>();
-        var isLast = false;
         try
         {
-            isLast = ReadPiece(entries);
+            var hasRangeEnded = ReadPiece(entries);
+            if (hasRangeEnded) EndRange();
         }
         catch (StorageException)
         {
-            // Corruption or an I/O error leaves a hole. Scan backwards from the end once, and stop at the next error.
-            isLast = _isBackward;
-            (_hasHoles, _isBackward) = (true, true);
-            _iterator?.Dispose();
-            _iterator = null;
+            OnDamage();
         }
+        var isLast = _ranges.Count == 0;
         var unreadable = _unreadable.ToArray();
         _unreadable.Clear();
         var piece = new StorageProtocol.Scanned(
@@ -67,12 +64,37 @@ internal sealed class PartitionScan
         _snapshot.Dispose();
     }
 
-    /// <summary>Reads one part. Returns true at the end of the scan.</summary>
+    private void EndRange()
+    {
+        _ranges.Dequeue();
+        _iterator?.Dispose();
+        _iterator = null;
+        _isBackward = false;
+        _lastForward = [];
+    }
+
+    /// <summary>Corruption or an I/O error leaves a hole. The scan turns around once, and stops at the next error.</summary>
+    private void OnDamage()
+    {
+        _hasHoles = true;
+        if (_isBackward)
+        {
+            EndRange();
+            return;
+        }
+        _isBackward = true;
+        _iterator?.Dispose();
+        _iterator = null;
+    }
+
+    /// <summary>Reads one part. Returns true at the end of the range.</summary>
     private bool ReadPiece(List<(ulong, ulong)> entries)
     {
         if (_iterator is null)
         {
-            _iterator = _store.NewIterator(new IterateOptions { Prefix = _prefix, Snapshot = _snapshot, FillCache = false });
+            var (begin, end) = _ranges.Peek();
+            _iterator = _store.NewIterator(
+                new IterateOptions { LowerBound = begin, UpperBound = end, Snapshot = _snapshot, FillCache = false });
             if (_isBackward) _iterator.SeekToLast();
             else _iterator.SeekToFirst();
         }

@@ -56,14 +56,18 @@ internal sealed class ReaderActor : ReceiveActor
         var meta = bytes is not null && ReplicaMetaCodec.TryRead(bytes, out var read) ? read : null;
         byte[]? counts = null;
         if (request.Counts is { } key && _disk.TryReadRecord(key, mayWait: true, out counts) != RecordLookup.Done) counts = [];
+        var tree = Read(DataKeys.Tree(request.Partition));
+        var savedTree = SavedTree.Read(_disk.Store, request.Partition, tree, out var hasSavedTreeRecords);
         request.ReplyTo.Tell(
-            new StorageProtocol.ReplicaOpened(
-                request.WriterId, open.Generation, meta, Read(DataKeys.Tree(request.Partition)), counts)
+            new StorageProtocol.ReplicaOpened(request.WriterId, open.Generation, meta, tree, counts)
             {
+                SavedTree = savedTree,
+                HasSavedTreeRecords = hasSavedTreeRecords,
+                IsDueIndexComplete = Read(DataKeys.DueIndexMark(request.Partition)) is not null,
                 IsMetaUnreadable = metaLookup != RecordLookup.Done,
                 Lost = lost is null ? null : LostRange.Read(lost),
                 Totals = CountRecords.Read(_disk.Store, request.Partition),
-                HasNameIndex = NamePage.HasIndex(_disk.Store, request.Partition),
+                Indexes = NamePage.StateOfIndexes(_disk.Store, request.Partition),
                 Floor = RegisterRecords.FloorOf(_disk, request.Partition),
                 Reservations = StoredReservations.In(_disk.Store, request.Partition),
                 StagedPageDeletes = [.. StagedPages.LeftIn(_disk.Store, request.Partition)
@@ -79,7 +83,7 @@ internal sealed class ReaderActor : ReceiveActor
         }
         catch (StorageException)
         {
-            // Corruption or an I/O error. Null is safe: a replica without a tree rebuilds it.
+            // Corruption or an I/O error. Null is safe: a replica rebuilds what it does not find.
             return null;
         }
     }

@@ -81,7 +81,7 @@ internal static class StorageProtocol
         : ILocalMessage;
 
     /// <param name="Meta">Null if the metadata is absent or unreadable.</param>
-    /// <param name="Tree">The hash tree that the last clean stop saved, or null.</param>
+    /// <param name="Tree">The hash tree that a clean stop or a checkpoint has last stored, or null. It may be stale.</param>
     /// <param name="Counts">Null if there are no saved counts; empty if they are unreadable.</param>
     public sealed record ReplicaOpened(long WriterId, long Generation, ReplicaMeta? Meta, byte[]? Tree, byte[]? Counts = null)
         : ILocalMessage
@@ -100,8 +100,15 @@ internal static class StorageProtocol
         /// <summary>The records of the states' counts, or null if they are unreadable.</summary>
         public IReadOnlyList<(BucketName Bucket, CountRecord? Record)>? Totals { get; init; } = [];
 
-        /// <summary>Whether the partition's name index is complete, or null if it must be built again.</summary>
-        public bool? HasNameIndex { get; init; } = false;
+        /// <summary>The hash tree of the stored states, if the replica has saved it with each write.</summary>
+        public Data.SavedTree? SavedTree { get; init; }
+
+        /// <summary>Whether there may be records of a saved tree, valid or not.</summary>
+        public bool HasSavedTreeRecords { get; init; }
+
+        public Listing.IndexState Indexes { get; init; }
+
+        public bool IsDueIndexComplete { get; init; }
 
         /// <summary>The deletes that remove the staged pages left by interrupted fetches.</summary>
         public IReadOnlyList<DataWrite> StagedPageDeletes { get; init; } = [];
@@ -117,8 +124,13 @@ internal static class StorageProtocol
     public sealed record Scan(IActorRef ReplyTo, long WriterId, long Tag, PartitionId Partition, Incarnation? Tenure)
         : ILocalMessage
     {
-        /// <summary>Whether this scan cancels an earlier one. A scan that recovers a counter is never canceled.</summary>
-        public bool Supersedes(Scan earlier) => earlier.Partition == Partition && earlier.Tenure is null;
+        /// <summary>The ranges of states that are about to be deleted, if it reads only those.</summary>
+        public IReadOnlyList<(byte[] Begin, byte[] End)>? Deleted { get; init; }
+
+        /// <summary>
+        /// Whether this scan cancels an earlier one, whose tree it replaces. A scan that recovers a counter is never canceled.
+        /// </summary>
+        public bool Supersedes(Scan earlier) => Deleted is null && earlier.Partition == Partition && earlier.Tenure is null;
     }
 
     /// <summary>One part of a scan.</summary>

@@ -13,13 +13,13 @@ using KvStore.Wire;
 namespace KvStore.Node.Listing;
 
 /// <summary>
-/// Lists one page of a bucket's keys in a partition, in token order. A large partition has a <c>NameIndex</c> in that
+/// Lists one page of a bucket's keys in a partition, in token order. A large partition has a name index in that
 /// order. Otherwise the page scans the bucket's whole range in the partition, and keeps the lowest matching tokens. Owned by a
 /// scanner, for one request.
 /// </summary>
 internal sealed class NameListing(StorageProtocol.ListNames request)
 {
-    /// <summary>An entry of the index that matches the pattern costs a random read, even if its key is not listed.</summary>
+    /// <summary>An entry of the index that does not tell whether its key is live costs a random read.</summary>
     private const int MaxEntries = 65_536, MaxReads = 2048, MaxStateBytes = 16 << 20;
 
     private byte[] _state = [];
@@ -44,7 +44,7 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
         var (partition, keys) = (request.Request.Partition, ImmutableArray.CreateBuilder<Key>());
         var (begin, end) = DataKeys.NamesOf(partition, request.Bucket.Name, request.Request.From.First);
         var (entries, reads, keyBytes, stateBytes, last) = (0, 0, 0, 0L, default(ScanPosition?));
-        using var index = store.NewIterator(new IterateOptions { LowerBound = begin, UpperBound = end });
+        using var index = store.NewIterator(new IterateOptions { LowerBound = begin, UpperBound = end, FillCache = false });
         for (index.SeekToFirst(); index.Valid; index.Next(), entries++)
         {
             if (!DataKeys.TryReadName(index.Key, out var name, out var token)) return null;
@@ -52,13 +52,22 @@ internal sealed class NameListing(StorageProtocol.ListNames request)
                 || keyBytes + name.Key.Length > KeyPageBuilder.MaxBytes;
             if (isFull && ScanPosition.Of(token) > last) return new KeyPage(keys.DrainToImmutable(), ScanPosition.Of(token));
             last = ScanPosition.Of(token);
-            if (!Matches(name.Key)) continue;
-            reads++;
-            if (token != request.Bucket.TokenOf(name.Key) || store.Get(DataKeys.State(partition, name)) is not { } state)
-                continue;
-            if (!TryIsLive(state, out var isLive)) return null;
-            if (isLive) keys.Add(name.Key);
-            (keyBytes, stateBytes) = (keyBytes + name.Key.Length, stateBytes + state.Length);
+            var entry = NameEntry.Read(index.Value);
+            if (entry.Kind == NameEntry.Liveness.Deleted || !Matches(name.Key)) continue;
+
+            // The entry is left from before an empty database has changed its placement.
+            if (token != request.Bucket.TokenOf(name.Key)) continue;
+            bool isListed;
+            if (entry.IsLiveAt(request.WallMilliseconds)) isListed = IsWanted(entry.Type);
+            else
+            {
+                reads++;
+                if (store.Get(DataKeys.State(partition, name)) is not { } state) continue;
+                if (!TryIsLive(state, out isListed)) return null;
+                stateBytes += state.Length;
+            }
+            if (isListed) keys.Add(name.Key);
+            keyBytes += name.Key.Length;
         }
         return new KeyPage(keys.DrainToImmutable(), Next: null);
     }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Storage;
@@ -6,14 +7,15 @@ using KvStore.Wire;
 
 namespace KvStore.Node.Listing;
 
-/// <summary>Reads one bounded page of a partition's key names, to build its <c>NameIndex</c>. Runs on a scanner.</summary>
+/// <summary>Reads one bounded page of a partition's key names, to build its <c>KeyIndexes</c>. Runs on a scanner.</summary>
 internal static class NamePage
 {
     private const int MaxNames = 1024, MaxBytes = 1 << 20;
 
     public static (NamesRead Page, long BytesRead) Read(LsmStore store, ReadNames request)
     {
-        var (names, bytes) = (new List<BucketKey>(), 0L);
+        var names = new List<(BucketKey, NameEntry)>();
+        var bytes = 0L;
         try
         {
             using var states = store.NewIterator(
@@ -21,7 +23,7 @@ internal static class NamePage
             for (states.SeekToFirst(); states.Valid && names.Count < MaxNames && bytes < MaxBytes; states.Next())
             {
                 bytes += states.Key.Length + states.Value.Length;
-                if (DataKeys.TryReadState(states.Key, out _, out var name)) names.Add(name);
+                if (DataKeys.TryReadState(states.Key, out _, out var name)) names.Add((name, EntryOf(states.Value)));
             }
             return (new NamesRead(request.WriterId, names, states.Valid ? states.Key.ToArray() : null), bytes);
         }
@@ -32,23 +34,31 @@ internal static class NamePage
         }
     }
 
-    /// <summary>
-    /// Returns whether a partition has a complete index, or null if it has an interrupted or unreadable one. Runs on a reader.
-    /// </summary>
-    public static bool? HasIndex(LsmStore store, PartitionId partition)
+    /// <summary>Runs on a reader.</summary>
+    public static IndexState StateOfIndexes(LsmStore store, PartitionId partition)
     {
         try
         {
-            if (store.Get(DataKeys.NameIndexMark(partition)) is not null) return true;
-            using var entries = store.NewIterator(new IterateOptions { Prefix = DataKeys.Names(partition) });
-            entries.SeekToFirst();
-            return entries.Valid ? null : false;
+            if (store.Get(DataKeys.NameIndexMark(partition)) is { } mark)
+                return NameEntry.IndexMark.Span.SequenceEqual(mark) ? IndexState.Complete : IndexState.NamesOnly;
+            var hasEntries = HasAny(store, DataKeys.Names(partition)) || HasAny(store, LeafIndex.Of(partition).Begin);
+            return hasEntries ? IndexState.Partial : IndexState.None;
         }
         catch (StorageException)
         {
-            return null;
+            return IndexState.Partial;
         }
     }
+
+    private static bool HasAny(LsmStore store, byte[] prefix)
+    {
+        using var entries = store.NewIterator(new IterateOptions { Prefix = prefix });
+        entries.SeekToFirst();
+        return entries.Valid;
+    }
+
+    private static NameEntry EntryOf(ReadOnlySpan<byte> record) =>
+        SiblingSetCodec.TryRead(record.ToArray(), out var state) ? NameEntry.Of(state) : default;
 }
 
 /// <summary>To the storage actor: reads the names from a position on. The first page sees all earlier writes.</summary>
@@ -56,4 +66,5 @@ internal sealed record ReadNames(IActorRef ReplyTo, long WriterId, PartitionId P
 
 /// <param name="Names">Null if the partition is damaged.</param>
 /// <param name="Next">The start of the next page; null after the last.</param>
-internal sealed record NamesRead(long WriterId, IReadOnlyList<BucketKey>? Names, byte[]? Next) : ILocalMessage;
+internal sealed record NamesRead(long WriterId, IReadOnlyList<(BucketKey Name, NameEntry Entry)>? Names, byte[]? Next)
+    : ILocalMessage;
