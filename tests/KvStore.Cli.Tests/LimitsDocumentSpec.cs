@@ -33,7 +33,7 @@ public sealed class LimitsDocumentSpec
         ("string or packed group of members in an RDB file",
             Bytes(Constant(typeof(ParsedCommand).Assembly, "PayloadReader", "MaxStringBytes")),
             "the key is refused. An object may have any total size"),
-        ("nesting depth in a line of JSON", Number(JsonRowReader.Lenient.MaxDepth), FileRefused),
+        ("nesting depth in a line of JSON", Number(JsonCells.Lenient.MaxDepth), FileRefused),
         ("header of a CSV file, with the lines above it",
             $"{Constant(Tool, "CsvLayout", "HeaderWithin")} lines, "
             + $"{Number(Constant(Tool, "RowReader", "StartCharacters"))} characters",

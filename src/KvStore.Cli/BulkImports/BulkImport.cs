@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using KvStore.Cli.Exports;
 using KvStore.Cli.Output;
 using KvStore.Cli.Restoring;
+using KvStore.Cli.Rows;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -10,21 +12,35 @@ using KvStore.Data.Backups;
 namespace KvStore.Cli.BulkImports;
 
 /// <summary>
-/// Makes a backup that has the keys of a checked file, from the backup of an empty cluster (docs/internals/bulk-import.md).
+/// Makes a backup that has the keys of a file, from the backup of an empty cluster (docs/internals/bulk-import.md).
 /// <para>Invariants: (1) the new backup exists only once it is complete, and no other backup changes; (2) every primary has all
 /// imported keys of its partition, because its watermarks cover their dots. It would take a missing key for a reaped one.</para>
 /// </summary>
-internal sealed class BulkImport(ImportPlan plan, PhysicalSurvey survey, IReadOnlyList<EmptyCopy> copies, BackupWriter writer)
+internal sealed class BulkImport : IDisposable
 {
     /// <summary>Each thread has the memory for sorting a slice and for building a table.</summary>
     private const int MaxThreads = 4;
 
+    private readonly ImportPlan _plan;
+    private readonly PhysicalSurvey _survey;
+    private readonly CollectedKeys _collected;
+
+    public BulkImport(ImportPlan plan, PhysicalSurvey survey)
+    {
+        _plan = plan;
+        _survey = survey;
+        _collected = new CollectedKeys(Ring, Place.Began);
+    }
+
+    /// <summary>Whether to stop before the temporary files fill their disk.</summary>
+    public bool ChecksSpace { get; init; } = true;
+
     public ImportPosition Place { get; private set; } = ImportPosition.Beginning();
 
-    /// <summary>Whether the backup may exist, even if <see cref="Run"/> fails.</summary>
+    /// <summary>Whether the backup may exist, even if <see cref="Write"/> fails.</summary>
     public bool HasBegunCommit { get; private set; }
 
-    private Ring Ring => survey.Saved;
+    private Ring Ring => _survey.Saved;
 
     /// <summary>Reads the nodes' copies in a backup.</summary>
     /// <exception cref="BackupException">Keys cannot be added to it.</exception>
@@ -39,22 +55,37 @@ internal sealed class BulkImport(ImportPlan plan, PhysicalSurvey survey, IReadOn
         return await Task.WhenAll(survey.Copies.Select(node => EmptyCopy.Read(folder, node, survey, cancelled)));
     }
 
-    /// <summary>Returns the name of the new backup.</summary>
-    public async Task<string> Run(CancellationToken cancelled)
+    /// <summary>Reads the file, checks it, and keeps its keys in temporary files.</summary>
+    public ReadDiagnostics Collect(ProgressLine progress, Action<string> skipped, CancellationToken cancelled)
     {
-        using var progress = new ProgressLine();
-        var importer = NodeId.Read(RandomNumberGenerator.GetBytes(NodeId.Size));
-        using var states = new ImportedStates(Incarnation.Of(importer, start: 1, serial: 1), Place.Began);
-        using var records = new ImportedRecords(Ring, Place.Began);
-        Collect(states, records, progress, cancelled);
+        var space = ChecksSpace ? new TemporarySpace() : null;
+        return _plan.Collect(Place.Began, Take, progress, skipped, cancelled);
 
+        void Take(ImportEntry entry, bool isRefused)
+        {
+            space?.Use(entry);
+            _collected.Add(entry, isRefused);
+        }
+    }
+
+    /// <summary>Writes the keys of a file without mistakes. Returns the name of the new backup.</summary>
+    public async Task<string> Write(IReadOnlyList<EmptyCopy> copies, BackupWriter writer, CancellationToken cancelled)
+    {
         // This removes no backup, only the files that an interrupted import has left.
         writer.Prune(keep: int.MaxValue);
+        var importer = NodeId.Read(RandomNumberGenerator.GetBytes(NodeId.Size));
+        var dots = new ImportedDots(Incarnation.Of(importer, start: 1, serial: 1));
+        using var own = new OwnRecords();
         var backup = new ImportedBackup(writer, copies, cancelled);
-        await WritePartitions(records, backup, progress, cancelled);
-        var filled = copies.Select(copy => backup.Complete(copy, records, states.Written)).OrderBy(copy => copy.Node).ToList();
-        var counts = plan.Buckets.Select(bucket => CountOf(bucket, records));
-        var empty = survey.Cut.Plan.Manifest;
+        var tally = await WritePartitions(dots, own, backup, cancelled);
+        _plan.LeaveOutRepeated(tally.Repeated);
+        Place = Place with { Keys = tally.Keys, Rows = tally.Values, Expired = tally.Expired };
+        var filled = copies.Select(copy => backup.Complete(copy, own, dots.Reserved)).OrderBy(copy => copy.Node).ToList();
+        var counts =
+            from bucket in _plan.Buckets
+            let total = tally.TotalOf(bucket)
+            select new BucketCount(bucket, total.Keys, total.Bytes);
+        var empty = _survey.Cut.Plan.Manifest;
         var now = DateTimeOffset.UtcNow;
         var manifest = empty with
         {
@@ -66,55 +97,46 @@ internal sealed class BulkImport(ImportPlan plan, PhysicalSurvey survey, IReadOn
         return manifest.Name;
     }
 
-    private void Collect(ImportedStates states, ImportedRecords records, ProgressLine progress, CancellationToken cancelled)
-    {
-        var keys = 0L;
-        var values = 0L;
-        var expired = 0L;
-        foreach (var entry in plan.Entries(Place.Began))
-        {
-            cancelled.ThrowIfCancellationRequested();
-            if (progress.IsDue) progress.Show($"reading: {keys + expired:N0} of {plan.Keys:N0} keys");
-            var living = entry.RowsToWrite(Place.Began);
-            if (living.Count == 0)
-            {
-                if (entry.IsLast) expired++;
-                continue;
-            }
-            var bucket = Ring.Buckets.Find(entry.Bucket)!;
-            var state = states.Add(bucket, entry with { Rows = living });
-            foreach (var row in living) values += row.Values;
-            if (!entry.IsLast) continue;
-            records.Add(bucket, living[0].Key, state, state.Cells.IsLarge ? states.Pages : []);
-            keys++;
-        }
-        Place = Place with { Keys = keys, Rows = values, Expired = expired };
-    }
+    public void Dispose() => _collected.Dispose();
 
-    private static BucketCount CountOf(BucketName bucket, ImportedRecords records)
+    private async Task<ImportTally> WritePartitions(
+        ImportedDots dots, OwnRecords own, ImportedBackup backup, CancellationToken cancelled)
     {
-        var total = records.TotalOf(bucket);
-        return new BucketCount(bucket, total.Keys, total.Bytes);
-    }
-
-    private static Task WritePartitions(
-        ImportedRecords records, ImportedBackup backup, ProgressLine progress, CancellationToken cancelled)
-    {
-        var done = 0;
+        using var progress = new ProgressLine();
         var gate = new Lock();
-        var limits = new ParallelOptions
+        var tally = new ImportTally();
+        var slices = new ConcurrentQueue<int>(Enumerable.Range(0, _collected.Slices));
+        var done = 0;
+
+        // One thread more than processors, because each often waits for its tables to be synced.
+        var threads = Enumerable.Range(0, Math.Min(Environment.ProcessorCount + 1, MaxThreads));
+        await Task.WhenAll(threads.Select(_ =>
+            Task.Factory.StartNew(Work, cancelled, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+        return tally;
+
+        void Work()
         {
-            MaxDegreeOfParallelism = Math.Min(Environment.ProcessorCount, MaxThreads), CancellationToken = cancelled,
-        };
-        return Parallel.ForAsync(0, records.Slices, limits, (slice, _) =>
-        {
-            records.TakeSlice(slice, backup.AddPartition);
-            lock (gate)
+            try
             {
-                done++;
-                if (progress.IsDue) progress.Show($"writing tables: {100 * done / records.Slices} %");
+                using var builder = new PartitionBuilder(Ring, _collected, dots, own, Place.Began);
+                while (slices.TryDequeue(out var slice))
+                {
+                    builder.Build(slice, backup.AddPartition);
+                    lock (gate) CountSlice();
+                }
+                lock (gate) tally.Add(builder.Tally);
             }
-            return ValueTask.CompletedTask;
-        });
+            finally
+            {
+                // After a failure, the other threads need not continue.
+                slices.Clear();
+            }
+        }
+
+        void CountSlice()
+        {
+            done++;
+            if (progress.IsDue) progress.Show($"writing tables: {100 * done / _collected.Slices} %");
+        }
     }
 }

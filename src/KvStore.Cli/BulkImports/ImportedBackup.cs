@@ -35,12 +35,12 @@ internal sealed class ImportedBackup(BackupWriter writer, IReadOnlyList<EmptyCop
     }
 
     /// <summary>Stores the rest of a node's files, after all partitions.</summary>
-    public NodeCopy Complete(EmptyCopy empty, ImportedRecords records, VersionVector imported)
+    public NodeCopy Complete(EmptyCopy empty, OwnRecords records, VersionVector imported)
     {
         var node = empty.Source.Node;
-        using var sorter = new RecordSorter(ImportedRecords.SortBytes);
+        using var sorter = new RecordSorter(PartitionBuilder.SortBytes);
         foreach (var (key, value) in empty.RecordsWith(imported)) sorter.Add(key.Span, value.Span);
-        records.AddOwnRecords(node, empty.Partitions, sorter);
+        records.CopyTo(sorter, node, empty.Partitions);
         var own = StoreTables(sorter.Records(), [node]);
         var shared = _shared.Where(stored => stored.File.Node == node).OrderBy(stored => stored.Table.Number.Value).ToList();
         var manifest = _builder.ManifestOf([.. own.Select(one => one.Table)], [.. shared.Select(one => one.Table)])

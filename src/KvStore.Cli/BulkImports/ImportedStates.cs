@@ -10,21 +10,18 @@ namespace KvStore.Cli.BulkImports;
 
 /// <summary>
 /// Turns the entries of a file into the states that a replica would store if it had written them. Not thread-safe.
-/// <para>Invariant: all dots belong to <paramref name="writer"/>, and none is used twice.</para>
+/// <para>Invariant: no dot is used twice.</para>
 /// </summary>
-/// <param name="writer">An incarnation of no node.</param>
+/// <param name="dots">Shared with the other threads.</param>
 /// <param name="now">The time of all writes, in Unix milliseconds.</param>
-internal sealed class ImportedStates(Incarnation writer, long now) : IDisposable
+internal sealed class ImportedStates(ImportedDots dots, long now) : IDisposable
 {
     private static readonly int SmallObjectBytes = new ReplicaOptions().SmallObjectBytes;
 
     private readonly HybridTimestamp _timestamp = HybridTimestamp.AtMilliseconds(now);
-    private readonly ImportedPages _pages = new(writer.Node);
+    private readonly ImportedPages _pages = new(dots.Writer.Node);
     private SiblingSet _object = SiblingSet.Empty;
     private ulong _counter;
-
-    /// <summary>Covers every dot so far.</summary>
-    public VersionVector Written => _counter == 0 ? VersionVector.Empty : VersionVector.Of(new Dot(writer, _counter));
 
     /// <summary>The pages of the last state, if that is a large object.</summary>
     public IEnumerable<(long Page, byte[] Bytes)> Pages => _pages.All;
@@ -33,9 +30,22 @@ internal sealed class ImportedStates(Incarnation writer, long now) : IDisposable
     public SiblingSet Add(BucketDefinition bucket, ImportEntry entry) =>
         entry.Rows[0].Type == ObjectType.Bytes ? StringsOf(bucket, entry) : AddMembers(bucket, entry);
 
+    /// <summary>Returns the state of a single string for which the file gives no expiry.</summary>
+    public SiblingSet Add(BucketDefinition bucket, ReadOnlyMemory<byte> value)
+    {
+        var dot = NextDot();
+        var version = new Sibling(dot, value, isTombstone: false) { Timestamp = _timestamp, ExpiresAt = bucket.ExpiryOf(0, now) };
+        return new SiblingSet(VersionVector.Of(dot), version);
+    }
+
     public void Dispose() => _pages.Dispose();
 
-    private Dot NextDot() => new(writer, ++_counter);
+    private Dot NextDot()
+    {
+        if (_counter % ImportedDots.RangeLength == 0) _counter = dots.Reserve();
+        _counter++;
+        return new Dot(dots.Writer, _counter);
+    }
 
     private SiblingSet StringsOf(BucketDefinition bucket, ImportEntry entry)
     {

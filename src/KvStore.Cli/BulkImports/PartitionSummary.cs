@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using KvStore.Cli.Exports;
+using KvStore.Core;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
@@ -12,25 +14,27 @@ namespace KvStore.Cli.BulkImports;
 
 /// <summary>Computes what a replica would otherwise have to scan the imported keys of a partition for. Not thread-safe.</summary>
 /// <param name="partition">The partition.</param>
+/// <param name="keys">The number of keys that will be added.</param>
 /// <param name="now">The time as of which keys are counted, in Unix milliseconds.</param>
-internal sealed class PartitionSummary(PartitionId partition, long now)
+internal sealed class PartitionSummary(PartitionId partition, long keys, long now)
 {
     private static readonly int IndexedFromKeys = new ReplicaOptions().IndexedFromKeys;
 
-    /// <summary>A restored node rebuilds its trees. It takes only the number of keys from this one, to choose a depth.</summary>
-    private readonly HashTree _tree = new(depth: 1);
+    private readonly HashTree _tree = new(HashTree.DepthFor(keys));
     private readonly Dictionary<BucketName, MaintainedCount> _counts = [];
 
-    public bool HasNameIndex => _tree.Keys >= IndexedFromKeys;
+    public bool HasNameIndex => keys >= IndexedFromKeys;
 
-    public KeyTotals TotalOf(BucketName bucket) => _counts.GetValueOrDefault(bucket)?.Count.Total ?? default;
+    public void AddTotalsTo(ImportTally tally)
+    {
+        foreach (var (bucket, kept) in _counts) tally.Add(bucket, kept.Count.Total);
+    }
 
     public void Add(BucketDefinition bucket, BucketKey name, SiblingSet state)
     {
         _tree.Update(Token.Of(name), before: 0, state.Hash);
-        if (!_counts.ContainsKey(bucket.Name))
-            _counts[bucket.Name] = new MaintainedCount(bucket, new KeyCount(now), isComplete: true) { HasDueIndex = true };
-        var count = _counts[bucket.Name];
+        ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(_counts, bucket.Name, out _);
+        count ??= new MaintainedCount(bucket, new KeyCount(now), isComplete: true) { HasDueIndex = true };
         var counted = CountedKey.Of(name.Key, state, bucket.Conflicts);
         count.Change(name.Key, before: default, counted, now);
         if (!counted.IsInDueIndex(name, state)) count.HasDueIndex = false;
@@ -38,6 +42,7 @@ internal sealed class PartitionSummary(PartitionId partition, long now)
 
     public IEnumerable<SortRecord> Records()
     {
+        Invariant.Check(_tree.Keys == keys, "all keys were added");
         var tree = new byte[_tree.SerializedSize];
         _tree.Write(tree);
         yield return new SortRecord(DataKeys.Tree(partition), tree);

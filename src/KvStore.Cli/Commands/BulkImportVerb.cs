@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using KvStore.Cli.Backups;
 using KvStore.Cli.BulkImports;
+using KvStore.Cli.Capacity;
 using KvStore.Cli.Exports;
+using KvStore.Cli.Output;
 using KvStore.Cli.Restoring;
 using KvStore.Core.Calls;
 using KvStore.Data.Backups;
@@ -41,33 +43,52 @@ internal sealed class BulkImportVerb(string destination, ImportOptions options, 
         var copies = await BulkImport.ReadCopies(folder, survey, cancelled);
         using var writer =
             IsDryRun ? null : Destinations.OpenWriter(destination, survey.Saved.Cluster, follows: false, cancelled);
-        var plan = new ImportPlan(file, options, ImportTarget.Of(survey.Saved, RestoreBatch.MaxValueBytes));
-        ImportOutput.Check(plan, name, options.SkipsRefused, cancelled);
-        RefuseStrongBuckets(plan, survey);
-        if (!SkipsSpaceCheck)
-        {
-            CheckSizeLimits(plan);
-            RequireTemporarySpace(plan);
-        }
+        var plan = NewPlan(file, survey);
         if (writer is null)
         {
+            ImportOutput.Check(plan, name, options.SkipsRefused, cancelled);
+            RefuseStrongBuckets(plan, survey);
+            if (!SkipsSpaceCheck)
+            {
+                CheckSizeLimits(plan);
+                TemporarySpace.Require(Math.Max(plan.Bytes, plan.Loads().Sum(load => load.Volume.Bytes)));
+            }
             ImportOutput.Print(WantsJson, plan, end: null, clock.Elapsed);
             return;
         }
 
-        var import = new BulkImport(plan, survey, copies, writer);
-        var backup = await Write(import, name);
+        using var import = new BulkImport(plan, survey) { ChecksSpace = !SkipsSpaceCheck };
+        var backup = await Explained(import, name, () =>
+        {
+            ImportOutput.Check(
+                plan, name, options.SkipsRefused, (progress, skipped) => import.Collect(progress, skipped, cancelled));
+            RefuseStrongBuckets(plan, survey);
+            if (!SkipsSpaceCheck && plan.Loads().Exists(MayExceedLimit)) CheckSizeLimits(CheckAgain(file, survey));
+            return import.Write(copies, writer, cancelled);
+        });
         ImportOutput.Print(WantsJson, plan, import.Place, clock.Elapsed, backup);
         HttpVerb.Remark(
             $"backup {backup} has the keys. Start a new cluster from it: {Installation.Kv} up --restore {destination}, "
             + $"or {Installation.Kv} restore {destination} --write-plan FILE");
     }
 
-    private async Task<string> Write(BulkImport import, string name)
+    private ImportPlan NewPlan(FileStream file, PhysicalSurvey survey) =>
+        new(file, options, ImportTarget.Of(survey.Saved, RestoreBatch.MaxValueBytes));
+
+    /// <summary>Returns a plan that knows which keys are repeated. The file's findings have been printed already.</summary>
+    private ImportPlan CheckAgain(FileStream file, PhysicalSurvey survey)
+    {
+        using var progress = new ProgressLine();
+        var plan = NewPlan(file, survey);
+        plan.Check(progress, skipped: _ => { }, cancelled);
+        return plan;
+    }
+
+    private async Task<string> Explained(BulkImport import, string name, Func<Task<string>> run)
     {
         try
         {
-            return await import.Run(cancelled);
+            return await run();
         }
         catch (Exception problem) when (TransferAbortedException.ReasonOf(problem) is { } reason)
         {
@@ -93,14 +114,16 @@ internal sealed class BulkImportVerb(string destination, ImportOptions options, 
             + $"--bucket, and import this one with --bucket {strong[0]} once the new cluster runs.");
     }
 
+    /// <summary>The volume includes repeated and expired keys, so it only tells whether the file must be read again.</summary>
+    private static bool MayExceedLimit(BucketLoad load) =>
+        load.Bucket is { MaxBytes: > 0 } bucket && load.Volume.Bytes > bucket.MaxBytes;
+
     private static void CheckSizeLimits(ImportPlan plan)
     {
-        foreach (var load in plan.Loads())
+        foreach (var load in plan.Loads().Where(MayExceedLimit))
         {
-            if (load.Bucket is not { MaxBytes: > 0 } bucket) continue;
-
-            // The volume includes repeated and expired keys, so it only tells whether the file must be read again.
-            var bytes = load.Volume.Bytes <= bucket.MaxBytes ? 0 : load.ReadKeys!().Sum(key => key.Bytes);
+            var bucket = load.Bucket!;
+            var bytes = load.ReadKeys!().Sum(key => key.Bytes);
             if (bytes <= bucket.MaxBytes) continue;
             var excess =
                 $"bucket '{bucket.Name}' would hold {ByteSize.Text(bytes)}, and its limit is {ByteSize.Text(bucket.MaxBytes)}";
@@ -110,16 +133,5 @@ internal sealed class BulkImportVerb(string destination, ImportOptions options, 
                     $"{excess}; nothing was written. Raise the limit and take another backup, or add --skip-space-check.");
             HttpVerb.Remark($"warning: {excess}. It will evict keys.");
         }
-    }
-
-    private static void RequireTemporarySpace(ImportPlan plan)
-    {
-        var needed = Math.Max(plan.Bytes, plan.Loads().Sum(load => load.Volume.Bytes));
-        var free = new DriveInfo(Path.GetTempPath()).AvailableFreeSpace;
-        if (free >= needed) return;
-        throw new CliException(
-            ExitCode.Failed,
-            $"sorting the keys needs at least {ByteSize.Text(needed)} in {Path.GetTempPath()}, which has "
-            + $"{ByteSize.Text(free)} free; nothing was written. Set TMPDIR to a larger disk, or add --skip-space-check.");
     }
 }

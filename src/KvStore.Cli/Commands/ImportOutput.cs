@@ -9,11 +9,16 @@ internal static class ImportOutput
 {
     /// <summary>Checks a file of keys.</summary>
     /// <exception cref="CliException">The file has errors.</exception>
-    public static void Check(ImportPlan plan, string name, bool skipsRefused, CancellationToken cancelled)
+    public static void Check(ImportPlan plan, string name, bool skipsRefused, CancellationToken cancelled) =>
+        Check(plan, name, skipsRefused, (progress, skipped) => plan.Check(progress, skipped, cancelled));
+
+    /// <summary>Checks a file of keys with a function that is given the progress line and a receiver of skipped keys.</summary>
+    /// <exception cref="CliException">The file has errors.</exception>
+    public static void Check(
+        ImportPlan plan, string name, bool skipsRefused, Func<ProgressLine, Action<string>, ReadDiagnostics> check)
     {
         ReadDiagnostics diagnostics;
-        using (var progress = new ProgressLine())
-            diagnostics = plan.Check(progress, key => HttpVerb.Remark($"skipping {key}"), cancelled);
+        using (var progress = new ProgressLine()) diagnostics = check(progress, key => HttpVerb.Remark($"skipping {key}"));
         PrintFindings(diagnostics, name, skipsRefused, "keys");
         if (plan is { Keys: 0, Filtered: > 0 })
             throw new CliException(

@@ -1,9 +1,6 @@
 using System.Buffers.Binary;
-using KvStore.Cli.Rows;
-using KvStore.Core.Binary;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
-using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Exports;
@@ -43,48 +40,12 @@ internal sealed class ImportOrder(Ring ring, BucketDefinition[] buckets, int run
             BinaryPrimitives.WriteInt32BigEndian(
                 order, (ring.PartitionOf(buckets[number].TokenOf(key)).Value * buckets.Length) + number);
             key.Span.CopyTo(order.AsSpan(sizeof(int)));
-            sorter.Add(order.AsSpan(0, sizeof(int) + key.Length), Encode(number, entry).Span);
+            sorter.Add(order.AsSpan(0, sizeof(int) + key.Length), ImportEntryCodec.Encode(entry).Span);
         }
-        foreach (var bytes in sorter.Sorted()) yield return Decode(bytes);
-    }
-
-    private static ReadOnlyMemory<byte> Encode(int bucket, ImportEntry entry)
-    {
-        var fields = new FieldBuffer((int)entry.Bytes + entry.Rows[0].Key.Length + 64);
-        fields.Count(bucket);
-        fields.Bytes(entry.Rows[0].Key.Span);
-        fields.Count(entry.Rows.Count);
-        foreach (var row in entry.Rows)
+        foreach (var (place, bytes) in sorter.Records())
         {
-            fields.Count(row.Members.Count);
-            foreach (var member in row.Members)
-            {
-                fields.Bytes(member.Name.Span);
-                fields.Bytes(member.Value.Span);
-                fields.Count(member.ExpiresAt);
-            }
-            fields.Bytes(row.Value.Span);
-            fields.Count(row.ExpiresAt);
-            fields.Count((int)row.Type);
-            fields.Count(row.Line);
+            var bucket = buckets[BinaryPrimitives.ReadInt32BigEndian(place.Span) % buckets.Length];
+            yield return ImportEntryCodec.Decode(bucket.Name, bytes);
         }
-        return fields.Written;
-    }
-
-    private ImportEntry Decode(ReadOnlyMemory<byte> bytes)
-    {
-        var fields = new FieldReader(bytes);
-        var (bucket, key, rows) = (buckets[fields.Count()].Name, fields.Key(), new FileRow[fields.Items()]);
-        for (var i = 0; i < rows.Length; i++)
-        {
-            var members = new Member[fields.Items()];
-            for (var m = 0; m < members.Length; m++)
-                members[m] = new Member(fields.Bytes(), fields.Bytes()) { ExpiresAt = (long)fields.Number() };
-            rows[i] = new FileRow(bucket, key, fields.Bytes(), (long)fields.Number())
-            {
-                Members = members, Type = (ObjectType)fields.Count(), Line = fields.Count(),
-            };
-        }
-        return new ImportEntry(bucket, rows);
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Runtime.InteropServices;
 using KvStore.Cli.Capacity;
 using KvStore.Cli.Output;
 using KvStore.Cli.Rows;
@@ -63,10 +64,40 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     /// <param name="cancelled">Cancels the check.</param>
     public ReadDiagnostics Check(ProgressLine progress, Action<string> skipped, CancellationToken cancelled)
     {
-        var (diagnostics, refused) = (new ReadDiagnostics(options.SkipsRefused ? skipped : null), new List<int>());
-        var absent = options.Filter.Buckets.ToHashSet();
         using var keys = new RepeatedKeys();
-        foreach (var entry in Groups(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), diagnostics))
+        var refused = new List<int>();
+        var diagnostics = Collect(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Take, progress, skipped, cancelled);
+        if (diagnostics.Mistakes.Count > 0) return diagnostics;
+        _leftOut = keys.Find(cancelled);
+        foreach (var index in refused) _leftOut[index] = true;
+        LeaveOutRepeated(Enumerable.Range(0, _leftOut.Length).Count(index => _leftOut[index]) - refused.Count);
+        return diagnostics;
+
+        void Take(ImportEntry entry, bool isRefused)
+        {
+            if (entry.IsFirst) keys.Add(entry.Bucket, entry.Rows[0].Key);
+            if (entry.IsLast && isRefused) refused.Add(keys.Count - 1);
+        }
+    }
+
+    /// <summary>
+    /// Like <see cref="Check"/>, for a caller that keeps the entries instead of reading them again. It must find the repeated
+    /// keys itself, and report them to <see cref="LeaveOutRepeated"/>.
+    /// </summary>
+    /// <param name="now">The base time for TTLs, in Unix milliseconds.</param>
+    /// <param name="take">Receives each selected entry until the first mistake, and whether its key is refused so far.</param>
+    /// <param name="progress">Displays the progress.</param>
+    /// <param name="skipped">Receives each key skipped because of <see cref="ImportOptions.SkipsRefused"/>.</param>
+    /// <param name="cancelled">Cancels the check.</param>
+    public ReadDiagnostics Collect(
+        long now, Action<ImportEntry, bool> take, ProgressLine progress, Action<string> skipped, CancellationToken cancelled)
+    {
+        var diagnostics = new ReadDiagnostics(options.SkipsRefused ? skipped : null);
+        var absent = options.Filter.Buckets.ToHashSet();
+        var selected = 0;
+        var refused = 0;
+        var isRefused = false;
+        foreach (var entry in Groups(now, diagnostics))
         {
             cancelled.ThrowIfCancellationRequested();
             var rows = entry.Rows;
@@ -93,28 +124,39 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
                 diagnostics.Note($"Some values have more than {target.WriteLimit:N0} bytes (kv-store.limits.value-bytes). "
                     + "They are imported and can be read, but clients cannot write values of that size.");
             }
-            if (entry.IsFirst) keys.Add(entry.Bucket, rows[0].Key);
+            if (entry.IsFirst)
+            {
+                selected++;
+                isRefused = false;
+            }
             if (entry.IsSmall) Bytes += entry.Bytes + (2 * rows[0].Key.Length) + 32;
             Measure(entry);
-            if (keys.Count > MaxKeys)
+            if (selected > MaxKeys)
                 diagnostics.Mistake(
                     rows[0].Line, $"An import takes at most {MaxKeys:N0} keys. Import parts, by --bucket or --match.");
             else if ((MistakeOfBucket(entry) ?? MistakeOfStream(entry)) is { } mistake)
                 diagnostics.Mistake(rows[0].Line, mistake);
-            else if (refused.LastOrDefault(-1) != keys.Count - 1 && RefusalOf(entry) is { } refusal)
+            else if (!isRefused && RefusalOf(entry) is { } refusal)
             {
-                refused.Add(keys.Count - 1);
+                isRefused = true;
+                refused++;
                 diagnostics.Refuse(
                     rows[0].Line, refusal, ReadDiagnostics.NameOf(rows[0].Bucket ?? BucketName.Default, rows[0].Key.Span));
             }
+            if (diagnostics.Mistakes.Count == 0) take(entry, isRefused);
         }
         if (diagnostics.Mistakes.Count > 0) return diagnostics;
         foreach (var bucket in absent) diagnostics.Note($"The file has no key of bucket '{bucket}', which --bucket names.");
-        _leftOut = keys.Find(cancelled);
-        foreach (var index in refused) _leftOut[index] = true;
-        Keys = Enumerable.Range(0, _leftOut.Length).Count(index => !_leftOut[index]);
-        (Repeated, Refused) = (_leftOut.Length - Keys - refused.Count, diagnostics.Refused);
+        Keys = selected - refused;
+        Refused = diagnostics.Refused;
         return diagnostics;
+    }
+
+    /// <param name="repeated">The number of keys that are not refused, and occur again later.</param>
+    public void LeaveOutRepeated(long repeated)
+    {
+        Keys -= repeated;
+        Repeated = repeated;
     }
 
     /// <param name="now">The base time for TTLs, in Unix milliseconds.</param>
@@ -156,13 +198,13 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     private void Measure(ImportEntry entry)
     {
         if (target.Bucket(entry.Bucket) is null) return;
-        if (!_volumes.ContainsKey(entry.Bucket)) _volumes[entry.Bucket] = new DataVolume();
-        var volume = _volumes[entry.Bucket];
+        var volume = CollectionsMarshal.GetValueRefOrAddDefault(_volumes, entry.Bucket, out _) ??= new DataVolume();
         if (entry.IsFirst) volume.Add(entry.Rows[0].Key.Span);
-        foreach (var row in entry.Rows)
+        for (var i = 0; i < entry.Rows.Count; i++)
         {
-            volume.Add(row.Value.Span);
-            volume.Add(row.Members);
+            var row = entry.Rows[i];
+            if (row.Type == ObjectType.Bytes) volume.Add(row.Value.Span);
+            else volume.Add(row.Members);
         }
     }
 

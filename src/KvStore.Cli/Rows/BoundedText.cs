@@ -25,6 +25,8 @@ internal sealed class BoundedText : TextReader
     /// <summary>Whether a row was too long. If so, the start of the next row is unknown.</summary>
     public bool IsOverrun => _taken > MaxRow;
 
+    public static BadRowException Overrun() => new($"The row has more than {MaxRow:N0} characters. Check for an unclosed quote.");
+
     public void BeginRow() => _taken = 0;
 
     public override int Peek() => _text.Peek();
@@ -46,8 +48,6 @@ internal sealed class BoundedText : TextReader
     private int Take(int count)
     {
         _taken += count;
-        return IsOverrun
-            ? throw new BadRowException($"The row has more than {MaxRow:N0} characters. Check for an unclosed quote.")
-            : count;
+        return IsOverrun ? throw Overrun() : count;
     }
 }

@@ -3,14 +3,15 @@ namespace KvStore.Cli.Rows;
 /// <summary>The rows below the header of a CSV file.</summary>
 internal sealed class CsvRowReader : RowReader
 {
+    private readonly BoundedText _text;
     private readonly CsvLayout _layout;
     private readonly CsvSplitter _rows;
     private readonly int _fewestCells;
     private readonly int _namedCells;
 
     public CsvRowReader(CsvLayout layout, BoundedText text)
-        : base(text)
     {
+        _text = text;
         _layout = layout;
         for (var line = 0; line < layout.LinesAbove; line++) text.ReadLine();
         _rows = new CsvSplitter(text, layout.Separator, layout.IsSpaced);
@@ -21,21 +22,23 @@ internal sealed class CsvRowReader : RowReader
         _namedCells = 1 + layout.Header.Index().Last(cell => cell.Item.Length > 0).Index;
     }
 
+    protected override bool IsOverrun => _text.IsOverrun;
+
     public override void Dispose()
     {
         _rows.Dispose();
-        base.Dispose();
+        _text.Dispose();
     }
 
-    protected override RowCells? Next()
+    protected override FileRow? Next(long now)
     {
         while (true)
         {
             Line = _layout.LinesAbove + _rows.LinesRead + 1;
-            Text.BeginRow();
+            _text.BeginRow();
             if (_rows.Next() is not { } texts) return null;
             _rows.CheckQuotes();
-            if (!texts.All(string.IsNullOrWhiteSpace) && !IsHeader(texts)) return CellsOf(texts);
+            if (!texts.All(string.IsNullOrWhiteSpace) && !IsHeader(texts)) return CellsOf(texts).ToRow(Line, now);
         }
     }
 

@@ -1,83 +1,23 @@
-using System.Text.Json;
-
 namespace KvStore.Cli.Rows;
 
-/// <summary>
-/// Reads the rows of a JSON file in any <see cref="JsonLayout"/>. A non-string value is imported as its raw JSON text.
-/// </summary>
-internal sealed class JsonRowReader(BoundedText text, JsonLayout layout, Columns columns, ReadDiagnostics diagnostics)
-    : RowReader(text)
+/// <summary>Reads the rows of a JSON file in any <see cref="JsonLayout"/> and encoding.</summary>
+internal sealed class JsonRowReader(BoundedText text, JsonLayout layout, JsonCells cells) : RowReader
 {
-    public static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, MaxDepth = 256 };
-
     private JsonSplitter? _entries;
 
-    private string Rule =>
-        layout == JsonLayout.Lines ? "Each line must be one JSON object." : "Each entry must be a JSON object.";
+    protected override bool IsOverrun => text.IsOverrun;
 
-    public static string? TextOf(JsonElement value) =>
-        value.ValueKind is JsonValueKind.String or JsonValueKind.Null ? value.GetString() : value.GetRawText();
+    public override void Dispose() => text.Dispose();
 
-    protected override RowCells? Next()
+    protected override FileRow? Next(long now)
     {
         while (true)
         {
             Line++;
-            Text.BeginRow();
-            if ((layout == JsonLayout.Lines ? Text.ReadLine() : (_entries ??= new JsonSplitter(Text)).Next()) is not { } row)
-                return null;
-            if (string.IsNullOrWhiteSpace(row)) continue;
-            TextEncodings.Check(row);
-            try
-            {
-                // Each of several concatenated files may start with a byte order mark.
-                using var json = JsonDocument.Parse(layout == JsonLayout.Map ? $"{{{row}}}" : row.TrimStart('\uFEFF'), Lenient);
-                if (layout != JsonLayout.Map) return CellsOf(json.RootElement, key: null);
-                var entry = json.RootElement.EnumerateObject().First();
-                return CellsOf(entry.Value, entry.Name);
-            }
-            catch (JsonException problem)
-            {
-                throw new BadRowException($"The JSON is wrong or cut off at byte {problem.BytePositionInLine + 1}. {Rule}");
-            }
-            catch (InvalidOperationException)
-            {
-                throw new BadRowException(@"A \u escape is half of a surrogate pair. Write binary data in base64.");
-            }
+            text.BeginRow();
+            var row = layout == JsonLayout.Lines ? text.ReadLine() : (_entries ??= new JsonSplitter(text)).Next();
+            if (row is null) return null;
+            if (cells.Parse(row) is { } parsed) return parsed.ToRow(Line, now);
         }
     }
-
-    private RowCells CellsOf(JsonElement row, string? key)
-    {
-        if (row.ValueKind != JsonValueKind.Object) throw new BadRowException(Rule);
-        var cells = new RowCells { IsDump = key is not null || DumpFields.IsDump(row), [Column.Key] = key };
-        List<string>? ignored = null;
-        foreach (var field in row.EnumerateObject())
-        {
-            if ((columns.Find(field.Name)
-                ?? (cells.IsDump && !columns.Ignores(field.Name) ? DumpFields.Find(field.Name) : null)) is not { } column)
-            {
-                if (!cells.IsDump || !DumpFields.IsStatistic(field.Name)) (ignored ??= []).Add(field.Name);
-            }
-            else if (cells[column] is not null)
-                throw new BadRowException($"The field {ReadDiagnostics.Quote(field.Name)} occurs twice. Keep one.");
-            else cells[column] = TextOf(field.Value);
-        }
-        if (layout == JsonLayout.Array && cells[Column.Key] is null && cells[Column.Value] is null)
-            throw new BadRowException(
-                "There is neither a key nor a value. Name their fields with --key-column and --value-column. "
-                + "If rdbtools wrote this, it lacks types, expiries and database numbers: import the RDB file itself. "
-                + TableAdvice);
-        foreach (var name in ignored ?? []) diagnostics.Note($"The field {ReadDiagnostics.Quote(name)} is ignored.");
-        if (cells.IsDump && (HasReplacement(cells[Column.Key]) || HasReplacement(cells[Column.Value])))
-            diagnostics.Note(
-                "Some texts have the character U+FFFD, which dump tools write for bytes that are not UTF-8. "
-                + "An RDB file keeps those bytes.");
-        return cells;
-    }
-
-    /// <summary>The text of an object is still JSON, in which the character may be escaped.</summary>
-    private static bool HasReplacement(string? cell) =>
-        cell is not null
-        && (cell.Contains('\uFFFD', StringComparison.Ordinal) || cell.Contains(@"\ufffd", StringComparison.OrdinalIgnoreCase));
 }

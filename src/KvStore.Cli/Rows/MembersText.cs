@@ -34,7 +34,7 @@ internal static class MembersText
     {
         try
         {
-            using var json = JsonDocument.Parse(text, JsonRowReader.Lenient);
+            using var json = JsonDocument.Parse(text, JsonCells.Lenient);
             Member[] members = type switch
             {
                 ObjectType.List =>
@@ -77,7 +77,7 @@ internal static class MembersText
     }
 
     public static string TextOf(JsonElement item) =>
-        JsonRowReader.TextOf(item) ?? throw new BadRowException("The value has a null in it. Remove it, or write a string.");
+        JsonCells.TextOf(item) ?? throw new BadRowException("The value has a null in it. Remove it, or write a string.");
 
     private static string JsonOf(ObjectType type, IReadOnlyList<Member> members, Func<ReadOnlyMemory<byte>, string> text)
     {
@@ -131,7 +131,7 @@ internal static class MembersText
     private static Member FieldOf(JsonElement item, Func<string, byte[]> bytes)
     {
         var field = new Member(bytes(TextOf(item.GetProperty("field"))), bytes(TextOf(item.GetProperty("value"))));
-        if (!item.TryGetProperty("expires_at", out var expiry) || JsonRowReader.TextOf(expiry) is not { } word) return field;
+        if (!item.TryGetProperty("expires_at", out var expiry) || JsonCells.TextOf(expiry) is not { } word) return field;
         return RowCells.Instant(word) is <= Member.MaxExpiry and var at
             ? field with { ExpiresAt = at }
             : throw new BadRowException(

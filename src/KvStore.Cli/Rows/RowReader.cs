@@ -1,13 +1,16 @@
+using System.Text;
+
 namespace KvStore.Cli.Rows;
 
 /// <summary>Reads the rows of a file in any format. An invalid row is skipped and reported to the diagnostics.</summary>
-internal abstract class RowReader(BoundedText text) : IDisposable
+internal abstract class RowReader : IDisposable
 {
     public const string TableAdvice = "For the items of a DynamoDB table, add --table.";
 
     private const int StartCharacters = 64 * 1024;
 
-    protected BoundedText Text => text;
+    /// <summary>Whether a row was too long. If so, the start of the next row is unknown.</summary>
+    protected abstract bool IsOverrun { get; }
 
     /// <summary>The position of the row being read.</summary>
     protected long Line { get; set; }
@@ -21,11 +24,11 @@ internal abstract class RowReader(BoundedText text) : IDisposable
             ? RdbRows.Read(file, diagnostics)
             : ReadText(file, options, now, diagnostics);
 
-    public virtual void Dispose() => text.Dispose();
+    public abstract void Dispose();
 
     /// <summary>The next row that is not blank; null at the end.</summary>
     /// <exception cref="BadRowException">It cannot be read.</exception>
-    protected abstract RowCells? Next();
+    protected abstract FileRow? Next(long now);
 
     private static IEnumerable<FileRow> ReadText(Stream file, InputOptions options, long now, ReadDiagnostics diagnostics)
     {
@@ -51,7 +54,11 @@ internal abstract class RowReader(BoundedText text) : IDisposable
                 throw new BadRowException(
                     "A row of JSON on several lines is not supported. Write each row on one line, or put the rows in an array. "
                     + TableAdvice);
-            return new JsonRowReader(new BoundedText(file, encoding), layout, new Columns(options), diagnostics);
+            var columns = new Columns(options);
+            var cells = new JsonCells(layout, columns, diagnostics);
+            return layout == JsonLayout.Lines && encoding is UTF8Encoding
+                ? new Utf8RowReader(file, encoding, new PlainJsonRows(columns), cells)
+                : new JsonRowReader(new BoundedText(file, encoding), layout, cells);
         }
         catch (BadRowException problem)
         {
@@ -62,11 +69,11 @@ internal abstract class RowReader(BoundedText text) : IDisposable
 
     private FileRow? NextRow(long now, ReadDiagnostics diagnostics)
     {
-        while (!diagnostics.IsFull && !text.IsOverrun)
+        while (!diagnostics.IsFull && !IsOverrun)
         {
             try
             {
-                return Next()?.ToRow(Line, now);
+                return Next(now);
             }
             catch (BadRowException problem)
             {

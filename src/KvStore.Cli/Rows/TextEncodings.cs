@@ -75,14 +75,26 @@ internal static class TextEncodings
     /// </summary>
     private static bool IsUtf8(Stream file)
     {
-        using var text = new BoundedText(file, Named("utf-8")!);
+        SkipAscii(file);
+        using var text = new StreamReader(file, Named("utf-8")!, detectEncodingFromByteOrderMarks: false, leaveOpen: true);
         var (part, isValid) = (new char[Math.Clamp(file.Length, 1, 64 * 1024)], true);
         while (text.Read(part, 0, part.Length) is > 0 and var length)
         {
             if (part.AsSpan(0, length).ContainsAnyInRange('\u0080', (char)(Undecodable - 1))) return true;
             isValid &= !part.AsSpan(0, length).Contains(Undecodable);
-            text.BeginRow();
         }
         return isValid;
+    }
+
+    /// <summary>Most large files have nothing else, and need not be decoded.</summary>
+    private static void SkipAscii(Stream file)
+    {
+        var part = new byte[Math.Clamp(file.Length, 1, 256 * 1024)];
+        var skipped = 0L;
+        file.Position = 0;
+        while (file.Read(part) is > 0 and var length && Ascii.IsValid(part.AsSpan(0, length))) skipped += length;
+
+        // A reader would drop U+FEFF at its start.
+        file.Position = Math.Max(0, skipped - 1);
     }
 }

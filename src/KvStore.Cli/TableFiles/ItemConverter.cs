@@ -79,7 +79,7 @@ internal sealed class ItemConverter(IReadOnlyDictionary<string, AttributeType>? 
                 // JSON has no binary values, so a binary key can only be base64.
                 var wanted = DeclaredType(name) ?? (KeyType(name) == AttributeType.B ? AttributeType.B : (AttributeType?)null);
                 if (wanted is { } type && value.ValueKind != JsonValueKind.Null)
-                    UntypedValues.WriteText(writer, name, type, JsonRowReader.TextOf(value)!);
+                    UntypedValues.WriteText(writer, name, type, JsonCells.TextOf(value)!);
                 else UntypedValues.WritePlain(writer, value);
             }
         });
