@@ -19,8 +19,11 @@ internal sealed class PartitionBuilder(Ring ring, CollectedKeys collected, Impor
 
     private readonly RecordSorter _keys = new(SortBytes);
 
-    /// <summary>Pages and index entries, which follow the states and have other orders.</summary>
+    /// <summary>Pages and due entries, which follow the states and have other orders.</summary>
     private readonly RecordSorter _afterStates = new(SortBytes / 2);
+
+    /// <summary>The name and leaf indexes, which come last, and are stored only if the partition turns out to be large.</summary>
+    private readonly RecordSorter _indexes = new(SortBytes / 2);
     private readonly ImportedStates _states = new(dots, now);
     private readonly byte[] _stateKey = new byte[DataKeys.MaxLength];
     private byte[] _encoded = [];
@@ -38,6 +41,7 @@ internal sealed class PartitionBuilder(Ring ring, CollectedKeys collected, Impor
     {
         _keys.Dispose();
         _afterStates.Dispose();
+        _indexes.Dispose();
         _states.Dispose();
     }
 
@@ -46,6 +50,7 @@ internal sealed class PartitionBuilder(Ring ring, CollectedKeys collected, Impor
         var summary = new PartitionSummary(partition, CountKeys(), now);
         var bucket = BucketName.Default;
         _afterStates.Clear();
+        _indexes.Clear();
         foreach (var (key, isLatest) in Occurrences())
         {
             if (!isLatest || !key.IsStored) continue;
@@ -54,6 +59,7 @@ internal sealed class PartitionBuilder(Ring ring, CollectedKeys collected, Impor
             if (Add(partition, name, key, summary) is { } shared) yield return shared;
         }
         foreach (var record in _afterStates.Records()) yield return record;
+        foreach (var record in summary.HasIndexes ? _indexes.Records() : []) yield return record;
         foreach (var (key, value) in summary.Records()) own.Add(key.Span, value.Span);
         summary.AddTotalsTo(Tally);
     }
@@ -71,7 +77,7 @@ internal sealed class PartitionBuilder(Ring ring, CollectedKeys collected, Impor
         if (previous is { } last) yield return (last, true);
     }
 
-    /// <summary>Their number decides on the depth of the hash tree and on the name index, so it is needed first.</summary>
+    /// <summary>Their number decides on the depth of the hash tree, so it is needed first.</summary>
     private long CountKeys()
     {
         var keys = 0L;
@@ -93,7 +99,8 @@ internal sealed class PartitionBuilder(Ring ring, CollectedKeys collected, Impor
         var state = StateOf(bucket, key);
         summary.Add(bucket, name, state);
         if (DueKey.Of(name, state) is { } due) _afterStates.Add(DataKeys.Due(partition, due), []);
-        if (summary.HasNameIndex) _afterStates.Add(DataKeys.Name(partition, name, bucket.TokenOf(name.Key)), []);
+        _indexes.Add(DataKeys.Name(partition, name, bucket.TokenOf(name.Key)), NameEntry.Of(state).ToBytes());
+        _indexes.Add(LeafIndex.Entry(partition, name), []);
         DataKeys.WriteState(_stateKey, partition, name);
         var record = new SortRecord(_stateKey.AsMemory(0, DataKeys.StateSize(name)), Encode(state));
         if (!state.Cells.IsLarge) return record;

@@ -18,12 +18,13 @@ namespace KvStore.Cli.BulkImports;
 /// <param name="now">The time as of which keys are counted, in Unix milliseconds.</param>
 internal sealed class PartitionSummary(PartitionId partition, long keys, long now)
 {
-    private static readonly int IndexedFromKeys = new ReplicaOptions().IndexedFromKeys;
+    private static readonly ReplicaOptions Limits = new();
 
     private readonly HashTree _tree = new(HashTree.DepthFor(keys));
     private readonly Dictionary<BucketName, MaintainedCount> _counts = [];
 
-    public bool HasNameIndex => keys >= IndexedFromKeys;
+    /// <summary>Whether a replica would index the partition's names and leaves. Valid once all keys were added.</summary>
+    public bool HasIndexes => Limits.IsLarge(keys, _counts.Values.Sum(kept => kept.Count.Total.Bytes));
 
     public void AddTotalsTo(ImportTally tally)
     {
@@ -43,10 +44,9 @@ internal sealed class PartitionSummary(PartitionId partition, long keys, long no
     public IEnumerable<SortRecord> Records()
     {
         Invariant.Check(_tree.Keys == keys, "all keys were added");
-        var tree = new byte[_tree.SerializedSize];
-        _tree.Write(tree);
-        yield return new SortRecord(DataKeys.Tree(partition), tree);
-        if (HasNameIndex) yield return new SortRecord(DataKeys.NameIndexMark(partition), default);
+        foreach (var (key, value) in SavedTree.RecordsOf(partition, _tree)) yield return new SortRecord(key, value);
+        yield return new SortRecord(DataKeys.DueIndexMark(partition), default);
+        if (HasIndexes) yield return new SortRecord(DataKeys.NameIndexMark(partition), NameEntry.IndexMark);
 
         // A replica corrects a stored total by the due index. If that would miss a key, it must count the bucket itself.
         foreach (var (bucket, kept) in _counts.Where(count => count.Value.HasDueIndex == true))

@@ -1,4 +1,7 @@
+using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Data.Backups;
 using KvStore.Storage;
@@ -76,6 +79,66 @@ public sealed class BulkImportSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Only_the_last_occurrence_of_a_key_counts_even_if_it_is_expired_or_refused()
+    {
+        var members = string.Join(',', Enumerable.Range(0, 10_000).Select(number => $"\"member {number}\""));
+        var file = Write($$"""
+            {"key":"replaced","value":[{{members}}],"type":"set"}
+            {"key":"expired","value":"old"}
+            {"key":"refused","value":"old"}
+            {"key":"grown","value":"old"}
+            {"key":"replaced","value":"new"}
+            {"key":"expired","value":"new","expires_at":"2020-01-01T00:00:00.000Z"}
+            {"key":"refused","value":"one","sibling":1}
+            {"key":"refused","value":"two","sibling":2}
+            {"key":"grown","value":[{{members}}],"type":"set"}
+            """);
+        await _node.Kv("bucket create single --policy lww");
+        await _node.Kv($"backup {Folder}");
+        var import = $"import {file} --into single --skip-refused";
+
+        var printed = await _node.Kv($"{import} --into-backup {Folder}");
+
+        string[] lines =
+            ["imported: 2 keys with 10,001 values", "1 key, expired", "4 keys, again in a later row", "skipping line 7"];
+        Assert.All(lines, line => Assert.Contains(line, printed, StringComparison.Ordinal));
+        await _node.Kv($"restore {Folder} --yes");
+        var restored = await Export();
+        await _node.Kv($"{import} --yes");
+        Assert.Equal(await Export(), restored);
+    }
+
+    [Fact]
+    public async Task A_large_partition_has_its_tree_and_complete_indexes()
+    {
+        const int keys = 3000;
+        var value = new string('v', 1000);
+        var rows = Enumerable.Range(0, keys).Select(number => $$"""{"key":"{tag}{{number}}","value":"{{value}}"}""");
+        await _node.Kv($"backup {Folder}");
+
+        await _node.Kv($"import {Write(string.Join('\n', rows))} --into-backup {Folder}");
+
+        var folder = BackupFolder.Open(Folder);
+        var backup = folder.Read();
+        var bucket = backup.Ring.Buckets.Find(BucketName.Default)!;
+        var partition = backup.Ring.PartitionOf(bucket.TokenOf(Key.Of("{tag}")));
+        using var copy = folder.OpenCopy(Assert.Single(backup.Copies));
+        var expected = new HashTree(HashTree.DepthFor(keys));
+        for (var number = 0; number < keys; number++)
+        {
+            var name = new BucketKey(bucket.Name, Key.Of($"{{tag}}{number}"));
+            Assert.True(SiblingSetCodec.TryRead(copy.Get(DataKeys.State(partition, name)), out var state));
+            expected.Update(Token.Of(name), before: 0, state.Hash);
+            Assert.Equal(NameEntry.Of(state).ToBytes(), copy.Get(DataKeys.Name(partition, name, bucket.TokenOf(name.Key))));
+        }
+        var saved = SavedTree.Read(copy, partition, copy.Get(DataKeys.Tree(partition)), out _);
+        Assert.Equal(SavedTree.BytesOf(expected), SavedTree.BytesOf(saved!.Tree));
+        Assert.Equal(keys, LeafIndex.NamesBelow(copy, snapshot: null, partition, level: 0, nodes: [0]).Count());
+        Assert.Equal(NameEntry.IndexMark.ToArray(), copy.Get(DataKeys.NameIndexMark(partition)));
+        Assert.NotNull(copy.Get(DataKeys.DueIndexMark(partition)));
+    }
+
+    [Fact]
     public async Task A_refused_import_adds_nothing_to_the_folder()
     {
         await _node.Kv("bucket create locks --policy strong");
@@ -88,8 +151,10 @@ public sealed class BulkImportSpec : IAsyncLifetime
         await _node.Refuses($"{import} --into locks", "cannot fill the strong bucket 'locks'");
         await _node.Refuses($"{import} --into own --dry-run", "its limit is 10");
         await _node.Refuses($"{import} --into missing", "There is no bucket 'missing'");
+        await _node.Refuses($"{import} --into own", "its limit is 10");
         await _node.Kv($"{import} --keep-existing", ExitCode.Usage);
         await _node.Says($"{import} --into other --dry-run", "It will evict keys");
+        await _node.Refuses($"import {Write($"{Small}\n{{")} --into-backup {Folder}", "line 10: The JSON is wrong");
 
         Assert.Equal(before, Directory.GetFiles(Folder, "*", SearchOption.AllDirectories).Order());
     }
