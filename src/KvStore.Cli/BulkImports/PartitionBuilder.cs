@@ -23,7 +23,8 @@ internal sealed class PartitionBuilder(Ring ring, CollectedKeys collected, Impor
     private readonly RecordSorter _afterStates = new(SortBytes / 2);
 
     /// <summary>The name and leaf indexes, which come last, and are stored only if the partition turns out to be large.</summary>
-    private readonly RecordSorter _indexes = new(SortBytes / 2);
+    private readonly RecordSorter _names = new(SortBytes / 2);
+    private readonly RecordSorter _leaves = new(SortBytes / 2);
     private readonly ImportedStates _states = new(dots, now);
     private readonly byte[] _stateKey = new byte[DataKeys.MaxLength];
     private byte[] _encoded = [];
@@ -41,7 +42,8 @@ internal sealed class PartitionBuilder(Ring ring, CollectedKeys collected, Impor
     {
         _keys.Dispose();
         _afterStates.Dispose();
-        _indexes.Dispose();
+        _names.Dispose();
+        _leaves.Dispose();
         _states.Dispose();
     }
 
@@ -50,7 +52,8 @@ internal sealed class PartitionBuilder(Ring ring, CollectedKeys collected, Impor
         var summary = new PartitionSummary(partition, CountKeys(), now);
         var bucket = BucketName.Default;
         _afterStates.Clear();
-        _indexes.Clear();
+        _names.Clear();
+        _leaves.Clear();
         foreach (var (key, isLatest) in Occurrences())
         {
             if (!isLatest || !key.IsStored) continue;
@@ -59,7 +62,7 @@ internal sealed class PartitionBuilder(Ring ring, CollectedKeys collected, Impor
             if (Add(partition, name, key, summary) is { } shared) yield return shared;
         }
         foreach (var record in _afterStates.Records()) yield return record;
-        foreach (var record in summary.HasIndexes ? _indexes.Records() : []) yield return record;
+        foreach (var record in summary.HasIndexes ? _names.Records().Concat(_leaves.Records()) : []) yield return record;
         foreach (var (key, value) in summary.Records()) own.Add(key.Span, value.Span);
         summary.AddTotalsTo(Tally);
     }
@@ -99,8 +102,8 @@ internal sealed class PartitionBuilder(Ring ring, CollectedKeys collected, Impor
         var state = StateOf(bucket, key);
         summary.Add(bucket, name, state);
         if (DueKey.Of(name, state) is { } due) _afterStates.Add(DataKeys.Due(partition, due), []);
-        _indexes.Add(DataKeys.Name(partition, name, bucket.TokenOf(name.Key)), NameEntry.Of(state).ToBytes());
-        _indexes.Add(LeafIndex.Entry(partition, name), []);
+        _names.Add(DataKeys.Name(partition, name, bucket.TokenOf(name.Key)), NameEntry.Of(state).ToBytes());
+        _leaves.Add(LeafIndex.Entry(partition, name), []);
         DataKeys.WriteState(_stateKey, partition, name);
         var record = new SortRecord(_stateKey.AsMemory(0, DataKeys.StateSize(name)), Encode(state));
         if (!state.Cells.IsLarge) return record;

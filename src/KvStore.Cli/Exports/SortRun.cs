@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace KvStore.Cli.Exports;
 
@@ -12,6 +13,10 @@ internal sealed class SortRun(int capacity)
 {
     /// <summary>A digit's last byte is the number of bytes that its key has left, so that a prefix sorts first.</summary>
     private const int DigitBytes = sizeof(ulong) - 1;
+
+    private const int RecordsAhead = 8;
+    private const int CacheLineBytes = 64;
+    private const int MaxPrefetchedBytes = 3 * CacheLineBytes;
 
     private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(capacity);
     private readonly List<Place> _places = [];
@@ -45,8 +50,24 @@ internal sealed class SortRun(int capacity)
             Sort(CollectionsMarshal.AsSpan(_places), CollectionsMarshal.AsSpan(_digits), equalBytes: 0);
             _isSorted = true;
         }
-        foreach (var (start, keyLength, valueLength) in _places)
+        for (var i = 0; i < _places.Count; i++)
+        {
+            if (i + RecordsAhead < _places.Count) Prefetch(_places[i + RecordsAhead]);
+            var (start, keyLength, valueLength) = _places[i];
             yield return new SortRecord(_buffer.AsMemory(start, keyLength), _buffer.AsMemory(start + keyLength, valueLength));
+        }
+    }
+
+    /// <summary>Sorted records are scattered over the buffer, so the reader would wait for the memory of each.</summary>
+    private unsafe void Prefetch(Place place)
+    {
+        if (!Sse.IsSupported) return;
+        var length = Math.Min(place.KeyLength + place.ValueLength, MaxPrefetchedBytes);
+        fixed (byte* buffer = _buffer)
+        {
+            for (var offset = 0; offset < length + CacheLineBytes; offset += CacheLineBytes)
+                Sse.Prefetch0(buffer + place.Start + offset);
+        }
     }
 
     private static ulong DigitOf(ReadOnlySpan<byte> rest)

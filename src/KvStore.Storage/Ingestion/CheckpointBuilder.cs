@@ -27,9 +27,8 @@ internal sealed class CheckpointBuilder(EngineOptions options, SequenceNumber se
         bool hasMore = next.MoveNext();
         while (hasMore)
         {
-            MemoryFileSystem files = NewFolder();
             FileNumber number = NextNumber();
-            using IWritableFile file = files.Create($"{Folder}/{FileNames.Table(number)}");
+            using var file = new TableBuffer(FileNames.Table(number), expectedBytes: (int)(2 * options.TargetTableBytes));
             using var builder = new TableBuilder(file, number, options);
             for (; hasMore && builder.FileSize < options.TargetTableBytes; hasMore = next.MoveNext())
             {
@@ -38,7 +37,7 @@ internal sealed class CheckpointBuilder(EngineOptions options, SequenceNumber se
             }
 
             TableInfo table = builder.Finish();
-            yield return (table, BytesOf(files, FileNames.Table(number)));
+            yield return (table, file.ToArray());
         }
     }
 
