@@ -248,6 +248,9 @@ internal static class ClientProtocol
         /// <summary>Keys that do not match this glob pattern may be left out. It is not sent over the network.</summary>
         internal Key? Pattern { get; init; }
 
+        /// <summary>Asks for the states of the position's partition instead. Not for strong buckets.</summary>
+        internal StoredRange? Stored { get; init; }
+
         /// <summary>The bucket with an empty key, because a listing has no single key.</summary>
         BucketKey IClientRequest.Key => new(Bucket, default);
     }

@@ -39,6 +39,9 @@ internal static class ReplicaProtocol
 
         /// <summary>A glob pattern that the keys must match; from cluster version 5.</summary>
         public Key? Pattern { get; init; }
+
+        /// <summary>Asks for states instead of names.</summary>
+        public StoredRange? Stored { get; init; }
     }
 
     /// <summary>One page of a replica's keys.</summary>

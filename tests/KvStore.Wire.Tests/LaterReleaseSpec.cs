@@ -1,3 +1,4 @@
+using KvStore.Core.Calls;
 using KvStore.Core.Gossip;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
@@ -38,7 +39,9 @@ public sealed class LaterReleaseSpec
             BatchProtocol.ReadKeys reads => reads.Count,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,
             ReplicaProtocol.ReplicaRead => 2,
-            ReplicaProtocol.ListReplica or NodeProtocol.Batch or NodeProtocol.RingLogEnvelope => 1,
+            ReplicaProtocol.ListReplica => 2,
+            ClientProtocol.ListKeys or ClientProtocol.KeysListed or ReplicaProtocol.ReplicaListed => 1,
+            NodeProtocol.Batch or NodeProtocol.RingLogEnvelope => 1,
             _ => 0,
         }];
         var decoded =
@@ -60,6 +63,22 @@ public sealed class LaterReleaseSpec
             BatchProtocol.ReadKeys reads => reads with { Entries = [.. reads.Entries, reads.Entries[0] with { MaxBytes = 300 }] },
             NodeProtocol.Batch batch => batch with { Stamp = 300 },
             NodeProtocol.RingLogEnvelope envelope => envelope with { Stamp = 300 },
+            _ => sample.Message,
+        };
+        Assert.Equal(Structure.Of(message), Structure.Of(WireCodec.DecodeNumbered(WireCodec.EncodeNumbered(message))));
+    });
+
+    [Fact]
+    public void A_listing_of_states_is_transmitted() => Assert.All(WireSamples.All, sample =>
+    {
+        var range = new StoredRange(Key.Of("after")) { Pattern = Key.Of("a*"), OmitsStates = true };
+        var page = new StoredPage([new(Key.Of("b"), ulong.MaxValue, "state"u8.ToArray())], Through: Key.Of("c"));
+        var message = sample.Message switch
+        {
+            ClientProtocol.ListKeys list => list with { Stored = range },
+            ReplicaProtocol.ListReplica list => list with { Stored = range },
+            ReplicaProtocol.ReplicaListed listed => listed with { Page = listed.Page with { Stored = page } },
+            ClientProtocol.KeysListed listed => listed with { Outcome = listed.Outcome with { Stored = page } },
             _ => sample.Message,
         };
         Assert.Equal(Structure.Of(message), Structure.Of(WireCodec.DecodeNumbered(WireCodec.EncodeNumbered(message))));

@@ -9,6 +9,7 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
+using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Commands;
 
@@ -92,8 +93,11 @@ internal sealed class ExportCommand
             if (bulk.Filter.Buckets.Count == 0 && ring.Buckets.Find(TableBucket.Name) is not null)
                 await TableExportVerb.WarnOfTables(context);
             var empty = buckets.Exists(ring.Buckets.Implicit.Contains) ? await EmptyDatabases(context) : [];
-            end = await new Export(cluster, buckets, output, progress) { PassedOver = empty }
-                .Run(bulk.Filter, bulk.Rate, context.Cancelled);
+            var export = new Export(cluster, buckets, output, progress)
+            {
+                PassedOver = empty, HasPages = bucket => HasPages(ring, bucket, account),
+            };
+            end = await export.Run(bulk.Filter, bulk.Rate, context.Cancelled);
             end = end with { Bucket = buckets.Count(bucket => !empty.Contains(bucket.Name)) };
         }
         catch (Exception problem) when (TransferAbortedException.ReasonOf(problem) is { } reason)
@@ -111,6 +115,10 @@ internal sealed class ExportCommand
         Report(context, path, end, Math.Round(clock.Elapsed.TotalSeconds, 1));
         return ExitCode.Done;
     }
+
+    private static bool HasPages(Ring ring, BucketDefinition bucket, OwnAccount account) =>
+        ring.Level >= ClusterVersion.V6 && !bucket.IsStrong
+        && account.Refusal(Access.ToWholeBucket(Role.Read, bucket.Name).As("GET")) is null;
 
     private static async Task WarnOfJournals(KvClient client, List<BucketDefinition> buckets, CancellationToken cancelled)
     {

@@ -5,6 +5,7 @@ using KvStore.Commands;
 using KvStore.Commands.Calls;
 using KvStore.Commands.Dumps;
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Causality;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
@@ -21,6 +22,8 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
 {
     private const int PageKeys = 16 * 1024;
 
+    private readonly StoredPages _pages = new(client, retries, cancelled);
+
     /// <summary>
     /// Starts short, to detect a dead node quickly. Doubles when a page times out, because partitions may be large.
     /// </summary>
@@ -36,6 +39,25 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
     {
         var ring = await client.GetRingAsync();
         await foreach (var listed in KeyPages.Read(ring, from, start => Page(bucket, start))) yield return listed.Key;
+    }
+
+    /// <summary>Prepares a scan of a bucket's states. It needs cluster version 6, and the right to read all keys.</summary>
+    /// <param name="bucket">A bucket that is not strong.</param>
+    /// <param name="pattern">A pattern that the nodes apply, or none.</param>
+    public async Task<PagedScan> Scan(BucketDefinition bucket, Key pattern) => new(
+        (await client.GetRingAsync()).PartitionCount,
+        (partition, after) => _pages.Read(bucket, partition, new StoredRange(after) { Pattern = pattern }));
+
+    /// <summary>Returns the rows of a key from a page, or null if the key must be read.</summary>
+    public IAsyncEnumerable<FileRow>? Rows(BucketDefinition bucket, StoredKey stored)
+    {
+        if (!SiblingSetCodec.TryRead(stored.State, out var state) || state.Cells.IsLarge) return null;
+        if (state.IsPlain || ObjectView.HeadOf(state) is not { } head)
+            return StringRows(bucket, stored.Key, state).ToAsyncEnumerable();
+        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        if (head.IsDeadAt(now)) return AsyncEnumerable.Empty<FileRow>();
+        var members = Core.Objects.Members.Of(head.Type, state.Cells).From(0).Where(member => !member.IsExpiredAt(now));
+        return MemberRows(bucket, stored.Key, new ExportPage(head.Type, head.ExpiresAt, default, [.. members], Next: null));
     }
 
     /// <summary>
@@ -118,9 +140,19 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         if (bucket.IsStrong && key == JournalLayout.MarkerKey) return [];
         if (bucket.IsStrong) return await StrongRows(new BucketKey(bucket.Name, key));
         if (await State(bucket, key) is not { Status: not ReadStatus.WrongType } found) return null;
-        var values = SiblingView.ToCopy(found.State!, bucket.Conflicts, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        return [.. values.Select((one, i) =>
-            new FileRow(bucket.Name, key, one.Value, one.ExpiresAt, values.Count > 1 ? i + 1 : 0))];
+        return StringRows(bucket, key, found.State!);
+    }
+
+    private static FileRow[] StringRows(BucketDefinition bucket, Key key, SiblingSet state)
+    {
+        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        if (state is { IsPlain: true, Siblings: [var only] })
+            return only.IsDeadAt(now) ? [] : [new FileRow(bucket.Name, key, only.Value, only.ExpiresAt)];
+        var values = SiblingView.ToCopy(state, bucket.Conflicts, now);
+        var rows = new FileRow[values.Count];
+        for (var i = 0; i < rows.Length; i++)
+            rows[i] = new FileRow(bucket.Name, key, values[i].Value, values[i].ExpiresAt, rows.Length > 1 ? i + 1 : 0);
+        return rows;
     }
 
     /// <summary>Reads the key from primaries only, so that an empty fallback cannot make it appear absent.</summary>

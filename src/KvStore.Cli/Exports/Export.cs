@@ -6,7 +6,10 @@ using KvStore.Core.Placement;
 
 namespace KvStore.Cli.Exports;
 
-/// <summary>Scans buckets in token order, which ring changes do not affect, and writes the contents of each key.</summary>
+/// <summary>
+/// Writes the contents of each key (docs/internals/export.md). It takes them from pages of states where it can. Otherwise it
+/// lists the bucket in token order, and reads each key. Ring changes affect neither order.
+/// </summary>
 internal sealed class Export(
     ClusterReader cluster, IReadOnlyList<BucketDefinition> buckets, IExportOutput output, ProgressLine progress)
 {
@@ -20,49 +23,107 @@ internal sealed class Export(
     /// </summary>
     public IReadOnlySet<BucketName> PassedOver { get; init; } = new HashSet<BucketName>();
 
+    /// <summary>Whether the cluster serves pages of a bucket to this account.</summary>
+    public Func<BucketDefinition, bool> HasPages { get; init; } = _ => false;
+
     public async Task<ExportPosition> Run(KeySelection filter, int? rate, CancellationToken cancelled)
     {
-        var reads = new RequestWindow<(ScanPosition Position, IAsyncEnumerable<FileRow> Rows)>(
-            rate, read => Take(read.Position, read.Rows));
+        var reads = new RequestWindow<KeyRows>(rate, Take);
         while (_place.Bucket < buckets.Count)
         {
             var bucket = buckets[_place.Bucket];
             _expectedBytes = 1 << 20;
-            var keys = PassedOver.Contains(bucket.Name)
-                ? AsyncEnumerable.Empty<Key>()
-                : cluster.Keys(bucket.Name, new ScanPosition(_place.Position));
-            await foreach (var key in keys)
+            if (!PassedOver.Contains(bucket.Name))
             {
-                var position = ScanPosition.Of(bucket.TokenOf(key));
-                if (filter.Takes(key))
-                    await reads.Start(_expectedBytes, async () => (position, await cluster.Rows(bucket, key)), cancelled);
-                if (progress.IsDue)
-                    progress.Show(
-                        $"exporting: {_place.Keys:N0} keys, bucket {bucket.Name} ({Among(_place.Bucket + 1)} of "
-                        + $"{Among(buckets.Count)})");
+                // A resumed bucket keeps its order, or keys would be lost and repeated.
+                var isPaged = _place.After is not null || (_place.Position == 0 && HasPages(bucket));
+                if (isPaged) await CopyPages(bucket, filter, reads, isPaced: rate is not null, cancelled);
+                else await ReadEachKey(bucket, filter, reads, cancelled);
             }
             await reads.Finish();
-            _place = _place with { Bucket = _place.Bucket + 1, Position = 0 };
+            _place = _place with { Bucket = _place.Bucket + 1, Position = 0, After = null };
         }
         output.Finish(_place);
         return _place;
     }
 
+    private async Task CopyPages(
+        BucketDefinition bucket, KeySelection filter, RequestWindow<KeyRows> reads, bool isPaced, CancellationToken cancelled)
+    {
+        var scan = await cluster.Scan(bucket, filter.NodePattern());
+        await foreach (var page in scan.Pages(_place.After))
+        {
+            Key previous = default;
+            foreach (var stored in page.Keys)
+            {
+                if (!filter.Takes(stored.Key)) continue;
+                var rows = cluster.Rows(bucket, stored);
+
+                // A cursor costs more than a row, so most keys have none.
+                var cursor = previous.IsNone || isPaced || rows is null ? scan.CursorAfter(previous) : null;
+                previous = stored.Key;
+                if (rows is null) await StartRead(reads, bucket, stored.Key, new KeyRows(Position: 0, cursor), cancelled);
+                else await reads.Add(stored.State.Length, new KeyRows(Position: 0, cursor) { Rows = rows }, cancelled);
+                if (isPaced) ShowProgress(bucket);
+            }
+            ShowProgress(bucket);
+        }
+    }
+
+    private async Task ReadEachKey(
+        BucketDefinition bucket, KeySelection filter, RequestWindow<KeyRows> reads, CancellationToken cancelled)
+    {
+        await foreach (var key in cluster.Keys(bucket.Name, new ScanPosition(_place.Position)))
+        {
+            var place = new KeyRows(ScanPosition.Of(bucket.TokenOf(key)).Value, Cursor: null);
+            if (filter.Takes(key)) await StartRead(reads, bucket, key, place, cancelled);
+            ShowProgress(bucket);
+        }
+    }
+
+    private Task StartRead(
+        RequestWindow<KeyRows> reads, BucketDefinition bucket, Key key, KeyRows place, CancellationToken cancelled) =>
+        reads.Start(_expectedBytes, async () => place with { Rows = await cluster.Rows(bucket, key), WasRead = true }, cancelled);
+
+    private void ShowProgress(BucketDefinition bucket)
+    {
+        if (!progress.IsDue) return;
+        progress.Show(
+            $"exporting: {_place.Keys:N0} keys, bucket {bucket.Name} ({Among(_place.Bucket + 1)} of {Among(buckets.Count)})");
+    }
+
     private int Among(int first) => buckets.Take(first).Count(bucket => !PassedOver.Contains(bucket.Name));
 
-    private async Task Take(ScanPosition position, IAsyncEnumerable<FileRow> rows)
+    private async Task Take(KeyRows key)
     {
         // Several keys may share a position, and a resumed listing starts at the first of them.
-        if (position.Value != _place.Position) output.Reach(_place = _place with { Position = position.Value });
-        var (values, bytes) = (0L, 0L);
-        await foreach (var row in rows)
+        if (key.Position != _place.Position || key.Cursor is not null)
+        {
+            _place = _place with { Position = key.Position, After = key.Cursor };
+            output.Reach(_place);
+        }
+        var values = 0L;
+        var bytes = 0L;
+        await foreach (var row in key.Rows)
         {
             output.Write(row);
-            (values, bytes) = (values + row.Values, bytes + row.Bytes);
+            values += row.Values;
+            bytes += row.Bytes;
             if (row.Sibling > 1 && progress.IsDue)
                 progress.Show($"exporting: {_place.Keys:N0} keys, {_place.Rows + values:N0} values");
         }
         _place = _place with { Keys = _place.Keys + Math.Sign(values), Rows = _place.Rows + values };
-        _expectedBytes = Math.Max(_expectedBytes - _expectedBytes / 32, Math.Min(bytes, RequestWindow<FileRow>.MaxBytes));
+        if (key.WasRead)
+            _expectedBytes = Math.Max(_expectedBytes - _expectedBytes / 32, Math.Min(bytes, RequestWindow<FileRow>.MaxBytes));
+    }
+
+    /// <summary>The rows of a key, and the place from which a resumed export would begin with that key.</summary>
+    /// <param name="Position">The place in a listing.</param>
+    /// <param name="Cursor">The place in a <see cref="PagedScan"/>, if it may be saved.</param>
+    private readonly record struct KeyRows(ulong Position, string? Cursor)
+    {
+        public IAsyncEnumerable<FileRow> Rows { get; init; } = AsyncEnumerable.Empty<FileRow>();
+
+        public bool WasRead { get; init; }
     }
 }

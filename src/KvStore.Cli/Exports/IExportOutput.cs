@@ -26,6 +26,6 @@ internal interface IExportOutput : IDisposable
 /// <param name="Rows">The number of values exported.</param>
 internal readonly record struct ExportPosition(int Bucket, ulong Position, long Keys, long Rows)
 {
-    /// <summary>The cursor in the next table, in an export of tables; null before its first page.</summary>
+    /// <summary>The cursor in the next table, or that of a <see cref="PagedScan"/>; null before the first page.</summary>
     public string? After { get; init; }
 }

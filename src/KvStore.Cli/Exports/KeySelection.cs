@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 
 namespace KvStore.Cli.Exports;
@@ -10,6 +11,10 @@ namespace KvStore.Cli.Exports;
 internal sealed record KeySelection(IReadOnlyList<string> Buckets, IReadOnlyList<string> Patterns)
 {
     private readonly byte[][] _patterns = [.. Patterns.Select(Encoding.UTF8.GetBytes)];
+
+    /// <summary>A pattern that all selected keys match, and that nodes can apply; or none.</summary>
+    public Key NodePattern() =>
+        _patterns is [{ Length: > 0 and <= StoredRange.MaxPatternBytes } only] ? Key.Create(only) : default;
 
     public bool Takes(BucketName bucket) => Buckets.Count == 0 || Buckets.Contains(bucket.Value);
 

@@ -28,9 +28,19 @@ internal sealed class RequestWindow<T>(int? rate, Func<T, Task> take)
         _open.Enqueue((request(), bytes));
     }
 
+    /// <summary>Like <see cref="Start"/>, for a result that needs no request.</summary>
+    public Task Add(long bytes, T result, CancellationToken cancelled) =>
+        rate is null && _open.Count == 0 ? take(result) : Enqueue(bytes, Task.FromResult(result), cancelled);
+
     public async Task Finish()
     {
         while (_open.Count > 0) await TakeFirst();
+    }
+
+    private async Task Enqueue(long bytes, Task<T> result, CancellationToken cancelled)
+    {
+        await Start(bytes, () => result, cancelled);
+        while (_open.TryPeek(out var first) && first.Result.IsCompleted) await TakeFirst();
     }
 
     private async Task TakeFirst()

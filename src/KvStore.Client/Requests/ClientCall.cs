@@ -1,4 +1,5 @@
 using KvStore.Core.Buckets;
+using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.StrongCalls;
@@ -95,8 +96,10 @@ internal sealed record CommandCall(BucketKey Key, ReadOnlyMemory<byte> Invocatio
 internal sealed record ListCall(BucketName Bucket, ScanPosition From, int Max, int Rotation, TimeSpan Timeout)
     : ClientCall(Timeout)
 {
+    public StoredRange? Stored { get; init; }
+
     public override ClientProtocol.ListKeys RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>
-        new(id, Bucket, From, Max, budget);
+        new(id, Bucket, From, Max, budget) { Stored = Stored };
 }
 
 internal sealed record BucketCall(BucketChange Change, TimeSpan Timeout) : ClientCall(Timeout)

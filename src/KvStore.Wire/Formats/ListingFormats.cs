@@ -24,9 +24,10 @@ internal static class ListingFormats
                 writer.Count(message.Max);
                 writer.Budget(message.Budget);
                 WriteType(writer, message.Only);
-                if (message.Pattern is not { } pattern) return;
-                writer.Flag(true);
-                writer.Bytes(pattern.Span);
+                if (message.Pattern is null && message.Stored is null) return;
+                writer.Flag(message.Pattern is not null);
+                if (message.Pattern is { } pattern) writer.Bytes(pattern.Span);
+                StoredPageFields.Write(writer, message.Stored);
             },
             static (ref WireReader reader) => new(
                 reader.Epoch(), reader.Partition(), reader.Bucket(), Position(ref reader), reader.Count(WireLimits.MaxPage),
@@ -34,6 +35,7 @@ internal static class ListingFormats
             {
                 Only = TypeOrNone(ref reader),
                 Pattern = reader.HasMore && reader.Flag() ? reader.BareKey() : null,
+                Stored = StoredPageFields.RangeOrNone(ref reader),
             }),
         new MessageFormat<ReplicaProtocol.ReplicaListed>(
             29,
@@ -42,12 +44,13 @@ internal static class ListingFormats
                 writer.Node(message.Node);
                 writer.List(message.Page.Keys, static (target, key) => target.Bytes(key.Span));
                 WriteNext(writer, message.Page.Next);
+                StoredPageFields.Write(writer, message.Page.Stored);
             },
             static (ref WireReader reader) => new(
                 reader.Node(),
                 new KeyPage(
                     reader.List(WireLimits.MaxPage, MinKey, static (ref WireReader source) => source.BareKey()),
-                    NextOrNone(ref reader)))),
+                    NextOrNone(ref reader)) { Stored = StoredPageFields.PageOrNone(ref reader) })),
         new MessageFormat<ClientProtocol.ListKeys>(
             45,
             static (writer, message) =>
@@ -58,11 +61,13 @@ internal static class ListingFormats
                 writer.Count(message.Max);
                 writer.Budget(message.Budget);
                 WriteType(writer, message.Only);
+                StoredPageFields.Write(writer, message.Stored);
             },
             static (ref WireReader reader) => new(
                 reader.Request(), reader.Bucket(), Position(ref reader), reader.Count(WireLimits.MaxPage), reader.Budget())
             {
                 Only = TypeOrNone(ref reader),
+                Stored = StoredPageFields.RangeOrNone(ref reader),
             }),
         new MessageFormat<ClientProtocol.KeysListed>(
             46,
@@ -76,6 +81,7 @@ internal static class ListingFormats
                     target.Flag(listed.IsAgreed);
                 });
                 WriteNext(writer, message.Outcome.Next);
+                StoredPageFields.Write(writer, message.Outcome.Stored);
             },
             static (ref WireReader reader) => new(
                 reader.Request(),
@@ -84,7 +90,7 @@ internal static class ListingFormats
                     reader.List(
                         Quorum.MaxN * WireLimits.MaxPage, MinKey + 1,
                         static (ref WireReader source) => new ListedKey(source.BareKey(), source.Flag())),
-                    NextOrNone(ref reader)))),
+                    NextOrNone(ref reader)) { Stored = StoredPageFields.PageOrNone(ref reader) })),
     ];
 
     private static void WriteNext(WireWriter writer, ScanPosition? next)

@@ -237,6 +237,8 @@ public sealed partial class EveryRightSpec
             return
             [
                 (new ListKeys(Next, name, default, Max: 10, Budget), new Need(Role.Read, bucket)),
+                (new ListKeys(Next, name, default, Max: 10, Budget) { Stored = new(After: default) },
+                    new Need(Role.Read, bucket, Need.AllKeys)),
                 (new AnnouncementProtocol.Watch(Next, Next, 0, Interest.InPrefix(name, default), Ends: false),
                     new Need(Role.Read, bucket)),
                 (new ChangeBucket(Next, new BucketChange.Empty(name)), new Need(Role.Write, bucket, Need.AllKeys)),

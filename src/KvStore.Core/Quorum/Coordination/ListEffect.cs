@@ -11,7 +11,11 @@ internal abstract record ListEffect
     }
 
     /// <summary>Request a page from this primary.</summary>
-    public sealed record SendList(NodeId Node, RingEpoch Epoch) : ListEffect;
+    public sealed record SendList(NodeId Node, RingEpoch Epoch) : ListEffect
+    {
+        /// <inheritdoc cref="StoredRange.OmitsStates"/>
+        public bool OmitsStates { get; init; }
+    }
 
     /// <summary>Fetch the newer ring from this primary, and call OnPreferenceList with its preference list.</summary>
     public sealed record RefreshRing(NodeId From, RingEpoch AtLeast) : ListEffect;

@@ -12,6 +12,7 @@ namespace KvStore.Core.Coordination;
 /// <para>Invariants: (1) there is exactly one Reply; (2) Done requires pages from R distinct primaries, capped at their number
 /// (<see cref="Quorum.Among"/>); (3) the result has every key that any of them listed between the start and the next
 /// position.</para>
+/// <para>For a <see cref="StoredRange"/> it queries only R primaries, and replaces those that refuse or are slow.</para>
 /// </summary>
 /// <param name="preferenceList">The partition's preference list.</param>
 /// <param name="bucket">The bucket to scan.</param>
@@ -23,18 +24,25 @@ internal sealed class ListOperation(
 {
     private readonly HashSet<NodeId> _pending = [];
     private readonly Dictionary<NodeId, KeyPage> _pages = [];
+    private readonly Queue<NodeId> _spare = [];
     private PreferenceList _preferenceList = preferenceList;
     private RingEpoch _awaitedEpoch;
     private bool _isSlow;
     private bool _replied;
 
+    /// <summary>Set for a <see cref="StoredRange"/>: the node that sends the states if it is a primary.</summary>
+    public NodeId? StatesFrom { get; init; }
+
+    private int Needed => quorum.Among(_preferenceList.Primaries.Length).R;
+
     /// <summary>Queries the primaries, or replies immediately if too few are reachable.</summary>
     public void Start(List<ListEffect> effects)
     {
-        foreach (var node in _preferenceList.Primaries.Where(isReachable))
+        foreach (var node in _preferenceList.Primaries.Where(isReachable).OrderBy(node => node != StatesFrom))
         {
-            _pending.Add(node);
-            effects.Add(new ListEffect.SendList(node, _preferenceList.Epoch));
+            if (StatesFrom is null) Ask(node, omitsStates: false, effects);
+            else if (_pending.Count < Needed) Ask(node, omitsStates: _pending.Count > 0, effects);
+            else _spare.Enqueue(node);
         }
 
         Decide(effects);
@@ -43,6 +51,13 @@ internal sealed class ListOperation(
     /// <summary>Handles a primary's page.</summary>
     public void OnPage(NodeId from, KeyPage page, List<ListEffect> effects)
     {
+        var lacksStoredPage = StatesFrom is not null && page.Stored is null;
+        if (lacksStoredPage)
+        {
+            OnRefused(from, effects);
+            return;
+        }
+
         if (!_pending.Remove(from))
             return;
         _pages.Add(from, page);
@@ -52,7 +67,8 @@ internal sealed class ListOperation(
     /// <summary>Handles a primary that refused or is unreachable.</summary>
     public void OnRefused(NodeId from, List<ListEffect> effects)
     {
-        _pending.Remove(from);
+        var wasPending = _pending.Remove(from);
+        if (wasPending && _spare.Count > 0) Ask(_spare.Dequeue(), omitsStates: false, effects);
         Decide(effects);
     }
 
@@ -71,6 +87,7 @@ internal sealed class ListOperation(
         _preferenceList = newer;
         _pending.Clear();
         _pages.Clear();
+        _spare.Clear();
         Start(effects);
     }
 
@@ -78,15 +95,26 @@ internal sealed class ListOperation(
     public void OnSlow(List<ListEffect> effects)
     {
         _isSlow = true;
+        while (_spare.Count > 0) Ask(_spare.Dequeue(), omitsStates: false, effects);
         Decide(effects);
     }
 
     /// <summary>The deadline has passed.</summary>
     public void OnTimeout(List<ListEffect> effects) => Reply(new ListOutcome(GetResult.Timeout, [], null), effects);
 
+    private void Ask(NodeId node, bool omitsStates, List<ListEffect> effects)
+    {
+        if (_replied)
+            return;
+        _pending.Add(node);
+        effects.Add(new ListEffect.SendList(node, _preferenceList.Epoch) { OmitsStates = omitsStates });
+    }
+
     private void Decide(List<ListEffect> effects)
     {
-        var needed = quorum.Among(_preferenceList.Primaries.Length).R;
+        if (_replied)
+            return;
+        var needed = Needed;
         if (_pages.Count >= needed && (_isSlow || _pending.Count == 0))
             Reply(Merged(), effects);
         else if (_pages.Count + _pending.Count < needed)
@@ -95,6 +123,12 @@ internal sealed class ListOperation(
 
     private ListOutcome Merged()
     {
+        if (StatesFrom is not null)
+        {
+            var stored = StoredPage.Merge([.. _pages.Values.Select(page => page.Stored!)]);
+            return new ListOutcome(GetResult.Done, [], null) { Stored = stored };
+        }
+
         var first = _pages.Values.First();
         if (_pages.Values.All(page => page.Next == first.Next && page.Keys.AsSpan().SequenceEqual(first.Keys.AsSpan())))
         {

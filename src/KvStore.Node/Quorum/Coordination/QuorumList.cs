@@ -29,7 +29,10 @@ internal sealed class QuorumList : ReceiveActor, IWithTimers
         RequestContext context, PreferenceList preferenceList, int partitionCount, BucketDefinition bucket, Listing listing)
     {
         (_context, _preferenceList, _request, _client) = (context, preferenceList, listing.Request, listing.Client);
-        _operation = new ListOperation(preferenceList, bucket, partitionCount, bucket.Quorum, context.IsRoutable);
+        _operation = new ListOperation(preferenceList, bucket, partitionCount, bucket.Quorum, context.IsRoutable)
+        {
+            StatesFrom = _request.Stored is null ? null : context.Self,
+        };
         Receive<ReplicaProtocol.ReplicaListed>(m => Do(() => _operation.OnPage(m.Node, m.Page, _effects)));
         Receive<ReplicaProtocol.ReplicaRefused>(m => Do(() => OnRefused(m)));
         Receive<CurrentRing.RingChanged>(m => Do(() => OnRing(m.Ring)));
@@ -86,6 +89,7 @@ internal sealed class QuorumList : ReceiveActor, IWithTimers
                 {
                     Only = _request.Only,
                     Pattern = _request.Pattern,
+                    Stored = _request.Stored is { } range ? range with { OmitsStates = ask.OmitsStates } : null,
                 });
                 break;
             case ListEffect.RefreshRing refresh:

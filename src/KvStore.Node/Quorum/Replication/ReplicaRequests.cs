@@ -8,6 +8,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.Actors;
 using KvStore.Node.Counting;
+using KvStore.Node.Listing;
 using KvStore.Wire;
 using static KvStore.Node.Replication.ReplicaMessages;
 
@@ -146,6 +147,11 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
         if (Replica.RefusesListing(Renewed(m.Epoch)) is var refusal and not Refusal.None) gate.Refuse(from, refusal);
         else if (context.Ring.Buckets.Find(m.Bucket) is not { } bucket) gate.Refuse(from, Refusal.StaleEpoch);
         else if (bucket.IsStrong) gate.Refuse(from, Refusal.NotReady);
+        else if (m.Stored is not null)
+        {
+            var reserved = parts.Reservations.KeysIn(m.Bucket);
+            parts.Disk.Send(new StoredListing(parts.Disk.Owner, context.Self, m, reserved, from.ReplyTo));
+        }
         else parts.Indexes.List(m, bucket, parts.Driver.Size, Now.WallMilliseconds, from.ReplyTo);
     }
 

@@ -16,6 +16,9 @@ internal sealed class ReplicaReservations(IUpkeepRequests host, ReplicaContext c
 
     public bool HasAnyInPausedBucket => Parts.All.Any(part => context.Ring.Pauses(part.Bucket));
 
+    public Key[] KeysIn(BucketName bucket) =>
+        [.. Parts.All.Where(part => part.Bucket == bucket).SelectMany(part => part.Keys).Select(name => name.Key)];
+
     /// <summary>Call it about once a second.</summary>
     public void Check()
     {

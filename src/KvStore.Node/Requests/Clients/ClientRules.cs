@@ -33,6 +33,9 @@ internal static class ClientRules
         RunCommand run when run.ForwardedAtEpoch == RingEpoch.None => RefusalOf(login, run, ref request),
         StrongKeyRequest strong when strong.ForwardedAtEpoch == RingEpoch.None => RefusalOf(login, strong),
         GetRing or AnnouncementProtocol.Watch { Ends: true } => Need(login, Access.Of(Role.Read)),
+        // The end of a page may be any key, so it cannot be filtered.
+        ListKeys { Stored: not null } states => Need(login, Access.InBucket(Role.Read, states.Bucket).As("SCAN"))
+            ?? Need(login, Access.ToWholeBucket(Role.Read, states.Bucket).As("GET")),
         ListKeys list => Need(login, Access.InBucket(Role.Read, list.Bucket).As("SCAN")),
         AnnouncementProtocol.Watch { Interest: { Kind: InterestKind.Key } watched } =>
             Need(login, Access.ToKey(Role.Read, watched.Bucket, watched.Name.Span).As("GET")),

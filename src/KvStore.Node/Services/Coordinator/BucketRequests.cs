@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Calls;
 using KvStore.Core.Placement;
 using KvStore.Node.Calls;
 using KvStore.Node.Coordination;
@@ -19,6 +20,8 @@ internal sealed class BucketRequests(RequestContext context, RequestCapacity slo
         else if (!VersionGate.IsOpen(context.Ring)) children.Hold(envelope);
         else if (context.Ring.Buckets.Find(request.Bucket) is not { } bucket)
             envelope.Refuse(BadRequestCodec.NoBucket(request.Bucket));
+        else if (request.Stored is not null && (bucket.IsStrong || context.Ring.Level < ClusterVersion.V6))
+            client.Tell(new ClientProtocol.KeysListed(request.Request, new ListOutcome(GetResult.QuorumImpossible, [], null)));
         else if (bucket.IsStrong) children.Start(StrongListing.Props(context, request, client), "list");
         else
         {

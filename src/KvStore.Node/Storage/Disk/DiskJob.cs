@@ -15,6 +15,9 @@ internal abstract class DiskJob(IActorRef replyTo, PartitionId partition) : ILoc
 {
     public IActorRef ReplyTo => replyTo;
 
+    /// <summary>The receiver of the result, if the requester works for another.</summary>
+    protected virtual IActorRef Recipient => replyTo;
+
     public PartitionId Partition => partition;
 
     /// <summary>Whether it reads ranges. Reads of single records never wait behind such a job.</summary>
@@ -40,7 +43,7 @@ internal abstract class DiskJob(IActorRef replyTo, PartitionId partition) : ILoc
         {
             if (result != this) Snapshot?.Dispose();
         }
-        var recipient = result == this ? self : replyTo;
+        var recipient = result == this ? self : Recipient;
         var delay = backgroundBytes == 0 ? TimeSpan.Zero : disk.Pace.Take(PacedWork.Scan, backgroundBytes);
         if (delay == TimeSpan.Zero) recipient.Tell(result, ActorRefs.NoSender);
         else disk.ActorSystem.Scheduler.ScheduleTellOnce(delay, recipient, result, ActorRefs.NoSender);
