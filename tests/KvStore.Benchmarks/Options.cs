@@ -65,6 +65,10 @@ internal sealed class Options
         }
     }
 
+    internal static string OneOf(string option, string value, string[] known) => known.Contains(value)
+        ? value
+        : throw new UsageException($"--{option} takes {string.Join(", ", known)}, but not '{value}'.");
+
     internal bool Flag(string name) => _values[name] == "on";
 
     internal string Text(string name) => _values[name];

@@ -35,6 +35,9 @@ internal static class Program
             "capacity", "space, memory, rate and restart with a million keys and with ten million, in 512 MiB for each node",
             Capacity.CapacityBenchmark.Run),
         new(
+            "scale", "requests, recovery, repair, backup, restore, import and export with up to 100 million keys",
+            Scale.ScaleBenchmark.Run),
+        new(
             "journal", "the Akka.Persistence plugins beside Akka.Persistence.Sql on PostgreSQL: writes, recovery, live queries",
             Journals.JournalBenchmark.Run),
         new(
@@ -66,6 +69,8 @@ internal static class Program
             return Cost.CostBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Capacity.CapacityBenchmark.ChildCommand, _, ..])
             return Capacity.CapacityBenchmark.RunChild(arguments[1], arguments[2..]);
+        if (arguments is [Scale.ScaleBenchmark.ChildCommand, _, ..])
+            return Scale.ScaleBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Overload.OverloadBenchmark.ChildCommand, _, ..])
             return Overload.OverloadBenchmark.RunChild(arguments[1], arguments[2..]);
         if (arguments is [Caches.CacheBenchmark.ChildCommand, _, ..])

@@ -34,15 +34,11 @@ internal sealed class CapacityPlan(Options options)
     public int SoakRate { get; } = options.Number("soak-rate", 1, 1_000_000);
 
     public IReadOnlyList<string> Parts { get; } =
-        [.. options.Text("parts").Split(',').Select(part => OneOf("parts", part, AllParts))];
+        [.. options.Text("parts").Split(',').Select(part => Options.OneOf("parts", part, AllParts))];
 
-    public string Placement { get; } = OneOf("placement", options.Text("placement"), ["tag", "key", "together"]);
+    public string Placement { get; } = Options.OneOf("placement", options.Text("placement"), ["tag", "key", "together"]);
 
     public string App { get; } = RequestsPlan.AppOf(options);
 
     public int PortOffset { get; } = options.Number("port-offset", 0, 50_000);
-
-    private static string OneOf(string option, string value, string[] known) => known.Contains(value)
-        ? value
-        : throw new UsageException($"--{option} takes {string.Join(", ", known)}, but not '{value}'.");
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -100,8 +99,5 @@ internal sealed class CapacityProbe : IDisposable
     private IEnumerable<FileInfo> Files(string pattern) =>
         Enumerable.Range(1, Nodes).SelectMany(node => new DirectoryInfo(_cluster.DataOf(node)).GetFiles(pattern));
 
-    private double Status(int node, string field) => long.Parse(
-        File.ReadLines($"/proc/{_cluster.Pid(node)}/status").First(line => line.StartsWith(field, StringComparison.Ordinal))
-            .Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1],
-        CultureInfo.InvariantCulture) / 1024.0;
+    private double Status(int node, string field) => ProcessFile.MemoryOf(_cluster.Pid(node), field);
 }

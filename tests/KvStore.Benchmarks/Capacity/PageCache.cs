@@ -17,7 +17,8 @@ internal sealed partial class PageCache : IDisposable
 
     public void Dispose() => _timer.DisposeAsync().AsTask().GetAwaiter().GetResult();
 
-    private static void Evict(IEnumerable<FileInfo> tables)
+    /// <summary>Evicts files once. The kernel keeps the pages that are not yet synced.</summary>
+    public static void Evict(IEnumerable<FileInfo> tables)
     {
         foreach (var table in tables)
         {
