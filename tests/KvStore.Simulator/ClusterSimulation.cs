@@ -96,7 +96,7 @@ internal static class ClusterSimulation
                 if (tables is not null) violations.AddRange(await tables.Check());
                 violations.AddRange(await CountCheck.Check(world, cluster, [.. clients.AllKeys], scenario.Heals));
                 if (!cluster.HasLostVotes) violations.AddRange(await LogCheck.Check(world, cluster));
-                violations.AddRange(NameIndexCheck.Check(cluster));
+                violations.AddRange(DerivedRecordsCheck.Check(cluster));
                 if (scenario.SpansPartitions) violations.AddRange(await ReservationsLeft.Check(world, cluster));
             }));
         violations.AddRange(HistoryChecker.Check(clients.History, scenario.IsSloppy ? healed : TimeSpan.Zero));
@@ -147,7 +147,7 @@ internal static class ClusterSimulation
             ReplicaOptions = new ReplicaOptions
             {
                 SmallObjectBytes = smallBytes, FetchStepBytes = 8 * smallBytes, IndexedFromKeys = 1 + world.Fork("names").Next(3),
-                IngestedFromKeys = 1,
+                IngestedFromKeys = 1, RandomReadBytes = 0, MinChangesPerCheckpoint = 1,
             },
             // A backfill takes several steps, and items expire during the faults.
             LogOptions = scenario.HasTables ? logs with { BatchBytes = 600, SweepInterval = TimeSpan.FromSeconds(5) } : logs,

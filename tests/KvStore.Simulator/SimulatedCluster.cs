@@ -231,13 +231,13 @@ internal sealed class SimulatedCluster
         node.Listener?.OnExit();
     }
 
-    /// <summary>Flips one bit in the middle of the largest table of a node that is down.</summary>
-    public void DamageLargestTable(int index)
+    /// <summary>Flips one bit of the largest table of a node that is down, by default in its middle.</summary>
+    public void DamageLargestTable(int index, double position = 0.5)
     {
         var files = _nodes[index].Files;
         var table = files.List("/data").Where(name => name.EndsWith(".sst", StringComparison.Ordinal))
             .Select(name => $"/data/{name}").MaxBy(files.LengthOf)!;
-        files.FlipBit(table, files.LengthOf(table) * 4);
+        files.FlipBit(table, (long)(files.LengthOf(table) * 8 * position));
     }
 
     /// <summary>Whether the node has begun a table whose first blocks are still in memory.</summary>

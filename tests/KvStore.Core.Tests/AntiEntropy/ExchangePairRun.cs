@@ -17,6 +17,10 @@ internal sealed class ExchangePairRun
 
     public TimeSpan RoundTrip { get; init; }
 
+    public LeafLookups? Lookups { get; set; }
+
+    public bool IsIdle { get; set; }
+
     /// <summary>The number of states that the responder has read.</summary>
     public int ReadByResponder => _responder.Reads;
 
@@ -83,7 +87,7 @@ internal sealed class ExchangePairRun
         var seenClaim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
         var session = new ExchangeSession(RingEpoch.First, _initiator.Tree, seenClaim, new ExchangeOptions())
         {
-            RoundTrip = RoundTrip,
+            RoundTrip = RoundTrip, Lookups = Lookups, IsIdle = IsIdle,
         };
         var responder = new ExchangeResponder(_responder.Tree, () => seenClaim, RingEpoch.First, 1, new ExchangeOptions());
         var (asks, answers) = (new Queue<ExchangeEffect>(), new Queue<ExchangeEffect>());

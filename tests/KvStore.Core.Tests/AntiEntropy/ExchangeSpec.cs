@@ -43,6 +43,46 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_a_replica_with_recent_writes_waits_before_it_repairs(bool isIdle)
+    {
+        var run = Filled();
+        run.IsIdle = isIdle;
+        run.PutResponder(ExchangePairRun.KeyOf(1), Single(B, 1));
+        var hasWaited = false;
+
+        run.Run(beforeSecondLook: () => hasWaited = true);
+
+        Assert.True(run.AreEqual);
+        Assert.Equal(!isIdle, hasWaited);
+    }
+
+    [Theory]
+    [InlineData(5, 1)]
+    [InlineData(Keys, 256)]
+    public void Few_leaves_are_compared_in_steps_that_fit_a_lookup_and_many_in_one_pass(int different, int leavesPerRequest)
+    {
+        var largestRequest = 0;
+        var run = new ExchangePairRun
+        {
+            Lookups = new LeafLookups(Keys: 256_000, Bytes: 256_000 * 100, RandomReadBytes: 4096),
+            Carry = message =>
+            {
+                if (message is ExchangeMessage.GetKeys get) largestRequest = Math.Max(largestRequest, get.Leaves.Count);
+                return message;
+            },
+        };
+        for (var i = 0; i < different; i++)
+            run.PutResponder(ExchangePairRun.KeyOf(i), Single(B, (ulong)i + 1));
+
+        run.Run();
+
+        Assert.True(run.AreEqual);
+        Assert.Equal(leavesPerRequest, largestRequest);
+    }
+
+    [Theory]
     [InlineData(1)]
     [InlineData(10)]
     [InlineData(100)]

@@ -38,6 +38,10 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
 
     public int TimersStarted { get; private set; }
 
+    public TimeSpan? LastStoredAt => Now.Now;
+
+    public LeafLookups? Lookups => null;
+
     public BackgroundPace Pace { get; init; } = null!;
 
     public Replica Replica { get; } =
@@ -56,6 +60,8 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
     public void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null) => throw new NotSupportedException();
 
     public void RemoveDue(DueKey entry) => throw new NotSupportedException();
+
+    public void MarkDueIndex(bool isComplete) => throw new NotSupportedException();
 
     public ulong NewNumber() => 1;
 

@@ -20,6 +20,8 @@ public sealed class PartitionListingSpec : IDisposable
         "/data",
         new EngineOptions { FileSystem = new MemoryFileSystem(), Scheduler = () => new ManualScheduler(), ReserveBytes = 0 });
 
+    private readonly HashTree _tree = new(depth: 2);
+
     public PartitionListingSpec()
     {
         var dot = new Dot(Incarnation.Of(new NodeId(1, 1), 1, 1), 1);
@@ -27,7 +29,12 @@ public sealed class PartitionListingSpec : IDisposable
         var record = new byte[SiblingSetCodec.MaxSize(state)];
         var length = SiblingSetCodec.Write(record, state);
         var batch = new WriteBatch();
-        for (var key = 0; key < Keys; key++) batch.Put(DataKeys.State(Partition, NameOf(key)), record.AsSpan(0, length));
+        for (var key = 0; key < Keys; key++)
+        {
+            batch.Put(DataKeys.State(Partition, NameOf(key)), record.AsSpan(0, length));
+            batch.Put(LeafIndex.Entry(Partition, NameOf(key)), []);
+            _tree.Update(Token.Of(NameOf(key)), before: 0, state.Hash);
+        }
         _store.Write(batch).ThrowIfRefused();
     }
 
@@ -63,10 +70,45 @@ public sealed class PartitionListingSpec : IDisposable
         Assert.Equal(page.Entries[^1].Key, page.Through);
     }
 
+    [Theory]
+    [InlineData(Keys)]
+    [InlineData(3)]
+    public void A_lookup_returns_the_page_of_a_scan_without_reading_other_keys(int most)
+    {
+        var range = new KeyRange(After: NameOf(100), Through: NameOf(900));
+        var filter = ListingFilter.Of(new ExchangeEffect.ListKeys(Level: 2, Leaves: [0, 7, 8, 200, 255], range, most));
+        var (scanned, _) = Read(filter);
+
+        var (page, bytes) = LookUp(filter);
+
+        Assert.NotEmpty(page.Entries);
+        Assert.Equal(scanned.Entries, page.Entries);
+        Assert.Equal(scanned.Through, page.Through);
+        Assert.InRange(bytes, 1, Keys / 10 * (MaxRecordBytes - KeyBytes));
+    }
+
+    [Fact]
+    public void A_lookup_finds_a_key_that_the_index_lacks()
+    {
+        var leaf = HashTree.IndexOf(Token.Of(NameOf(5)), level: 2);
+        _store.Delete(LeafIndex.Entry(Partition, NameOf(5))).ThrowIfRefused();
+
+        var (page, _) = LookUp(ListingFilter.Of(new ExchangeEffect.ListKeys(Level: 2, [leaf], KeyRange.All, Keys)));
+
+        Assert.Contains(NameOf(5), page.Entries.Select(entry => entry.Key));
+    }
+
     public void Dispose() => _store.Dispose();
 
-    private static BucketKey NameOf(int number) => new(BucketName.Default, Key.Of($"{number}".PadLeft(KeyBytes)));
+    private static BucketKey NameOf(int number) =>
+        new(number < Keys / 2 ? BucketName.Default : BucketName.Create("other"), Key.Of($"{number}".PadLeft(KeyBytes)));
+
+    private static StorageProtocol.ListStates RequestOf(ListingFilter filter) =>
+        new(ActorRefs.Nobody, WriterId: 1, Tag: 1, Partition, filter);
+
+    private (StorageProtocol.Listed Page, long BytesRead) LookUp(ListingFilter filter) =>
+        new LeafLookup(RequestOf(filter), _tree.SumOf(filter.Level, filter.Leaves!)!.Value).Read(_store);
 
     private (StorageProtocol.Listed Page, long BytesRead) Read(ListingFilter filter) =>
-        PartitionListing.Read(_store, new StorageProtocol.ListStates(ActorRefs.Nobody, WriterId: 1, Tag: 1, Partition, filter));
+        PartitionListing.Read(_store, RequestOf(filter));
 }

@@ -13,15 +13,15 @@ using KvStore.Storage.Vfs;
 
 namespace KvStore.Node.Tests.Replication;
 
-/// <summary>The build of a name index reads its pages while keys are removed. The test plays storage.</summary>
-public sealed class NameIndexSpec : ActorSpec
+/// <summary>The build of the indexes reads its pages while keys change. The test plays storage.</summary>
+public sealed class KeyIndexesSpec : ActorSpec
 {
     private static readonly BucketKey Name = new(BucketName.Default, Key.Of("k"));
 
     private readonly List<BucketKey> _indexed = [];
-    private readonly NameIndex _index;
+    private readonly KeyIndexes _index;
 
-    public NameIndexSpec() : base(TestNodes.ConfigOf("""
+    public KeyIndexesSpec() : base(TestNodes.ConfigOf("""
         kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
         kv-store.cluster.members = ["6f1d3c5a8e7b4290a1c3e5f708192a3b@127.0.0.1:4053"]
         kv-store.quorum { n = 1, r = 1, w = 1 }
@@ -38,8 +38,8 @@ public sealed class NameIndexSpec : ActorSpec
         {
             Peers = new Peers("kv", settings.Id),
         };
-        _index = new NameIndex(context, ring.PartitionOf(Name), send: _ => { }, read: _ => { }, Write);
-        _index.BuildIfLarge(long.MaxValue);
+        _index = new KeyIndexes(context, ring.PartitionOf(Name), send: _ => { }, read: _ => { }, Write);
+        _index.Build();
     }
 
     [Fact]
@@ -63,16 +63,33 @@ public sealed class NameIndexSpec : ActorSpec
     [Fact]
     public void A_key_that_is_reaped_after_its_name_was_read_gets_no_entry()
     {
-        _index.OnStore(new ReplicaEffect.Store(new StoreTicket(1), Name, SiblingSet.Empty, FallbackFor: []));
+        _index.OnStore(new ReplicaEffect.Store(new StoreTicket(1), Name, SiblingSet.Empty, FallbackFor: []), writes: []);
         ReceiveLastPage();
 
         Assert.Empty(_indexed);
     }
 
+    [Fact]
+    public void A_key_that_is_deleted_after_it_was_read_gets_both_entries_from_its_store()
+    {
+        var writer = Incarnation.Of(new NodeId(1, 1), 1, 1);
+        var live = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(new Dot(writer, 1), "v"u8.ToArray()));
+        var deleted = live.Update(live.Context, Sibling.Tombstone(new Dot(writer, 2)));
+        var writes = new List<StorageProtocol.DataWrite>();
+        _index.OnStore(new ReplicaEffect.Store(new StoreTicket(1), Name, deleted, FallbackFor: []) { Before = live }, writes);
+        ReceiveLastPage();
+
+        Assert.Empty(_indexed);
+        Assert.Collection(
+            writes,
+            name => Assert.Equal(NameEntry.Liveness.Deleted, NameEntry.Read(name.Value!.Value.Span).Kind),
+            leaf => Assert.True(LeafIndex.TryRead(leaf.Key, out _)));
+    }
+
     private void ReceiveLastPage()
     {
-        _index.OnRead(new NamesRead(WriterId: 1, [Name], Next: null));
-        Assert.True(_index.IsComplete);
+        _index.OnRead(new NamesRead(WriterId: 1, [(Name, new NameEntry(NameEntry.Liveness.Live))], Next: null));
+        Assert.True(_index.HasAllLeaves);
     }
 
     private void Write(StorageProtocol.DataWrite[] records, Action done)

@@ -108,7 +108,7 @@ internal sealed class Testbed
                 : new ReplicaOptions
                 {
                     SmallObjectBytes = 128, FetchStepBytes = 1024, IndexedFromKeys = 3, IngestedFromKeys = 4,
-                    ExchangeStepBytes = 512,
+                    ExchangeStepBytes = 512, RandomReadBytes = 0, MinChangesPerCheckpoint = 1,
                 },
             LogOptions = random.Chance(0.5)
                 ? new LogOptions()

@@ -26,6 +26,7 @@ internal sealed record LogOptions
     /// <summary>The shortest time between two sweeps that finish their work.</summary>
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>The longest time between two comparisons of the rows. A node lowers it to its scrub interval.</summary>
     public TimeSpan VerifyInterval { get; init; } = TimeSpan.FromDays(30);
 
     /// <summary>How long the reply to a write may wait for the delivery of its outbox entries.</summary>

@@ -47,7 +47,7 @@ internal sealed class Audit(Testbed testbed)
             .. findings,
             .. new LiveKeys(Nodes).ChangesSince(before, testbed.Now.ToUnixTimeMilliseconds()),
             .. await LogCheck.Check(testbed.World, Nodes),
-            .. NameIndexCheck.Check(Nodes),
+            .. DerivedRecordsCheck.Check(Nodes),
         ];
     }
 

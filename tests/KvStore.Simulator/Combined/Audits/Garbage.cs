@@ -32,7 +32,8 @@ internal static class Garbage
         foreach (var hint in HintsOf(node)) yield return hint;
         foreach (var (key, value) in StoredObjects.Records(node))
         {
-            if (key is not [1, var high, var low, >= StateArea and <= LastIndexArea, ..]) continue;
+            if (key is not [1, var high, var low, (>= StateArea and <= LastIndexArea) or DataKeys.LeafArea, ..])
+                continue;
             var partition = new PartitionId((high << 8) | low);
             var garbage = owned.Contains(partition) ? Describe(node, partition, key, value, time) : Foreign(key, value);
             if (garbage is not null) yield return $"{garbage} in {partition}";
@@ -49,6 +50,7 @@ internal static class Garbage
         if (DataKeys.TryReadState(key, out _, out var name)) return DescribeState(node, name, value, time);
         if (DataKeys.TryReadStagingMark(key, out name)) return $"the mark of a fetch: {name}";
         if (DataKeys.TryReadName(key, out name, out _) && IsAbsent(name)) return $"an orphaned name: {name}";
+        if (LeafIndex.TryRead(key, out name) && IsAbsent(name)) return $"an orphaned entry of a leaf: {name}";
         var isDue = DataKeys.TryReadDue(key, out var due) && due.Second * 1000 <= time;
         return isDue && IsAbsent(due.Key) ? $"an orphaned due entry: {due}" : null;
 
