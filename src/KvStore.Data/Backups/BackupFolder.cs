@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using KvStore.Core.Identity;
 using KvStore.Data.Archives;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
@@ -161,12 +162,20 @@ internal sealed class BackupFolder(IArchiveStorage objects)
 
     public string ManifestPath(string name) => $"{Path}/{ManifestName(name)}";
 
-    /// <summary>Copies a file to a new local one.</summary>
+    /// <summary>Copies a file to a new local one, and verifies that.</summary>
     /// <exception cref="BackupException">It is missing or damaged.</exception>
     public void Download(BackupFile file, IFileSystem to, string path)
     {
-        using var target = to.Create(path);
-        if (Check(file.ObjectName, file.Bytes, file.Sha256, target) is { } problem) throw Damaged(file.ObjectName, problem);
+        using (var target = to.Create(path))
+        {
+            var version = objects.Get(file.ObjectName, target.Append);
+            var problem = version is null ? Missing : StoredObject.ProblemOfLength(target.Position, file.Bytes);
+            if (problem is not null) throw Damaged(file.ObjectName, problem);
+        }
+        var isIntact = CheckpointStore.IsTable(file.Name)
+            ? new CopiedTable(to, path, file.Name).MatchesItsChecksums()
+            : Checksum.Of(to, path) == file.Sha256;
+        if (!isIntact) throw Damaged(file.ObjectName, WrongChecksum);
     }
 
     /// <exception cref="BackupException">The object is missing or damaged.</exception>
@@ -181,7 +190,7 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     {
         try
         {
-            if (sha256 is not null) return Check(name, bytes, sha256, copy: null);
+            if (sha256 is not null) return Check(name, bytes, sha256);
             return objects.Find(name) is { } found ? found.ProblemAs(bytes) : Missing;
         }
         catch (BackupException refused) when (refused.Detail is not null)
@@ -191,6 +200,19 @@ internal sealed class BackupFolder(IArchiveStorage objects)
         catch (StorageIOException problem)
         {
             return Unreadable(problem);
+        }
+    }
+
+    /// <summary>Reads a whole file. A table that can be opened in place is verified by its own checksums.</summary>
+    public bool IsIntact(BackupFile file)
+    {
+        try
+        {
+            return TableOf(file)?.MatchesItsChecksums() ?? ProblemOf(file.ObjectName, file.Bytes, file.Sha256) is null;
+        }
+        catch (StorageIOException)
+        {
+            return false;
         }
     }
 
@@ -205,6 +227,21 @@ internal sealed class BackupFolder(IArchiveStorage objects)
         .. objects.List(ManifestsFolder).Where(file => file.EndsWith(ManifestEnding, StringComparison.Ordinal))
             .Select(file => file[..^ManifestEnding.Length]).Where(BackupName.IsValid).Order(StringComparer.Ordinal),
     ];
+
+    /// <summary>Lists the node and length of each stored file, including those that no manifest refers to.</summary>
+    internal IEnumerable<(NodeId Node, long Bytes)> FileLengths()
+    {
+        const string prefix = $"{FilesFolder}/";
+        var files = objects.Survey(skipped: new NameRange(After: $"{ManifestsFolder}/", Before: prefix))
+            .SkipWhile(found => string.CompareOrdinal(found.Name, prefix) < 0)
+            .TakeWhile(found => found.Name.StartsWith(prefix, StringComparison.Ordinal));
+        foreach (var file in files)
+            if (NodeId.TryParse(file.Name[prefix.Length..].Split('-')[0], out var node)) yield return (node, file.Bytes);
+    }
+
+    /// <summary>Returns null if the file is no table, or cannot be opened in place.</summary>
+    internal CopiedTable? TableOf(BackupFile file) =>
+        IsLocal && CheckpointStore.IsTable(file.Name) ? new CopiedTable(FileSystem, PathOf(file), file.Name) : null;
 
     internal BackupException Damaged(string name, string why) =>
         new($"{Path}/{name} is damaged: {why}. Nothing was changed. Use another backup or time.") { Detail = why };
@@ -231,7 +268,7 @@ internal sealed class BackupFolder(IArchiveStorage objects)
         return all.Length == all.Capacity ? all.GetBuffer() : all.ToArray();
     }
 
-    private string? Check(string name, long bytes, string sha256, IWritableFile? copy)
+    private string? Check(string name, long bytes, string sha256)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var length = 0L;
@@ -239,7 +276,6 @@ internal sealed class BackupFolder(IArchiveStorage objects)
         {
             length += part.Length;
             hash.AppendData(part);
-            copy?.Append(part);
         });
         if (version is null) return Missing;
         if (StoredObject.ProblemOfLength(length, bytes) is { } problem) return problem;

@@ -3,8 +3,8 @@ using KvStore.Core.Identity;
 namespace KvStore.Data.Backups;
 
 /// <summary>
-/// The result of reading every byte of some backups. A shared file is read once. A table's blocks were verified when it was
-/// received, so checking its checksum is sufficient.
+/// The result of reading every byte of some backups. A shared file is read once. In a folder, the entries of each table are
+/// checked too, because a backup checks only the checksums of its blocks.
 /// </summary>
 /// <param name="Files">The number of files read.</param>
 /// <param name="Bytes">Their total length.</param>
@@ -36,7 +36,7 @@ internal sealed record BackupVerification(
         var (done, all, problems) = (0L, files.Sum(file => file.Bytes), new Dictionary<string, string>());
         foreach (var file in files)
         {
-            if (folder.ProblemOf(file.ObjectName, file.Bytes, file.Sha256) is { } problem) problems[file.StoredAs] = problem;
+            if (ProblemOf(folder, file) is { } problem) problems[file.StoredAs] = problem;
             progress?.Invoke(done += file.Bytes, all);
         }
         // Release 0.2.0 prunes without regard to leases. A backup that it removed meanwhile is not damaged.
@@ -45,6 +45,12 @@ internal sealed record BackupVerification(
         var damaged = hits.GroupBy(hit => (hit.Path, hit.Problem, hit.Node)).Select(file =>
             new DamagedFile(file.Key.Path, file.Key.Problem, file.Key.Node, [.. file.Select(hit => hit.Backup).Distinct()]));
         return new BackupVerification(files.Count, all, [.. damaged], backups);
+    }
+
+    private static string? ProblemOf(BackupFolder folder, BackupFile file)
+    {
+        if (folder.ProblemOf(file.ObjectName, file.Bytes, file.Sha256) is { } problem) return problem;
+        return folder.TableOf(file)?.HasConsistentEntries() == false ? "its node wrote it with inconsistent entries" : null;
     }
 
     private static VerifiedBackup Judge(BackupFolder folder, string name, Dictionary<string, string> problems, List<Hit> hits)

@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Data.Archives;
 using KvStore.Storage;
@@ -35,8 +36,7 @@ internal sealed class BackupWriter : IDisposable
         _partial = new(() => folder.IsLocal ? $"{folder.Path}/partial" : Directory.CreateTempSubdirectory("kv-backup-").FullName);
         _catalog = new CatalogWriter(folder, id);
         RequireCluster(Catalog.Cluster ?? cluster);
-        foreach (var name in Names)
-            if (folder.TryRead(name, out var manifest, out _)) Remember(manifest);
+        RememberNewestCopies();
     }
 
     public BackupFolder Folder { get; }
@@ -97,6 +97,9 @@ internal sealed class BackupWriter : IDisposable
         }
     }
 
+    public static BackupException UnknownFile() =>
+        new("A node has named a file that this release does not know. No backup was made. Use the nodes' release.");
+
     public string NextName(DateTimeOffset now) => BackupName.After(
         Folder.Manifests().Concat(Names).Concat(Catalog.Bases.Select(one => one.Backup)).Max(StringComparer.Ordinal), now);
 
@@ -115,15 +118,18 @@ internal sealed class BackupWriter : IDisposable
     {
         // An archived file does not count even while it is retrieved, because that copy expires.
         if (Folder.ProblemOf(file.ObjectName, file.Bytes, sha256: null) is not null) return false;
-        return byLengthAlone || Folder.ProblemOf(file.ObjectName, file.Bytes, file.Sha256) is null;
+        return byLengthAlone || Folder.IsIntact(file);
     }
 
     /// <summary>Starts receiving a file, or resumes where an earlier run stopped.</summary>
-    /// <exception cref="BackupException">The file's name or checksum is not valid for a checkpoint.</exception>
-    public IncomingFile Receive(BackupFile file) => Checksum.IsValid(file.Sha256) && CheckpointStore.IsFileName(file.Name)
-        ? new IncomingFile(_objects, _files, file, $"{_partial.Value}/{file.StoredAs}")
-        : throw new BackupException(
-            "A node has named a file that this release does not know. No backup was made. Use the nodes' release.");
+    /// <exception cref="BackupException">The file's name is not valid for a checkpoint.</exception>
+    public IncomingFile Receive(Checkpoint checkpoint, CheckpointFile file)
+    {
+        if (!CheckpointStore.IsFileName(file.Name)) throw UnknownFile();
+        var identity = $"{checkpoint.DataSet} {file.Name} {file.Bytes} {file.WrittenAt.UtcTicks}";
+        var name = $"{checkpoint.Node}-{Checksum.Of(Encoding.UTF8.GetBytes(identity))}";
+        return new IncomingFile(_objects, _files, $"{_partial.Value}/{name}");
+    }
 
     /// <summary>Stores a file that was created in memory instead of by a node.</summary>
     public BackupFile Store(BackupFile file, byte[] bytes)
@@ -147,7 +153,8 @@ internal sealed class BackupWriter : IDisposable
             && Folder.ProblemOf(name, bytes.Length, Checksum.Of(bytes)) is not null)
             throw ArchiveClaim.Busy(Folder.Path);
         if (!Folder.IsLocal) Commit(catalog => catalog with { Backups = [.. Names, manifest.Name] });
-        Remember(manifest);
+        RequireCluster(manifest.Ring.Cluster);
+        Remember(manifest.Copies);
     }
 
     /// <inheritdoc cref="CatalogWriter.Commit"/>
@@ -186,7 +193,7 @@ internal sealed class BackupWriter : IDisposable
         var surplus = Surplus(keep, cutoff).Select(backup => backup.Name).ToHashSet();
         if (HorizonAt(cutoff) is { } horizon) Commit(catalog => catalog.Since(horizon));
         List<string> removed = [], inUse = [], unreadable = [];
-        List<BackupManifest> kept = [];
+        HashSet<string> needed = [];
         var stored = Folder.Manifests();
         foreach (var name in Names.Intersect(stored))
         {
@@ -194,16 +201,16 @@ internal sealed class BackupWriter : IDisposable
             else if (surplus.Contains(name) && (!Folder.IsLocal || TryDeleteManifest(name))) removed.Add(name);
             else
             {
-                kept.Add(manifest);
+                needed.UnionWith(manifest.Files.Select(file => file.StoredAs));
                 if (surplus.Contains(name)) inUse.Add(name);
             }
         }
         _checksums.Clear();
         _generations.Clear();
-        kept.ForEach(Remember);
         if (Folder.IsLocal) _files.SyncDirectory(Folder.ManifestsPath);
         else Retire(stored, [.. Names.Intersect(stored).Except(removed)]);
-        Sweep(unreadable.Count > 0 ? null : [.. kept.SelectMany(backup => backup.Files).Select(file => file.StoredAs)]);
+        RememberNewestCopies();
+        Sweep(unreadable.Count > 0 ? null : needed);
         return new PruneResult(removed, inUse, unreadable);
     }
 
@@ -224,6 +231,8 @@ internal sealed class BackupWriter : IDisposable
         foreach (var name in names)
         {
             if (!Folder.TryRead(name, out var manifest, out _)) continue;
+            // Opening reads only the newest manifests, and another cluster's backup must never be removed.
+            RequireCluster(manifest.Ring.Cluster);
             var isSure = manifest.Doubts.Count == 0;
             if (keep-- > 0 || manifest.BegunAt >= cutoff || bases.Contains(name) || (isSure && !hasSure)) hasSure |= isSure;
             else yield return (name, manifest);
@@ -284,10 +293,24 @@ internal sealed class BackupWriter : IDisposable
         }
     }
 
-    private void Remember(BackupManifest manifest)
+    /// <summary>A node never regains a table, so its older copies have nothing that the next backup could reuse.</summary>
+    private void RememberNewestCopies()
     {
-        RequireCluster(manifest.Ring.Cluster);
-        foreach (var file in manifest.Copies.SelectMany(copy => copy.Files))
+        HashSet<NodeId>? wanted = null;
+        foreach (var name in Names.Reverse())
+        {
+            if (!Folder.TryRead(name, out var manifest, out _)) continue;
+            RequireCluster(manifest.Ring.Cluster);
+            wanted ??= [.. manifest.Ring.Members.Select(member => member.Id)];
+            Remember(manifest.Copies.Where(copy => wanted.Contains(copy.Node)));
+            wanted.IntersectWith(manifest.Away.Select(member => member.Id));
+            if (wanted.Count == 0) return;
+        }
+    }
+
+    private void Remember(IEnumerable<NodeCopy> copies)
+    {
+        foreach (var file in copies.SelectMany(copy => copy.Files))
         {
             _generations[(file.Node, file.Sha256)] = file.Generation;
             if (CheckpointStore.IsTable(file.Name))

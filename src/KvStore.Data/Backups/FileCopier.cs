@@ -1,3 +1,5 @@
+using KvStore.Core.Identity;
+
 namespace KvStore.Data.Backups;
 
 /// <summary>
@@ -11,6 +13,7 @@ internal sealed class FileCopier(IBackupSource source, BackupWriter writer, Back
 
     private readonly Lock _gate = new();
     private readonly long _begun = options.Time.GetTimestamp();
+    private readonly HashSet<(NodeId Node, long Bytes)> _storedLengths = [.. writer.Folder.FileLengths()];
     private TimeSpan _paidUntil;
     private long _done;
     private long _copied;
@@ -24,40 +27,67 @@ internal sealed class FileCopier(IBackupSource source, BackupWriter writer, Back
         foreach (var listed in checkpoint.Files)
         {
             cancelled.ThrowIfCancellationRequested();
-            var checksum = writer.KnownChecksum(checkpoint.Node, listed)
-                ?? await source.ChecksumOf(checkpoint, listed.Name, cancelled);
-            var file = writer.Place(listed.With(checkpoint.Node, checksum));
-            files.Add(file);
-            if (options.IsDamaged?.Invoke(file) != true && writer.Has(file, byLengthAlone: options.IsQuick))
-            {
-                Advance(file.Bytes);
-                continue;
-            }
-            var arrival = await Fetch(checkpoint, file, buffer, cancelled);
-            // A partial file left by an earlier run may have been corrupted by a power failure.
-            if (arrival == Arrival.WrongChecksum) arrival = await Fetch(checkpoint, file, buffer, cancelled);
-            if (arrival != Arrival.Kept)
-                throw new NodeUnavailableException($"Its file {file.Name} is damaged. Check its disk, and replace the node.");
+            files.Add(await Copy(checkpoint, listed, buffer, cancelled));
         }
         return files;
     }
 
-    private async Task<Arrival> Fetch(Checkpoint checkpoint, BackupFile file, Memory<byte> buffer, CancellationToken cancelled)
+    private async Task<BackupFile> Copy(
+        Checkpoint checkpoint, CheckpointFile listed, Memory<byte> buffer, CancellationToken cancelled)
     {
-        using var arriving = writer.Receive(file);
-        Advance(arriving.Length);
-        while (arriving.Length < file.Bytes)
+        var checksum = await ExpectedChecksum(checkpoint, listed, cancelled);
+        var known = checksum is null ? null : writer.Place(listed.With(checkpoint.Node, checksum));
+        if (known is not null && IsStored(known))
         {
-            var piece = buffer[..(int)Math.Min(buffer.Length, file.Bytes - arriving.Length)];
+            Advance(known.Bytes);
+            return known;
+        }
+
+        // The first attempt may have continued a partial file that a power failure has corrupted.
+        return await TryFetch(checkpoint, listed, checksum, buffer, cancelled)
+            ?? await TryFetch(checkpoint, listed, checksum, buffer, cancelled)
+            ?? throw new NodeUnavailableException($"Its file {listed.Name} is damaged. Check its disk, and replace the node.");
+    }
+
+    /// <summary>
+    /// Returns null for a table that is certainly not stored yet. Its own checksums protect the download, so the node need not
+    /// read and hash it first.
+    /// </summary>
+    private async Task<string?> ExpectedChecksum(Checkpoint checkpoint, CheckpointFile listed, CancellationToken cancelled)
+    {
+        if (writer.KnownChecksum(checkpoint.Node, listed) is { } known) return known;
+
+        // The files of an interrupted run are in no manifest.
+        var mayBeStored = _storedLengths.Contains((checkpoint.Node, listed.Bytes));
+        if (CheckpointStore.IsTable(listed.Name) && !mayBeStored) return null;
+        var reported = await source.ChecksumOf(checkpoint, listed.Name, cancelled);
+
+        // The checksum becomes part of a path.
+        return Checksum.IsValid(reported) ? reported : throw BackupWriter.UnknownFile();
+    }
+
+    private bool IsStored(BackupFile file) =>
+        options.IsDamaged?.Invoke(file) != true && writer.Has(file, byLengthAlone: options.IsQuick);
+
+    /// <summary>Returns null if the file has arrived damaged.</summary>
+    private async Task<BackupFile?> TryFetch(
+        Checkpoint checkpoint, CheckpointFile listed, string? checksum, Memory<byte> buffer, CancellationToken cancelled)
+    {
+        using var arriving = writer.Receive(checkpoint, listed);
+        Advance(arriving.Length);
+        while (arriving.Length < listed.Bytes)
+        {
+            var piece = buffer[..(int)Math.Min(buffer.Length, listed.Bytes - arriving.Length)];
             await options.Delay(WaitFor(piece.Length), cancelled);
-            await source.Read(checkpoint, file.Name, arriving.Length, piece, cancelled);
+            await source.Read(checkpoint, listed.Name, arriving.Length, piece, cancelled);
             arriving.Append(piece.Span);
             Interlocked.Add(ref _copied, piece.Length);
             Advance(piece.Length);
         }
-        var arrival = arriving.Finish();
-        if (arrival != Arrival.Kept) Advance(-arriving.Length);
-        return arrival;
+        var file = writer.Place(listed.With(checkpoint.Node, checksum ?? arriving.Sha256));
+        if (arriving.TryFinish(file)) return file;
+        Advance(-arriving.Length);
+        return null;
     }
 
     /// <summary>Reserves time for a chunk and returns the delay before it may be read. Unused time does not accumulate.</summary>

@@ -1,36 +1,24 @@
 using System.Security.Cryptography;
 using KvStore.Data.Archives;
-using KvStore.Storage.Inspection;
 using KvStore.Storage.Vfs;
 
 namespace KvStore.Data.Backups;
 
-/// <summary>The outcome of a file that was fully received.</summary>
-internal enum Arrival
-{
-    Kept,
-
-    /// <summary>The bytes differ from the node's file. They were discarded.</summary>
-    WrongChecksum,
-
-    /// <summary>The bytes match, but the table is damaged on the node's disk. They were discarded.</summary>
-    DamagedAtNode,
-}
-
 /// <summary>
 /// A file that is being received into a folder of backups. Disposing it keeps the partial file for the next run. Not thread-safe.
+/// <para>Invariant: a stored table matches its own checksums, and any other stored file matches the node's SHA-256.</para>
 /// </summary>
 internal sealed class IncomingFile : IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly IArchiveStorage _objects;
     private readonly IFileSystem _files;
-    private readonly BackupFile _expected;
     private readonly IWritableFile _file;
 
-    internal IncomingFile(IArchiveStorage objects, IFileSystem files, BackupFile expected, string path)
+    internal IncomingFile(IArchiveStorage objects, IFileSystem files, string path)
     {
-        (_objects, _files, _expected) = (objects, files, expected);
+        _objects = objects;
+        _files = files;
         var isBegun = files.Exists(path);
         Length = isBegun ? Checksum.Append(_hash, files, path) : 0;
         _file = isBegun ? files.OpenWrite(path) : files.Create(path);
@@ -39,6 +27,9 @@ internal sealed class IncomingFile : IDisposable
     /// <summary>The number of bytes received so far.</summary>
     public long Length { get; private set; }
 
+    /// <summary>The checksum of those bytes.</summary>
+    public string Sha256 => Convert.ToHexStringLower(_hash.GetCurrentHash());
+
     public void Append(ReadOnlySpan<byte> bytes)
     {
         _file.WriteAt(Length, bytes);
@@ -46,16 +37,18 @@ internal sealed class IncomingFile : IDisposable
         Length += bytes.Length;
     }
 
-    public Arrival Finish()
+    /// <summary>Stores the bytes as the expected file. Discards them, and returns false, if they differ or are damaged.</summary>
+    public bool TryFinish(BackupFile expected)
     {
         try
         {
-            if (Convert.ToHexStringLower(_hash.GetCurrentHash()) != _expected.Sha256) return Arrival.WrongChecksum;
-            if (CheckpointStore.IsTable(_expected.Name) && !IsSoundTable()) return Arrival.DamagedAtNode;
+            if (Sha256 != expected.Sha256) return false;
+            var isTable = CheckpointStore.IsTable(expected.Name);
+            if (isTable && !new CopiedTable(_files, _file.Path, expected.Name).MatchesItsChecksums()) return false;
             _file.Sync();
             _file.Dispose();
-            _objects.PutFile(_expected.ObjectName, _file.Path);
-            return Arrival.Kept;
+            _objects.PutFile(expected.ObjectName, _file.Path);
+            return true;
         }
         finally
         {
@@ -69,11 +62,5 @@ internal sealed class IncomingFile : IDisposable
     {
         _file.Dispose();
         _hash.Dispose();
-    }
-
-    private bool IsSoundTable()
-    {
-        var underItsName = new CopyFileSystem(_files, new Dictionary<string, string> { [_expected.Name] = _file.Path });
-        return TableDump.Run(_expected.Name, TextWriter.Null, fileSystem: underItsName) == 0;
     }
 }

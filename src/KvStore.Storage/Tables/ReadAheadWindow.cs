@@ -16,9 +16,7 @@ internal sealed unsafe class ReadAheadWindow(TableFile file) : IDisposable
 
     public BlockView Block(BlockLocation location)
     {
-        if (location.Offset < _from || location.End > _from + _length)
-            Fill(location);
-        byte* stored = _memory + (location.Offset - _from);
+        byte* stored = Stored(location);
         Compression compression = file.Check(location, stored);
         byte* contents = stored;
         int length = location.Size;
@@ -33,6 +31,9 @@ internal sealed unsafe class ReadAheadWindow(TableFile file) : IDisposable
         return BlockView.Of(contents, length);
     }
 
+    /// <summary>Verifies a block's checksum without decompressing it.</summary>
+    public void Check(BlockLocation location) => file.Check(location, Stored(location));
+
     public void Dispose()
     {
         ReleaseDecompressed();
@@ -40,6 +41,13 @@ internal sealed unsafe class ReadAheadWindow(TableFile file) : IDisposable
             BlockMemory.Free(_memory);
         _memory = null;
         _length = 0;
+    }
+
+    private byte* Stored(BlockLocation location)
+    {
+        if (location.Offset < _from || location.End > _from + _length)
+            Fill(location);
+        return _memory + (location.Offset - _from);
     }
 
     private void Fill(BlockLocation location)

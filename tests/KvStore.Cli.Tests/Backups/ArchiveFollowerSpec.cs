@@ -186,10 +186,11 @@ public sealed class ArchiveFollowerSpec : IDisposable
     }
 
     [Fact]
-    public async Task Logs_that_outgrow_the_base_cause_a_new_one()
+    public async Task Logs_that_outgrow_a_tenth_of_the_base_cause_a_new_one()
     {
         _cluster.Options = _cluster.Options with { MinLogBytes = 0 };
         _cluster.Restart();
+        await _cluster.Round(new Random(2).GetHexString(60_000));
         await _cluster.Round("a", rounds: 2);
         Assert.Single(_cluster.Folder.Names());
         await _cluster.Round(new Random(1).GetHexString(20_000));

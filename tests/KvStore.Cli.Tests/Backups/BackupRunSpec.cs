@@ -1,6 +1,11 @@
+using System.Buffers.Binary;
 using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Data.Backups;
+using KvStore.Storage.Format;
+using KvStore.Storage.Repairs;
+using KvStore.Storage.Tables;
+using KvStore.Storage.Vfs;
 
 namespace KvStore.Cli.Backups;
 
@@ -18,12 +23,61 @@ public sealed class BackupRunSpec
         cluster.Put("k", Large);
         var first = await cluster.Backup();
         cluster.Put("k", "new");
-        cluster.Summed.Clear();
         var second = await cluster.Backup();
         Assert.InRange(second.CopiedBytes, 1, first.CopiedBytes / 10);
-        Assert.Equal(3, cluster.Summed.Count(file => file.EndsWith(".sst", StringComparison.Ordinal)));
+        Assert.DoesNotContain(cluster.Summed, CheckpointStore.IsTable);
         Assert.Equal([Large, Large, Large], cluster.Values("k", first.Manifest.Name));
         Assert.Equal(["new", "new", "new"], cluster.Values("k"));
+    }
+
+    [Fact]
+    public async Task A_backup_reads_only_the_manifests_back_to_the_newest_copy_of_each_node()
+    {
+        using var cluster = new DiskCluster(3);
+        cluster.Put("k", Large);
+        await cluster.Backup();
+        var whole = (await cluster.Backup()).Manifest;
+        cluster.Nodes[0].IsAway = true;
+        var newest = (await cluster.Backup()).Manifest;
+        var read = new HashSet<string>();
+        var watched = new FaultyFileSystem(cluster.Disk) { Done = call => read.Add(call.Path) };
+
+        using var writer = BackupWriter.Open(DiskCluster.FolderPath, cluster.Ring.Cluster, watched);
+
+        Assert.Equal(
+            [whole.Name, newest.Name], writer.Folder.Names().Where(name => read.Contains(writer.Folder.ManifestPath(name))));
+        Assert.All(
+            whole.Files.Where(file => CheckpointStore.IsTable(file.Name)),
+            file => Assert.Equal(file.Sha256, writer.KnownChecksum(file.Node, new(file.Name, file.Bytes, file.WrittenAt))));
+    }
+
+    [Fact]
+    public async Task The_tables_of_a_backup_that_has_no_manifest_are_not_copied_again()
+    {
+        using var cluster = new DiskCluster(1);
+        cluster.Put("k", Large);
+        var first = await cluster.Backup();
+        cluster.Disk.Delete(cluster.Folder.ManifestPath(first.Manifest.Name));
+
+        Assert.InRange((await cluster.Backup()).CopiedBytes, 0, first.CopiedBytes / 10);
+        Assert.Equal([Large], cluster.Values("k"));
+    }
+
+    [Fact]
+    public async Task A_partial_table_that_was_damaged_between_two_runs_is_copied_again()
+    {
+        const string partial = $"{DiskCluster.FolderPath}/partial";
+        using var cluster = new DiskCluster(1);
+        cluster.Put("k", Large);
+        cluster.BeforeRead = (node, offset) => node.IsAway = offset == 8_000;
+        await Assert.ThrowsAsync<BackupException>(() => cluster.Backup(new(cluster.Time) { BytesPerSecond = 10_000 }));
+        cluster.BeforeRead = null;
+        cluster.Nodes[0].IsAway = false;
+        cluster.Disk.FlipBit($"{partial}/{Assert.Single(cluster.Disk.List(partial))}", 40_000);
+
+        await cluster.Backup();
+
+        Assert.Equal([Large], cluster.Values("k"));
     }
 
     [Fact]
@@ -132,6 +186,21 @@ public sealed class BackupRunSpec
     }
 
     [Fact]
+    public async Task Verification_finds_a_block_that_was_malformed_before_its_checksum_was_computed()
+    {
+        using var cluster = new DiskCluster(1);
+        var node = cluster.Nodes[0];
+        node.Data.Store.Flush();
+        cluster.Put("a", Large);
+        cluster.Put("k", Large);
+        node.Data.Store.Flush();
+        SpoilSecondBlock(Directory.GetFiles(node.Path, "*.sst").Max()!);
+        await cluster.Backup();
+
+        Assert.Equal("its node wrote it with inconsistent entries", Assert.Single(cluster.Verify().Damaged).Problem);
+    }
+
+    [Fact]
     public async Task A_backup_resumes_in_the_middle_of_a_file_and_keeps_its_rate()
     {
         using var cluster = new DiskCluster(1);
@@ -145,5 +214,18 @@ public sealed class BackupRunSpec
         Assert.Equal((result.CopiedBytes + 8_000, result.CopiedBytes + 8_000), progress);
         Assert.Equal(result.CopiedBytes / 10_000.0, result.Took.TotalSeconds, tolerance: 0.1);
         Assert.Equal([Large], cluster.Values("k"));
+    }
+
+    private static void SpoilSecondBlock(string path)
+    {
+        Assert.True(FileNames.TryParse(Path.GetFileName(path), out _, out var number));
+        using var table = TableReader.Open(RealFileSystem.Instance, path, number, cache: null);
+        var block = TableBlocks.Of(table).ElementAt(1).Location;
+        var bytes = File.ReadAllBytes(path);
+        var stored = bytes.AsSpan((int)block.Offset);
+        stored[..block.Size].Fill(0xFF);
+        var checksum = BlockCodec.Checksum(stored[..(block.Size + 1)], number, block.Offset);
+        BinaryPrimitives.WriteUInt32LittleEndian(stored[(block.Size + 1)..], checksum);
+        File.WriteAllBytes(path, bytes);
     }
 }

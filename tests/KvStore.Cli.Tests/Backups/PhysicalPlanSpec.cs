@@ -68,6 +68,22 @@ public sealed class PhysicalPlanSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_damaged_table_stops_the_restore_and_the_next_attempt_fetches_it_again()
+    {
+        var plan = await PlanOf(await _cluster.Round("last"));
+        var table = plan.Nodes[0].Base.Files.First(file => CheckpointStore.IsTable(file.Name));
+        var intact = _cluster.Folder.ReadVerified(table.ObjectName, table.Sha256);
+        _objects.Put(table.ObjectName, [(byte)~intact[0], .. intact[1..]]);
+
+        var refusal = await Assert.ThrowsAsync<BackupException>(() => Restore(plan, 0));
+        Assert.Contains($"{table.ObjectName} is damaged", refusal.Message, StringComparison.Ordinal);
+
+        _objects.Put(table.ObjectName, intact);
+        using var data = await Restore(plan, 0);
+        Assert.Equal("last", ValueIn(data));
+    }
+
+    [Fact]
     public async Task A_directory_without_its_first_file_does_not_open_as_an_empty_node()
     {
         var plan = await PlanOf(await _cluster.Round("v"));

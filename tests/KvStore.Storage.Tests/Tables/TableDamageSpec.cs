@@ -25,6 +25,7 @@ public sealed class TableDamageSpec
         _files.Write(Number, _entries, options, [new RangeTombstone([1], [2], new SequenceNumber(9))]);
         byte[] sound = _files[TableFiles.PathOf(Number)];
 
+        VerifyChecksums();
         for (int bit = 0; bit < sound.Length * 8; bit++)
         {
             byte[] bent = [.. sound];
@@ -33,6 +34,7 @@ public sealed class TableDamageSpec
 
             Assert.True(IsRefused(ReadsAllOrNothing), $"bit {bit} was not noticed by reads");
             Assert.True(IsRefused(table => table.Verify()), $"bit {bit} was not noticed by a check");
+            Assert.ThrowsAny<StorageException>(VerifyChecksums);
         }
     }
 
@@ -192,6 +194,8 @@ public sealed class TableDamageSpec
     }
 
     private delegate void RewriteBlock(Span<byte> stored);
+
+    private void VerifyChecksums() => TableChecksums.Verify(_files, TableFiles.PathOf(Number), new FileNumber(Number));
 
     private bool IsRefused(Action<TableReader> use)
     {
