@@ -63,6 +63,7 @@ internal sealed class LogNode(LogWorld world, NodeId id)
         Ring, world.Partition, new ReplicaTime(world.Now, LogWorld.Epoch + (long)world.Now.TotalMilliseconds),
         (ulong)world.Random.NextInt64(), other => world.Reaches(id, other))
     {
+        RowBytes = world.RowBytes,
         IsDiskFull = IsDiskFull,
         IsSlow = other => world[other].IsSlow,
         IsFull = world.Nodes.Any(node => node.IsDiskFull) ? other => world[other].IsDiskFull : null,

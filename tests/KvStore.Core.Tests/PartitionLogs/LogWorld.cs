@@ -187,6 +187,9 @@ internal sealed class LogWorld
             Assert.True(SiteRules.SpansSites(Ring, _voters[state.Applied.Slot]), "a batch was chosen in one site");
     }
 
+    /// <summary>The size that the members report for their rows.</summary>
+    public long RowBytes { get; set; }
+
     /// <summary>False while a test damages rows.</summary>
     public bool ChecksRows { get; set; } = true;
 

@@ -86,6 +86,27 @@ public sealed class PartitionLogSpec
         Assert.Equal(1UL, C.Disk.State?.Applied.Slot);
     }
 
+    [Theory]
+    [InlineData(20_000, 1)]
+    [InlineData(200_000, 0)]
+    public void A_member_that_has_missed_less_than_a_quarter_of_the_rows_size_takes_no_copy(int rowBytes, int copies)
+    {
+        _world.RowBytes = rowBytes;
+        Add(A, 2);
+        C.Crash();
+        Fill(A, 100);
+        _world.Run(60);
+        C.Start();
+        // The source of a fetch keeps its batches for two of the longest pauses.
+        _world.Run(30);
+        Add(A, 2);
+        _world.Run(2);
+
+        _world.AssertMembersAreEqual();
+        Assert.Equal(copies, C.Copies);
+        Assert.All(_world.Members, member => Assert.InRange(member.Disk.Batches.Count, 1, 4));
+    }
+
     [Fact]
     public void A_member_that_needs_a_copy_relays_its_calls()
     {

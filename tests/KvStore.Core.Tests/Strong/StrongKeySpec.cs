@@ -50,6 +50,25 @@ public sealed class StrongKeySpec
     }
 
     [Fact]
+    public void The_size_of_the_rows_includes_strong_keys_until_their_bucket_is_emptied()
+    {
+        var tally = new RowTally(extension: null);
+        _rows.Do("k", new RegisterCommand.Put(new byte[500]));
+        tally.Load(_rows.Disk);
+        Assert.InRange(tally.Bytes, 500, 550);
+
+        _rows.Do("k", new RegisterCommand.Put(new byte[200]));
+        Array.ForEach(_rows.Written, tally.Apply);
+        Assert.InRange(tally.Bytes, 200, 250);
+
+        Assert.Null(RingSteps.ChangeBucket(_rows.Ring, new BucketChange.Empty(LogWorld.Bucket.Name), out var next));
+        _rows.Ring = next!;
+        _rows.Run(StrongSweep.Instance);
+        Array.ForEach(_rows.Written, tally.Apply);
+        Assert.Equal(0, tally.Bytes);
+    }
+
+    [Fact]
     public void A_repeated_request_gets_its_whole_reply_until_it_is_settled()
     {
         var first = new CallIdentity(new RequestId(1, 1), Settled: 0);

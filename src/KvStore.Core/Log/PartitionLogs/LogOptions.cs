@@ -46,7 +46,7 @@ internal sealed record LogOptions
     /// <summary>A batch takes no further call, and a sweep no further key, once it has loaded records of this size.</summary>
     public int BatchReadBytes { get; init; } = 8 << 20;
 
-    /// <summary>A member that is further behind takes a copy.</summary>
+    /// <summary>A member that is further behind takes a copy, unless <see cref="RetentionFor"/> allows more.</summary>
     public long MaxRetainedBytes { get; init; } = 8 << 20;
 
     /// <summary>The limit instead of <see cref="MaxRetainedBytes"/> for a member that keeps fetching.</summary>
@@ -66,6 +66,9 @@ internal sealed record LogOptions
 
     /// <summary>The requests and the work that Core does not define; null for none.</summary>
     public ILogExtension? Extension { get; init; }
+
+    /// <summary>Returns how far a member may be behind and still fetch batches. A copy of the rows would cost far more.</summary>
+    public long RetentionFor(long rowBytes) => Math.Max(MaxRetainedBytes, rowBytes / 4);
 
     /// <summary>Returns the doubled pause, up to <see cref="LongestPause"/>.</summary>
     public TimeSpan Doubled(TimeSpan pause) => pause + pause < LongestPause ? pause + pause : Times.Longest(pause, LongestPause);

@@ -24,6 +24,9 @@ internal readonly record struct LogView(
     /// <summary>The bytes of large batches that the node can still hold until its disk takes them.</summary>
     public long SpareBytes { get; init; }
 
+    /// <summary>The approximate size of the log's rows.</summary>
+    public long RowBytes { get; init; }
+
     /// <summary>Whether writes use the disk's reserved space.</summary>
     public bool IsDiskFull { get; init; }
 

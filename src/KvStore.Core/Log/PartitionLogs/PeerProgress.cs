@@ -57,11 +57,14 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
     /// <summary>Returns the position after which some member that is not too far behind needs the batches.</summary>
     public LogPosition NeededByMembers(in LogView view)
     {
-        var (state, needed) = (member.State, member.State.Previous);
+        var state = member.State;
+        var needed = state.Previous;
+        // Full disks need the space more than a lagging member needs the batches.
+        var retained = view.LacksSpace() ? options.MaxRetainedBytes : options.RetentionFor(view.RowBytes);
         foreach (var peer in view.List.AllPrimaries)
         {
             var applied = _known.TryGetValue(peer, out var known) ? known.Applied : state.Trimmed;
-            if (peer != output.Self && IsWithin(applied, options.MaxRetainedBytes)) needed = LogPosition.Min(needed, applied);
+            if (peer != output.Self && IsWithin(applied, retained)) needed = LogPosition.Min(needed, applied);
         }
         return needed;
     }

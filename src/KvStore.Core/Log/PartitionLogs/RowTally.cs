@@ -13,9 +13,13 @@ namespace KvStore.Core.PartitionLogs;
 /// </summary>
 internal sealed class RowTally(ILogExtension? extension)
 {
-    private readonly Dictionary<byte[], RowCounts> _byRow = new(KeyOrder.Instance);
+    private readonly Dictionary<byte[], Part> _byRow = new(KeyOrder.Instance);
+    private long _strongBytes;
 
     public RowCounts Total { get; private set; }
+
+    /// <summary>The size of the strong keys, items, events and snapshots, without their indexes.</summary>
+    public long Bytes => Total.Bytes + _strongBytes;
 
     /// <summary>Why <see cref="Load"/> has left a gap, or null.</summary>
     public RowsUnavailableException? Failure { get; private set; }
@@ -52,7 +56,7 @@ internal sealed class RowTally(ILogExtension? extension)
     {
         if (Total.Gaps == 0 || ring.Level < ClusterVersion.V5) return null;
         return ring.Buckets.Definitions.Concat(ring.Buckets.Implicit)
-            .FirstOrDefault(bucket => _byRow.GetValueOrDefault(new BucketRows(bucket).JournalTotals).Gaps > 0)?.Name;
+            .FirstOrDefault(bucket => _byRow.GetValueOrDefault(new BucketRows(bucket).JournalTotals).Counts.Gaps > 0)?.Name;
     }
 
     private void Put(byte[] key, ReadOnlyMemory<byte> value)
@@ -61,7 +65,8 @@ internal sealed class RowTally(ILogExtension? extension)
         switch (inBucket)
         {
             case [BucketRows.TotalsArea]:
-                Set(key, new RowCounts(Keys: StrongTotals.Decode(value).Keys));
+                var strong = StrongTotals.Decode(value);
+                Set(key, new RowCounts(Keys: strong.Keys), strong.Bytes);
                 break;
             case [BucketRows.JournalTotalsArea]:
                 Set(key, JournalTotals.CountsIn(value));
@@ -78,15 +83,19 @@ internal sealed class RowTally(ILogExtension? extension)
         }
     }
 
-    private void Set(byte[] key, RowCounts counts)
+    private void Set(byte[] key, RowCounts counts, long strongBytes = 0)
     {
-        Total = Total.Minus(_byRow.GetValueOrDefault(key)).Plus(counts);
-        _byRow[key] = counts;
+        var former = _byRow.GetValueOrDefault(key);
+        Total = Total.Minus(former.Counts).Plus(counts);
+        _strongBytes += strongBytes - former.StrongBytes;
+        _byRow[key] = new Part(counts, strongBytes);
     }
 
     private void Remove(byte[] key)
     {
-        if (_byRow.Remove(key, out var counts)) Total = Total.Minus(counts);
+        if (!_byRow.Remove(key, out var former)) return;
+        Total = Total.Minus(former.Counts);
+        _strongBytes -= former.StrongBytes;
     }
 
     private void Remove(RowRange range)
@@ -96,4 +105,6 @@ internal sealed class RowTally(ILogExtension? extension)
             if (range.Contains(key)) Remove(key);
         }
     }
+
+    private readonly record struct Part(RowCounts Counts, long StrongBytes);
 }

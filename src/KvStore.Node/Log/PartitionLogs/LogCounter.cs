@@ -23,6 +23,9 @@ internal sealed class LogCounter(LogContext context, PartitionId partition, IAct
     private long? _awaited;
     private bool _isScheduled;
 
+    /// <inheritdoc cref="RowTally.Bytes"/>
+    public long RowBytes => _tally.Bytes;
+
     /// <summary>Starts from the rows of a new session, or from none.</summary>
     public void Reset(RowTally? loaded = null)
     {

@@ -183,6 +183,7 @@ internal sealed class LogDriver : IHostedPart
         {
             IsDiskStalled = disk.IsBehind && !disk.IsFull,
             SpareBytes = MaxStalledBytes - _context.Requests.Memory.LogBacklog,
+            RowBytes = _counter.RowBytes,
             IsDiskFull = disk.IsFull,
             IsSlow = _context.Requests.IsSlow,
             IsCutOff = _context.Requests.Peers.Health.IsCutOff,
