@@ -117,6 +117,7 @@ internal sealed class NodeComponents
         {
             Health = _node.Peers.Health,
             Logs = context.Logs,
+            Options = HandoffContext.DefaultOptions.WithinLink(settings.Links.MaxBytes),
             ReplicaOptions = _node.ReplicaOptions,
             OperationOn = (preferenceList, request, requester) =>
                 RegisterRewriteActor.Props(context, preferenceList, request, requester),

@@ -406,6 +406,9 @@ public sealed class LsmStore : IDisposable
     /// <inheritdoc cref="StoreViews.UncompressedBytes"/>
     internal long UncompressedBytes => _views.UncompressedBytes;
 
+    /// <inheritdoc cref="TableSet.CompressedShare"/>
+    internal double CompressedShare => _catalog.Current.CompressedShare;
+
     public StoreStatistics Statistics()
     {
         lock (_context.Gate)

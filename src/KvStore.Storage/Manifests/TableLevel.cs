@@ -19,6 +19,8 @@ internal sealed class TableLevel(int number, TableInfo[] tables)
 
     internal long Bytes { get; } = tables.Sum(table => table.FileSize);
 
+    internal long RawBytes { get; } = tables.Sum(table => table.RawBytes);
+
     internal bool HasRangeTombstones { get; } = tables.Any(table => table.RangeTombstones > 0);
 
     /// <summary>Returns the level after an edit. Only the added tables have their keys compared.</summary>

@@ -39,6 +39,16 @@ internal sealed class TableSet
 
     internal IEnumerable<TableInfo> All => Levels.SelectMany(level => level);
 
+    /// <summary>The size of the files for each uncompressed byte, but at most 1.</summary>
+    internal double CompressedShare
+    {
+        get
+        {
+            long rawBytes = _levels.Sum(level => level.RawBytes);
+            return rawBytes == 0 ? 1 : Math.Min(1, (double)_levels.Sum(level => level.Bytes) / rawBytes);
+        }
+    }
+
     internal long BytesOf(int level) => _levels[level].Bytes;
 
     /// <summary>Returns the set that results from an edit.</summary>

@@ -35,6 +35,16 @@ public sealed class LinkWindowSpec
         Assert.Equal((batches, kibibytes << 10), new HandoffOptions().WindowOf(Far, streams));
 
     [Theory]
+    [InlineData(1, 8)]
+    [InlineData(32, 224)]
+    public void The_streams_of_a_source_fit_into_half_of_a_link(int linkMebibytes, int batchKibibytes)
+    {
+        var options = new HandoffOptions().WithinLink(linkMebibytes << 20);
+        Assert.Equal(batchKibibytes << 10, options.BatchBytes);
+        Assert.InRange(new MoveOptions().MaxMoving * options.Window * options.BatchBytes, 0, linkMebibytes << 19);
+    }
+
+    [Theory]
     [InlineData(0, 1, 16)]
     [InlineData(80, 400, 128)]
     [InlineData(80, 60_000, 16)]

@@ -9,6 +9,7 @@ using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
+using KvStore.Node.Tests.Disk;
 using KvStore.Storage.Vfs;
 using KvStore.Wire;
 
@@ -81,7 +82,9 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
     [Fact]
     public void A_paced_reply_that_takes_many_reads_is_sent_before_its_peer_times_out()
     {
-        var host = new RecordingReplicaHost { Pace = new(Sys.Scheduler) };
+        var clock = new PaceClock();
+        var host = new RecordingReplicaHost { Pace = new(clock) };
+        clock.Load(host.Pace);
         var settings = NodeSettings.Read(Sys.Settings.Config).AntiEntropy;
         var (exchanges, peer, waited) = (new ReplicaExchanges(host, settings), new NodeId(1, 1), TimeSpan.Zero);
         BucketKey[] keys = [.. Enumerable.Range(0, 2048).Select(i => new BucketKey(BucketName.Default, Key.Of($"{i}")))];

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using KvStore.Core.Pacing;
 using KvStore.Node.Disk;
 
@@ -6,17 +5,17 @@ namespace KvStore.Node.Tests.Disk;
 
 public sealed class BackgroundPaceSpec
 {
-    private readonly Clock _clock = new();
+    private readonly PaceClock _clock = new();
     private readonly BackgroundPace _pace;
 
     public BackgroundPaceSpec() => _pace = new BackgroundPace(_clock);
 
     [Fact]
-    public void An_idle_node_limits_only_the_work_that_loads_others()
+    public void An_idle_node_limits_only_its_cleanup()
     {
         var delays = Enum.GetValues<PacedWork>().ToDictionary(work => work, TakeOneSecondOf);
-        Assert.Equal([PacedWork.Transfer, PacedWork.Cleanup], delays.Keys.Where(work => delays[work] > TimeSpan.Zero));
-        Assert.Equal(TimeSpan.FromSeconds(1), delays[PacedWork.Transfer]);
+        Assert.Equal([PacedWork.Cleanup], delays.Keys.Where(work => delays[work] > TimeSpan.Zero));
+        Assert.Equal(TimeSpan.FromSeconds(1), delays[PacedWork.Cleanup]);
     }
 
     [Fact]
@@ -32,28 +31,22 @@ public sealed class BackgroundPaceSpec
     }
 
     [Fact]
-    public void Under_load_steps_are_smaller_and_no_delay_outlasts_a_timeout()
+    public void Under_any_load_transfers_get_16_MiB_of_stored_bytes_per_second()
     {
-        Assert.Equal(256 << 10, _pace.StepOf(PacedWork.Transfer, 256 << 10));
+        _pace.CompressedShare = () => 0.25;
         Load();
-        Assert.InRange(_pace.StepOf(PacedWork.Transfer, 256 << 10), 8 << 10, 16 << 10);
+        Assert.Equal(BackgroundShare.Min, _pace.Share);
+        Assert.Equal(TimeSpan.FromSeconds(1), _pace.TakeTransfer(uncompressedBytes: 64 << 20));
+    }
+
+    [Fact]
+    public void Under_load_no_delay_outlasts_a_timeout()
+    {
+        Load();
         Assert.All(Enumerable.Range(0, 3), _ => Assert.Equal(BackgroundPace.MaxDelay, TakeOneSecondOf(PacedWork.Transfer)));
     }
 
     private TimeSpan TakeOneSecondOf(PacedWork work) => _pace.Take(work, BackgroundPace.FullRateOf(work));
 
-    private void Load()
-    {
-        for (var i = 0; i < 1000; i++) _pace.OnRequest(TimeSpan.FromMilliseconds(1));
-        _clock.MonotonicClock += TimeSpan.FromSeconds(1);
-    }
-
-    private sealed class Clock : ITimeProvider
-    {
-        public DateTimeOffset Now => DateTimeOffset.UnixEpoch + MonotonicClock;
-
-        public TimeSpan MonotonicClock { get; set; }
-
-        public TimeSpan HighResMonotonicClock => MonotonicClock;
-    }
+    private void Load() => _clock.Load(_pace);
 }

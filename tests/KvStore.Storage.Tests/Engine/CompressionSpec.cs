@@ -43,6 +43,19 @@ public sealed class CompressionSpec : IDisposable
     }
 
     [Fact]
+    public void The_compressed_share_is_that_of_the_tables_and_never_above_one()
+    {
+        using LsmStore store = Open(new EngineOptions { Compression = Compression.Zstd });
+        Assert.Equal(1, store.CompressedShare);
+        store.Put("a"u8, "small"u8);
+        store.Compact();
+        Assert.Equal(1, store.CompressedShare);
+        store.Put("b"u8, new byte[100_000]);
+        store.Compact();
+        Assert.InRange(store.CompressedShare, 0.001, 0.02);
+    }
+
+    [Fact]
     public void An_unknown_compression_is_refused()
     {
         const Compression unknown = (Compression)4;

@@ -24,6 +24,13 @@ internal sealed record HandoffOptions
     /// <summary>The largest window of any source.</summary>
     public int MaxWindow => MaxScale * Window;
 
+    /// <summary>
+    /// Shrinks the batches until the windows of all streams fit into half of a link. No rate limits an idle source, and a full
+    /// link would refuse requests, and drop batches, each of which costs a timeout.
+    /// </summary>
+    public HandoffOptions WithinLink(long linkBytes) =>
+        this with { BatchBytes = (int)Math.Min(BatchBytes, linkBytes / 2 / (FullStreams * Window)) };
+
     /// <summary>Returns the window of one stream in a cluster with sites. The streams of a source share a fixed total.</summary>
     public (int Batches, int BytesEach) WindowOf(TimeSpan roundTrip, int streams)
     {

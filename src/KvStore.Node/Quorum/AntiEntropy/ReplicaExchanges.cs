@@ -166,7 +166,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     /// <summary>Continues the exchange with the states that it is about to send, once the node's pace allows them.</summary>
     private void SendPaced(Side side, IReadOnlyList<KeyState>? states)
     {
-        var delay = host.Pace.Take(PacedWork.Transfer, states?.Sum(StateBatchLimit.SizeOf) ?? 0);
+        var delay = host.Pace.TakeTransfer(states?.Sum(StateBatchLimit.SizeOf) ?? 0);
         // One message takes many reads, and the peer's timeout covers them all.
         side.PacedFor += delay;
         if (delay == TimeSpan.Zero || side.PacedFor >= settings.Timeout / 2) Continue();

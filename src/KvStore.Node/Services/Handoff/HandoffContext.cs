@@ -24,6 +24,8 @@ internal sealed record HandoffContext(
     NodeId Self, NodeDisk Disk, IActorRef Storage, IActorRef Replicas, CurrentRing Ring, Func<NodeId, IActorRef> NodeOf,
     IActorRef RingOwner)
 {
+    public static readonly HandoffOptions DefaultOptions = new() { Timeout = TimeSpan.FromSeconds(3) };
+
     public ReplicaOptions ReplicaOptions { get; init; } = new();
 
     public LogTable Logs { get; init; } = new();
@@ -43,7 +45,7 @@ internal sealed record HandoffContext(
     /// </summary>
     public required Func<PreferenceList, RegisterRewriteActor.Rewrite, IActorRef, Props> OperationOn { get; init; }
 
-    public HandoffOptions Options { get; init; } = new() { Timeout = TimeSpan.FromSeconds(3) };
+    public HandoffOptions Options { get; init; } = DefaultOptions;
 
     /// <summary>The delay before a rejected item of a batch is retried.</summary>
     public TimeSpan RetryPause { get; init; } = TimeSpan.FromMilliseconds(200);

@@ -26,9 +26,6 @@ namespace KvStore.Node.Handoff;
 /// </summary>
 internal sealed class SourceActor : ReceiveActor, IWithTimers
 {
-    /// <summary>Each batch costs a seek and two syncs, which would outweigh the keys of a smaller one.</summary>
-    private const int MinBatchBytes = 40 << 10;
-
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -87,9 +84,8 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
                     new HandoffMessages.PrepareSource(_handoff.Partition, _handoff.Epoch, take.Generation, _handoff.Receiver));
                 break;
             case HandoffEffect.Read read:
-                var bytes = Math.Max(MinBatchBytes, _context.Disk.Pace.StepOf(PacedWork.Transfer, read.Bytes));
-                var delay = _context.Disk.Pace.Take(PacedWork.Transfer, bytes);
-                Timers.StartSingleTimer(nameof(ReadNext), new ReadNext(read.Generation, read.After, bytes), delay);
+                var delay = _context.Disk.Pace.TakeTransfer(read.Bytes);
+                Timers.StartSingleTimer(nameof(ReadNext), new ReadNext(read.Generation, read.After, read.Bytes), delay);
                 break;
             case HandoffEffect.ReleaseSnapshot:
                 Release();
@@ -154,6 +150,8 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
             bytes += states.Key.Length + value.Length + (sent == set ? 0 : (int)sent.Cells.Bytes);
             items.Add(HandoffItem.Of(name, sent));
         }
+        // A large value exceeds the size that was reserved for its batch, and delays the next one instead.
+        if (bytes > read.Bytes) _context.Disk.Pace.TakeTransfer(bytes - read.Bytes);
         isEnd = !states.Valid;
         return items.DrainToImmutable();
     }

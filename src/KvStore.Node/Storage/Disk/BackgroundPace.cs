@@ -15,8 +15,8 @@ internal sealed class BackgroundPace(ITimeProvider clock)
     /// <summary>A shorter delay is not worth a timer. It adds to the next one.</summary>
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>The time that one step should take at the current rate.</summary>
-    private static readonly TimeSpan StepTime = TimeSpan.FromMilliseconds(20);
+    /// <summary>The stored bytes per second that a node may send under any load, so that no move takes days.</summary>
+    private const long GuaranteedTransferRate = 16 << 20;
 
     private readonly Lock _gate = new();
     private readonly BackgroundShare _share = new();
@@ -26,6 +26,9 @@ internal sealed class BackgroundPace(ITimeProvider clock)
 
     /// <summary>Returns the longest round trip to another site.</summary>
     public Func<TimeSpan> RoundTrip { get; set; } = () => TimeSpan.Zero;
+
+    /// <summary>Returns the size that an uncompressed byte has on this node's disk, on average.</summary>
+    public Func<double> CompressedShare { get; set; } = () => 1;
 
     /// <summary>The current share of the full rates.</summary>
     public double Share
@@ -44,7 +47,7 @@ internal sealed class BackgroundPace(ITimeProvider clock)
     /// <summary>Returns the rate at the full share: keys per second for cleanup, and bytes per second otherwise.</summary>
     public static long FullRateOf(PacedWork work) => work switch
     {
-        PacedWork.Transfer => 32 << 20,
+        PacedWork.Transfer => (long)(GuaranteedTransferRate / BackgroundShare.Min),
         PacedWork.Cleanup => 8192,
         PacedWork.Backup => 64 << 20,
         _ => 512 << 20,
@@ -56,8 +59,9 @@ internal sealed class BackgroundPace(ITimeProvider clock)
         Interlocked.Add(ref _requests, count);
     }
 
-    /// <summary>Limits the size of a step, so that a low rate means short steps instead of rare long ones.</summary>
-    public int StepOf(PacedWork work, int max) => (int)Math.Clamp(FullRateOf(work) * Share * StepTime.TotalSeconds, 1, max);
+    /// <summary>Reserves the stored size of states that are about to be sent, and returns how long to wait.</summary>
+    public TimeSpan TakeTransfer(long uncompressedBytes) =>
+        Take(PacedWork.Transfer, (long)(uncompressedBytes * CompressedShare()));
 
     /// <summary>Reserves an amount of work, and returns how long to wait.</summary>
     public TimeSpan Take(PacedWork work, long amount)
@@ -66,8 +70,8 @@ internal sealed class BackgroundPace(ITimeProvider clock)
         {
             var now = Now;
             var share = ShareAt(now);
-            // Local work needs no limit on an idle node. The other kinds also load a peer or a mailbox.
-            if (share >= 1 && work is not (PacedWork.Transfer or PacedWork.Cleanup)) return TimeSpan.Zero;
+            // Cleanup would flood the replicas' mailboxes. Other work is local, or waits for its peer's acknowledgments.
+            if (share >= 1 && work != PacedWork.Cleanup) return TimeSpan.Zero;
             ref var freeAt = ref _freeAt[(int)work];
             var delay = (freeAt > now ? freeAt - now : TimeSpan.Zero) + TimeSpan.FromSeconds(amount / (FullRateOf(work) * share));
             if (delay > MaxDelay) delay = MaxDelay;

@@ -169,6 +169,8 @@ public sealed class NodeDisk : IExtension
             OnDiscardedTail = OnDiscardedTail,
         };
         _data = DataSet.Open(settings.Storage.Directory, options, settings.Id, startup.FreshId, FreshBits(startup), mayBeEmpty);
+        var store = _data.Store;
+        Pace.CompressedShare = () => store.CompressedShare;
         // If stamps followed a step of the wall clock, the sides of a network partition would have no stamp for the same time.
         var scheduler = _system.Scheduler;
         var startedAt = scheduler.Now;
