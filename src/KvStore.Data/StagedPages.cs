@@ -16,8 +16,7 @@ internal static class StagedPages
         var left = new List<(byte[], byte[])>();
         try
         {
-            using var marks = store.NewIterator(
-                new IterateOptions { Prefix = DataKeys.StagingMarks(partition), FillCache = false });
+            using var marks = store.NewIterator(new IterateOptions { Prefix = DataKeys.StagingMarks(partition) });
             for (marks.SeekToFirst(); marks.Valid; marks.Next())
             {
                 var state = SiblingSet.Empty;

@@ -83,7 +83,7 @@ internal sealed class ReplicaState(ReplicaMeta stored, HashTree tree, ReplicaOpt
             Meta = Meta with { LeaseEnd = end };
     }
 
-    /// <summary>Reports the highest counter of an earlier local incarnation in the stored states, after an unclean stop.</summary>
+    /// <summary>Reports the highest stored counter of an earlier local incarnation, after an unclean stop.</summary>
     /// <remarks>Storage recovers a prefix of its log, so all lower counters are here unless data was dropped since.</remarks>
     public void OnRecovered(Incarnation earlier, ulong counter, List<ReplicaEffect> effects)
     {

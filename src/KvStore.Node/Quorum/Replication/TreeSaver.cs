@@ -20,8 +20,11 @@ namespace KvStore.Node.Replication;
 /// <param name="write">Writes records atomically, in order with the stores.</param>
 internal sealed class TreeSaver(PartitionId partition, ReplicaOptions options, Action<DataWrite[]> write)
 {
-    /// <summary>A checkpoint then costs each write 32 bytes, and a start reads at most a quarter of a record per leaf.</summary>
-    private const int LeavesPerChange = 4;
+    /// <summary>
+    /// The changes from one checkpoint to the next, as a share of the leaves. A checkpoint thus adds 32 to 64 bytes to each
+    /// write. The shares differ, or an even load would make all partitions write their checkpoints at once.
+    /// </summary>
+    private readonly double _changesPerLeaf = (64 + (partition.Value % 64)) / 512.0;
 
     /// <summary>The tree that has a checkpoint, or null.</summary>
     private HashTree? _tree;
@@ -37,7 +40,7 @@ internal sealed class TreeSaver(PartitionId partition, ReplicaOptions options, A
     /// <summary>See <see cref="SavedTree.LastDot"/>. It replaces the search for that dot after a crash.</summary>
     public Dot LastDot { get; set; }
 
-    private bool IsCheckpointDue => _changes >= Math.Max(options.MinChangesPerCheckpoint, _tree!.Leaves / LeavesPerChange);
+    private bool IsCheckpointDue => _changes >= Math.Max(options.MinChangesPerCheckpoint, _tree!.Leaves * _changesPerLeaf);
 
     /// <summary>Continues a saved tree, from which the replica's <paramref name="tree"/> was made.</summary>
     public void Resume(SavedTree saved, HashTree tree)

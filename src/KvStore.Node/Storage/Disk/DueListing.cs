@@ -37,7 +37,9 @@ internal static class DueListing
 
     private static byte[]? ReadIndex(LsmStore store, StorageProtocol.ListDue request, long dueBy, List<DueKey> entries)
     {
-        using var index = store.NewIterator(RangeOf(DataKeys.DueIndex(request.Partition), request.From));
+        // Every pass begins at the same blocks. If they are cached, an idle node does not read its disk.
+        var range = RangeOf(DataKeys.DueIndex(request.Partition), request.From) with { FillCache = request.From is null };
+        using var index = store.NewIterator(range);
         index.SeekToFirst();
         while (index.Valid && entries.Count < MaxDue)
         {
