@@ -22,6 +22,9 @@ public sealed class RefillSpec(ITestOutputHelper output)
     /// <summary>The simulator's tiny memtables would spend the run on compactions.</summary>
     private const string Settings = "kv-store.storage { memtable-bytes = 8 MiB, cache-bytes = 16 MiB }";
 
+    /// <summary>Nothing else limits an idle refill, which would take no virtual time at all without the delay.</summary>
+    private const long Bandwidth = 32 << 20;
+
     private World _world = null!;
     private SiteCluster _sites = null!;
 
@@ -33,7 +36,7 @@ public sealed class RefillSpec(ITestOutputHelper output)
     [InlineData(RedisCluster.Default)]
     [InlineData(RedisCluster.Strong)]
     public void The_farthest_node_is_replaced_at_half_the_rate_or_more(string bucket) =>
-        Compare("abc", "c", Replace, () => Write(bucket, "key", keys: 2048, bytes: 4000));
+        Compare("abc", "c", Replace, () => Write(bucket, "key", keys: 2048, bytes: 16_000));
 
     [Theory]
     [Trait("Run", "Long")]
@@ -134,6 +137,7 @@ public sealed class RefillSpec(ITestOutputHelper output)
         {
             (_world, _sites) = (world, sites);
             if (prepare is not null) await prepare();
+            foreach (var node in Running) Nodes.Machine(node).Bandwidth = Bandwidth;
             var times = new List<double>();
             foreach (var site in lost) times.Add(await Seconds(site));
             sites.SetDistances(TimeSpan.Zero, TimeSpan.Zero);
@@ -169,7 +173,8 @@ public sealed class RefillSpec(ITestOutputHelper output)
         var via = Running[0];
         var (owner, ring) = (Nodes.Node(via)!.RingOwner, Nodes.Ring(via)!);
         var seed = ring.Member(Nodes.Node(via)!.Settings.Id)!.Address;
-        Nodes.Add($"kv-store.cluster.seeds = [\"{seed}\"]", site: ring.SiteOf(lost));
+        var added = Nodes.Add($"kv-store.cluster.seeds = [\"{seed}\"]", site: ring.SiteOf(lost));
+        Nodes.Machine(added).Bandwidth = Bandwidth;
         await _world.Delay(TimeSpan.FromSeconds(8));
         await TimeUntil(mayCommit);
         var status = await owner.Ask<RingCommands.RingStatus>(RingCommands.GetStatus.Instance, Timeout.InfiniteTimeSpan);
