@@ -64,6 +64,7 @@ internal static class Program
                     operations += result.Operations;
                     virtualTime += result.VirtualTime;
                     coverage.Add(result.Meetings);
+                    coverage.PhysicalRestores += result.PhysicalRestores;
                     if (count == 1) Console.WriteLine($"{scenario.Name}: {result.Steps} steps, trace {result.TraceHash:x16}");
                     if (result.NeedsReplacement) Console.WriteLine($"seed {seeds[i]}: a node asks to be replaced");
                     if (result.Violations.Count == 0) continue;

@@ -39,6 +39,9 @@ internal sealed class SimulatedCluster
     private readonly BucketCatalogue? _buckets;
     private readonly List<string> _waits = [];
 
+    /// <summary>A node that is added to a restored cluster must not get an id that the original has used.</summary>
+    private readonly int _skippedIds;
+
     internal SimulatedCluster(World world, int nodes, string settings = "", BucketCatalogue? buckets = null)
         : this(world, Enumerable.Repeat("", nodes), settings, buckets)
     {
@@ -50,6 +53,15 @@ internal sealed class SimulatedCluster
         (_world, _settings, _buckets) = (world, settings, buckets);
         _nodes = [.. racks.Select((rack, index) => new Member(world.AddMachine($"n{index + 1}", rack), IdOf(index)))];
         _members = string.Join(", ", _nodes.Select(node => $"\"{node.Line}\""));
+    }
+
+    /// <summary>Creates a node with an empty disk for each member of a cluster that is to be restored.</summary>
+    internal SimulatedCluster(World world, IEnumerable<RingMember> members, string settings)
+        : this(world, nodes: 0, settings)
+    {
+        foreach (var member in members)
+            _nodes.Add(new Member(world.AddMachine($"n{Count + 1}", member.Rack), $"{member.Id}") { IsFounder = false });
+        _skippedIds = 0x80;
     }
 
     public ReplicaOptions ReplicaOptions { get; init; } = new();
@@ -94,6 +106,10 @@ internal sealed class SimulatedCluster
     /// <summary>The id in a node's settings.</summary>
     public NodeId Id(int index) => NodeId.Read(Convert.FromHexString(_nodes[index].Id));
 
+    public string Address(int index) => $"{Machine(index).Host}:{Port}";
+
+    public NodeSettings Settings(int index) => NodeSettings.Read(ConfigOf(_nodes[index]));
+
     public MemoryFileSystem Files(int index) => _nodes[index].Files;
 
     /// <summary>Returns a node's coordinator; null while the node is down or starting.</summary>
@@ -130,7 +146,7 @@ internal sealed class SimulatedCluster
     public int Add(string settings = "", int highest = ClusterVersion.Highest, string site = "")
     {
         var index = _nodes.Count;
-        _nodes.Add(new Member(_world.AddMachine($"n{index + 1}", site), IdOf(index))
+        _nodes.Add(new Member(_world.AddMachine($"n{index + 1}", site), IdOf(_skippedIds + index))
         {
             IsFounder = false, Settings = settings, Highest = highest,
         });

@@ -17,5 +17,8 @@ internal sealed record SimulationResult(
     /// <summary>The features of a combined run that had requests in flight during a fault, with that fault.</summary>
     public IReadOnlyList<Meeting> Meetings { get; init; } = [];
 
+    /// <summary>The number of clusters that a combined run has started from its backup.</summary>
+    public int PhysicalRestores { get; init; }
+
     public int Operations { get; init; } = History.Operations.Count;
 }

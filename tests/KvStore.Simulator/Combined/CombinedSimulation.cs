@@ -39,7 +39,7 @@ internal sealed class CombinedSimulation
     private CombinedSimulation(World world)
     {
         _world = world;
-        _testbed = new Testbed(world, Mix.Draw(world.Fork("mix")));
+        _testbed = new Testbed(world, Mix.Of(world.Options.Seed));
         _periods = new FaultPeriods(world);
         _supervisor = new Supervisor(_testbed);
     }
@@ -78,8 +78,11 @@ internal sealed class CombinedSimulation
         var description = $"  mix:     {_testbed.Mix}\n{_periods}{_supervisor}";
         if (_violations.Count > 0) _violations[0] += $"\n{description}";
         _world.Options.Trace?.WriteLine($"{_testbed.Timeline.Describe()}\n{description}");
-        return new SimulationResult(_world.Options, new History(), _violations, _world.Now, _world.Steps, _world.TraceHash)
+        var steps = _world.Steps + _testbed.Restored.Sum(restored => restored.Steps);
+        var trace = _testbed.Restored.Aggregate(_world.TraceHash, (hash, restored) => hash ^ restored.TraceHash);
+        return new SimulationResult(_world.Options, new History(), _violations, _world.Now, steps, trace)
         {
+            PhysicalRestores = _testbed.Restored.Count,
             Operations = _periods.Requests,
             Meetings = [.. _periods.Meetings(_testbed.Mix.ClusterFeatures)],
         };
@@ -124,6 +127,7 @@ internal sealed class CombinedSimulation
         _supervisor.Stop();
         Report("audit", await new Audit(_testbed).Run());
         Enter("the restores");
+        await ForEachFeature(workload => workload.AfterAudit());
     }
 
     private void Enter(string phase)

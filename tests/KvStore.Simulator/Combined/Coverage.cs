@@ -10,6 +10,8 @@ internal sealed class Coverage
 
     private readonly Dictionary<Meeting, int> _seeds = [];
 
+    public int PhysicalRestores { get; set; }
+
     private static IEnumerable<string> Features =>
         [.. Feature.All.Select(feature => feature.Name), Mix.Sites, Mix.AutomaticMembership];
 
@@ -29,6 +31,7 @@ internal sealed class Coverage
             Row("", fault => $"{fault}"),
             .. Features.Select(feature => Row(feature, fault => $"{_seeds.GetValueOrDefault(new Meeting(feature, fault))}")),
             $"{pairs - _seeds.Count} of {pairs} pairs were not reached",
+            $"{PhysicalRestores} clusters were restored physically",
         ];
         return string.Join('\n', lines);
     }

@@ -32,6 +32,8 @@ internal sealed record Mix(int Nodes, bool HasSites, bool IsAutomatic, Feature[]
         }
     }
 
+    public static Mix Of(ulong seed) => Draw(new SimulationRandom(seed).Fork("mix"));
+
     public static Mix Draw(SimulationRandom random) => new(
         NodeCounts[random.Next(NodeCounts.Length)], HasSites: random.Chance(0.2), IsAutomatic: random.Chance(0.25),
         DrawFeatures(random), Some(Enum.GetValues<FaultKind>(), 2 + random.Next(4), random));

@@ -2,6 +2,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Simulator.Applications;
 using KvStore.Simulator.Atomicity;
@@ -23,12 +24,17 @@ internal sealed class Testbed
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
 
     public Testbed(World world, Mix mix)
+        : this(world, mix, NewCluster(world, mix))
+    {
+    }
+
+    private Testbed(World world, Mix mix, SimulatedCluster nodes)
     {
         World = world;
         Mix = mix;
         Faults = new FaultLog(mix.Nodes);
         Timeline = new Timeline(world);
-        Redis = new RedisCluster(world, NewCluster()) { Slowdown = world.Fork("load").Chance(0.2) ? 1 : 2 };
+        Redis = new RedisCluster(world, nodes) { Slowdown = world.Fork("load").Chance(0.2) ? 1 : 2 };
         if (mix.HasSites) SetDistances();
     }
 
@@ -49,13 +55,29 @@ internal sealed class Testbed
     public int[] Serving => [.. Enumerable.Range(0, Nodes.Count).Where(node => Nodes.Ring(node) is not null)];
 
     /// <summary>The true time.</summary>
-    public DateTimeOffset Now => World.Epoch + World.Now;
+    public DateTimeOffset Now => World.Epoch + World.Options.Start + World.Now;
 
     /// <summary>Whether the faults have begun, and the cluster has not yet recovered from them.</summary>
     public bool IsDisturbed { get; set; }
 
     /// <summary>The most that a clock has been ahead. What its node has dated then becomes obsolete that much later.</summary>
     public TimeSpan ClockLead { get; set; }
+
+    /// <summary>The worlds of the clusters that were started from this one's backup.</summary>
+    public List<World> Restored { get; } = [];
+
+    /// <summary>Returns nodes with the same settings and empty disks in another world, one for each of some members.</summary>
+    public Testbed ForRestore(World world, IReadOnlyList<RingMember> members)
+    {
+        Restored.Add(world);
+        var nodes = new SimulatedCluster(world, members, SettingsOf(Mix))
+        {
+            ReplicaOptions = Nodes.ReplicaOptions,
+            LogOptions = Nodes.LogOptions,
+            OnProcessStarted = process => SimulatedSockets.Install(world, process),
+        };
+        return new Testbed(world, Mix with { Nodes = members.Count }, nodes);
+    }
 
     public async Task Start()
     {
@@ -69,7 +91,7 @@ internal sealed class Testbed
         BucketName.Create(name), policy, Quorum.OfMajorities(3, isSloppy && policy != BucketPolicy.Strong)));
 
     /// <summary>Returns the site of the node or application with a number; empty if there are no sites.</summary>
-    public string SiteOf(int number) => Mix.HasSites ? SiteCluster.Names[number % SiteCluster.Names.Count] : "";
+    public string SiteOf(int number) => SiteOf(Mix, number);
 
     public Application StartApplication() =>
         new(World, Nodes, World.AddMachine($"app{World.Machines.Count}", SiteOf(World.Machines.Count)));
@@ -92,16 +114,21 @@ internal sealed class Testbed
 
     public T Any<T>(IReadOnlyList<T> among) => among[World.Random.Next(among.Count)];
 
-    private SimulatedCluster NewCluster()
+    private static string SiteOf(Mix mix, int number) => mix.HasSites ? SiteCluster.Names[number % SiteCluster.Names.Count] : "";
+
+    /// <summary>A restored cluster has the same secret, so that alone does not make it refuse the original's contexts.</summary>
+    private static string SettingsOf(Mix mix) => $"""
+        kv-store.storage.reserve-bytes = 128 KiB
+        kv-store.cluster.secret = the-secret-of-a-simulated-cluster
+        kv-store.cluster.sites = [{(mix.HasSites ? string.Join(", ", SiteCluster.Names) : "")}]
+        {(mix.IsAutomatic ? MembershipScenarios.Settings : "")}
+        """;
+
+    private static SimulatedCluster NewCluster(World world, Mix mix)
     {
-        var settings = $"""
-            kv-store.storage.reserve-bytes = 128 KiB
-            kv-store.cluster.sites = [{(Mix.HasSites ? string.Join(", ", SiteCluster.Names) : "")}]
-            {(Mix.IsAutomatic ? MembershipScenarios.Settings : "")}
-            """;
         // With the low limits, small objects have pages, moves ingest tables, and a member of a log that was away needs a copy.
-        var random = World.Fork("limits");
-        return new SimulatedCluster(World, Enumerable.Range(0, Mix.Nodes).Select(SiteOf), settings)
+        var random = world.Fork("limits");
+        return new SimulatedCluster(world, Enumerable.Range(0, mix.Nodes).Select(node => SiteOf(mix, node)), SettingsOf(mix))
         {
             ReplicaOptions = random.Chance(0.5)
                 ? new ReplicaOptions()
@@ -113,7 +140,7 @@ internal sealed class Testbed
             LogOptions = random.Chance(0.5)
                 ? new LogOptions()
                 : new LogOptions { SmallObjectBytes = 128, MaxRetainedBytes = 2000, PageBytes = 1000 },
-            OnProcessStarted = process => SimulatedSockets.Install(World, process),
+            OnProcessStarted = process => SimulatedSockets.Install(world, process),
         };
     }
 

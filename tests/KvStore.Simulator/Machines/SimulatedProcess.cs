@@ -41,7 +41,7 @@ internal sealed class SimulatedProcess
     /// <summary>Time since the world's start, by the machine's own clock.</summary>
     public TimeSpan Monotonic => Machine.ToLocal(_world.Now);
 
-    public DateTimeOffset UtcNow => World.Epoch + Machine.ClockOffset + Monotonic;
+    public DateTimeOffset UtcNow => World.Epoch + _world.Options.Start + Machine.ClockOffset + Monotonic;
 
     /// <summary>The process's actor system; null before <see cref="Start"/>.</summary>
     public ActorSystem? System { get; private set; }

@@ -74,7 +74,7 @@ internal static class CutReader
             books.AddString(bucket, name, TextOf(latest.Bytes));
     }
 
-    private static void AddItem(RestoredBooks books, Item item)
+    public static void AddItem(RestoredBooks books, Item item)
     {
         var account = TableRequests.Text(item, "pk")!;
         foreach (var (name, value) in item.Attributes.Entries)

@@ -11,6 +11,8 @@ internal sealed class PostingHistory(Func<DateTimeOffset> clock)
     private readonly ConcurrentQueue<Posting> _postings = [];
     private int _ids;
 
+    public IEnumerable<Posting> All => _postings;
+
     public IEnumerable<Posting> Acknowledged => _postings.Where(posting => posting.Result == RequestResult.Done);
 
     /// <summary>The flushes. Their books must get no write meanwhile.</summary>

@@ -15,12 +15,16 @@ internal static class RestoreChecker
         try
         {
             var books = CutReader.Read(backup.Folder, moment, places);
-            var found = history.Check(books, moment - Tolerance, moment + Tolerance).GroupBy(one => one.Split(':')[0]);
-            return ([.. found.Select(kind => $"{kind.First()} ({kind.Count()} such at {moment:mm:ss.fff})")], books);
+            return ([.. Compare(books, history, moment)], books);
         }
         catch (BackupException refusal)
         {
             return ([$"not restorable: {moment:mm:ss.fff}: {refusal.Message}"], null);
         }
     }
+
+    /// <summary>Returns one violation of each kind.</summary>
+    public static IEnumerable<string> Compare(RestoredBooks books, PostingHistory history, DateTimeOffset moment) =>
+        history.Check(books, moment - Tolerance, moment + Tolerance).GroupBy(one => one.Split(':')[0])
+            .Select(kind => $"{kind.First()} ({kind.Count()} such at {moment:mm:ss.fff})");
 }

@@ -16,7 +16,7 @@ internal sealed class Unattended(World world, SimulatedCluster cluster)
 
     /// <summary>The settings of a node that chooses its own id.</summary>
     public string WithoutId => "kv-store.node.id = \"\"\nkv-store.cluster.members = []\nkv-store.cluster.seeds = ["
-        + string.Join(", ", Enumerable.Range(0, 3).Select(node => $"\"{cluster.Machine(node).Host}:4053\"")) + "]";
+        + string.Join(", ", Enumerable.Range(0, cluster.Count).Take(3).Select(node => $"\"{cluster.Address(node)}\"")) + "]";
 
     public int Add() => cluster.Add(WithoutId);
 

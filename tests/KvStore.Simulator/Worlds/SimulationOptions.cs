@@ -25,6 +25,9 @@ internal sealed record SimulationOptions
     /// <summary>A due timer fires up to this much late.</summary>
     public TimeSpan TimerJitter { get; init; } = TimeSpan.FromMilliseconds(1);
 
+    /// <summary>What the wall clocks show at virtual time zero, as a time since <see cref="World.Epoch"/>.</summary>
+    public TimeSpan Start { get; init; }
+
     /// <summary>The wall clock of each machine is off by up to this much, either way.</summary>
     public TimeSpan MaxClockOffset { get; init; }
 

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using KvStore.Core.Placement;
 using KvStore.Node.RingOwner;
 using KvStore.Simulator.Machines;
@@ -7,8 +6,7 @@ using KvStore.Simulator.Scenarios;
 namespace KvStore.Simulator.Combined.Faults;
 
 /// <summary>
-/// Changes the ring, one change at a time. With manual membership it acts as an operator at the first node, who repeats a
-/// command until it has worked, and never accepts a risk.
+/// Changes the ring, one change at a time. With manual membership, a <see cref="RingOperator"/> commits it.
 /// </summary>
 /// <param name="testbed">The cluster.</param>
 /// <param name="supervisor">Starts the nodes.</param>
@@ -18,8 +16,7 @@ internal sealed class RingTrouble(Testbed testbed, Supervisor supervisor, FaultP
 {
     private const int MaxNodes = 7;
 
-    private static readonly TimeSpan MaxReplyWait = TimeSpan.FromSeconds(10);
-
+    private readonly RingOperator _operator = new(testbed, supervisor);
     private bool _isBusy;
 
     private SimulatedCluster Nodes => testbed.Nodes;
@@ -46,8 +43,7 @@ internal sealed class RingTrouble(Testbed testbed, Supervisor supervisor, FaultP
         if (!testbed.Mix.IsAutomatic)
         {
             supervisor.Retire(fragile);
-            var added = supervisor.Add(Nodes.Machine(fragile).Site);
-            await Commit(new RingCommands.StageReplace(lost, Nodes.Id(added)), () => Ring.Contains(Nodes.Id(added)));
+            await _operator.Replace(lost, Nodes.Machine(fragile).Site);
         }
         supervisor.Release(fragile);
         await testbed.Until(() => !Ring.Contains(lost) && !Ring.IsChanging);
@@ -71,9 +67,7 @@ internal sealed class RingTrouble(Testbed testbed, Supervisor supervisor, FaultP
 
     private async Task Join()
     {
-        var added = supervisor.Add(testbed.SiteOf(testbed.Mix.Nodes));
-        if (!testbed.Mix.IsAutomatic) await Commit(stage: null, () => Ring.Contains(Nodes.Id(added)));
-        await supervisor.UntilBack(added);
+        var added = await _operator.Join(testbed.SiteOf(testbed.Mix.Nodes));
         await Moves($"n{added + 1} joins");
     }
 
@@ -81,7 +75,8 @@ internal sealed class RingTrouble(Testbed testbed, Supervisor supervisor, FaultP
     {
         var id = Nodes.Id(node);
         supervisor.ExpectDeparture(node);
-        await Commit(new RingCommands.Stage(new RingChange.Leave(id)), () => Ring.Member(id)?.Status != RingMemberStatus.Valid);
+        await _operator.Commit(
+            new RingCommands.Stage(new RingChange.Leave(id)), () => Ring.Member(id)?.Status != RingMemberStatus.Valid);
         await Moves($"n{node + 1} leaves");
     }
 
@@ -101,34 +96,5 @@ internal sealed class RingTrouble(Testbed testbed, Supervisor supervisor, FaultP
     {
         using var period = periods.BeginFault(FaultKind.RingChange, cause);
         await testbed.Until(() => !Ring.IsChanging);
-    }
-
-    /// <summary>Staged changes are lost when the node restarts, so every attempt stages its change again.</summary>
-    private async Task Commit(object? stage, Func<bool> isCommitted)
-    {
-        while (!isCommitted())
-        {
-            if (stage is not null) await Ask(stage);
-            // A replacement first asks to join, and must not be committed as a join.
-            var status = await Ask(RingCommands.GetStatus.Instance) as RingCommands.RingStatus;
-            if (status?.Staged.Any(change => stage is null || change is not RingChange.Join) == true)
-            {
-                await Ask(RingCommands.Plan.Instance);
-                await Ask(new RingCommands.Commit(AcceptRisk: false));
-            }
-            await testbed.Wait(0.2, 0.5);
-        }
-    }
-
-    /// <summary>Returns null if the node is down, or crashes before it replies.</summary>
-    private async Task<object?> Ask(object command)
-    {
-        if (Nodes.Ring(0) is null) return null;
-        var reply = Nodes.Node(0)!.RingOwner.Ask(command, Timeout.InfiniteTimeSpan);
-        await Task.WhenAny(reply, testbed.World.Delay(MaxReplyWait));
-        if (!reply.IsCompleted) return null;
-        if (await reply is RingCommands.Answered { Outcome: not RingCommands.Outcome.Done } refusal)
-            supervisor.LastRefusal = $"{command}: {refusal.Message}";
-        return await reply;
     }
 }

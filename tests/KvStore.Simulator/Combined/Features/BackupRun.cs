@@ -1,12 +1,14 @@
 using KvStore.Core.Buckets;
+using KvStore.Simulator.Combined.PhysicalRestores;
 using KvStore.Simulator.Restoring;
+using KvStore.Simulator.Worlds;
 
 namespace KvStore.Simulator.Combined.Features;
 
 /// <summary>
 /// Follows the cluster with a continuous backup, and restores two moments: one during the faults that the backup calls
 /// restorable, and one after the recovery, which must be restorable. A restore reads the data of all features, and the
-/// <see cref="PostingClients"/> check their own.
+/// <see cref="PostingClients"/> check their own. A third moment becomes a <see cref="RestoredCluster"/>.
 /// </summary>
 internal sealed class BackupRun
 {
@@ -20,6 +22,7 @@ internal sealed class BackupRun
     private readonly PostingClients _clients;
     private readonly List<DateTimeOffset> _moments = [];
     private DateTimeOffset _began, _ended;
+    private IssuedNumbers? _issued;
 
     private BackupRun(Testbed testbed)
     {
@@ -35,7 +38,7 @@ internal sealed class BackupRun
     public static Workload Of(Testbed testbed)
     {
         var run = new BackupRun(testbed);
-        return new Workload(run.Start, run.Run, run.ChooseMoments) { CheckAfterRun = run.Restore };
+        return new Workload(run.Start, run.Run, run.ChooseMoments) { AfterAudit = run.Issue, CheckAfterRun = run.Restore };
     }
 
     private static string BucketOf(BucketPolicy policy) => $"postings-{PolicyNames.Of(policy)}";
@@ -58,14 +61,32 @@ internal sealed class BackupRun
     {
         var recovered = _testbed.Now;
         await _backup.Reach(recovered);
-        var intervals = _backup.Folder.ReadCatalog().Intervals;
-        var candidates = Enumerable.Range(0, 20).Select(_ => _began + ((_ended - _began) * _testbed.World.Random.NextDouble()));
-        _moments.AddRange(candidates.Where(time => intervals.Any(one => one.From.Time <= time && time <= one.To.Time)).Take(1));
+        _moments.AddRange(DrawRestorable(_testbed.World.Random).Take(1));
         _moments.Add(recovered);
         return [];
     }
 
+    /// <summary>Returns random times during the faults that the backup calls restorable. There may be none.</summary>
+    private IEnumerable<DateTimeOffset> DrawRestorable(SimulationRandom random)
+    {
+        var intervals = _backup.Folder.ReadCatalog().Intervals;
+        return Enumerable.Range(0, 20).Select(_ => _began + ((_ended - _began) * random.NextDouble()))
+            .Where(time => intervals.Any(one => one.From.Time <= time && time <= one.To.Time));
+    }
+
+    private async Task Issue() => _issued = await IssuedNumbers.By(_testbed);
+
     private IEnumerable<string> Restore() => _moments
         .SelectMany(moment => RestoreChecker.Check(_backup, _history, moment, _clients.Places).Violations)
+        .Concat(RestorePhysically())
         .Select((violation, index) => index == 0 ? $"{violation}\n{_backup.Remarks}" : violation);
+
+    private List<string> RestorePhysically()
+    {
+        // The original has failed a check, and was not audited.
+        if (_issued is null) return [];
+        var random = _testbed.World.Fork("physical restore");
+        var moment = DrawRestorable(random).FirstOrDefault(_moments[^1]);
+        return RestoredCluster.Check(new Original(_testbed, _backup.Folder, _history, _clients.Places, _issued), moment, random);
+    }
 }

@@ -21,6 +21,9 @@ internal sealed record Feature(string Name, Func<Testbed, Workload> Create)
     /// <summary>Writes and deletes at every port, checked against a user's expectations.</summary>
     public static Feature DefaultBucket { get; } = new("all ports, default", testbed => Users(testbed, BucketName.Default));
 
+    /// <summary>A continuous backup, with logical and physical restores.</summary>
+    public static Feature Backup { get; } = new("backup and restores", BackupRun.Of);
+
     public static IReadOnlyList<Feature> All { get; } =
     [
         DefaultBucket,
@@ -40,7 +43,7 @@ internal sealed record Feature(string Name, Func<Testbed, Workload> Create)
         new("journals", testbed => ApplicationRun.Of(testbed, new JournalWorkload(testbed.World))),
         new(".NET client", testbed => ApplicationRun.Of(testbed, new KeyWorkload(testbed.World))),
         new("leases", testbed => ApplicationRun.Of(testbed, new LeaseWorkload(testbed.World))),
-        new("backup and restores", BackupRun.Of),
+        Backup,
     ];
 
     private static IEnumerable<Feature> Each(

@@ -11,6 +11,9 @@ internal sealed record Workload(Func<Task> Start, Func<Task, Task> Run, Func<Tas
     /// <summary>Runs the clients after the recovery, when no request may fail.</summary>
     public Func<Task, Task> RunAgain { get; init; } = _ => Task.CompletedTask;
 
+    /// <summary>Sends the last requests, which can no longer change what the other features and the audit see.</summary>
+    public Func<Task> AfterAudit { get; init; } = () => Task.CompletedTask;
+
     /// <summary>Checks what needs no running cluster.</summary>
     public Func<IEnumerable<string>> CheckAfterRun { get; init; } = () => [];
 
