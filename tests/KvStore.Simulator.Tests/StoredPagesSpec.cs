@@ -55,6 +55,24 @@ public sealed class StoredPagesSpec : IDisposable
         Assert.Equal([false, false, false, false, true], (await ReadPartition()).Select(stored => stored.State.IsEmpty));
     });
 
+    [Fact]
+    public void A_reserved_key_is_left_to_a_read_even_if_it_is_not_stored_yet() => Run(async () =>
+    {
+        await Write(1, 4);
+        var request = new ReplicaProtocol.ListReplica(_cluster.Ring(0)!.Epoch, Partition, BucketName.Default, default, 2, Budget)
+        {
+            Stored = new StoredRange(default),
+        };
+
+        var listed = await _cluster.System(0).ActorSelection("/user/kv/storage").Ask<ReplicaProtocol.ReplicaListed>(
+            asker => new StoredListing(asker, _cluster.Id(0), request, [.. Names([0, 2, 3])], asker),
+            Timeout.InfiniteTimeSpan, CancellationToken.None);
+
+        var keys = listed.Page.Stored!.Keys;
+        Assert.Equal(Names([0, 1, 2]), keys.Select(stored => stored.Key));
+        Assert.Equal([true, false, true], keys.Select(stored => stored.Hash == 0));
+    });
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -74,9 +92,7 @@ public sealed class StoredPagesSpec : IDisposable
     {
         const int keys = 200;
         await Write(0, keys, tags: 10);
-        var joiner = _cluster.Add();
-        await _cluster.Start(joiner);
-        var change = _cluster.CommitStaged(0, ring => ring.Members.Length == 4);
+        _cluster.Add();
         var epochs = new HashSet<RingEpoch>();
         var found = new List<Key>();
 
@@ -93,11 +109,11 @@ public sealed class StoredPagesSpec : IDisposable
                 if (pages.Current.Keys.Length > 3) cursor = scan.CursorAfter(found[^1]);
             }
             epochs.Add(_cluster.Ring(0)!.Epoch);
+            if (_cluster.Ring(0)!.Members.Length == 3) await _cluster.CommitStaged(0, ring => ring.Members.Length == 4);
             await _world.Delay(TimeSpan.FromMilliseconds(200));
         }
         while (cursor is not null);
 
-        await change;
         Assert.True(epochs.Count > 1, "the ring has changed during the scan");
         Assert.Equal(Enumerable.Range(0, keys).Select(key => KeyOf(key, tags: 10).Key).Order(), found.Order());
     });

@@ -22,7 +22,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
 {
     private const int PageKeys = 16 * 1024;
 
-    private readonly StoredPages _pages = new(client, retries, cancelled);
+    private readonly StatePageReader _pages = new(client, retries, cancelled);
 
     /// <summary>
     /// Starts short, to detect a dead node quickly. Doubles when a page times out, because partitions may be large.

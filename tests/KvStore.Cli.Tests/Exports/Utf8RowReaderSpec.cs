@@ -8,7 +8,8 @@ public sealed class Utf8RowReaderSpec
 {
     private static readonly string[] Keys = ["\"k\"", "\"é\\n\\u0041\"", "7", "\"\"", "null", "\"\\ud800\"", "\"\uFFFF\""];
 
-    private static readonly string[] Values = ["\"v\"", "\"\"", "\"a\\\"😀\"", "{\"a\": [1,],}", "1.50", "true", "null", "[", "'"];
+    private static readonly string[] Values =
+        ["\"v\"", "\"\"", "\"a\\\"😀\"", "{\"a\": [1,],}", "1.50", "true", "null", "[", "'"];
 
     private static readonly string[] Others =
     [

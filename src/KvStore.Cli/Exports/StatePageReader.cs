@@ -10,7 +10,7 @@ using KvStore.Wire;
 namespace KvStore.Cli.Exports;
 
 /// <summary>Requests pages of states, each from a primary of its partition, which saves a transfer. Thread-safe.</summary>
-internal sealed class StoredPages(KvClient client, RetryPolicy retries, CancellationToken cancelled)
+internal sealed class StatePageReader(KvClient client, RetryPolicy retries, CancellationToken cancelled)
 {
     /// <summary>The nodes whose last page has failed.</summary>
     private readonly ConcurrentDictionary<NodeId, bool> _avoided = [];
