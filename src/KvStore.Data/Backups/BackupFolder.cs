@@ -162,20 +162,13 @@ internal sealed class BackupFolder(IArchiveStorage objects)
 
     public string ManifestPath(string name) => $"{Path}/{ManifestName(name)}";
 
-    /// <summary>Copies a file to a new local one, and verifies that.</summary>
+    /// <summary>Copies a file to a new local one.</summary>
     /// <exception cref="BackupException">It is missing or damaged.</exception>
     public void Download(BackupFile file, IFileSystem to, string path)
     {
-        using (var target = to.Create(path))
-        {
-            var version = objects.Get(file.ObjectName, target.Append);
-            var problem = version is null ? Missing : StoredObject.ProblemOfLength(target.Position, file.Bytes);
-            if (problem is not null) throw Damaged(file.ObjectName, problem);
-        }
-        var isIntact = CheckpointStore.IsTable(file.Name)
-            ? new CopiedTable(to, path, file.Name).MatchesItsChecksums()
-            : Checksum.Of(to, path) == file.Sha256;
-        if (!isIntact) throw Damaged(file.ObjectName, WrongChecksum);
+        // A table's own checksums would also accept another node's table with the same number.
+        using var target = to.Create(path);
+        if (Check(file.ObjectName, file.Bytes, file.Sha256, target) is { } problem) throw Damaged(file.ObjectName, problem);
     }
 
     /// <exception cref="BackupException">The object is missing or damaged.</exception>
@@ -190,7 +183,7 @@ internal sealed class BackupFolder(IArchiveStorage objects)
     {
         try
         {
-            if (sha256 is not null) return Check(name, bytes, sha256);
+            if (sha256 is not null) return Check(name, bytes, sha256, copy: null);
             return objects.Find(name) is { } found ? found.ProblemAs(bytes) : Missing;
         }
         catch (BackupException refused) when (refused.Detail is not null)
@@ -268,7 +261,7 @@ internal sealed class BackupFolder(IArchiveStorage objects)
         return all.Length == all.Capacity ? all.GetBuffer() : all.ToArray();
     }
 
-    private string? Check(string name, long bytes, string sha256)
+    private string? Check(string name, long bytes, string sha256, IWritableFile? copy)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var length = 0L;
@@ -276,6 +269,7 @@ internal sealed class BackupFolder(IArchiveStorage objects)
         {
             length += part.Length;
             hash.AppendData(part);
+            copy?.Append(part);
         });
         if (version is null) return Missing;
         if (StoredObject.ProblemOfLength(length, bytes) is { } problem) return problem;

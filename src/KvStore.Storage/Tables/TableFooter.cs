@@ -25,6 +25,9 @@ internal readonly record struct TableFooter(
     private const int VersionAt = 68;
     private const int MagicAt = 72;
 
+    private uint Version =>
+        Filter.Size % BloomFilter.LineSize == KeyPattern.Size ? TableFormat.Version : TableFormat.FirstVersion;
+
     public void Write(Span<byte> footer)
     {
         footer = footer[..TableFormat.FooterSize];
@@ -36,8 +39,7 @@ internal readonly record struct TableFooter(
         WriteLocation(footer[PropertiesAt..], Properties);
         BinaryPrimitives.WriteUInt64LittleEndian(footer[IndexLevelsAt..], (ulong)IndexLevels);
         BinaryPrimitives.WriteUInt32LittleEndian(footer[ChecksumAt..], Crc32C.Mask(Crc32C.Of(footer[..ChecksumAt])));
-        bool omitsKeys = Filter.Size % BloomFilter.LineSize == KeyPattern.Size;
-        BinaryPrimitives.WriteUInt32LittleEndian(footer[VersionAt..], omitsKeys ? TableFormat.Version : TableFormat.FirstVersion);
+        BinaryPrimitives.WriteUInt32LittleEndian(footer[VersionAt..], Version);
         BinaryPrimitives.WriteUInt64LittleEndian(footer[MagicAt..], TableFormat.Magic);
     }
 
@@ -69,6 +71,10 @@ internal readonly record struct TableFooter(
             || !read.Properties.FitsBefore(offset) || read.Properties.IsNone || read.Index.IsNone
             || read.IndexLevels is not (1 or 2))
             throw new CorruptionException(path, offset, "the footer points outside the file");
+
+        // No checksum covers the version.
+        if (BinaryPrimitives.ReadUInt32LittleEndian(footer[VersionAt..]) != read.Version)
+            throw new CorruptionException(path, offset, "the footer's version is not that of the table's contents");
         return read;
     }
 

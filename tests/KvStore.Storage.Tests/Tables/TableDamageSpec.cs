@@ -39,6 +39,17 @@ public sealed class TableDamageSpec
     }
 
     [Fact]
+    public void A_version_that_has_become_another_valid_one_is_found()
+    {
+        _files.Write(Number, _entries);
+        byte[] bytes = _files[TableFiles.PathOf(Number)];
+        bytes[^12] = (byte)TableFormat.Version;
+        _files[TableFiles.PathOf(Number)] = bytes;
+
+        Assert.Throws<CorruptionException>(VerifyChecksums);
+    }
+
+    [Fact]
     public void Every_shortened_file_is_refused()
     {
         _files.Write(Number, _entries);
