@@ -6,14 +6,10 @@ namespace KvStore.Benchmarks;
 internal static class ProcessFile
 {
     /// <summary>Returns a field of /proc/PID/status that is a size, such as VmRSS, in MiB.</summary>
-    public static double MemoryOf(int pid, string field) => Field(pid, "status", field) / 1024.0;
-
-    /// <summary>Returns the bytes that the process has read from a disk, past the page cache.</summary>
-    public static long DiskReadsOf(int pid) => Field(pid, "io", "read_bytes");
-
-    private static long Field(int pid, string file, string name)
+    public static double MemoryOf(int pid, string field)
     {
-        var line = File.ReadLines($"/proc/{pid}/{file}").First(line => line.StartsWith(name, StringComparison.Ordinal));
-        return long.Parse(line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture);
+        var line = File.ReadLines($"/proc/{pid}/status").First(line => line.StartsWith(field, StringComparison.Ordinal));
+        var kibibytes = line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1];
+        return long.Parse(kibibytes, CultureInfo.InvariantCulture) / 1024.0;
     }
 }

@@ -31,7 +31,8 @@ internal sealed class ScaleCluster(ScalePlan plan, string directory) : IDisposab
     /// <summary>The largest resident memory that a node has had, in MiB.</summary>
     public double PeakMemory => Math.Max(_peakOfKilled, Pids.Max(pid => ProcessFile.MemoryOf(pid, "VmHWM")));
 
-    public long DiskReads => Pids.Sum(ProcessFile.DiskReadsOf);
+    /// <summary>After <see cref="EvictTables"/>, this is what the nodes have read of their tables.</summary>
+    public long CachedTableBytes => ColdFiles.CachedBytesOf(Tables);
 
     public long TableBytes => Tables.Sum(table => table.Length);
 

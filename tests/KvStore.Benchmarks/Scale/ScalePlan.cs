@@ -18,7 +18,7 @@ internal sealed class ScalePlan(Options options)
         new("value-size", "BYTES", "100", "bytes of a value"),
         new("file-keys", "N", "30000000", "the number of 400-byte values that the part files imports and exports"),
         new("memory", "MIB", "2048", "the memory budget of each node"),
-        new("seconds", "S", "30", "length of the idle time, of the load, and of its warm-up"),
+        new("seconds", "S", "20", "length of the idle time and of the load, whose warm-up is three times as long"),
         new("parts", "LIST", string.Join(',', UsualParts), "the measurements to make. Also: reap"),
         new("placement", "NAME", "tag", "the placement of the keys. together: all in one partition"),
         new("app", "DIR", "", "the built programs to measure. Empty: artifacts/app of this checkout"),

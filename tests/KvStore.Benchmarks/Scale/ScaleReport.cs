@@ -28,7 +28,7 @@ internal sealed class ScaleReport(ScalePlan plan, IReadOnlyList<Figures> runs)
         Row("failed requests", "N0", run => run[Kind.FailedRequests]);
         Row("a full `SCAN`, µs per key", "F2", run => run[Kind.ScanMicroseconds], "twice the first",
             run => run[Kind.ScanMicroseconds] > 2 * first[Kind.ScanMicroseconds]);
-        Row("disk reads of an idle node, KiB/s", "F1", run => run[Kind.IdleKibibytesPerSecond], "0",
+        Row("reads of an idle node from its tables, KiB/s", "F1", run => run[Kind.IdleKibibytesPerSecond], "0",
             run => run[Kind.IdleKibibytesPerSecond] > 0);
         PrintMemory();
     }

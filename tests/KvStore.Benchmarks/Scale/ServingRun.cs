@@ -9,6 +9,9 @@ internal sealed class ServingRun(ScalePlan plan, ScaleCluster cluster, Figures f
 {
     private const int DifferingKeys = 1000, Victim = ScaleCluster.Nodes, ScanWarmUpKeys = 2_000_000;
 
+    /// <summary>The JIT compilers of three nodes take about a minute on two processors.</summary>
+    private const int WarmUpFactor = 3;
+
     public void Measure()
     {
         figures[Kind.TableBytesPerKey] = (double)cluster.TableBytes / ScaleCluster.Nodes / figures.Keys;
@@ -25,9 +28,10 @@ internal sealed class ServingRun(ScalePlan plan, ScaleCluster cluster, Figures f
     private void MeasureIdle()
     {
         cluster.EvictTables();
-        var before = cluster.DiskReads;
+        var before = cluster.CachedTableBytes;
         Thread.Sleep(TimeSpan.FromSeconds(plan.Seconds));
-        figures[Kind.IdleKibibytesPerSecond] = (cluster.DiskReads - before) / 1024.0 / ScaleCluster.Nodes / plan.Seconds;
+        var read = cluster.CachedTableBytes - before;
+        figures[Kind.IdleKibibytesPerSecond] = read / 1024.0 / ScaleCluster.Nodes / plan.Seconds;
     }
 
     private void MeasureScan()
@@ -61,7 +65,7 @@ internal sealed class ServingRun(ScalePlan plan, ScaleCluster cluster, Figures f
         var failed = 0;
         var workload = Workload.Concurrent with { Write = CommandTemplate.SetOf(plan.ValueBytes) };
         using var load = new WorkloadRun(cluster.Endpoints, workload, figures.Keys, onError: _ => failed++);
-        var warmUp = load.RunFor(plan.Seconds);
+        var warmUp = load.RunFor(WarmUpFactor * plan.Seconds);
         var measured = load.RunFor(plan.Seconds);
 
         // A run counts the operations of both calls.
