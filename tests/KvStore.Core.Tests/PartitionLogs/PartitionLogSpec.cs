@@ -10,7 +10,8 @@ namespace KvStore.Core.Tests.PartitionLogs;
 /// <summary>Tests the log's progress and costs in single situations. <see cref="LogHistorySpec"/> tests its safety.</summary>
 public sealed class PartitionLogSpec
 {
-    private static readonly LogOptions LowLimits = new() { MaxRetainedBytes = 2000, PageBytes = 200 };
+    private static readonly LogOptions LowLimits =
+        new() { MaxRetainedBytes = 2000, PageBytes = 200, VerifyInterval = TimeSpan.FromDays(1) };
 
     private LogWorld _world = new(seed: 1, options: LowLimits);
     private ulong _sequence;
