@@ -19,14 +19,23 @@ public sealed class FaultyFileSystem(IFileSystem inner) : IFileSystem
     /// <summary>Calls so far.</summary>
     public long Calls => Interlocked.Read(ref _calls);
 
+    /// <summary>
+    /// If false, reads are neither counted nor disturbed. The engine can then use the kernel's page cache without blocking, which
+    /// it does only with a file of the real file system.
+    /// </summary>
+    public bool WrapsReads { get; init; } = true;
+
     public IWritableFile Create(string path) =>
         new WritableFile(this, Call(FileOperation.Create, path, () => inner.Create(path)));
 
     public IWritableFile OpenWrite(string path) =>
         new WritableFile(this, Call(FileOperation.OpenWrite, path, () => inner.OpenWrite(path)));
 
-    public IRandomAccessFile OpenRead(string path) =>
-        new ReadableFile(this, Call(FileOperation.OpenRead, path, () => inner.OpenRead(path)));
+    public IRandomAccessFile OpenRead(string path)
+    {
+        IRandomAccessFile file = Call(FileOperation.OpenRead, path, () => inner.OpenRead(path));
+        return WrapsReads ? new ReadableFile(this, file) : file;
+    }
 
     public bool Exists(string path) => inner.Exists(path);
 

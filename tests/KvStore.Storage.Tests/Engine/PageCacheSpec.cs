@@ -10,10 +10,15 @@ public sealed class PageCacheSpec : IDisposable
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    [Fact]
-    public void A_block_that_only_the_kernel_has_cached_is_found_without_blocking()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_block_that_only_the_kernel_has_cached_is_found_without_blocking(bool hasFaultyWrites)
     {
-        using var store = LsmStore.Open(_directory, new EngineOptions());
+        IFileSystem files = RealFileSystem.Instance;
+        if (hasFaultyWrites)
+            files = new FaultyFileSystem(files) { WrapsReads = false };
+        using var store = LsmStore.Open(_directory, new EngineOptions { FileSystem = files });
         for (byte i = 0; i < 100; i++)
             store.Put([i], Enumerable.Repeat(i, 1000).ToArray());
         store.Compact();

@@ -33,7 +33,7 @@ internal sealed class SlowDisk(PlayFolder folder, NodeId self, TimeProvider time
     {
         // The engine runs this test only on the unwrapped file system.
         DurabilitySelfTest.Run(folder.Location);
-        return new FaultyFileSystem(RealFileSystem.Instance) { Plan = Delay };
+        return new FaultyFileSystem(RealFileSystem.Instance) { Plan = Delay, WrapsReads = false };
     }
 
     private Fault Delay(FileCall call)
