@@ -541,6 +541,20 @@ public sealed class LsmStore : IDisposable
         }
     }
 
+    /// <summary>Starts to read the block of an uncached key, so that the reads of several keys overlap.</summary>
+    internal void Prefetch(ReadOnlySpan<byte> key)
+    {
+        ReadView view = _views.Take();
+        try
+        {
+            PointReader.Prefetch(_context.TableCache, view.Tables, key);
+        }
+        finally
+        {
+            view.Release();
+        }
+    }
+
     private LookupState Look<TSink>(ReadOnlySpan<byte> key, StoreSnapshot? snapshot, bool cachedOnly, ref TSink sink)
         where TSink : struct, IValueSink, allows ref struct
     {

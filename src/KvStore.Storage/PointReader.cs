@@ -54,6 +54,23 @@ internal static class PointReader
         return GetFromTables(cache, view.Tables, lookup, ref query, ref sink);
     }
 
+    /// <summary>Starts to read the block of the newest table that may have the key.</summary>
+    internal static void Prefetch(TableCache cache, TableSet tables, ReadOnlySpan<byte> key)
+    {
+        byte[] lookup = InternalKey.ToArray(key, SequenceNumber.Max, ValueKind.Lookup);
+        foreach (TableInfo table in tables.Levels[0])
+        {
+            if (Spans(table, key) && Prefetch(cache, table, lookup))
+                return;
+        }
+
+        for (int level = 1; level < tables.Depth; level++)
+        {
+            if (TableSet.Find(tables.Levels[level], lookup) is { } table && Prefetch(cache, table, lookup))
+                return;
+        }
+    }
+
     /// <summary>Whether no read at or after <paramref name="horizon"/> returns the entry with this internal key.</summary>
     internal static bool IsObsolete(TableCache cache, ReadView view, ReadOnlySpan<byte> internalKey, SequenceNumber horizon)
     {
@@ -67,6 +84,16 @@ internal static class PointReader
             || Get(cache, view, key, horizon, cachedOnly: false, ref sink, new SequenceNumber(sequence.Value + 1))
                 == LookupState.Found;
     }
+
+    private static bool Prefetch(TableCache cache, TableInfo table, byte[] lookup)
+    {
+        using TableLease lease = cache.Acquire(table);
+        return lease.Reader.Prefetch(lookup);
+    }
+
+    private static bool Spans(TableInfo table, ReadOnlySpan<byte> userKey) =>
+        InternalKey.UserKey(table.Smallest).SequenceCompareTo(userKey) <= 0
+        && InternalKey.UserKey(table.Largest).SequenceCompareTo(userKey) >= 0;
 
     private static LookupState GetFrom<TSink>(
         MemTable memtable, scoped ReadOnlySpan<byte> lookup, ref Query query, ref TSink sink)
@@ -85,12 +112,8 @@ internal static class PointReader
         LookupState state;
         foreach (TableInfo table in tables.Levels[0])
         {
-            if (InternalKey.UserKey(table.Smallest).SequenceCompareTo(userKey) > 0
-                || InternalKey.UserKey(table.Largest).SequenceCompareTo(userKey) < 0)
-            {
+            if (!Spans(table, userKey))
                 continue;
-            }
-
             state = GetFrom(cache, table, lookup, ref query, ref sink);
             if (state != LookupState.Absent)
                 return state;

@@ -94,7 +94,8 @@ internal sealed unsafe class BlockCacheShard
             slot->Offset = offset;
             slot->Memory = memory;
             slot->Length = length;
-            slot->Uses = 1;
+            // Under uniform reads, most data blocks have no hit. They must not push out the parts of filters and indexes.
+            slot->Uses = 0;
             slot->Hits = 0;
             _used += charge;
             slot->Publish();

@@ -40,6 +40,16 @@ internal readonly unsafe struct BlockPin(byte* start, int length, BlockCacheSlot
 
     public BlockView View => BlockView.Of(start, length);
 
+    /// <summary>
+    /// Keeps a cached block as long as one that has had a hit. Many lookups need each part of a filter or an index, but each so
+    /// rarely that the data blocks of uniform reads would evict it first.
+    /// </summary>
+    public void Retain()
+    {
+        if (slot != null)
+            slot->Uses = BlockCacheSlot.MostUses;
+    }
+
     public void Release()
     {
         if (slot != null)

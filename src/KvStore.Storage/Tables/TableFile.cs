@@ -95,6 +95,13 @@ internal sealed unsafe class TableFile(IRandomAccessFile file, FileNumber number
         return cache.Insert(_number, page.Offset, memory, page.Size);
     }
 
+    /// <summary>Starts to read a block from the disk, where the system allows that without waiting for it.</summary>
+    public void Prefetch(BlockLocation location)
+    {
+        if (file is PosixFile posix)
+            posix.Prefetch(location.Offset, location.Size + TableFormat.BlockTrailerSize);
+    }
+
     /// <summary>Reads a block with restart points from disk, without caching it.</summary>
     public BlockPin Read(BlockLocation location) => Read(location, null);
 

@@ -85,6 +85,7 @@ internal sealed unsafe class TableFilter : IDisposable
         if (pin.IsNone)
             return true;
         bool mayContain = BloomFilter.MayContain(pin.Start + offsetInPage, lineCount: 1, hash);
+        pin.Retain();
         pin.Release();
         return mayContain;
     }

@@ -175,6 +175,29 @@ public sealed unsafe class TableReader : IDisposable
         }
     }
 
+    /// <summary>
+    /// Starts to read the data block that <see cref="Get{TSink}"/> would search. Returns false if there is none. It waits for the
+    /// filter and the index if they are not cached.
+    /// </summary>
+    internal bool Prefetch(scoped ReadOnlySpan<byte> lookupKey)
+    {
+        int length = lookupKey.Length - InternalKey.TrailerSize;
+        if (!MayContain(lookupKey[..length]))
+            return false;
+        fixed (byte* key = lookupKey)
+        {
+            ulong trailer = Unsafe.ReadUnaligned<ulong>(key + length);
+            int ordinal = _index.FirstAtOrAfter(key, length, trailer);
+            if (ordinal == _index.Count)
+                return false;
+            BlockLocation location = _index[ordinal];
+            if (_indexLevels == 2 && FindInPartition(key, length, trailer, cachedOnly: false, ref location) != LookupState.Found)
+                return false;
+            _file.Prefetch(location);
+            return true;
+        }
+    }
+
     internal IndexCursor NewIndexCursor(bool fillCache) => new(_file, _index, _indexLevels, fillCache);
 
     /// <summary>Returns a data block, or none if the table has only range tombstones.</summary>
@@ -227,6 +250,7 @@ public sealed unsafe class TableReader : IDisposable
             pin = _file.Pin(location, fillCache: true);
         else if (!_file.TryPinCached(location, out pin))
             return LookupState.NotCached;
+        pin.Retain();
         try
         {
             BlockMatch match = BlockSearch.Find(pin.View, key, length, trailer, out BlockEntry entry);

@@ -28,8 +28,9 @@ internal static partial class PosixCalls
     internal const int NameTooLong = 36;
     internal const int QuotaExceeded = 122;
 
-    /// <summary>The posix_fadvise values for sequential and normal access.</summary>
+    /// <summary>The posix_fadvise values for sequential and normal access, and for a range that is needed soon.</summary>
     internal const int AdviseSequential = 2;
+    internal const int AdviseWillNeed = 3;
     internal const int AdviseNormal = 0;
 
     /// <summary>RWF_NOWAIT: a read returns only what the page cache has.</summary>

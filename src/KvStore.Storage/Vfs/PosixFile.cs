@@ -97,6 +97,10 @@ internal sealed class PosixFile : IWritableFile, IRandomAccessFile
         }
     }
 
+    /// <summary>Starts to read a range into the page cache. It waits only if the disk's queue is full.</summary>
+    public void Prefetch(long offset, int length) =>
+        _ = PosixCalls.Advise(_descriptor, offset, length, PosixCalls.AdviseWillNeed);
+
     public void Sync()
     {
         while (PosixCalls.SyncData(_descriptor) != 0)

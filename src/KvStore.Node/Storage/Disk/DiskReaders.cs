@@ -10,6 +10,9 @@ namespace KvStore.Node.Disk;
 /// </summary>
 internal sealed class DiskReaders
 {
+    /// <summary>The first load of a batch waits for the last.</summary>
+    private const int MaxLoads = 64;
+
     private readonly IActorRef[] _readers, _scanners;
 
     public DiskReaders(NodeDisk disk, IActorContext parent)
@@ -26,7 +29,6 @@ internal sealed class DiskReaders
     /// <summary>Returns the partition of a read that may overtake writes, and null for any other message.</summary>
     public static PartitionId? PartitionOf(object message) => message switch
     {
-        StorageProtocol.Load load => load.Partition,
         StorageProtocol.ReadRecord read => read.Partition,
         DiskJob { NeedsSnapshot: false } job => job.Partition,
         _ => null,
@@ -35,6 +37,15 @@ internal sealed class DiskReaders
     public IActorRef ReaderOf(int partition) => _readers[partition % _readers.Length];
 
     public IActorRef ScannerOf(int partition) => _scanners[partition % _scanners.Length];
+
+    /// <summary>Passes loads on, with one message for each reader.</summary>
+    public void Start(IEnumerable<StorageProtocol.Load> loads)
+    {
+        foreach (var ofReader in loads.GroupBy(load => load.Partition.Value % _readers.Length))
+        {
+            foreach (var batch in ofReader.Chunk(MaxLoads)) Start(batch[0].Partition, new ReaderActor.LoadAll(batch));
+        }
+    }
 
     /// <summary>Passes a read on. That of a single key is timed from here, because it may wait behind others.</summary>
     public void Start(PartitionId partition, object read)

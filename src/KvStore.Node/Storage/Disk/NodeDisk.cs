@@ -254,6 +254,19 @@ public sealed class NodeDisk : IExtension
         return TryReadCached(key, out bytes);
     }
 
+    /// <summary>Starts to read a key that <see cref="Load"/> will need. May block on the disk.</summary>
+    internal void Prefetch(ReadOnlySpan<byte> key)
+    {
+        try
+        {
+            Store.Prefetch(key);
+        }
+        catch (StorageException)
+        {
+            // The load meets the same damage, and reports it.
+        }
+    }
+
     /// <summary>Returns the size of a key's state without copying it; 0 if it is absent, unreadable or not cached.</summary>
     internal int CachedSizeOf(PartitionId partition, BucketKey name)
     {

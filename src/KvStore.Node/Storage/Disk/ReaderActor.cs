@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Causality;
 using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.Counting;
@@ -14,14 +15,17 @@ namespace KvStore.Node.Disk;
 /// </summary>
 internal sealed class ReaderActor : ReceiveActor
 {
+    /// <summary>The states that wait for the rest of their batch are not charged to any request.</summary>
+    private const int MaxUnsentBytes = 1 << 20;
+
     private readonly NodeDisk _disk;
     private readonly OperationTimer _timer;
+    private readonly MessageBatcher _replies = new();
 
     public ReaderActor(NodeDisk disk, OperationTimer timer)
     {
         (_disk, _timer) = (disk, timer);
-        Receive<StorageProtocol.Load>(load =>
-            load.ReplyTo.Tell(new StorageProtocol.Loaded(load.WriterId, load.Name, _disk.Load(load.Key))));
+        Receive<LoadAll>(batch => OnLoad(batch.Loads));
         Receive<StorageProtocol.ReadRecord>(OnReadRecord);
         Receive<Open>(OnOpen);
         Receive<DiskJob>(job => job.Step(disk, Self));
@@ -29,7 +33,7 @@ internal sealed class ReaderActor : ReceiveActor
 
     public static Props Props(NodeDisk disk, OperationTimer timer) => LocalProps.Of(() => new ReaderActor(disk, timer));
 
-    /// <summary>Ends the timing of a single-key read, which the storage actor began, even if the read fails.</summary>
+    /// <summary>Ends the timing of a read, which <see cref="DiskReaders"/> began, even if the read fails.</summary>
     protected override bool AroundReceive(Receive receive, object message)
     {
         try
@@ -38,8 +42,28 @@ internal sealed class ReaderActor : ReceiveActor
         }
         finally
         {
-            if (message is StorageProtocol.Load or StorageProtocol.ReadRecord or DiskJob) _timer.End();
+            if (message is LoadAll or StorageProtocol.ReadRecord or DiskJob) _timer.End();
         }
+    }
+
+    /// <summary>
+    /// The disk serves the reads together, so this thread waits about once. The replies arrive together too, so the requests
+    /// remain a batch: they share their messages to other nodes, and their sync.
+    /// </summary>
+    private void OnLoad(StorageProtocol.Load[] loads)
+    {
+        foreach (var load in loads.AsSpan(1)) _disk.Prefetch(load.Key);
+        var unsentBytes = 0L;
+        foreach (var load in loads)
+        {
+            var result = _disk.Load(load.Key);
+            _replies.Tell(load.ReplyTo, new StorageProtocol.Loaded(load.WriterId, load.Name, result), Self);
+            unsentBytes += result.Set is { } state ? SiblingSetCodec.MaxSize(state) : 0;
+            if (unsentBytes < MaxUnsentBytes) continue;
+            _replies.Flush();
+            unsentBytes = 0;
+        }
+        _replies.Flush();
     }
 
     private void OnReadRecord(StorageProtocol.ReadRecord read)
@@ -87,6 +111,9 @@ internal sealed class ReaderActor : ReceiveActor
             return null;
         }
     }
+
+    /// <summary>The loads of one pass of a shard: at least one.</summary>
+    public sealed record LoadAll(StorageProtocol.Load[] Loads) : ILocalMessage;
 
     /// <summary>Reads a replica's initial state. The replica has no writes in flight.</summary>
     public sealed record Open(StorageProtocol.OpenReplica Request, long Generation) : ILocalMessage;

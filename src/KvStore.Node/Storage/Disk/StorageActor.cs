@@ -95,7 +95,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case CommitGroup group: OnCommit(group); break;
             case StorageProtocol.Commit commit: OnCommit(commit); break;
             case SubmitGathered: Submit(); break;
-            case StorageProtocol.Load load: _readers.Start(load.Partition, load); break;
+            case StorageProtocol.Load load: _readers.Start([load]); break;
             case StorageProtocol.ReadRecord read: _readers.Start(read.Partition, read); break;
             case StorageProtocol.WriteRecord record when !_isClosed: Gather([record.Write]); break;
             case TableWriterActor.Written written: EndTable(written.Rest); break;

@@ -23,6 +23,7 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
     public const int MaxCommitBytes = 512 << 10;
 
     private readonly List<(PartitionId Partition, object Read)> _reads = [];
+    private readonly List<StorageProtocol.Load> _loads = [];
     private readonly List<Envelope> _entries = [];
     private readonly List<CommitGroup.Member> _members = [];
     private readonly ConcurrentQueue<WriteBatch> _spare = new();
@@ -70,6 +71,8 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
         EndGroup();
         for (var i = 0; i < _reads.Count; i++) disk!.Readers!.Start(_reads[i].Partition, _reads[i].Read);
         _reads.Clear();
+        if (_loads.Count > 0) disk!.Readers!.Start(_loads);
+        _loads.Clear();
         if (_entries.Count == 0) return;
         if (_entries is [var only]) storage.Tell(only.Message, only.Sender);
         else storage.Tell(new MessageBatch([.. _entries]), ActorRefs.NoSender);
@@ -85,6 +88,7 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
             for (var i = 0; i < commit.Writes.Count; i++) commit.Writes[i].AddTo(records);
             End(commit.Ticket, commit.Synced);
         }
+        else if (disk?.Readers is not null && message is StorageProtocol.Load load) _loads.Add(load);
         else if (disk?.Readers is not null && DiskReaders.PartitionOf(message) is { } partition) _reads.Add((partition, message));
         else
         {
