@@ -209,7 +209,7 @@ public sealed unsafe class TableReader : IDisposable
     {
         if (location.IsNone)
             return;
-        BlockPin pin = _file.Pin(location, fillCache: false);
+        BlockPin pin = _file.Pin(location, fillCache: true);
         try
         {
             var cursor = new BlockCursor();
@@ -228,7 +228,8 @@ public sealed unsafe class TableReader : IDisposable
 
     private BlockLocation BlockAt(long offset)
     {
-        IndexCursor index = NewIndexCursor(fillCache: false);
+        // The same samples are taken again after each write, and even an idle node has a few. They must not keep its disk busy.
+        IndexCursor index = NewIndexCursor(fillCache: true);
         try
         {
             index.SeekToFirst();

@@ -56,6 +56,25 @@ public sealed class ReclaimSpec : IDisposable
     }
 
     [Fact]
+    public void The_estimates_after_small_writes_do_not_read_the_tables_again()
+    {
+        _store.Dispose();
+        _scheduler = new ManualScheduler();
+        var files = new FaultyFileSystem(_files);
+        _store = LsmStore.Open(
+            "/other", new EngineOptions { FileSystem = files, Scheduler = () => _scheduler, IndexPartitionSize = 64 });
+        PutAll(1000);
+        _store.Compact();
+        PassMinute(eachSecond: () => _store.Put("heartbeat"u8, []).ThrowIfRefused());
+        int reads = 0;
+        files.Done = call => reads += call.Operation == FileOperation.Read ? 1 : 0;
+
+        PassMinute(eachSecond: () => _store.Put("heartbeat"u8, []).ThrowIfRefused());
+
+        Assert.Equal(0, reads);
+    }
+
+    [Fact]
     public void A_little_garbage_is_not_worth_a_rewrite()
     {
         long compactions = _store.Statistics().Compactions;
