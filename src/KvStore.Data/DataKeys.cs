@@ -5,6 +5,7 @@ using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.Placement;
+using KvStore.Storage.Compactions;
 using KvStore.Storage.Tables;
 
 namespace KvStore.Data;
@@ -204,6 +205,21 @@ internal static class DataKeys
         BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(start.Length + NodeId.Size + sizeof(uint)), handoff.Epoch.Number);
         return key;
     }
+
+    /// <summary>A partition's states with their pages, indexes and counts, which move as one image: areas 0x10 to 0x1F.</summary>
+    public static (byte[] Begin, byte[] End) KeysOf(PartitionId partition) =>
+        (InPartition(partition, StateArea), InPartition(partition, LogStateArea));
+
+    /// <summary>The rows of a partition's log, which move as one image.</summary>
+    public static (byte[] Begin, byte[] End) RowsOf(PartitionId partition) =>
+        (InPartition(partition, RowArea), InPartition(partition, RowArea + 1));
+
+    /// <summary>Deep tables end at the bounds of every <see cref="KeysOf"/> and <see cref="RowsOf"/>.</summary>
+    public static KeyBoundaries Boundaries { get; } = new(
+        from number in Enumerable.Range(0, PartitionId.MaxCount)
+        from range in new[] { KeysOf(new PartitionId(number)), RowsOf(new PartitionId(number)) }
+        from key in new[] { range.Begin, range.End }
+        select key);
 
     /// <summary>All states of one partition, in the order of their names.</summary>
     public static byte[] States(PartitionId partition) => InPartition(partition, StateArea);

@@ -175,6 +175,9 @@ public sealed record EngineOptions
     /// <summary>The keys that new tables omit from their filters. Releases before 0.5.0 cannot read such tables.</summary>
     internal Tables.KeyPattern? UnfilteredKeys { get; init; }
 
+    /// <summary>The keys at which compactions begin a new table, from level 2 down. They change no format.</summary>
+    internal Compactions.KeyBoundaries Boundaries { get; init; } = Compactions.KeyBoundaries.None;
+
     /// <summary>Flushes that are closer together than this form a <see cref="Compactions.WriteBurst"/>; 0 for never.</summary>
     internal TimeSpan BurstPause { get; init; }
 

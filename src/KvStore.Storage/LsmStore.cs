@@ -3,6 +3,7 @@ using KvStore.Storage.CommitLog;
 using KvStore.Storage.Commits;
 using KvStore.Storage.Compactions;
 using KvStore.Storage.Format;
+using KvStore.Storage.Images;
 using KvStore.Storage.Ingestion;
 using KvStore.Storage.Iterators;
 using KvStore.Storage.Manifests;
@@ -55,6 +56,9 @@ public sealed class LsmStore : IDisposable
         Repair = new StoreRepair(context, _catalog, _views, _commits, _admission, _background);
         _installer = new TableInstaller(context, _catalog, _views, _commits, _background);
         Feed = new LogFeed(context, _catalog, _commits, _installer);
+        var replacing = new ImageInstaller(
+            context, _catalog, _views, _commits, _admission, _background, _space, _installer, Flush);
+        Images = new StoreImages(context, _catalog, _views, _commits, _background, _space, replacing);
         _admission.Schedule = _background.Schedule;
         _space.Regained = _background.Look;
         _space.UnflushedBytes = UnflushedBytes;
@@ -72,6 +76,8 @@ public sealed class LsmStore : IDisposable
     internal StoreRepair Repair { get; }
 
     internal LogFeed Feed { get; }
+
+    internal StoreImages Images { get; }
 
     /// <summary>Opens and recovers a store. Creates it if it does not exist and the options allow that.</summary>
     /// <exception cref="StoreLockedException">It is open elsewhere.</exception>
@@ -100,6 +106,7 @@ public sealed class LsmStore : IDisposable
         try
         {
             store.Start();
+            tidy |= store.PassTableSequences();
             if (tidy && !store._space.IsFull)
                 store.TidyUp();
             return store;
@@ -278,7 +285,7 @@ public sealed class LsmStore : IDisposable
             for (int i = 0; i < values.Length; i++)
             {
                 var sink = default(ArraySink);
-                snapshot?.Drops.ThrowIfDropped(keys[i], keys[i]);
+                snapshot?.RequireReadable(keys[i]);
                 PointReader.Get(_context.TableCache, view, keys[i], sequence, cachedOnly: false, ref sink);
                 values[i] = sink.Value;
             }
@@ -300,7 +307,7 @@ public sealed class LsmStore : IDisposable
         {
             SequenceNumber sequence = options.Snapshot?.Sequence ?? _commits.Visible;
             (byte[]? lower, byte[]? upper) = options.Bounds();
-            options.Snapshot?.Drops.ThrowIfDropped(lower, upper);
+            options.Snapshot?.RequireReadable(lower, upper);
             return new StoreIterator(_context.Counters, view, ViewIterators.Entries(_context, view, options.FillCache),
                 ViewIterators.Ranges(_context, view), sequence, lower, upper);
         }
@@ -313,7 +320,7 @@ public sealed class LsmStore : IDisposable
 
     /// <summary>Takes a snapshot of the current state, which stays readable until it is disposed.</summary>
     public StoreSnapshot Snapshot() =>
-        new(Repair.Drops, _context.Snapshots.Take(() => _commits.Visible), _context.Snapshots.Release);
+        new(Repair.Drops, Images.Replaced, _context.Snapshots.Take(() => _commits.Visible), _context.Snapshots.Release);
 
     /// <summary>Makes all earlier writes durable, including those written with weaker durability.</summary>
     public void Sync()
@@ -438,6 +445,7 @@ public sealed class LsmStore : IDisposable
             _context.Scheduler.Wake(_context.Gate);
         }
 
+        Images.Close();
         _commits.Close();
         _context.Scheduler.Dispose();
         lock (_context.Gate)
@@ -541,6 +549,22 @@ public sealed class LsmStore : IDisposable
         }
     }
 
+    /// <summary>
+    /// A synced skip record is damaged before anything vouches for it, and recovery takes it for a torn write. The imported
+    /// entries would be invisible, and later hide newer writes. Returns whether the counter had to be raised.
+    /// </summary>
+    private bool PassTableSequences()
+    {
+        SequenceNumber newest = _catalog.Current.All.Select(table => table.LargestSequence).DefaultIfEmpty().Max();
+        if (newest <= LastSequence)
+            return false;
+
+        // The log no longer leads from an earlier checkpoint to these tables.
+        _context.Retention.Remove(static _ => true);
+        _commits.Skip(newest, usesReserve: true);
+        return true;
+    }
+
     /// <summary>Starts to read the block of an uncached key, so that the reads of several keys overlap.</summary>
     internal void Prefetch(ReadOnlySpan<byte> key)
     {
@@ -564,7 +588,7 @@ public sealed class LsmStore : IDisposable
             // Take the view before the sequence number, so that nothing compaction dropped from the view is visible at that
             // number.
             SequenceNumber sequence = snapshot?.Sequence ?? _commits.Visible;
-            snapshot?.Drops.ThrowIfDropped(key, key);
+            snapshot?.RequireReadable(key);
             return PointReader.Get(_context.TableCache, view, key, sequence, cachedOnly, ref sink);
         }
         finally

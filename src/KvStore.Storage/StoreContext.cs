@@ -96,6 +96,31 @@ internal sealed class StoreContext(string directory, EngineOptions options, IEng
         }
     }
 
+    /// <summary>Deletes a file that the manifest does not list, if possible.</summary>
+    internal void DeleteUnlisted(string name)
+    {
+        try
+        {
+            Files.Delete(PathOf(name));
+        }
+        catch (StorageIOException)
+        {
+            // An orphan costs space until the next start, which deletes it.
+        }
+    }
+
+    /// <summary>Returns the range tombstones of a table, which it opens unless they are known.</summary>
+    internal IReadOnlyList<RangeTombstone> RangeTombstonesOf(TableInfo table)
+    {
+        if (table.RangeTombstones == 0)
+            return [];
+        if (table.KnownRanges is { } known)
+            return known;
+        using TableLease lease = TableCache.Acquire(table);
+        table.KnownRanges = lease.Reader.RangeTombstones;
+        return lease.Reader.RangeTombstones;
+    }
+
     public void Dispose()
     {
         Scheduler.Dispose();

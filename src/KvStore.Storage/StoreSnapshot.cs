@@ -1,4 +1,5 @@
 using KvStore.Storage.Format;
+using KvStore.Storage.Images;
 using KvStore.Storage.Repairs;
 
 namespace KvStore.Storage;
@@ -10,11 +11,15 @@ namespace KvStore.Storage;
 /// </summary>
 public sealed class StoreSnapshot : IDisposable
 {
+    private readonly DropHistory _drops;
+    private readonly ReplacedRanges _replaced;
     private Action<SequenceNumber, bool>? _release;
 
-    internal StoreSnapshot(DropHistory drops, SequenceNumber sequence, Action<SequenceNumber, bool> release)
+    internal StoreSnapshot(
+        DropHistory drops, ReplacedRanges replaced, SequenceNumber sequence, Action<SequenceNumber, bool> release)
     {
-        Drops = drops;
+        _drops = drops;
+        _replaced = replaced;
         Sequence = sequence;
         _release = release;
     }
@@ -24,12 +29,24 @@ public sealed class StoreSnapshot : IDisposable
     /// <summary>Reads see the writes up to this number.</summary>
     public SequenceNumber Sequence { get; }
 
-    internal DropHistory Drops { get; }
-
     public void Dispose()
     {
         Release(forgotten: false);
         GC.SuppressFinalize(this);
+    }
+
+    /// <summary>Throws if the store has lost what the snapshot saw of a key. REQUIRES: the read has taken its view.</summary>
+    internal void RequireReadable(ReadOnlySpan<byte> key)
+    {
+        _replaced.ThrowIfReplaced(key);
+        _drops.ThrowIfDropped(key, key);
+    }
+
+    /// <summary>Like the other overload, for the bounds of an iterator.</summary>
+    internal void RequireReadable(byte[]? lower, byte[]? upper)
+    {
+        _replaced.ThrowIfReplaced(lower, upper);
+        _drops.ThrowIfDropped(lower, upper);
     }
 
     private void Release(bool forgotten) => Interlocked.Exchange(ref _release, null)?.Invoke(Sequence, forgotten);

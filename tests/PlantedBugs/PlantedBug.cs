@@ -24,7 +24,7 @@ internal sealed class PlantedBug : IDisposable
     {
         Assert.True(Switch is not null, "This test needs the patched source. Run it with eng/plant-bugs.");
         Gate.Enter();
-        Switch.SetValue(null, _enabled = name);
+        Set(name);
         return new PlantedBug();
     }
 
@@ -38,7 +38,15 @@ internal sealed class PlantedBug : IDisposable
 
     public void Dispose()
     {
-        Switch!.SetValue(null, _enabled = null);
+        Set(null);
         Gate.Exit();
+    }
+
+    /// <summary>The engine does not reference Core, so its patches read the name from the runtime.</summary>
+    private static void Set(string? name)
+    {
+        _enabled = name;
+        Switch!.SetValue(null, name);
+        AppContext.SetData("PlantedBug", name);
     }
 }

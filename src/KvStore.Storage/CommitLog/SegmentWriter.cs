@@ -75,7 +75,7 @@ internal sealed class SegmentWriter : IDisposable
         WriteBatchHeader(record, first, count);
         operations.CopyTo(record[before..]);
         Append(record[..(before + operations.Length)]);
-        _next = first + (ulong)count;
+        _next = SkipRecord.NextAfter(first, count, operations);
         if (_buffer.Length > KeptBuffer)
             _buffer = new byte[4096];
     }

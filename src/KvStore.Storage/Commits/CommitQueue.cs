@@ -153,6 +153,37 @@ internal sealed class CommitQueue(
     }
 
     /// <summary>
+    /// Logs and syncs a <see cref="SkipRecord"/>. Reads then see the entries up to a number, and later writes get higher ones.
+    /// </summary>
+    /// <returns>The last number that the record takes.</returns>
+    /// <exception cref="DiskFullException">Nothing was logged.</exception>
+    internal SequenceNumber Skip(SequenceNumber atLeast, bool usesReserve = false)
+    {
+        var options = new WriteOptions { Durability = Durability.Group, UsesReserve = usesReserve };
+        WriteResult result;
+        lock (context.Gate)
+        {
+            result = LogSkip(atLeast, options);
+            while (MustRetry(result, options))
+                result = LogSkip(atLeast, options);
+        }
+
+        if (!result.IsDone)
+            throw new DiskFullException("write", context.Directory, 28, "no space for a record in the commit log");
+        AwaitVisible(result.Sequence);
+        return result.Sequence;
+    }
+
+    /// <summary>Returns when all logged batches are in memtables. Called outside the gate.</summary>
+    internal void FinishInsertions()
+    {
+        SequenceNumber last;
+        lock (context.Gate)
+            last = _last;
+        FinishInsertions(last);
+    }
+
+    /// <summary>
     /// Syncs the log if any of it is not durable yet, and completes its memtables, also in a store that is closing. The caller
     /// must not hold the gate recursively.
     /// </summary>
@@ -261,6 +292,30 @@ internal sealed class CommitQueue(
 
         Logged(_last + (ulong)batch.Count, batch.Bytes, options);
         return new WriteResult(WriteStatus.Done, _last, default);
+    }
+
+    private WriteResult LogSkip(SequenceNumber atLeast, in WriteOptions options)
+    {
+        WriteResult room = admission.MakeRoom(onlyDeletes: false, options);
+        if (!room.IsDone)
+            return room;
+        SequenceNumber through;
+        try
+        {
+            LogMark();
+            through = atLeast > _last ? atLeast : _last + 1;
+            log.Current.AppendBatch(_last + 1, 1, SkipRecord.Encode(through));
+            views.Active.Skip(through);
+        }
+        catch (Exception e)
+        {
+            return NotLogged(e);
+        }
+
+        // The skipped numbers do not count as writes.
+        _last = new SequenceNumber(through.Value - 1);
+        Logged(through, bytes: 0, options);
+        return new WriteResult(WriteStatus.Done, through, default);
     }
 
     /// <summary>Logs a mark as a batch of its own, if one is due. REQUIRES: the gate is held.</summary>

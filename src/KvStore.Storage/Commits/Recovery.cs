@@ -243,7 +243,7 @@ internal sealed class Recovery(StoreContext context) : IDisposable
             // The rest is still read, because one of its records may state that the missing writes were durable.
             if (drop)
                 continue;
-            _next = first + (ulong)count;
+            _next = SkipRecord.NextAfter(first, count, operations);
 
             // A reader of the log also needs the batches that are in tables.
             if (context.Retention.HasReaders)
@@ -271,6 +271,13 @@ internal sealed class Recovery(StoreContext context) : IDisposable
         {
             Load(segment);
             _memtables.Add(new MemTable(context.Arenas, log, context.Options.MemtableBytes));
+        }
+
+        if (SkipRecord.Read(operations) is { } through)
+        {
+            _memtables[^1].Skip(through);
+            LastSequence = through;
+            return;
         }
 
         for (int i = 0; i < count; i++)

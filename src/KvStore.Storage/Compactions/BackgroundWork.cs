@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using KvStore.Storage.CommitLog;
 using KvStore.Storage.Commits;
 using KvStore.Storage.Format;
@@ -13,7 +14,8 @@ namespace KvStore.Storage.Compactions;
 /// 1. One flush runs at a time, oldest memtable first.
 /// 2. No table is in two compactions at once.
 /// 3. A damaged table is excluded from compactions until it is replaced. They continue around it.
-/// 4. A compaction starts only if the <see cref="SpaceBudget"/> has room for it.</para>
+/// 4. A compaction starts only if the <see cref="SpaceBudget"/> has room for it.
+/// 5. No compaction starts that uses a table of a <see cref="RangeClaim"/>, or that it excludes.</para>
 /// </summary>
 internal sealed class BackgroundWork(
     StoreContext context,
@@ -27,6 +29,7 @@ internal sealed class BackgroundWork(
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200), RoomCheckPause = TimeSpan.FromSeconds(1);
     private readonly HashSet<FileNumber> _busy = [];
     private readonly List<Compaction> _begun = [];
+    private readonly List<RangeClaim> _claims = [];
     private readonly RateLimiter _limiter = new(
         context.Scheduler, context.Options.CompactionBytesPerSecond, () => context.Closing);
 
@@ -39,11 +42,24 @@ internal sealed class BackgroundWork(
     private bool _manual;
     private bool _erasesAfterFull;
     private bool _erasing;
+    private int _impatientWaiters;
+
+    /// <summary>The tables of level 0 with writes up to this number move down, however few they are.</summary>
+    private SequenceNumber _drainThrough;
 
     /// <summary>The number of running compactions. Read under the gate.</summary>
     internal int Running { get; private set; }
 
-    internal bool IsIdle => !_flushing && !_erasing && Running == 0 && views.ImmutableCount == 0;
+    internal bool IsIdle => !_flushing && !_erasing && Running == 0 && views.ImmutableCount == 0 && _claims.Count == 0;
+
+    /// <summary>The running compactions. Read under the gate.</summary>
+    internal IReadOnlyList<Compaction> Begun => _begun;
+
+    /// <summary>The running replacements. Read under the gate.</summary>
+    internal IReadOnlyList<RangeClaim> Claims => _claims;
+
+    /// <summary>The tables that compactions and replacements are using. Read under the gate.</summary>
+    internal IReadOnlySet<FileNumber> Busy => _busy;
 
     /// <summary>Whether the disk is full, or has no room for a compaction that is due. Read under the gate.</summary>
     internal bool IsShortOfSpace => space.IsFull || _isHeldBack;
@@ -57,6 +73,10 @@ internal sealed class BackgroundWork(
         _full.IsAbandoned || (context.Health.Failure is not null && (_full.IsRequested || _full.IsRunning));
 
     internal IReadOnlyList<CorruptionException> Damage => context.Damage.In(catalog.Current).ConvertAll(found => found.Damage);
+
+    /// <summary>A flush first drops the tables that it covers, so that the merge need not keep its range tombstones.</summary>
+    private bool IsDraining => !_flushing && catalog.LastSequence >= _drainThrough
+        && catalog.Current.Levels[0] is [.., var oldest] && oldest.SmallestSequence <= _drainThrough;
 
     private HashSet<FileNumber> Quarantined => [.. context.Damage.In(catalog.Current).Select(found => found.Table.Number)];
 
@@ -80,6 +100,9 @@ internal sealed class BackgroundWork(
 
         while (!_manual && Running < context.Options.CompactionThreads && Pick(damaged) is { } compaction)
         {
+            // Its output would overlap the tables of a replacement, which is brief and schedules again when it ends.
+            if (_claims.Exists(claim => claim.Excludes(compaction, context.Options.Boundaries)))
+                return;
             Begin(compaction);
             context.Scheduler.Enqueue(JobLane.Compaction, () => Compact(compaction));
         }
@@ -116,7 +139,7 @@ internal sealed class BackgroundWork(
     {
         lock (context.Gate)
         {
-            while (_manual || Running > 0)
+            while (_manual || Running > 0 || _claims.Count > 0)
                 WaitForWork();
             _manual = true;
         }
@@ -185,7 +208,7 @@ internal sealed class BackgroundWork(
         Compaction[] running;
         lock (context.Gate)
         {
-            if (_manual || context.Closing)
+            if (_manual || context.Closing || _claims.Count > 0)
                 return false;
             (_manual, running) = (true, _begun.ToArray());
         }
@@ -204,6 +227,80 @@ internal sealed class BackgroundWork(
                 context.Scheduler.Wake(context.Gate);
                 Schedule();
             }
+        }
+    }
+
+    /// <summary>Waits until no other work has a range to itself, and registers the claim. REQUIRES: the gate is held.</summary>
+    internal void AddClaim(RangeClaim claim)
+    {
+        while (_manual || _claims.Exists(other => other.Range.Intersects(claim.Range.Begin, claim.Range.End)))
+            WaitForWork();
+        _claims.Add(claim);
+    }
+
+    /// <summary>Gives a claim its tables, none of which is busy, and its levels. REQUIRES: the gate is held.</summary>
+    internal void Reserve(RangeClaim claim, FileNumber[] tables, int[] levels)
+    {
+        claim.HoldsLevel0 = false;
+        claim.Tables = tables;
+        claim.Levels = levels;
+        _busy.UnionWith(tables);
+    }
+
+    internal void RemoveClaim(RangeClaim claim)
+    {
+        lock (context.Gate)
+        {
+            _claims.Remove(claim);
+            _busy.ExceptWith(claim.Tables);
+            context.Scheduler.Wake(context.Gate);
+            Schedule();
+        }
+    }
+
+    /// <summary>Waits for a change, while compactions do not yield to other work. REQUIRES: the gate is held.</summary>
+    internal void WaitImpatiently()
+    {
+        _impatientWaiters++;
+        try
+        {
+            WaitForWork();
+        }
+        finally
+        {
+            _impatientWaiters--;
+        }
+    }
+
+    /// <summary>Moves the writes up to a number into level 1, once they are flushed. REQUIRES: the gate is held.</summary>
+    internal void DrainLevel0(SequenceNumber through)
+    {
+        if (through > _drainThrough)
+            _drainThrough = through;
+        Schedule();
+    }
+
+    /// <summary>Drops the tables that the known range tombstones of other tables cover, on the calling thread.</summary>
+    internal void DropCovered()
+    {
+        // The tombstones come from the same set as the tables. One that a replacement has removed since must not delete the
+        // imported tables, whose sequence numbers may be lower.
+        TableSet tables = catalog.Current;
+        RangeTombstone[] ranges = [.. tables.All.SelectMany(table => table.KnownRanges ?? [])];
+        SequenceNumber[] snapshots = context.Snapshots.With(() => commits.Visible);
+        foreach (Compaction found in CoveredTables.Pick(tables, ranges, FrozenSet<FileNumber>.Empty, snapshots))
+        {
+            Compaction drop;
+            lock (context.Gate)
+            {
+                IEnumerable<TableInfo> remaining = found.Inputs.Intersect(catalog.Current.Levels[found.Level]);
+                drop = found with { Inputs = [.. remaining.Where(table => !_busy.Contains(table.Number))] };
+                if (context.Closing || _manual || drop.Inputs.Length == 0)
+                    continue;
+                Begin(drop);
+            }
+
+            Compact(drop);
         }
     }
 
@@ -253,6 +350,8 @@ internal sealed class BackgroundWork(
             avoid.UnionWith(catalog.Current.Overlapping(merge.Level - 1, first, last).Select(table => table.Number));
         }
 
+        if (_claims.Exists(claim => claim.HoldsLevel0) && !IsDraining)
+            avoid.UnionWith(catalog.Current.Levels[0].Select(table => table.Number));
         Compaction? due = PickDue(avoid, damaged);
         _isHeldBack = due is not null && (_budget.IsPaused || !_budget.Fits(due));
         if (_isHeldBack)
@@ -267,6 +366,12 @@ internal sealed class BackgroundWork(
     /// <summary>Returns the most urgent compaction, whatever its size.</summary>
     private Compaction? PickDue(HashSet<FileNumber> avoid, HashSet<FileNumber> damaged)
     {
+        if (IsDraining && CompactionPicker.PickOutOfLevel0(catalog.Current, context.Options, avoid) is { } down
+            && _budget.Fits(down))
+        {
+            return down;
+        }
+
         SequenceNumber oldest = context.Snapshots.With(() => commits.Visible)[0];
         if (damaged.Count == 0 && !space.IsFull && !_full.IsRunning
             && _burst.Decides(catalog.Current, avoid, context.Scheduler.Now, out Compaction? ofBurst))
@@ -394,7 +499,7 @@ internal sealed class BackgroundWork(
             Interlocked.Increment(ref context.Counters.Flushes);
             Interlocked.Add(ref context.Counters.FlushedBytes, edit.Added.Sum(added => added.Table.FileSize));
         });
-        RangeTombstone[] ranges = memtable.RangeList();
+        bool hasRanges = memtable.RangeCount > 0;
         if (done)
         {
             lock (context.Gate)
@@ -407,8 +512,8 @@ internal sealed class BackgroundWork(
                 context.Scheduler.Wake(context.Gate);
             }
 
-            if (ranges.Length > 0)
-                DropCovered(ranges);
+            if (hasRanges)
+                DropCovered();
         }
 
         lock (context.Gate)
@@ -472,6 +577,8 @@ internal sealed class BackgroundWork(
                 return;
             ManifestEdit edit = CompactionJob.Run(context, catalog, tables, compaction, snapshots, Pace, purge);
             catalog.Install(edit);
+            if (compaction.Kind == CompactionKind.Drop)
+                Interlocked.Add(ref context.Counters.DroppedTables, compaction.Inputs.Length);
             if (compaction.Kind is CompactionKind.Move or CompactionKind.Drop)
                 return;
             Interlocked.Increment(ref context.Counters.Compactions);
@@ -497,29 +604,9 @@ internal sealed class BackgroundWork(
         }
     }
 
-    /// <summary>False once a slow compaction would soon throttle writers, or keep the disk full.</summary>
-    private bool MayYield => !space.IsFull
+    /// <summary>False once a slow compaction would soon throttle writers, keep the disk full, or delay a replacement.</summary>
+    private bool MayYield => !space.IsFull && Volatile.Read(ref _impatientWaiters) == 0
         && 2 * admission.Level0Tables < context.Options.Level0CompactionTrigger + context.Options.Level0SlowdownTrigger;
-
-    private void DropCovered(RangeTombstone[] ranges)
-    {
-        Compaction[] covered;
-        lock (context.Gate)
-        {
-            if (context.Closing || _manual)
-                return;
-            covered = CompactionPicker.PickCovered(
-                catalog.Current, ranges, _busy, context.Snapshots.With(() => commits.Visible));
-            foreach (Compaction compaction in covered)
-                Begin(compaction);
-        }
-
-        foreach (Compaction compaction in covered)
-        {
-            Interlocked.Add(ref context.Counters.DroppedTables, compaction.Inputs.Length);
-            Compact(compaction);
-        }
-    }
 
     /// <summary>Runs background work and handles its failures.</summary>
     /// <returns>Whether the work completed.</returns>

@@ -1,4 +1,5 @@
 using KvStore.Storage.Format;
+using KvStore.Storage.Manifests;
 
 namespace KvStore.Storage.Compactions;
 
@@ -38,4 +39,17 @@ internal sealed record Compaction(CompactionKind Kind, int Level, int OutputLeve
     internal IEnumerable<TableInfo> All => Inputs.Concat(Overlapped);
 
     internal long InputBytes => All.Sum(table => table.FileSize);
+
+    /// <summary>Turns a move into a merge if the table would cross a boundary of its new level.</summary>
+    internal Compaction Respecting(KeyBoundaries boundaries) =>
+        Kind == CompactionKind.Move && boundaries.In(OutputLevel).AreCrossed(Inputs[0], Inputs[0])
+            ? this with { Kind = CompactionKind.Merge }
+            : this;
+
+    /// <summary>Whether an output table may reach across a range in which the inputs have nothing.</summary>
+    internal bool MaySpan(UserKeyRange range, KeyBoundaries boundaries) =>
+        Kind != CompactionKind.Drop
+        && !boundaries.In(OutputLevel).Divide(range)
+        && All.Any(table => TableSet.Overlaps(table, range.Begin, null))
+        && All.Any(table => TableSet.Overlaps(table, null, range.End));
 }

@@ -51,7 +51,8 @@ internal static class CompactionJob
         long targetBytes = TargetBytesOf(compaction.OutputLevel, context.Options);
         // Outside a burst, a table that is merged within level 0 lives long, so it is compressed like a deeper one.
         int codecLevel = compaction.IsShortLived ? 0 : Math.Max(1, compaction.OutputLevel);
-        using var writing = new TableWriting(context, catalog, codecLevel, kept, targetBytes);
+        KeyBoundaries boundaries = context.Options.Boundaries.In(compaction.OutputLevel);
+        using var writing = new TableWriting(context, catalog, codecLevel, kept, targetBytes, boundaries);
         using InternalIterator entries = Open(context, compaction);
         long unpaced = 0;
         for (entries.SeekToFirst(); entries.Valid; entries.Next())

@@ -5,8 +5,8 @@ namespace KvStore.Storage.Compactions;
 
 /// <summary>
 /// Chooses the next compaction. Pure: the same tables, busy set and oldest snapshot give the same choice.
-/// <para>Tables entirely covered by a range tombstone are dropped right after a flush (<c>PickCovered</c>), since that costs
-/// nothing. Otherwise the level furthest above its target comes first (level 0 counts tables, the others bytes), then tables that
+/// <para>Tables entirely covered by a range tombstone are dropped right after a flush (<see cref="CoveredTables"/>).
+/// Otherwise the level furthest above its target comes first (level 0 counts tables, the others bytes), then tables that
 /// are mostly tombstones. Within a level it picks the table with the fewest overlapping bytes in the next level per byte of its
 /// own.</para>
 /// <para>A compaction out of level 0 takes the oldest table and every table that overlaps the chosen ones, and one within level 0
@@ -58,27 +58,18 @@ internal static class CompactionPicker
     {
         if (level == 0)
             return (double)tables.Levels[0].Length / options.Level0CompactionTrigger;
-        double target = options.LevelBaseBytes * Math.Pow(options.LevelMultiplier, level - 1);
-        return tables.BytesOf(level) / target;
+        return tables.BytesOf(level) / TargetBytesOf(options, level);
     }
 
-    /// <summary>Picks the tables whose entries are all deleted by the range tombstones.</summary>
-    internal static Compaction[] PickCovered(
-        TableSet tables,
-        IReadOnlyCollection<RangeTombstone> tombstones,
-        IReadOnlySet<FileNumber> busy,
-        SequenceNumber[] snapshots)
-    {
-        var found = new List<Compaction>();
-        for (int level = 0; level < TableSet.LevelCount; level++)
-        {
-            TableInfo[] covered = [.. tables.Levels[level].Where(table => !busy.Contains(table.Number)
-                && tombstones.Any(tombstone => Covers(tombstone, table, snapshots)))];
-            if (covered.Length > 0)
-                found.Add(new Compaction(CompactionKind.Drop, level, level, covered, []));
-        }
+    /// <summary>Returns the size at which a level other than 0 is compacted.</summary>
+    internal static double TargetBytesOf(EngineOptions options, int level) =>
+        options.LevelBaseBytes * Math.Pow(options.LevelMultiplier, level - 1);
 
-        return [.. found];
+    /// <summary>Picks the oldest tables of level 0 for level 1, however few they are.</summary>
+    internal static Compaction? PickOutOfLevel0(TableSet tables, EngineOptions options, IReadOnlySet<FileNumber> busy)
+    {
+        Compaction compaction = Build(tables, 0, 1, OldestThatFit(OldestOfLevel0(tables), options));
+        return tables.Levels[0].Concat(compaction.Overlapped).Any(table => busy.Contains(table.Number)) ? null : compaction;
     }
 
     /// <summary>Returns the oldest table of level 0 with all that overlap it, directly or not, newest first.</summary>
@@ -106,19 +97,6 @@ internal static class CompactionPicker
         return new Compaction(move ? CompactionKind.Move : CompactionKind.Merge, level, outputLevel, inputs, overlapped);
     }
 
-    private static bool Covers(RangeTombstone tombstone, TableInfo table, SequenceNumber[] snapshots)
-    {
-        if (table.LargestSequence >= tombstone.Sequence
-            || InternalKey.UserKey(table.Smallest).SequenceCompareTo(tombstone.Begin) < 0
-            || snapshots.Any(snapshot => snapshot >= table.SmallestSequence && snapshot < tombstone.Sequence))
-        {
-            return false;
-        }
-
-        int order = InternalKey.UserKey(table.Largest).SequenceCompareTo(tombstone.End);
-        return order < 0 || (order == 0 && InternalKey.Kind(table.Largest) == ValueKind.RangeDelete);
-    }
-
     private static Compaction? PickFrom(TableSet tables, EngineOptions options, int level, IReadOnlySet<FileNumber> busy)
     {
         if (level == 0)
@@ -127,7 +105,8 @@ internal static class CompactionPicker
             .Where(table => !busy.Contains(table.Number))
             .Select(table => Build(tables, level, level + 1, [table]))
             .Where(compaction => !compaction.All.Any(table => busy.Contains(table.Number)))
-            .MinBy(BytesDraggedAlong);
+            .MinBy(BytesDraggedAlong)?
+            .Respecting(options.Boundaries);
     }
 
     /// <summary>Returns the bytes to rewrite in the next level per byte of input.</summary>
@@ -178,7 +157,10 @@ internal static class CompactionPicker
             {
                 if (busy.Contains(table.Number) || table.LargestSequence > oldestSnapshot || !IsMostlyTombstones(table, options))
                     continue;
-                Compaction compaction = bottom
+                // Dropping the covered tables first spares the merge their neighbors, which have nothing to lose.
+                if (CoveredTables.Pick(tables, table.KnownRanges ?? [], busy, [oldestSnapshot]) is [var covered, ..])
+                    return covered;
+                Compaction compaction = bottom || HasOnlySpentRanges(tables, level, table, options)
                     ? new Compaction(CompactionKind.Merge, level, level, [table], [])
                     : Build(tables, level, level + 1, [table]);
                 if (!compaction.All.Any(input => busy.Contains(input.Number)))
@@ -199,17 +181,7 @@ internal static class CompactionPicker
             // A compaction from the level above may be writing into a gap between the tables.
             if (tables.Levels[level - 1].Any(table => busy.Contains(table.Number)))
                 continue;
-            var (run, bytes) = (new List<TableInfo>(), 0L);
-            foreach (TableInfo table in tables.Levels[level])
-            {
-                if (IsSmall(table) && (bytes += table.FileSize) <= options.TargetTableBytes)
-                    run.Add(table);
-                else if (run.Count > 1)
-                    break;
-                else
-                    (run, bytes) = ([], 0);
-            }
-
+            List<TableInfo> run = FirstRun(tables.Levels[level], IsSmall, options.TargetTableBytes, options.Boundaries.In(level));
             if (run.Count > 1)
                 return Build(tables, level, level, [.. run]);
         }
@@ -219,8 +191,45 @@ internal static class CompactionPicker
         bool IsSmall(TableInfo table) => table.FileSize < options.TargetTableBytes / 8 && !busy.Contains(table.Number);
     }
 
+    /// <summary>Returns the first several adjacent small tables that fit into one, or fewer than two if there are none.</summary>
+    private static List<TableInfo> FirstRun(
+        TableInfo[] level, Predicate<TableInfo> isSmall, long maxBytes, KeyBoundaries boundaries)
+    {
+        var run = new List<TableInfo>();
+        long bytes = 0;
+        foreach (TableInfo table in level)
+        {
+            // The output of a merge across a boundary would be cut into the same small tables, and be picked again forever.
+            bool continues = run.Count > 0 && isSmall(table) && bytes + table.FileSize <= maxBytes
+                && !boundaries.AreCrossed(run[0], table);
+            if (!continues && run.Count > 1)
+                break;
+            if (!continues)
+            {
+                run.Clear();
+                bytes = 0;
+            }
+
+            if (!isSmall(table))
+                continue;
+            run.Add(table);
+            bytes += table.FileSize;
+        }
+
+        return run;
+    }
+
+    /// <summary>Whether a table is due only for range tombstones that hide nothing deeper, and can go in place.</summary>
+    private static bool HasOnlySpentRanges(TableSet tables, int level, TableInfo table, EngineOptions options) =>
+        !IsMostlyPointTombstones(table, options)
+        && table.KnownRanges is { } ranges
+        && !ranges.Any(range => new DeeperTables(tables, level).MayHold(range.Begin, range.End));
+
     private static bool IsMostlyTombstones(TableInfo table, EngineOptions options) =>
-        table.RangeTombstones > 0 || table.Tombstones >= Math.Max(1, options.TombstoneCompactionRatio * table.Entries);
+        table.RangeTombstones > 0 || IsMostlyPointTombstones(table, options);
+
+    private static bool IsMostlyPointTombstones(TableInfo table, EngineOptions options) =>
+        table.Tombstones >= Math.Max(1, options.TombstoneCompactionRatio * table.Entries);
 
     private static bool Overlap(TableInfo a, TableInfo b) =>
         TableSet.Overlaps(a, InternalKey.UserKey(b.Smallest).ToArray(), InternalKey.UserKey(b.Largest).ToArray());

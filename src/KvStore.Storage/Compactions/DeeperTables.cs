@@ -25,7 +25,8 @@ internal sealed class DeeperTables(TableSet tables, int outputLevel)
         return false;
     }
 
+    /// <summary>The end is exclusive.</summary>
     internal bool MayHold(byte[] begin, byte[] end) =>
         Enumerable.Range(outputLevel + 1, Math.Max(0, tables.Depth - outputLevel - 1))
-            .Any(level => tables.Overlapping(level, begin, end).Any());
+            .Any(level => tables.Intersecting(level, new UserKeyRange(begin, end)).Any());
 }

@@ -13,6 +13,7 @@ internal static class SmallCompactions
         Enumerable.Range(0, TableSet.LevelCount - 1)
             .Where(level => CompactionPicker.Score(tables, options, level) >= 1)
             .SelectMany(level => level == 0 ? OfLevel0(tables, busy) : OfLevel(tables, level))
+            .Select(compaction => compaction.Respecting(options.Boundaries))
             .FirstOrDefault(compaction => compaction.MaxOutputBytes <= Math.Max(0, room)
                 && !compaction.All.Any(table => busy.Contains(table.Number)));
 

@@ -22,6 +22,7 @@ internal sealed class SpaceReclaimer(
     /// <summary>Garbage of fewer intervals' writes than this is left to the compactions that these writes trigger.</summary>
     private const int MinIntervalsOfWrites = 4;
 
+    private readonly RangeReclaimer _ranges = new(context, views, commits, admission, background);
     private long _writtenBytes;
 
     /// <summary>The free bytes when it last requested a compaction.</summary>
@@ -49,6 +50,8 @@ internal sealed class SpaceReclaimer(
 
         // Read before the estimate: a snapshot that is released during it may leave garbage that the estimate did not count.
         bool hasSnapshots = context.Snapshots.Count > 0;
+        // The garbage of deleted ranges would otherwise start a full compaction, which rewrites all other tables.
+        isRunning |= _ranges.Run();
         bool isDue = !isRunning && background.Damage.Count == 0 && HasGarbage(isShort, written);
         long free = isDue ? space.FreeBytes : 0;
         // Without further deletes or more space, the last attempt would only be repeated.

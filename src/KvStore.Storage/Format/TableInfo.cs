@@ -48,4 +48,7 @@ public sealed class TableInfo
 
     /// <summary>Whether the metadata is damaged in a way that opening the table does not detect.</summary>
     internal bool NeedsSalvage;
+
+    /// <summary>Whether this process has written the table to remove a replaced range from another.</summary>
+    internal bool IsRemainder;
 }

@@ -83,15 +83,8 @@ internal sealed class TableIngestion(
         {
             (TableInfo? unused, _table, _isFinished) = (_table, null, true);
             writing.Dispose();
-            try
-            {
-                if (unused is not null)
-                    context.Files.Delete(context.PathOf(FileNames.Table(unused.Number)));
-            }
-            catch (StorageIOException)
-            {
-                // An orphan costs space until the next start, which deletes it.
-            }
+            if (unused is not null)
+                context.DeleteUnlisted(FileNames.Table(unused.Number));
         }
     }
 }

@@ -70,6 +70,13 @@ internal sealed class TableInstaller(
             return action();
     }
 
+    /// <inheritdoc cref="BetweenTables{T}"/>
+    internal void BetweenTables(Action action)
+    {
+        lock (_installing)
+            action();
+    }
+
     private bool TryAdd(TableInfo table, Compaction[] running)
     {
         byte[] first = InternalKey.UserKey(table.Smallest).ToArray(), last = InternalKey.UserKey(table.Largest).ToArray();

@@ -34,6 +34,13 @@ public static class CommitLogDump
         long offset = reader.Offset;
         while (reader.TryRead(out SequenceNumber first, out int stated, out ReadOnlySpan<byte> payload))
         {
+            if (SkipRecord.Read(payload) is { } through)
+            {
+                if (batches)
+                    report.Line($"skip at {offset}: from #{first} through #{through}");
+                offset = reader.Offset;
+                continue;
+            }
             if (batches)
                 report.Line($"batch at {offset}: {stated} operations from #{first}");
             int found = PrintOperations(report, payload, first, operations && batches);

@@ -29,7 +29,7 @@ internal sealed class TableCatalog : IDisposable
 
     internal TableSet Current => _pins.Current;
 
-    /// <summary>The highest sequence number in any table.</summary>
+    /// <summary>The writes up to this number are in tables. Ingested and imported tables may have higher numbers.</summary>
     internal SequenceNumber LastSequence { get; private set; }
 
     internal FileNumber FirstLog { get; private set; }
@@ -91,6 +91,9 @@ internal sealed class TableCatalog : IDisposable
     }
 
     internal TableSet PinCurrent() => _pins.PinCurrent();
+
+    /// <inheritdoc cref="TablePins.Pin"/>
+    internal void Pin(TableSet set) => _pins.Pin(set);
 
     internal void Unpin(TableSet set) => DeleteLater(_pins.Unpin(set));
 
@@ -166,13 +169,6 @@ internal sealed class TableCatalog : IDisposable
     {
         _context.TableCache.Evict(number);
         _context.Damage.Remove(number);
-        try
-        {
-            _context.Files.Delete(_context.PathOf(FileNames.Table(number)));
-        }
-        catch (StorageIOException)
-        {
-            // An orphan costs space until the next start, which deletes it.
-        }
+        _context.DeleteUnlisted(FileNames.Table(number));
     }
 }

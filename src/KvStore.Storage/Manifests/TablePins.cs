@@ -31,6 +31,13 @@ internal sealed class TablePins(TableSet first)
         }
     }
 
+    /// <summary>Adds a user to a set that is pinned already.</summary>
+    internal void Pin(TableSet set)
+    {
+        lock (_lock)
+            _pinned[set].Users++;
+    }
+
     /// <summary>Makes the result of an edit current, and returns the tables that have become unused.</summary>
     internal IReadOnlyList<FileNumber> Advance(TableSet next, ManifestEdit edit)
     {

@@ -72,6 +72,10 @@ internal sealed class TableSet
         return run.Skip(low).TakeWhile(table => Overlaps(table, null, end));
     }
 
+    /// <summary>Returns the tables of a level whose bounds reach into a range.</summary>
+    internal IEnumerable<TableInfo> Intersecting(int level, UserKeyRange range) =>
+        Overlapping(level, range.Begin, range.End).Where(range.Intersects);
+
     internal static bool Overlaps(TableInfo table, byte[]? begin, byte[]? end) =>
         (begin is null || InternalKey.UserKey(table.Largest).SequenceCompareTo(begin) >= 0)
         && (end is null || InternalKey.UserKey(table.Smallest).SequenceCompareTo(end) <= 0);

@@ -42,7 +42,7 @@ internal sealed unsafe class MemTable
 
     internal FileNumber Log { get; }
 
-    /// <summary>Entries and range tombstones.</summary>
+    /// <summary>Entries, range tombstones and skip records.</summary>
     internal long Count { get; private set; }
 
     /// <summary>The arena bytes in use, and those of reserved operations. REQUIRES: the gate is held.</summary>
@@ -75,6 +75,13 @@ internal sealed unsafe class MemTable
             AddPoint(key, InternalKey.Pack(sequence, kind), value);
         Count++;
         LastSequence = sequence;
+    }
+
+    /// <summary>Counts a skip record, so that a flush retires its segment and carries its number into the manifest.</summary>
+    internal void Skip(SequenceNumber through)
+    {
+        Count++;
+        LastSequence = through;
     }
 
     /// <summary>Adds the encoded operations of a batch, under consecutive sequence numbers.</summary>

@@ -72,6 +72,10 @@ internal sealed class LogFeed(StoreContext context, TableCatalog catalog, Commit
                     continue;
                 if (first != last + 1)
                     return null;
+
+                // The log does not contain the image of a replacement.
+                if (SkipRecord.Read(operations) is not null)
+                    return null;
                 sink(first, count, operations);
                 last += (ulong)count;
                 room -= CommitLogFormat.BatchHeaderSize + operations.Length;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Storage.Format;
+using KvStore.Storage.Images;
 using KvStore.Storage.Manifests;
 using KvStore.Storage.Vfs;
 
@@ -184,6 +185,23 @@ internal sealed class LogRetention(string directory, EngineOptions options)
         }
 
         return true;
+    }
+
+    /// <summary>
+    /// Runs the manifest edit that replaces a key range. The readers cannot follow it, and must take a new checkpoint.
+    /// <para>During the call, the image's tables are durable under <see cref="FileNames.Table"/>, no compaction uses them, and no
+    /// checkpoint or read of the feed begins. With links to those files and <see cref="ImageContents.Encode"/>,
+    /// <see cref="ImageStream.Open"/> yields the image again at any later time.</para>
+    /// </summary>
+    /// <param name="image">The range and its new tables, of which there may be none.</param>
+    /// <param name="notice">The last number of the replacement's <see cref="CommitLog.SkipRecord"/>, which is synced. After a
+    /// failure or a crash, the log may have a skip record without a replacement.</param>
+    /// <param name="install">Makes the edit. After a <see cref="DiskFullException"/>, nothing has changed. Once it has returned,
+    /// this method must not throw.</param>
+    internal void Replace(ImageContents image, SequenceNumber notice, Action install)
+    {
+        Remove(static _ => true);
+        install();
     }
 
     /// <summary>Returns the tables that a reader needs, by their notices. Null if it may not read from there.</summary>

@@ -121,9 +121,9 @@ public class CompactionPickerSpec
     {
         TableSet tables = Set((1, "b", "d", 100), (1, "e", "p", 100));
         RangeTombstone[] tombstones = [new("a"u8.ToArray(), "m"u8.ToArray(), new SequenceNumber(1000))];
-        Compaction[] dropped = CompactionPicker.PickCovered(tables, tombstones, None, [new SequenceNumber(2000)]);
+        Compaction[] dropped = CoveredTables.Pick(tables, tombstones, None, [new SequenceNumber(2000)]);
         Assert.Equal("b", Smallest(Assert.Single(Assert.Single(dropped).Inputs)));
-        Assert.Empty(CompactionPicker.PickCovered(tables, tombstones, None, [new SequenceNumber(500), new SequenceNumber(2000)]));
+        Assert.Empty(CoveredTables.Pick(tables, tombstones, None, [new SequenceNumber(500), new SequenceNumber(2000)]));
     }
 
     private static Compaction? Pick(TableSet tables) => CompactionPicker.Pick(tables, Options, None, SequenceNumber.Max);

@@ -1,4 +1,6 @@
+using KvStore.Storage.Compactions;
 using KvStore.Storage.Format;
+using KvStore.Storage.Images;
 using KvStore.Storage.Scheduling;
 using KvStore.Storage.Vfs;
 
@@ -22,22 +24,56 @@ public sealed class ModelRun : IDisposable
     private LsmStore _store;
 
     public ModelRun(int seed)
+        : this(seed, KeyBoundaries.None)
+    {
+    }
+
+    internal ModelRun(int seed, KeyBoundaries boundaries)
     {
         _random = new Random(seed);
         _keys = [.. Enumerable.Range(0, 50 + _random.Next(400)).Select(_ => RandomKey()).Distinct(ByteOrder.Instance)];
-        _options = RandomOptions();
+        _options = RandomOptions() with { Boundaries = boundaries };
         _files.CreateDirectory(Home);
         _store = Open();
     }
 
+    /// <summary>It changes when the store is reopened.</summary>
+    internal LsmStore Store => _store;
+
     public void Run(int operations)
     {
-        for (int i = 0; i < operations; i++)
-            Step();
+        Steps(operations);
         Check();
     }
 
     public void Dispose() => _store.Dispose();
+
+    internal void Steps(int operations)
+    {
+        for (int i = 0; i < operations; i++)
+            Step();
+    }
+
+    internal List<KeyValuePair<byte[], byte[]>> Expected(UserKeyRange range) =>
+        _model.Copy().FindAll(entry => range.Contains(entry.Key));
+
+    /// <summary>Commits an import. The open snapshots must refuse its range, and still read the keys on both sides.</summary>
+    internal void Commit(RangeImport import, UserKeyRange range, List<KeyValuePair<byte[], byte[]>> image)
+    {
+        import.Commit();
+        _model.Apply(_store.LastSequence, durable: true, (ValueKind.RangeDelete, range.Begin, range.End));
+        _model.Apply(_store.LastSequence, durable: true, image.Select(entry => (ValueKind.Put, entry.Key, entry.Value)));
+        foreach ((StoreSnapshot snapshot, List<KeyValuePair<byte[], byte[]>> entries) in _snapshots)
+        {
+            Assert.Throws<RangeReplacedException>(() => _store.Get(range.Begin, snapshot));
+            foreach (KeyValuePair<byte[], byte[]> entry in entries.Where(entry => !range.Contains(entry.Key)))
+                Assert.Equal(entry.Value, _store.Get(entry.Key, snapshot));
+        }
+
+        DropSnapshots();
+        StoreChecks.HoldsExactly(_store, _model.Copy());
+        StoreChecks.EachKeyIsFound(_store, _model, _keys.Concat(image.Select(entry => entry.Key)));
+    }
 
     private void Step()
     {

@@ -1,3 +1,4 @@
+using KvStore.Data;
 using KvStore.Storage;
 using KvStore.Transport.Processes;
 
@@ -87,6 +88,7 @@ public sealed record StorageSettings(
         MaxOpenTables = OpenTables,
         CompactionThreads = CompactionThreads,
         CompactionBytesPerSecond = CompactionRate,
+        Boundaries = DataKeys.Boundaries,
         BurstPause = TimeSpan.FromSeconds(5),
         MaxRetainedBytes = BackupLogBytes,
         ReserveBytes = InMemory ? 0 : ReserveBytes,
