@@ -39,6 +39,7 @@ internal static class DataKeys
     private const byte HandoffArea = 0x02;
     private const byte LostArea = 0x03;
     private const byte IngestionArea = 0x04;
+    private const byte ImageArea = 0x07;
     private const byte StateArea = 0x10;
     private const byte RegisterArea = 0x11;
     private const byte PageArea = 0x12;
@@ -166,6 +167,12 @@ internal static class DataKeys
 
     /// <summary>The file name of a table that is being added to the partition, bypassing the commit log.</summary>
     public static byte[] IngestionNotice(PartitionId partition) => InPartition(partition, IngestionArea);
+
+    /// <summary>
+    /// Present from before a move installs an image of the partition's keys until the node is a primary. Meanwhile the keys are
+    /// stale, and may be from before a flush.
+    /// </summary>
+    public static byte[] Image(PartitionId partition) => InPartition(partition, ImageArea);
 
     /// <summary>A replica's hash tree. It is valid after a clean stop, or as part of a <see cref="SavedTree"/>.</summary>
     public static byte[] Tree(PartitionId partition) => InPartition(partition, TreeArea);

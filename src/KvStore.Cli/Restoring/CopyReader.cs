@@ -41,6 +41,7 @@ internal sealed class CopyReader(SavedCluster saved, NodeCopy copy) : IDisposabl
     {
         // As on a node, a partition without metadata is a fallback replica under the current ring.
         var meta = ReplicaMeta.StandIn with { Fence = saved.Manifest.Ring.Epoch };
+        if (HasStaleKeys(partition)) return new PartitionCopy(copy.Node, meta, RegisterFloor.None, new Lazy<ulong>(0UL));
         if (_store.Value.Get(DataKeys.Meta(partition)) is { } bytes && !ReplicaMetaCodec.TryRead(bytes, out meta))
             throw Unreadable();
         var floor = _store.Value.Get(DataKeys.Floor(partition)) is { } stored
@@ -59,10 +60,14 @@ internal sealed class CopyReader(SavedCluster saved, NodeCopy copy) : IDisposabl
     });
 
     public IEnumerable<(Key Key, SiblingSet Held)> States(BackupPart part, Func<Key, bool> takes) =>
-        Guarded(() => HasStates(part)) ? Records(DataKeys.States(part.Partition, part.Bucket.Name), takes, StateOf) : [];
+        Guarded(() => HasStates(part) && !HasStaleKeys(part.Partition))
+            ? Records(DataKeys.States(part.Partition, part.Bucket.Name), takes, StateOf)
+            : [];
 
     public IEnumerable<(Key Key, AcceptorState<RegisterValue> Held)> Registers(BackupPart part, Func<Key, bool> takes) =>
-        Records(DataKeys.Registers(part.Partition, part.Bucket.Name), takes, RegisterOf);
+        Guarded(() => HasStaleKeys(part.Partition))
+            ? []
+            : Records(DataKeys.Registers(part.Partition, part.Bucket.Name), takes, RegisterOf);
 
     public LogState? LogStateOf(PartitionId partition) => Guarded(() => LogOf(partition).ReadState());
 
@@ -84,6 +89,9 @@ internal sealed class CopyReader(SavedCluster saved, NodeCopy copy) : IDisposabl
     {
         if (_store.IsValueCreated) _store.Value.Dispose();
     }
+
+    /// <summary>A move's image may be older than a flush or a reaped delete, so a merge would revive keys.</summary>
+    private bool HasStaleKeys(PartitionId partition) => _store.Value.Get(DataKeys.Image(partition)) is not null;
 
     private bool HasStates(BackupPart part)
     {

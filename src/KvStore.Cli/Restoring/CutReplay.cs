@@ -1,7 +1,6 @@
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Placement;
-using KvStore.Core.Replication;
 using KvStore.Core.Rows;
 using KvStore.Data;
 using KvStore.Data.Archives;
@@ -131,8 +130,7 @@ internal static class CutReplay
 
         public void Read(LsmStore store, PartitionId partition)
         {
-            if (store.Get(DataKeys.Meta(partition)) is { } bytes && ReplicaMetaCodec.TryRead(bytes, out var meta)
-                && meta is { Role: ReplicaRole.Primary, IsWhole: true })
+            if (NodeLog.IsWhole(store, partition))
                 Whole[partition.Value] = new StoredLog(store, new LogKeys(partition)).ReadState();
         }
     }

@@ -19,6 +19,7 @@ internal delegate Ring? RingReader(ReadOnlySpan<byte> key, ReadOnlySpan<byte> va
 internal sealed class DiskScan(DiskState first, RingReader ringIn)
 {
     private static readonly byte[] MetaKey = DataKeys.Meta(default), LogKey = new LogKeys(default).State;
+    private static readonly byte[] ImageKey = DataKeys.Image(default);
 
     private readonly List<DiskState> _states = [first];
     private readonly List<Ring> _rings = [];
@@ -62,6 +63,10 @@ internal sealed class DiskScan(DiskState first, RingReader ringIn)
         {
             var isWhole = ReplicaMetaCodec.TryRead(value, out var meta) && meta.IsCompletePrimary;
             Change(Last with { Whole = Last.Whole.With(replica, isWhole) });
+        }
+        else if (PartitionOf(key, ImageKey) is { } receiver && !value.IsEmpty)
+        {
+            Change(Last with { Whole = Last.Whole.With(receiver, false) });
         }
         else if (PartitionOf(key, LogKey) is { } log)
         {

@@ -129,7 +129,8 @@ internal sealed class NodeLog(DataSet data, Func<Ring> ring, TimeProvider time)
 
     /// <summary>Returns whether a node's store is a complete primary of a partition.</summary>
     public static bool IsWhole(LsmStore store, PartitionId partition) => store.Get(DataKeys.Meta(partition)) is { } bytes
-        && ReplicaMetaCodec.TryRead(bytes, out var meta) && meta is { Role: ReplicaRole.Primary, IsWhole: true };
+        && ReplicaMetaCodec.TryRead(bytes, out var meta) && meta is { Role: ReplicaRole.Primary, IsWhole: true }
+        && store.Get(DataKeys.Image(partition)) is null;
 
     private bool IsReadableAndWhole(PartitionId partition)
     {

@@ -133,6 +133,24 @@ public sealed class CutReplaySpec : IAsyncLifetime, IDisposable
         Assert.Single(ChosenCut.Of(_writer.Folder, _writer.Catalog, alone, acceptsRisk: true).Plan.Nodes);
     }
 
+    [Fact]
+    public async Task Keys_under_an_image_marker_are_not_merged_and_do_not_count_as_a_copy()
+    {
+        Put("deleted", "stale");
+        var deleted = DataKeys.State(DiskCluster.Partition, new BucketKey(BucketName.Default, Key.Of("deleted")));
+        _cluster.Nodes[0].Data.Store.Delete(deleted);
+        _cluster.Nodes[1].Data.Store.Delete(deleted);
+        var unmarked = Tick();
+        Tick();
+        _cluster.Nodes[2].Data.Store.Put(DataKeys.Image(DiskCluster.Partition), [1]);
+        var marked = await Round();
+        Assert.Equal(("a=base deleted=stale", 0L, true), Read(await Replay(unmarked)));
+        Assert.Equal(("a=base", 0L, true), Read(await Replay(marked)));
+        Assert.DoesNotContain(DiskCluster.Partition.Value, _cluster.Nodes[2].Checkpoints.Log.Seal(1).WholePartitions);
+        var states = _writer.Catalog.OpenRunOf(_cluster.Nodes[2].Id)!.States;
+        Assert.DoesNotContain(DiskCluster.Partition.Value, states[^1].Whole.Members());
+    }
+
     private void Delete(LogChunk chunk) => _cluster.Disk.Delete($"{_writer.Folder.Path}/{chunk.Name}");
 
     private DateTimeOffset Tick()
