@@ -17,6 +17,7 @@ using KvStore.Node.Gossip;
 using KvStore.Node.Handoff;
 using KvStore.Node.Health;
 using KvStore.Node.Hints;
+using KvStore.Node.Images;
 using KvStore.Node.Links;
 using KvStore.Node.Maintenance;
 using KvStore.Node.Membership;
@@ -113,6 +114,7 @@ internal sealed class NodeComponents
         };
         StartTransactions(context);
         Disk.Pace.RoundTrip = () => _node.Peers.Distances.LongestRoundTrip;
+        var images = StartImages(identity, replicas, context.Logs);
         var moves = new HandoffContext(settings.Id, Disk, Storage, replicas, _node.Ring, _node.Peers.Link, _ringOwner)
         {
             Health = _node.Peers.Health,
@@ -122,7 +124,7 @@ internal sealed class NodeComponents
             OperationOn = (preferenceList, request, requester) =>
                 RegisterRewriteActor.Props(context, preferenceList, request, requester),
         };
-        StartLogs(context, moves);
+        StartLogs(context, moves, images);
         StartRepairs(new RepairContext(_node, replicas, context.Logs.Parent, _ringOwner));
         var handoff = StartPart(HandoffActor.Props(moves), "handoff");
         StartPart(CleanupActor.Props(moves, hints), "leftovers");
@@ -177,6 +179,19 @@ internal sealed class NodeComponents
         return StartPart(HintActor.Props(hintContext), "hints");
     }
 
+    private ImageContext StartImages(PeerIdentity identity, IActorRef replicas, LogTable logs)
+    {
+        var context = new ImageContext(Disk, _node.Ring, _node.Peers.Link, _node.ImageTransfers)
+        {
+            OwnerOf = (partition, kind) => kind == ImageKind.Keys ? replicas : logs.For(partition),
+            Routes = new ImageRoutes(identity.Process),
+            Health = _node.Peers.Health,
+            Options = _node.ImageOptions.WithinLink(_node.Settings.Links.MaxBytes),
+        };
+        Dispatcher.Images = StartPart(ImagesActor.Props(context), "images");
+        return context;
+    }
+
     private void StartRepairs(RepairContext context)
     {
         StartPart(HealerActor.Props(context), "healer");
@@ -206,7 +221,7 @@ internal sealed class NodeComponents
         StartPart(MaintenanceActor.Props(_node, _ringOwner, antiEntropy), "keepers");
     }
 
-    private void StartLogs(RequestContext requests, HandoffContext moves)
+    private void StartLogs(RequestContext requests, HandoffContext moves, ImageContext images)
     {
         var options = _node.LogOptions with
         {
@@ -224,6 +239,7 @@ internal sealed class NodeComponents
             Shards = _node.Settings.Shards,
             Announce = moves.Announce,
             Outboxes = _node.Outboxes,
+            Images = images,
         };
         var decisions = Dispatcher.Decisions = StartPart(DecisionsActor.Props(context), "decisions");
         requests.Logs.Parent = StartPart(LogsActor.Props(context with { Decisions = decisions }), "logs");

@@ -114,7 +114,7 @@ public sealed class LogShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
         var storage = new Recorder(await Sys.ActorSelection("/user/kv/storage").ResolveOne(HangGuard.Timeout), _toStorage);
         var logs = new LogContext(_context, node.Disk, storage, new LogOptions { CommitAfter = Never, ResendAfter = Never })
         {
-            Coordinator = () => null, Announce = _ => { }, Outboxes = new(),
+            Coordinator = () => null, Announce = _ => { }, Outboxes = new(), Images = null!,
         };
         _shard = Sys.ActorOf(LogShardActor.Props(logs, number: 0));
         Assert.Equal([1UL, 1UL], Put(First, Second));

@@ -60,7 +60,7 @@ internal static class WireSamples
     [
         .. Replica(), .. Client(), .. Registers(), .. Exchanges(), .. Nodes(), .. RingLogs(), .. Transfers(), .. Leaders(),
         .. LogSamples.All, .. Formations(),
-        .. PubSubSamples.All, .. AnnouncementSamples.All, .. EntrySamples.All,
+        .. PubSubSamples.All, .. AnnouncementSamples.All, .. EntrySamples.All, .. ImageSamples.All,
     ];
 
     /// <summary>A ring with a change in progress and a removed node.</summary>

@@ -21,7 +21,8 @@ internal sealed partial record ProcessSettings(bool RunsAsBatch)
         StorageSettings.WriterDispatcher,
     ];
 
-    private static readonly string[] Blocking = [StorageSettings.ReaderDispatcher, StorageSettings.ScanDispatcher];
+    private static readonly string[] Blocking =
+        [StorageSettings.ReaderDispatcher, StorageSettings.ScanDispatcher, StorageSettings.ImageDispatcher];
 
     /// <summary>The threads of the event loop; 0 if the node runs on the thread pool.</summary>
     public int LoopThreads { get; init; }

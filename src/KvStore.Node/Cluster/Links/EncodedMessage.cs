@@ -17,7 +17,7 @@ internal sealed class EncodedMessage : ILocalMessage
     private readonly byte[] _bytes;
     private readonly int _length;
 
-    private EncodedMessage(IWireMessage message)
+    public EncodedMessage(IWireMessage message)
     {
         var bytes = WireCodec.EncodeTransient(message);
         (Message, Budget, _length) = (message, LinkTraffic.BudgetOf(message), bytes.Length);

@@ -17,6 +17,7 @@ internal sealed class LinkDispatcher
     private volatile IActorRef? _pubSub;
     private volatile IActorRef? _ring;
     private volatile IActorRef? _handoff;
+    private volatile IActorRef? _images;
     private volatile IActorRef? _hints;
     private volatile IActorRef? _decisions;
     private volatile IActorRef? _announcements;
@@ -70,6 +71,12 @@ internal sealed class LinkDispatcher
     {
         get => _handoff;
         set => _handoff = value;
+    }
+
+    public IActorRef? Images
+    {
+        get => _images;
+        set => _images = value;
     }
 
     public IActorRef? Announcements
@@ -130,6 +137,7 @@ internal sealed class LinkDispatcher
         ClientProtocol.IClientRequest or LeaderProtocol.FindLeader or BatchProtocol.KeysUsed => Coordinator,
         BatchProtocol.IReplicaBatch => Replicas,
         GossipProtocol.Gossip => Gossip,
+        ImageProtocol.ImageEnvelope => Images,
         AnnouncementProtocol.RegisterInterests or AnnouncementProtocol.Announced => Announcements,
         HealthProtocol.Probe or HealthProtocol.ProbeReply or HealthProtocol.LagReport => Health,
         PubSubProtocol.PubSubEnvelope or PubSubProtocol.PubSubAck => PubSub,

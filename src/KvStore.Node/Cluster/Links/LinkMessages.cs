@@ -146,8 +146,8 @@ internal sealed class LinkMessages(
             OnNoRecipient(message, replyTo);
             return;
         }
-        var isForCoordinator = ReferenceEquals(target, dispatcher.Coordinator);
-        TellInOrder(target, isForCoordinator ? new PeerRequest(_origin, message) : message, replyTo);
+        var needsOrigin = ReferenceEquals(target, dispatcher.Coordinator) || message is ImageProtocol.ImageEnvelope;
+        TellInOrder(target, needsOrigin ? new PeerRequest(_origin, message) : message, replyTo);
     }
 
     /// <summary>A message that reaches a replica through its parent must not overtake those that wait in the outbox.</summary>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using KvStore.Core.PartitionLogs;
 using KvStore.Node.Calls;
 using KvStore.Node.Disk;
+using KvStore.Node.Images;
 using KvStore.Wire;
 
 namespace KvStore.Node.PartitionLogs;
@@ -22,6 +23,8 @@ internal sealed record LogContext(RequestContext Requests, NodeDisk Disk, IActor
     public required Action<IWireMessage> Announce { get; init; }
 
     public required OutboxMetrics Outboxes { get; init; }
+
+    public required ImageContext Images { get; init; }
 
     /// <summary>The actor that finds out which decisions a log may forget.</summary>
     public IActorRef Decisions { get; init; } = ActorRefs.Nobody;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
+using KvStore.Node.Images;
 using KvStore.Wire;
 
 namespace KvStore.Node.PartitionLogs;
@@ -19,6 +20,7 @@ internal sealed class LogsActor : ReceiveActor
             [.. context.Requests.Ring.Partitions.Select(p => new HostedAddress(shards[p.Value % shards.Length], p))];
         context.Requests.Logs.Publish(logs);
         Receive<LogRequest>(request => logs[request.Partition.Value].Forward(request));
+        Receive<ExportImage>(export => logs[export.Partition.Value].Forward(export));
         Receive<ILogCommand>(command => logs[command.Partition.Value].Forward(command));
         Receive<LogProtocol.IForLog>(
             message => logs[message.Partition.Value].Forward(message), message => message.Partition.Value < logs.Length);

@@ -5,6 +5,7 @@ using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
+using KvStore.Node.Images;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Wire;
@@ -73,6 +74,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<ReplicaExchanges.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaRepair.Suspend>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaRepair.Resume>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<ExportImage>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaScrub.Check>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaReaping.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<AntiEntropyActor.ReportIfIncomplete>(request =>

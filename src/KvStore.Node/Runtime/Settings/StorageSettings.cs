@@ -17,6 +17,7 @@ public sealed record StorageSettings(
 
     /// <summary>The dispatcher of the actors that read ranges of keys.</summary>
     internal const string ScanDispatcher = "kv-store.storage.scan-dispatcher";
+    internal const string ImageDispatcher = "kv-store.storage.image-dispatcher";
 
     internal const int MinAutoOpenTables = 500, MaxAutoOpenTables = 65_536;
 
