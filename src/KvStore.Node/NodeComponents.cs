@@ -118,6 +118,8 @@ internal sealed class NodeComponents
         var moves = new HandoffContext(settings.Id, Disk, Storage, replicas, _node.Ring, _node.Peers.Link, _ringOwner)
         {
             Health = _node.Peers.Health,
+            Hints = hints,
+            Images = images,
             Logs = context.Logs,
             Options = HandoffContext.DefaultOptions.WithinLink(settings.Links.MaxBytes),
             ReplicaOptions = _node.ReplicaOptions,
@@ -127,7 +129,7 @@ internal sealed class NodeComponents
         StartLogs(context, moves, images);
         StartRepairs(new RepairContext(_node, replicas, context.Logs.Parent, _ringOwner));
         var handoff = StartPart(HandoffActor.Props(moves), "handoff");
-        StartPart(CleanupActor.Props(moves, hints), "leftovers");
+        StartPart(CleanupActor.Props(moves), "leftovers");
         StartClusterParts(antiEntropy);
         if (!_node.Accounts.IsConfirmed) _supervisor.ActorOf(ConfirmationActor.Props(_node, _ringOwner), "accounts");
         var coordinators = new Coordinators(context, settings.Shards, settings.Limits.RequestsInFlight, StartPart);

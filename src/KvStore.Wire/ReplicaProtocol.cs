@@ -198,7 +198,16 @@ internal static class ReplicaProtocol
     public sealed record ReplicaFenced(NodeId Node, PartitionId Partition, RingEpoch Epoch) : IWireMessage;
 
     /// <summary>
-    /// Makes the replica complete by streaming from the given nodes. The reply, <see cref="ReplicaFilled"/>, is sent once the
+    /// Makes a future primary take an image from one of the given nodes, in the partition's epoch. The reply is
+    /// <see cref="ImagePrepared"/>. Sent from <see cref="ClusterVersion.V6"/>.
+    /// </summary>
+    public sealed record PrepareImage(RingEpoch Epoch, PartitionId Partition, ImmutableArray<NodeId> Sources) : IReplicaRequest;
+
+    /// <summary>The node has installed an image of that epoch, or has none and will take none.</summary>
+    public sealed record ImagePrepared(NodeId Node, PartitionId Partition, RingEpoch Epoch) : IWireMessage;
+
+    /// <summary>
+    /// Makes the replica complete with the data of the given nodes. The reply, <see cref="ReplicaFilled"/>, is sent once the
     /// data is on disk.
     /// </summary>
     public sealed record FillReplica(RingEpoch Epoch, PartitionId Partition, ImmutableArray<NodeId> Sources) : IReplicaRequest;

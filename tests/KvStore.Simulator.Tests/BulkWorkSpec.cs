@@ -23,7 +23,7 @@ public sealed class BulkWorkSpec : IDisposable
     private PartitionId Partition => _cluster.Ring(0)!.PartitionOf(KeyOf(0));
 
     [Fact]
-    public void A_partition_is_listed_in_one_page_and_moves_as_a_table() => Run(async () =>
+    public void A_partition_is_listed_in_one_page_and_moves_as_an_image() => Run(async () =>
     {
         var from = ScanPosition.Of(Partition, _cluster.Ring(0)!.PartitionCount);
         var list = new ClientProtocol.ListKeys(new RequestId(9, ++_requests), BucketName.Default, from, Keys, Budget);
@@ -35,14 +35,14 @@ public sealed class BulkWorkSpec : IDisposable
 
         await BeginJoin();
         await Moved();
-        Assert.InRange(_cluster.Node(Joiner)!.Disk.Store.LastSequence.Value, 1UL, (ulong)Keys);
+        Assert.NotEqual(0, _cluster.Node(Joiner)!.ImageTransfers.BytesReceived);
     });
 
     [Theory]
     [Trait("Run", "Release")]
     [InlineData(true)]
     [InlineData(false)]
-    public void No_key_is_lost_when_a_crash_or_a_write_interrupts_a_table(bool crashes) => Run(async () =>
+    public void No_key_is_lost_when_a_crash_or_a_write_interrupts_an_image(bool crashes) => Run(async () =>
     {
         await BeginJoin();
         while (!_cluster.HasOpenTable(Joiner)) await _world.Delay(TimeSpan.FromMilliseconds(1));

@@ -148,6 +148,7 @@ internal static class ClusterSimulation
             {
                 SmallObjectBytes = smallBytes, FetchStepBytes = 8 * smallBytes, IndexedFromKeys = 1 + world.Fork("names").Next(3),
                 IngestedFromKeys = 1, RandomReadBytes = 0, MinChangesPerCheckpoint = 1,
+                ImageFromBytes = world.Fork("images").Chance(0.5) ? 1 : long.MaxValue,
             },
             // A backfill takes several steps, and items expire during the faults.
             LogOptions = scenario.HasTables ? logs with { BatchBytes = 600, SweepInterval = TimeSpan.FromSeconds(5) } : logs,

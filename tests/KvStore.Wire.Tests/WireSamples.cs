@@ -108,6 +108,8 @@ internal static class WireSamples
         ("refused", new ReplicaProtocol.ReplicaRefused(A, Refusal.StaleEpoch, Epoch)),
         ("fence", new ReplicaProtocol.FenceReplica(Epoch, Partition)),
         ("fenced", new ReplicaProtocol.ReplicaFenced(A, Partition, Epoch)),
+        ("prepare-image", new ReplicaProtocol.PrepareImage(Epoch, Partition, [A, B])),
+        ("image-prepared", new ReplicaProtocol.ImagePrepared(A, Partition, Epoch)),
         ("fill", new ReplicaProtocol.FillReplica(Epoch, Partition, [A, B])),
         ("filled", new ReplicaProtocol.ReplicaFilled(A, Partition, Epoch)),
         ("reaffirm", new ReplicaProtocol.MoveStrongData(Epoch, Partition)),
@@ -289,6 +291,7 @@ internal static class WireSamples
         return
         [
             .. steps.Select(step => ("exchange-" + step.GetType().Name, StepOf(step))),
+            ("exchange-open-fill", StepOf((ExchangeMessage.Open)steps[0] with { IsFill = true })),
             ("exchange-get-all", StepOf(new ExchangeMessage.GetKeys(2, [17], KeyRange.All, 300, []))),
             ("exchange-listed-all", StepOf(new ExchangeMessage.Listed([], [], null))),
         ];

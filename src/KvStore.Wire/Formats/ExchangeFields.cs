@@ -22,7 +22,7 @@ internal static class ExchangeFields
         switch (step)
         {
             case ExchangeMessage.Open open:
-                writer.Byte((byte)StepKind.Open);
+                writer.Byte((byte)(open.IsFill ? StepKind.OpenFill : StepKind.Open));
                 writer.Epoch(open.Epoch);
                 writer.Count(open.Depth);
                 writer.Hash(open.Root);
@@ -63,10 +63,13 @@ internal static class ExchangeFields
         return reader.Step() with { Step = number, Responder = responder };
     }
 
+    private static ExchangeMessage.Open Open(this ref WireReader reader) =>
+        new(reader.Epoch(), reader.Count(HashTree.MaxDepth), reader.Hash(), reader.SeenClaim());
+
     private static ExchangeMessage Step(this ref WireReader reader) => reader.Choice<StepKind>() switch
     {
-        StepKind.Open =>
-            new ExchangeMessage.Open(reader.Epoch(), reader.Count(HashTree.MaxDepth), reader.Hash(), reader.SeenClaim()),
+        StepKind.Open => reader.Open(),
+        StepKind.OpenFill => reader.Open() with { IsFill = true },
         StepKind.Opened => new ExchangeMessage.Opened(reader.Count(HashTree.MaxDepth), reader.Hash(), reader.SeenClaim()),
         StepKind.Declined => new ExchangeMessage.Declined(reader.Choice<ExchangeEnd>(), reader.Epoch()),
         StepKind.GetSums => new ExchangeMessage.GetSums(reader.Count(HashTree.MaxDepth), reader.Numbers()),
@@ -233,5 +236,6 @@ internal static class ExchangeFields
         Complete = 13,
         GetKeys = 14,
         Listed = 15,
+        OpenFill = 16,
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
@@ -76,16 +77,18 @@ internal static class ReplicaFormats
             12,
             static (writer, message) => Write(writer, message.Node, message.Partition, message.Epoch),
             static (ref WireReader reader) => new(reader.Node(), reader.Partition(), reader.Epoch())),
+        new MessageFormat<ReplicaProtocol.PrepareImage>(
+            17,
+            static (writer, message) => Write(writer, message.Epoch, message.Partition, message.Sources),
+            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), Sources(ref reader))),
+        new MessageFormat<ReplicaProtocol.ImagePrepared>(
+            18,
+            static (writer, message) => Write(writer, message.Node, message.Partition, message.Epoch),
+            static (ref WireReader reader) => new(reader.Node(), reader.Partition(), reader.Epoch())),
         new MessageFormat<ReplicaProtocol.FillReplica>(
             13,
-            static (writer, message) =>
-            {
-                Write(writer, message.Epoch, message.Partition);
-                writer.List(message.Sources, static (target, node) => target.Node(node));
-            },
-            static (ref WireReader reader) => new(
-                reader.Epoch(), reader.Partition(),
-                reader.List(Quorum.MaxN, NodeId.Size, static (ref WireReader source) => source.Node()))),
+            static (writer, message) => Write(writer, message.Epoch, message.Partition, message.Sources),
+            static (ref WireReader reader) => new(reader.Epoch(), reader.Partition(), Sources(ref reader))),
         new MessageFormat<ReplicaProtocol.ReplicaFilled>(
             14,
             static (writer, message) => Write(writer, message.Node, message.Partition, message.Epoch),
@@ -271,4 +274,13 @@ internal static class ReplicaFormats
             ConflictAge = reader.HasMore && reader.Flag() ? reader.Duration() : null,
         };
     }
+
+    private static void Write(WireWriter writer, RingEpoch epoch, PartitionId partition, ImmutableArray<NodeId> sources)
+    {
+        Write(writer, epoch, partition);
+        writer.List(sources, static (target, node) => target.Node(node));
+    }
+
+    private static ImmutableArray<NodeId> Sources(ref WireReader reader) =>
+        reader.List(Quorum.MaxN, NodeId.Size, static (ref WireReader source) => source.Node());
 }

@@ -318,23 +318,23 @@ public sealed class ReplicaSpec
     {
         var replica = Ready(isWhole: false);
         replica.OnDamageFound(SomeKey, _effects);
-        Assert.False(replica.OnFilled(VersionVector.Of(Dot(B, 5)), streamsSuffice: true, _effects));
+        Assert.False(replica.OnFilled(VersionVector.Of(Dot(B, 5)), fillSuffices: true, _effects));
         Assert.True(replica.Meta is { IsWhole: false, Watermarks.IsEmpty: true });
 
         replica.OnExchangeCompleted(B, new SeenClaim(VersionVector.Of(Dot(B, 5)), VersionVector.Empty), [B], _effects);
         Assert.True(replica.Meta is { IsWhole: true, MustCompare: false });
-        Assert.True(replica.OnFilled(VersionVector.Of(Dot(B, 5)), streamsSuffice: true, _effects));
+        Assert.True(replica.OnFilled(VersionVector.Of(Dot(B, 5)), fillSuffices: true, _effects));
     }
 
     [Fact]
     public void An_incomplete_primary_that_stays_in_a_move_becomes_complete_only_by_exchanges()
     {
         var replica = Ready(isWhole: false);
-        Assert.False(replica.OnFilled(VersionVector.Of(Dot(B, 5)), streamsSuffice: false, _effects));
+        Assert.False(replica.OnFilled(VersionVector.Of(Dot(B, 5)), fillSuffices: false, _effects));
         Assert.True(replica.Meta is { IsWhole: false, Watermarks.IsEmpty: true });
 
         replica.OnExchangeCompleted(B, new SeenClaim(VersionVector.Empty, VersionVector.Empty), [B], _effects);
-        Assert.True(replica.OnFilled(VersionVector.Empty, streamsSuffice: false, _effects));
+        Assert.True(replica.OnFilled(VersionVector.Empty, fillSuffices: false, _effects));
     }
 
     [Fact]
@@ -344,7 +344,7 @@ public sealed class ReplicaSpec
         var recovered = new RingEpoch(Epoch.Generation + 1, Epoch.Number + 7);
         replica.OnFence(NextCall(), recovered, ReplicaRole.Primary, _effects);
         Assert.False(replica.Meta.IsWhole);
-        replica.OnFilled(VersionVector.Empty, streamsSuffice: true, _effects);
+        replica.OnFilled(VersionVector.Empty, fillSuffices: true, _effects);
         Assert.False(replica.Meta.IsWhole);
 
         replica.OnExchangeCompleted(B, new SeenClaim(VersionVector.Empty, VersionVector.Empty), [B], _effects);

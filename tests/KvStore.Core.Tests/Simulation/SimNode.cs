@@ -213,7 +213,7 @@ internal sealed class SimNode(SimWorld world, NodeId id)
     {
         if (List.Epoch != epoch || Replica!.ConfirmedFence != epoch || Replica.Role != ReplicaRole.Primary)
             return;
-        var isFilled = Replica.OnFilled(seen, Ring.StreamsSuffice(List.Partition, Id), _effects);
+        var isFilled = Replica.OnFilled(seen, Ring.FillSuffices(List.Partition, Id), _effects);
         Perform();
         SyncNow();
         if (isFilled)

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
@@ -18,9 +19,14 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
 
     public List<IWireMessage> Sent { get; } = [];
 
+    public List<object> Published { get; } = [];
+
     public Action<object>? OnReply { get; private set; }
 
     public Action<IReadOnlyList<KeyHash>?>? OnListed { get; private set; }
+
+    /// <summary>The result of every listing of leaves.</summary>
+    public IReadOnlyList<KeyHash> Leaves { get; init; } = [];
 
     public NodeId Self => new(1, 2);
 
@@ -42,6 +48,14 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
 
     public LeafLookups? Lookups => null;
 
+    public RingEpoch ExchangeEpoch => Replica.ConfirmedFence;
+
+    public bool MayBeInImage => false;
+
+    public bool IsUnfilled { get; init; }
+
+    public bool IsDiskBehind => false;
+
     public BackgroundPace Pace { get; init; } = null!;
 
     public Replica Replica { get; } =
@@ -51,7 +65,7 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
 
     public void List(ListingFilter wanted, Action<IReadOnlyList<KeyHash>?> done) => OnListed = done;
 
-    public void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done) => throw new NotSupportedException();
+    public void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done) => done(new LeafKeys(Leaves, Through: null));
 
     public void MayHold(ListingFilter filter, Action<bool> done) => throw new NotSupportedException();
 
@@ -79,13 +93,15 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
         OnReply = done;
     }
 
+    public void Reply(IActorRef requester, object reply) => requester.Tell(reply);
+
     public void ClearPendingRequests() => OnReply = null;
 
     public bool IsLinked(NodeId node) => OtherPrimaries.Contains(node);
 
     public void WhenStored(Action done) => throw new NotSupportedException();
 
-    public void Publish(object fact) => throw new NotSupportedException();
+    public void Publish(object fact) => Published.Add(fact);
 
     public void StartTimer(object timer, TimeSpan after, Action action)
     {

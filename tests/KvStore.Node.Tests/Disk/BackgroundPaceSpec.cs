@@ -11,12 +11,8 @@ public sealed class BackgroundPaceSpec
     public BackgroundPaceSpec() => _pace = new BackgroundPace(_clock);
 
     [Fact]
-    public void An_idle_node_limits_only_its_cleanup()
-    {
-        var delays = Enum.GetValues<PacedWork>().ToDictionary(work => work, TakeOneSecondOf);
-        Assert.Equal([PacedWork.Cleanup], delays.Keys.Where(work => delays[work] > TimeSpan.Zero));
-        Assert.Equal(TimeSpan.FromSeconds(1), delays[PacedWork.Cleanup]);
-    }
+    public void An_idle_node_limits_no_work() =>
+        Assert.All(Enum.GetValues<PacedWork>(), work => Assert.Equal(TimeSpan.Zero, TakeOneSecondOf(work)));
 
     [Fact]
     public void Under_load_each_kind_has_a_share_of_its_rate_which_its_workers_divide()

@@ -111,6 +111,8 @@ public sealed class HandoffBatchActorSpec : ActorSpec
         var context = new HandoffContext(
             JoiningNode, _disk, ActorRefs.Nobody, TestActor, _current, _ => ActorRefs.Nobody, ActorRefs.Nobody)
         {
+            Hints = ActorRefs.Nobody,
+            Images = null!,
             OperationOn = (_, _, _) => Props.Empty,
             RetryPause = pause ?? TimeSpan.FromMilliseconds(1),
             StoreTimeout = timeout ?? TimeSpan.FromMinutes(1),

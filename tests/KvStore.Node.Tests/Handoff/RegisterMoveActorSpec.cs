@@ -103,6 +103,8 @@ public sealed class RegisterMoveActorSpec : ActorSpec
     {
         var context = new HandoffContext(_self, _disk, ActorRefs.Nobody, TestActor, _current, _ => ActorRefs.Nobody, TestActor)
         {
+            Hints = ActorRefs.Nobody,
+            Images = null!,
             OperationOn = (preferenceList, request, requester) =>
                 Props.Create(() => new Operation(TestActor, new Begun(preferenceList, request, requester))),
         };

@@ -187,6 +187,7 @@ internal sealed class RingOwners : IDisposable
         public WillingReplicas(NodeId node)
         {
             Receive<ReplicaProtocol.FenceReplica>(m => Reply(new ReplicaProtocol.ReplicaFenced(node, m.Partition, m.Epoch)));
+            Receive<ReplicaProtocol.PrepareImage>(m => Reply(new ReplicaProtocol.ImagePrepared(node, m.Partition, m.Epoch)));
             Receive<ReplicaProtocol.FillReplica>(m => Reply(new ReplicaProtocol.ReplicaFilled(node, m.Partition, m.Epoch)));
             Receive<ReplicaProtocol.MoveStrongData>(m => Reply(new ReplicaProtocol.StrongDataMoved(node, m.Partition, m.Epoch)));
         }

@@ -126,16 +126,17 @@ internal sealed class Testbed
 
     private static SimulatedCluster NewCluster(World world, Mix mix)
     {
-        // With the low limits, small objects have pages, moves ingest tables, and a member of a log that was away needs a copy.
+        // Every partition with a key moves as an image. With the low limits, small objects have pages, restores ingest tables,
+        // and a member of a log that was away needs a copy.
         var random = world.Fork("limits");
         return new SimulatedCluster(world, Enumerable.Range(0, mix.Nodes).Select(node => SiteOf(mix, node)), SettingsOf(mix))
         {
             ReplicaOptions = random.Chance(0.5)
-                ? new ReplicaOptions()
+                ? new ReplicaOptions { ImageFromBytes = 1 }
                 : new ReplicaOptions
                 {
                     SmallObjectBytes = 128, FetchStepBytes = 1024, IndexedFromKeys = 3, IngestedFromKeys = 4,
-                    ExchangeStepBytes = 512, RandomReadBytes = 0, MinChangesPerCheckpoint = 1,
+                    ExchangeStepBytes = 512, RandomReadBytes = 0, MinChangesPerCheckpoint = 1, ImageFromBytes = 1,
                 },
             LogOptions = random.Chance(0.5)
                 ? new LogOptions()

@@ -34,7 +34,11 @@ internal abstract record ExchangeMessage
     public ulong Responder { get; init; }
 
     /// <summary>Initiator: starts the exchange. The seen claim was read before any comparison.</summary>
-    public sealed record Open(RingEpoch Epoch, int Depth, ulong Root, SeenClaim SeenClaim) : ExchangeMessage;
+    public sealed record Open(RingEpoch Epoch, int Depth, ulong Root, SeenClaim SeenClaim) : ExchangeMessage
+    {
+        /// <summary>Whether it fills a new primary, so that an incomplete replica must decline. From cluster version 6.</summary>
+        public bool IsFill { get; init; }
+    }
 
     /// <summary>Responder: accepts the exchange. The seen claim was read before the root.</summary>
     public sealed record Opened(int Depth, ulong Root, SeenClaim SeenClaim) : ExchangeMessage;
@@ -102,7 +106,7 @@ internal enum ExchangeEnd : byte
     /// <summary>The peer has reached its limit of concurrent exchanges.</summary>
     Busy = 1,
 
-    /// <summary>A tree is being rebuilt.</summary>
+    /// <summary>A tree is being rebuilt, or the source of a fill is incomplete.</summary>
     TreeIncomplete = 2,
 
     /// <summary>One side knows a newer ring.</summary>

@@ -34,6 +34,9 @@ internal sealed class ExchangeResponder
     public ExchangeResponder(HashTree tree, Func<SeenClaim> seenClaim, RingEpoch epoch, ulong number, ExchangeOptions options) =>
         (_tree, _seenClaim, _epoch, _number, _options) = (tree, seenClaim, epoch, number, options);
 
+    /// <summary>Whether the local replica is complete. If it ceases to be, it replaces its tree, which ends the exchange.</summary>
+    public bool IsWhole { get; init; }
+
     /// <summary>Handles a request from the initiator.</summary>
     public void OnMessage(ExchangeMessage message, List<ExchangeEffect> effects)
     {
@@ -131,6 +134,14 @@ internal sealed class ExchangeResponder
         if (open.Epoch != _epoch)
         {
             Reply(new ExchangeMessage.Declined(ExchangeEnd.StaleEpoch, _epoch), effects);
+            return;
+        }
+
+        // This replica has lost an acknowledged write. The new primary would count as complete without it, and the two could
+        // outvote the only primary that has it.
+        if (open.IsFill && !IsWhole)
+        {
+            Reply(new ExchangeMessage.Declined(ExchangeEnd.TreeIncomplete, _epoch), effects);
             return;
         }
 

@@ -67,7 +67,13 @@ internal sealed class ExchangeSession
     /// </summary>
     public bool IsIdle { get; init; }
 
+    /// <inheritdoc cref="ExchangeMessage.Open.IsFill"/>
+    public bool IsFill { get; init; }
+
     private int Scale => LinkWindow.Scale(RoundTrip, milliseconds: 1, most: 64);
+
+    /// <summary>A new primary differs by more than the writes in flight, and its move waits for it.</summary>
+    private bool NeedsRecheck => !_isRecheck && !IsIdle && !IsFill;
 
     private int MaxStates => _options.StatesPerMessage * ReadsPerMessage;
 
@@ -78,7 +84,7 @@ internal sealed class ExchangeSession
     public void Start(List<ExchangeEffect> effects)
     {
         if (_tree.IsComplete)
-            Send(new ExchangeMessage.Open(_epoch, _tree.Depth, _tree.Root, _seenClaim), effects);
+            Send(new ExchangeMessage.Open(_epoch, _tree.Depth, _tree.Root, _seenClaim) { IsFill = IsFill }, effects);
         else
             End(ExchangeEnd.TreeIncomplete, effects);
     }
@@ -207,7 +213,7 @@ internal sealed class ExchangeSession
                 parents.Add(_toCompare.Dequeue().Index);
             Send(new ExchangeMessage.GetSums(first.Level, parents), effects);
         }
-        else if (_leaves.Count > 0 && !_isRecheck && !IsIdle)
+        else if (_leaves.Count > 0 && NeedsRecheck)
         {
             _awaitsRecheck = true;
             effects.Add(new ExchangeEffect.StartRecheck(_options.SecondLookAfter));

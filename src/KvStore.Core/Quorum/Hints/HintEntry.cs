@@ -23,7 +23,7 @@ internal sealed class HintEntry(HintId id, TimeSpan since, bool counts)
     /// <summary>The target of the delivery in flight, or none.</summary>
     public NodeId InFlightTo { get; set; }
 
-    /// <summary>Whether the delivery in flight is the first of two, to primaries in different sites.</summary>
+    /// <summary>Whether the delivery in flight is the first of two, to different primaries or sites.</summary>
     public bool IsFirstOfTwo { get; set; }
 
     /// <summary>The target and the generation of the last such delivery that has succeeded.</summary>

@@ -23,9 +23,16 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     /// <summary>The hints for a primary that is merely slow are delivered sooner.</summary>
     private static readonly TimeSpan BacklogAge = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long a call of <see cref="Vacate"/> lasts.</summary>
+    private static readonly TimeSpan VacatesFor = TimeSpan.FromSeconds(2);
+
+    /// <summary>The partitions that are being vacated, and until when.</summary>
+    private readonly Dictionary<PartitionId, TimeSpan> _vacating = [];
+
     private readonly SortedDictionary<NodeId, LinkedList<HintEntry>> _byPrimary = [];
     private readonly Dictionary<HintId, LinkedListNode<HintEntry>> _entries = [];
     private readonly Dictionary<BucketKey, (int Hints, bool Counted)> _copies = [];
+    private readonly int[] _countByPartition = new int[PartitionId.MaxCount];
     private readonly HashSet<NodeId> _quotaRequested = [];
     private readonly HintWindows _windows = new(options);
 
@@ -112,6 +119,16 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     public IEnumerable<HintId> CountedCopiesIn(IReadOnlyCollection<BucketName> buckets) =>
         _entries.Keys.Where(id => buckets.Contains(id.Key.Bucket) && _copies[id.Key].Counted).DistinctBy(id => id.Key);
 
+    public int CountIn(PartitionId partition) => _countByPartition[partition.Value];
+
+    /// <summary>
+    /// Clears a partition for an image, which will replace its copies. For a short time, the hints for lost members go to the
+    /// other primaries without waiting for the window, and the caller must accept no new copy.
+    /// </summary>
+    public void Vacate(PartitionId partition, TimeSpan now) => _vacating[partition] = now + VacatesFor;
+
+    public bool IsVacating(PartitionId partition) => _vacating.Count > 0 && _vacating.ContainsKey(partition);
+
     /// <summary>Whether any hint exists for the key.</summary>
     public bool IsKept(BucketKey key) => _copies.ContainsKey(key);
 
@@ -132,6 +149,8 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     public void OnTick(TimeSpan now, Ring ring, Func<NodeId, bool> isReachable, List<HintEffect> effects)
     {
         Expire(now, effects);
+        foreach (var (partition, _) in _vacating.Where(entry => entry.Value <= now).ToList())
+            _vacating.Remove(partition);
         foreach (var (target, quota) in _granted.ToList())
             OnGranted(target, quota.Hints, quota.Bytes, ring, isReachable, effects);
 
@@ -197,8 +216,8 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         if (hint.Generation != generation)
             return;
 
-        // This copy was the write's second site, and the target may share a site with the other copy. If this one were dropped
-        // now, the loss of that site would lose the write.
+        // The target may have the write's other copy, or share a site with it. If this one were dropped now, the loss of that
+        // node or site would lose the write.
         if (hint.IsFirstOfTwo)
             return;
         End(hint, effects);
@@ -237,8 +256,8 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         // the write until the next periodic exchange.
         var isOnBehalf = target != hint.Id.Primary;
 
-        // The target may be in the site of the write's only other copy.
-        hint.IsFirstOfTwo = isOnBehalf && hint.Counts && ring.HasSites && !hint.HasFirstOfTwo(ring);
+        // The target may have the write's only other copy, or be in its site.
+        hint.IsFirstOfTwo = isOnBehalf && hint.Counts && GoesToTwo(hint, ring) && !hint.HasFirstOfTwo(ring);
         effects.Add(new HintEffect.Deliver(target, hint.Id, hint.Generation, isOnBehalf));
     }
 
@@ -278,13 +297,18 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         return found;
     }
 
-    private static NodeId TargetOf(HintEntry hint, Ring ring, Func<NodeId, bool> isReachable)
+    private bool IsInTheWayOfImage(HintEntry hint, Ring ring) => IsVacating(hint.Id.Partition) && ring.IsLost(hint.Id.Primary);
+
+    /// <summary>Whether a counted copy that does not go to its own primary goes to two others.</summary>
+    private bool GoesToTwo(HintEntry hint, Ring ring) => ring.HasSites || IsInTheWayOfImage(hint, ring);
+
+    private NodeId TargetOf(HintEntry hint, Ring ring, Func<NodeId, bool> isReachable)
     {
         var list = ring.PreferenceList(hint.Id.Partition, ring.Replicas);
-        var isPrimary = list.IsPrimary(hint.Id.Primary);
+        var isPrimary = list.IsPrimary(hint.Id.Primary) && !IsInTheWayOfImage(hint, ring);
         if (hint.Counts && list.IsMoving)
         {
-            // A departing primary has streamed its data, takes the copy, and is deleted with it. Or a new primary takes the copy
+            // A departing primary has handed its data over, takes the copy, and is deleted with it. Or a new primary takes the copy
             // on behalf of an old one, and the change is canceled. Either way, the write loses a copy that its quorum counted.
             var isForNewPrimary = list.NewPrimaries.Contains(hint.Id.Primary);
             if (!isForNewPrimary || !isReachable(hint.Id.Primary))
@@ -299,7 +323,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         if (isPrimary && !hint.IsOverdue)
             return NodeId.None;
 
-        var isSecond = ring.HasSites && hint.HasFirstOfTwo(ring);
+        var isSecond = GoesToTwo(hint, ring) && hint.HasFirstOfTwo(ring);
         foreach (var node in list.AllPrimaries)
         {
             // A lost member may be running again, but no move reads its copy, so the write would leave the ring with it.
@@ -308,8 +332,9 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
             if (!isReachable(node))
                 continue;
 
-            // Both deliveries would go to one site, and the copy in this node's site would then be dropped.
-            if (isSecond && !list.AreApart(node, hint.FirstOfTwo.Node))
+            // Both deliveries would go to one node or one site, and this node's copy would then be dropped.
+            var isApart = ring.HasSites ? list.AreApart(node, hint.FirstOfTwo.Node) : node != hint.FirstOfTwo.Node;
+            if (isSecond && !isApart)
                 continue;
             return node;
         }
@@ -364,6 +389,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         Invariant.Check(isNew, "there is one hint for each primary and key");
         var (others, counted) = _copies.GetValueOrDefault(hint.Id.Key);
         _copies[hint.Id.Key] = (others + 1, counted || hint.Counts);
+        _countByPartition[hint.Id.Partition.Value]++;
         Bytes += hint.Bytes;
     }
 
@@ -379,6 +405,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     {
         EndDelivery(hint);
         Bytes -= hint.Bytes;
+        _countByPartition[hint.Id.Partition.Value]--;
         _entries.Remove(hint.Id, out var node);
         var hints = _byPrimary[hint.Id.Primary];
         hints.Remove(node!);

@@ -18,12 +18,19 @@ internal static class PartitionRoles
     public static bool IsOnlyPrimary(this Ring ring, PartitionId partition, NodeId node) =>
         !ring.OtherPrimaries(partition, node).Any();
 
+    /// <summary>Whether the node is a new primary, which gets the partition's writes but none of its reads yet.</summary>
+    public static bool IsBeingFilled(this Ring ring, PartitionId partition, NodeId node)
+    {
+        var list = ring.PreferenceList(partition, ring.Replicas);
+        return ring.PhaseOf(partition) == MovePhase.WriteBothReadOld && list.IsPrimary(node) && !list.OldPrimaries.Contains(node);
+    }
+
     /// <summary>
-    /// Whether the streams of a move can make this node's replica complete. A new primary is sent everything that it needs. A
+    /// Whether the fill of a move can make this node's replica complete. A new primary is sent everything that it needs. A
     /// primary that stays is sent only the departing copies, so if it is incomplete, it may still lack writes that it once
     /// acknowledged. It must compare with the other primaries, unless none survives.
     /// </summary>
-    public static bool StreamsSuffice(this Ring ring, PartitionId partition, NodeId node) =>
+    public static bool FillSuffices(this Ring ring, PartitionId partition, NodeId node) =>
         !ring.PreferenceList(partition, ring.Replicas).OldPrimaries.Contains(node)
         || ring.SurvivingPrimaries(partition).All(primary => primary == node);
 

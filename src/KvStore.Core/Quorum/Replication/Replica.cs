@@ -578,24 +578,7 @@ internal sealed class Replica
         _state.Fence.Confirm(effects);
     }
 
-    /// <summary>Whether merging a streamed state into an absent key would store it unchanged, and no call is running.</summary>
-    /// <remarks>
-    /// Ingestion skips the merge. A call that has loaded a key as absent would then overwrite the ingested state, and a state
-    /// below the watermarks or origins could bring back a reaped key.
-    /// </remarks>
-    public bool MayIngest => Role == ReplicaRole.Primary && PendingCalls == 0 && Meta.Watermarks.IsEmpty && Origins.IsEmpty;
-
-    /// <summary>Storage has added keys that were absent. <paramref name="latest"/> has their latest timestamp.</summary>
-    public void OnIngested(
-        IReadOnlyList<(Token Token, ulong Hash)> hashes, SiblingSet latest, ReplicaTime time, List<ReplicaEffect> effects)
-    {
-        Invariant.Check(PendingCalls == 0, "no read-merge-write is in flight while keys are ingested");
-        _writes.Observe(SiblingSet.Empty, latest, time);
-        _state.Tree.AddAll(hashes);
-        _state.Tree.Grow(Role, effects);
-    }
-
     /// <inheritdoc cref="ReplicaState.OnFilled"/>
-    public bool OnFilled(VersionVector seenBySources, bool streamsSuffice, List<ReplicaEffect> effects) =>
-        _state.OnFilled(seenBySources, streamsSuffice, effects);
+    public bool OnFilled(VersionVector seenBySources, bool fillSuffices, List<ReplicaEffect> effects) =>
+        _state.OnFilled(seenBySources, fillSuffices, effects);
 }

@@ -37,8 +37,11 @@ internal sealed record ReplicaOptions
     /// <summary>The depth beyond which a hash tree does not grow, because the memory budget has no room for it.</summary>
     public int MaxTreeDepth { get; init; } = HashTree.MaxDepth;
 
-    /// <summary>The number of keys from which a restore batch, or a stream of a single batch, is worth a table.</summary>
+    /// <summary>The number of keys from which a restore batch is worth a table.</summary>
     public int IngestedFromKeys { get; init; } = 256;
+
+    /// <summary>The size from which a partition moves as an image. An exchange copies a smaller one as quickly.</summary>
+    public long ImageFromBytes { get; init; } = 64 << 10;
 
     /// <summary>The maximum number of calls in flight; further calls are refused with <c>Busy</c>.</summary>
     public int MaxPending { get; init; } = 10_000;

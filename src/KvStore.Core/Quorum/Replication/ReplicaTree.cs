@@ -27,19 +27,6 @@ internal sealed class ReplicaTree(HashTree tree, int maxDepth)
     /// <summary>A key's state changed.</summary>
     public void Update(BucketKey key, ulong before, ulong after) => Current.Update(Token.Of(key), before, after);
 
-    /// <summary>Adds new keys to a complete tree. An empty one first gets the depth that they need, which saves a scan.</summary>
-    public void AddAll(IReadOnlyList<(Token Token, ulong Hash)> hashes)
-    {
-        if (Current.Keys == 0)
-        {
-            Current.Retire();
-            Current = new HashTree(DepthFor(hashes.Count));
-        }
-
-        foreach (var (token, hash) in hashes)
-            Current.Update(token, before: 0, hash);
-    }
-
     /// <summary>
     /// Rebuilds a crowded tree with more levels. Call it before a store: the scan does not see that store, so the new tree must
     /// receive the update.

@@ -5,12 +5,13 @@ namespace KvStore.Core.Handoff;
 
 /// <summary>
 /// Executes a committed ring change. It moves a limited number of partitions at a time, each in three epochs (write both and read
-/// old, write both and read new, done), and finally proposes the settled ring. It has no durable state: a successor queries all
-/// nodes again. Two concurrent coordinators are safe because only the ring log decides; the slower one's proposals fail.
+/// old, write both and read new, done), and finally proposes the settled ring. Before its first epoch, a partition's new
+/// primaries take an image of it. The coordinator has no durable state: a successor queries all nodes again. Two concurrent
+/// coordinators are safe because only the ring log decides; the slower one's proposals fail.
 /// <para>Owned by the ring actor; not thread-safe.</para>
 /// <para>Invariants: (1) a phase is proposed only after all live old and new primaries, and a majority of the old ones, have
 /// fenced and drained the previous phase; (2) a fill is requested only after the fence, so that every write reaches the new
-/// primary directly or through the stream; (3) reads switch to the new primaries only after all are durably filled and a majority
+/// primary directly or through the fill; (3) reads switch to the new primaries only after all are durably filled and a majority
 /// of the old ones has moved the strong keys; (4) replies from before an epoch that this coordinator missed are discarded,
 /// because they may belong to another change.</para>
 /// <para>These are statements about other nodes, so they are not asserted here. <c>HandoffSpec</c> checks the order of the
@@ -20,6 +21,7 @@ internal sealed class MoveCoordinator(MoveOptions options)
 {
     private readonly SortedDictionary<PartitionId, PartitionProgress> _moving = [];
     private readonly MoveWindow _window = new();
+    private readonly ImageSchedule _images = new();
     private TimeSpan _now;
     private Ring? _ring;
     private bool _proposed;
@@ -62,7 +64,22 @@ internal sealed class MoveCoordinator(MoveOptions options)
         var filling = ring.Partitions.Count(partition => ring.PhaseOf(partition) == MovePhase.WriteBothReadOld);
         foreach (var partition in ring.Partitions)
             Track(ring, partition, filling);
-        OnTick(isLive, effects);
+        _images.OnRing(ring);
+        SendRequests(isLive, effects);
+
+        // Each new ring would otherwise cause another one, for the few images that have arrived in the meantime.
+        ProposeNext(isLive, effects, isTick: _images.Running == 0);
+    }
+
+    /// <summary>Records that a future primary has installed an image in the partition's epoch, or will take none.</summary>
+    public void OnImagePrepared(
+        NodeId receiver, PartitionId partition, RingEpoch epoch, Func<NodeId, bool> isLive, List<MoveEffect> effects)
+    {
+        var isNew = _images.OnPrepared(receiver, partition, epoch);
+        if (_ring is null || !isNew)
+            return;
+        _images.BeginMore(_ring, Limit(_ring), isLive, effects);
+        ProposeNext(isLive, effects);
     }
 
     /// <summary>
@@ -108,8 +125,7 @@ internal sealed class MoveCoordinator(MoveOptions options)
     /// <summary>Repeats the outstanding requests. One call per second is enough.</summary>
     public void OnTick(Func<NodeId, bool> isLive, List<MoveEffect> effects)
     {
-        foreach (var progress in _moving.Values)
-            SendRequests(progress, isLive, effects);
+        SendRequests(isLive, effects);
         ProposeNext(isLive, effects, isTick: true);
     }
 
@@ -150,6 +166,16 @@ internal sealed class MoveCoordinator(MoveOptions options)
         };
     }
 
+    private void SendRequests(Func<NodeId, bool> isLive, List<MoveEffect> effects)
+    {
+        if (_ring is null)
+            return;
+        foreach (var progress in _moving.Values)
+            SendRequests(progress, isLive, effects);
+        _images.Repeat(_ring, isLive, effects);
+        _images.BeginMore(_ring, Limit(_ring), isLive, effects);
+    }
+
     private static void SendRequests(PartitionProgress progress, Func<NodeId, bool> isLive, List<MoveEffect> effects)
     {
         var partition = progress.Move.Partition;
@@ -158,8 +184,8 @@ internal sealed class MoveCoordinator(MoveOptions options)
         if (progress.Phase != MovePhase.WriteBothReadOld)
             return;
 
-        // A source takes its snapshot. It then acknowledges a write that was routed by the previous ring, to the old primaries
-        // only. That write would reach the new primary neither directly nor through the stream.
+        // The fill passes a key. The source then acknowledges a write that was routed by the previous ring, to the old primaries
+        // only. That write would reach the new primary neither directly nor through the fill.
         var mayFill = progress.IsFenced(isLive);
         if (!mayFill)
             return;
@@ -179,15 +205,29 @@ internal sealed class MoveCoordinator(MoveOptions options)
             return;
         if (_proposed)
             return;
-        var isDue = isTick || _moving.Values.All(progress => progress.Phase == MovePhase.Done || MayAdvance(progress, isLive));
+        var isDue = isTick || IsGroupReady(_ring, isLive);
         if (!isDue)
             return;
 
-        var steps = Steps(isLive);
+        var steps = Steps(isLive, effects);
         if (steps.Count > 0)
             Propose(RingSteps.Advance(_ring, steps), effects);
         else if (MaySettle(_ring, isLive))
             Propose(RingSteps.Settle(_ring), effects);
+    }
+
+    /// <summary>Whether every moving partition may advance, and the partitions that follow them have their images.</summary>
+    private bool IsGroupReady(Ring ring, Func<NodeId, bool> isLive) =>
+        _moving.Values.All(progress => progress.Phase == MovePhase.Done || MayAdvance(progress, isLive))
+        && (_images.Running == 0 || _images.Prepared.Count() >= Limit(ring));
+
+    /// <summary>Returns the number of partitions to fill at once.</summary>
+    /// <param name="ring">The current ring.</param>
+    /// <param name="filling">The number of partitions that are still being filled.</param>
+    private int Limit(Ring ring, int filling = 0)
+    {
+        var local = IsPaced ? Math.Min(options.MaxMoving, MoveOptions.MaxPaced) : options.MaxMoving;
+        return _window.Limit(local, IsPaced, filling + ring.Phases.Count(phase => phase == MovePhase.Waiting));
     }
 
     private void Propose(Ring next, List<MoveEffect> effects)
@@ -211,9 +251,9 @@ internal sealed class MoveCoordinator(MoveOptions options)
     }
 
     /// <summary>
-    /// Returns the next phase of every ready partition, and starts as many waiting partitions as the limit allows.
+    /// Returns the next phase of every ready partition, and starts as many prepared partitions as the limit allows.
     /// </summary>
-    private Dictionary<PartitionId, MovePhase> Steps(Func<NodeId, bool> isLive)
+    private Dictionary<PartitionId, MovePhase> Steps(Func<NodeId, bool> isLive, List<MoveEffect> effects)
     {
         var steps = _moving.Values
             .Where(progress => MayAdvance(progress, isLive))
@@ -223,9 +263,9 @@ internal sealed class MoveCoordinator(MoveOptions options)
             _window.OnFilled(_now - began.At, began.Filling);
         var filling = _moving.Values.Count(
             progress => progress.Phase == MovePhase.WriteBothReadOld && !steps.ContainsKey(progress.Move.Partition));
-        var waiting = _ring!.Partitions.Where(partition => _ring.PhaseOf(partition) == MovePhase.Waiting).ToList();
-        var local = IsPaced ? Math.Min(options.MaxMoving, MoveOptions.MaxPaced) : options.MaxMoving;
-        foreach (var partition in waiting.Take(_window.Limit(local, IsPaced, filling + waiting.Count) - filling))
+        var limit = Limit(_ring!, filling);
+        _images.BeginMore(_ring!, limit, isLive, effects);
+        foreach (var partition in _images.Prepared.Take(limit - filling))
             steps.Add(partition, MovePhase.WriteBothReadOld);
         return steps;
     }
@@ -240,7 +280,7 @@ internal sealed class MoveCoordinator(MoveOptions options)
         return progress.Phase switch
         {
             // A write from before the move is only on the old primaries. A read of the new ones could miss it until they are
-            // filled or, for a strong key, which is not streamed, until the old primaries have handed it over.
+            // filled or, for a strong key, which no fill copies, until the old primaries have handed it over.
             MovePhase.WriteBothReadOld => progress.IsFilled() && progress.IsStrongDataMoved(),
             MovePhase.WriteBothReadNew => true,
             _ => false,

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 
@@ -12,12 +13,16 @@ internal abstract record MoveEffect
     {
     }
 
+    /// <summary>Request that a future primary take an image from one of the sources, and reply even if it takes none.</summary>
+    public sealed record AskImage(NodeId Receiver, PartitionId Partition, RingEpoch Epoch, ImmutableArray<NodeId> Sources)
+        : MoveEffect;
+
     /// <summary>
     /// Request that a primary refuse earlier epochs for the partition, and reply when no older request is in flight.
     /// </summary>
     public sealed record AskFence(NodeId Primary, PartitionId Partition, RingEpoch Epoch) : MoveEffect;
 
-    /// <summary>Request that a new primary fetch the partition. It replies immediately if it is already filled.</summary>
+    /// <summary>Request that a new primary fetch what it lacks. It replies immediately if it is already filled.</summary>
     public sealed record AskFill(PartitionId Partition, RingEpoch Epoch, ReplicaFill Fill) : MoveEffect;
 
     /// <summary>Request that an old primary move all its strong keys of the partition under this epoch.</summary>

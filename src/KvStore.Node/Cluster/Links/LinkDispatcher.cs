@@ -131,6 +131,7 @@ internal sealed class LinkDispatcher
         LogProtocol.IForLog forLog => _logs?.For(forLog.Partition),
         LogProtocol.RelayedRequest => Coordinator,
         ReplicaProtocol.FillReplica or ReplicaProtocol.MoveStrongData or NodeProtocol.HandoffEnvelope => Handoff,
+        ReplicaProtocol.PrepareImage => Handoff,
         ReplicaProtocol.StoreReplica { FallbackFor: not null } => Hints,
         ReplicaProtocol.LeadershipRequest => Coordinator,
         ReplicaProtocol.IReplicaRequest request => _table?.Find(request) ?? Replicas,
@@ -146,7 +147,7 @@ internal sealed class LinkDispatcher
         ReportProtocol.AskReport => Supervisor,
         NodeProtocol.BootstrapRequest => ClusterJoin,
         NodeProtocol.RingLogEnvelope or NodeProtocol.AskEpoch or ReplicaProtocol.ReplicaFilled
-        or ReplicaProtocol.StrongDataMoved or NodeProtocol.Apply => Ring,
+        or ReplicaProtocol.ImagePrepared or ReplicaProtocol.StrongDataMoved or NodeProtocol.Apply => Ring,
         _ => null,
     };
 }

@@ -25,6 +25,7 @@ internal static class LinkTraffic
         LogProtocol.LogEnvelope
         or GossipProtocol.Gossip or ReplicaProtocol.ExchangeStep or ReplicaProtocol.CommitReap or NodeProtocol.RingLogEnvelope
         or NodeProtocol.HandoffEnvelope or ReplicaProtocol.FillReplica or ReplicaProtocol.ReplicaFilled
+        or ReplicaProtocol.PrepareImage or ReplicaProtocol.ImagePrepared
         or ReplicaProtocol.MoveStrongData or ReplicaProtocol.StrongDataMoved or HealthProtocol.Probe or HealthProtocol.ProbeReply
         or HealthProtocol.LagReport or AnnouncementProtocol.RegisterInterests or AnnouncementProtocol.Announced
         or PubSubProtocol.PubSubEnvelope or PubSubProtocol.PubSubAck or BatchProtocol.KeysUsed or ImageProtocol.ImageEnvelope);

@@ -65,6 +65,9 @@ internal sealed class AutomaticRingChanges(
     public void OnFenced(ReplicaProtocol.ReplicaFenced m) =>
         Run(effects => moves.OnFenced(m.Node, m.Partition, m.Epoch, members.IsLive, effects));
 
+    public void OnImagePrepared(ReplicaProtocol.ImagePrepared m) =>
+        Run(effects => moves.OnImagePrepared(m.Node, m.Partition, m.Epoch, members.IsLive, effects));
+
     public void OnFilled(ReplicaProtocol.ReplicaFilled m) =>
         Run(effects => moves.OnFilled(m.Node, m.Partition, m.Epoch, members.IsLive, effects));
 
@@ -85,6 +88,10 @@ internal sealed class AutomaticRingChanges(
     {
         switch (move)
         {
+            case MoveEffect.AskImage image:
+                context.Routes.HandoffOf(image.Receiver)
+                    .Tell(new ReplicaProtocol.PrepareImage(image.Epoch, image.Partition, image.Sources));
+                break;
             case MoveEffect.AskFence fence:
                 context.Routes.ReplicasOf(fence.Primary).Tell(new ReplicaProtocol.FenceReplica(fence.Epoch, fence.Partition));
                 break;

@@ -132,6 +132,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         Command<RingCommands.EndMigration>(_ => _automatic.EndMigration());
         Command<RingCommands.EndEpoch>(_automatic.EndEpoch);
         Command<ReplicaProtocol.ReplicaFenced>(_automatic.OnFenced);
+        Command<ReplicaProtocol.ImagePrepared>(_automatic.OnImagePrepared);
         Command<ReplicaProtocol.ReplicaFilled>(_automatic.OnFilled);
         Command<ReplicaProtocol.ReplicaRefused>(_ => { }); // retried at the next tick
         Command<ReplicaProtocol.StrongDataMoved>(_automatic.OnStrongDataMoved);

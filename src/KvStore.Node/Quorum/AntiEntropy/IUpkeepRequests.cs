@@ -1,3 +1,4 @@
+using Akka.Actor;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Clocks;
 using KvStore.Core.Identity;
@@ -30,6 +31,21 @@ internal interface IUpkeepRequests
     List<ReplicaEffect> Effects { get; }
 
     ReplicaTime Now { get; }
+
+    /// <summary>
+    /// The epoch that both sides of an exchange must share. From cluster version 6, it ignores the rings that do not affect the
+    /// partition: during a ring change, two nodes rarely have the same one.
+    /// </summary>
+    RingEpoch ExchangeEpoch { get; }
+
+    /// <summary>Whether a node that is not a primary yet may have an image of the partition.</summary>
+    bool MayBeInImage { get; }
+
+    /// <summary>Whether a move has made the replica a primary, and it is not complete yet.</summary>
+    bool IsUnfilled { get; }
+
+    /// <inheritdoc cref="NodeDisk.IsBehind"/>
+    bool IsDiskBehind { get; }
 
     BackgroundPace Pace { get; }
 
@@ -79,6 +95,9 @@ internal interface IUpkeepRequests
     /// Sends a request to another node's replica of this partition. The reply, if any, is passed to <paramref name="done"/>.
     /// </summary>
     void Ask(NodeId node, IWireMessage message, Action<object> done);
+
+    /// <summary>Replies to a local actor, after the writes of the current message have been sent to storage.</summary>
+    void Reply(IActorRef requester, object reply);
 
     /// <summary>Discards the callbacks of all pending requests to other nodes.</summary>
     void ClearPendingRequests();

@@ -19,11 +19,13 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
 {
     private const int MaxResponding = 16;
 
+    private static readonly TimeSpan DiskPause = TimeSpan.FromMilliseconds(100);
+
     private readonly Dictionary<ulong, Side> _initiated = [];
     private readonly Dictionary<(NodeId From, ulong Session), Side> _responding = [];
 
-    /// <summary>Exchanges yield to the streams of a fill.</summary>
-    public FillWriter? Fill { get; init; }
+    /// <summary>Other exchanges yield to those of a fill, and to its streams.</summary>
+    public ReplicaFilling? Fill { get; init; }
 
     /// <summary>Learns of the exchanges that this replica begins and completes.</summary>
     public ReplicaClosing? Closing { get; init; }
@@ -32,30 +34,12 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     public void Begin(Start start)
     {
         if (Fill?.DefersExchanges() == true)
-        {
             host.Publish(new Ended(new ExchangePair(host.Partition, start.Peer), true, ExchangeEnd.Busy, 0, 0));
-            return;
-        }
-        var replica = host.Replica;
-        var session = new ExchangeSession(replica.ConfirmedFence, replica.Tree, replica.SeenClaim, settings.Exchange)
-        {
-            Lookups = host.Lookups,
-            IsIdle = host.LastStoredAt is not { } stored || host.Now.Now - stored >= settings.Exchange.SecondLookAfter,
-        };
-        var side = new Side(start.Peer, start.Session)
-        {
-            IsInitiator = true, OnListed = session.OnListed, OnRead = session.OnRead, OnMerged = session.OnMerged,
-            OnRecheck = session.OnRecheck, OnTimeout = session.OnTimeout, OnCompleted = Closing?.OnExchangeBegun(start.Peer),
-            OnMessage = (message, effects) =>
-            {
-                // A node that has just started begins its exchanges before it knows the distances.
-                session.RoundTrip = peers?.Distances.RoundTripTo(start.Peer) ?? default;
-                session.OnMessage(message, effects);
-            },
-        };
-        _initiated.Add(start.Session, side);
-        Run(side, session.Start);
+        else Initiate(start.Peer, start.Session, onFillEnded: null);
     }
+
+    /// <summary>Begins an exchange with the source of a fill. Only the callback learns of its end.</summary>
+    public void BeginFill(NodeId source, Action<ExchangeEnd> ended) => Initiate(source, host.NewNumber(), ended);
 
     /// <summary>Handles a message from the other side of an exchange.</summary>
     public void OnStep(ReplicaProtocol.ExchangeStep step)
@@ -84,7 +68,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     /// <summary>Reports the exchanges that this replica started as failed, when its actor stops.</summary>
     public void OnStopped()
     {
-        foreach (var side in _initiated.Values)
+        foreach (var side in _initiated.Values.Where(side => !side.IsFill))
             host.Publish(new Ended(new ExchangePair(host.Partition, side.Peer), true, ExchangeEnd.Failed, 0, 0));
     }
 
@@ -99,11 +83,40 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         step is ExchangeMessage.Opened or ExchangeMessage.Declined or ExchangeMessage.Sums or ExchangeMessage.Listed
             or ExchangeMessage.Pushed or ExchangeMessage.Pulled or ExchangeMessage.Failed;
 
+    private void Initiate(NodeId peer, ulong number, Action<ExchangeEnd>? onFillEnded)
+    {
+        var replica = host.Replica;
+        var session = new ExchangeSession(host.ExchangeEpoch, replica.Tree, replica.SeenClaim, settings.Exchange)
+        {
+            Lookups = host.Lookups,
+            IsIdle = host.LastStoredAt is not { } stored || host.Now.Now - stored >= settings.Exchange.SecondLookAfter,
+            IsFill = onFillEnded is not null,
+        };
+        var side = new Side(peer, number)
+        {
+            IsInitiator = true, OnListed = session.OnListed, OnRead = session.OnRead, OnMerged = session.OnMerged,
+            OnRecheck = session.OnRecheck, OnTimeout = session.OnTimeout, OnCompleted = Closing?.OnExchangeBegun(peer),
+            OnFillEnded = onFillEnded,
+            OnMessage = (message, effects) =>
+            {
+                // A node that has just started begins its exchanges before it knows the distances.
+                session.RoundTrip = peers?.Distances.RoundTripTo(peer) ?? default;
+                if (session.IsFill && message is not ExchangeMessage.Declined) Fill?.OnProgress();
+                session.OnMessage(message, effects);
+            },
+        };
+        _initiated.Add(number, side);
+        Run(side, session.Start);
+    }
+
     private Side NewResponder(ReplicaProtocol.ExchangeStep opening)
     {
         var replica = host.Replica;
         var responder = new ExchangeResponder(
-            replica.Tree, () => host.Replica.SeenClaim, replica.ConfirmedFence, host.NewNumber(), settings.Exchange);
+            replica.Tree, () => host.Replica.SeenClaim, host.ExchangeEpoch, host.NewNumber(), settings.Exchange)
+        {
+            IsWhole = replica.Meta.IsWhole,
+        };
         return new Side(opening.From, opening.Session)
         {
             OnListed = responder.OnListed,
@@ -121,7 +134,37 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         host.StartTimer(side, settings.Timeout, () => Run(side, side.OnTimeout));
         var effects = new List<ExchangeEffect>();
         step(effects);
-        foreach (var effect in effects) Perform(side, effect);
+        var reaped = effects.OfType<ExchangeEffect.Forget>().ToList();
+        effects.RemoveAll(effect => effect is ExchangeEffect.Forget);
+        Forget(side, reaped, () =>
+        {
+            foreach (var effect in effects) Perform(side, effect);
+        });
+    }
+
+    /// <summary>
+    /// Removes keys that the peer has reaped, before the exchange goes on. It could otherwise make the replica complete first,
+    /// and after a crash the replica would serve them.
+    /// </summary>
+    private void Forget(Side side, List<ExchangeEffect.Forget> keys, Action then)
+    {
+        var waiting = keys.Count;
+        foreach (var (key, hash) in keys)
+        {
+            var call = host.Call(answer =>
+            {
+                if (side.HasEnded) return;
+                waiting--;
+
+                // A write has joined the reaped version since it was compared. Only another exchange removes that version.
+                var hasChanged = answer is ReplicaEffect.Stored { Held: { IsEmpty: false } held } && held.Hash != hash;
+                var hasFailed = hasChanged || answer is not ReplicaEffect.Stored;
+                if (hasFailed && side.IsFill) OnEnd(side, new ExchangeEffect.End(ExchangeEnd.Failed, 0, 0));
+                else if (waiting == 0) then();
+            });
+            host.Replica.OnForget(call, host.Replica.Fence, key, hash, host.Now, host.Effects);
+        }
+        if (keys.Count == 0) then();
     }
 
     private void Perform(Side side, ExchangeEffect effect)
@@ -139,21 +182,17 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
                 host.StartTimer(side.RecheckTimer, recheck.After, () => Run(side, side.OnRecheck));
                 break;
             case ExchangeEffect.ListKeys list:
-                if (side.IsInitiator) host.Publish(new Progressed(new ExchangePair(host.Partition, side.Peer)));
+                if (side.IsInitiator && !side.IsFill) host.Publish(new Progressed(new ExchangePair(host.Partition, side.Peer)));
                 host.ListLeaves(list, listed => Run(side, effects => side.OnListed(listed, effects)));
                 break;
             case ExchangeEffect.ReadStates read:
                 Read(read.Keys, states => SendPaced(side, states));
                 break;
             case ExchangeEffect.Merge merge:
-                Merge(merge.States, held => Run(side, effects => side.OnMerged(held, effects)));
-                break;
-            case ExchangeEffect.Forget forget:
-                host.Replica.OnForget(CallId.None, host.Replica.Fence, forget.Key, forget.Hash, host.Now, host.Effects);
+                MergeWhenWritable(side, merge.States);
                 break;
             case ExchangeEffect.RaiseWatermarks raise:
-                host.Replica.OnExchangeCompleted(side.Peer, raise.ByPeer, host.SurvivingPeers, host.Effects);
-                side.OnCompleted?.Invoke();
+                OnCompleted(side, raise.ByPeer);
                 break;
             case ExchangeEffect.End end:
                 OnEnd(side, end);
@@ -161,6 +200,24 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             default:
                 throw new UnreachableException();
         }
+    }
+
+    /// <summary>A fill may bring a whole partition. It must not use up the reserve of a full disk, or delay a slow one.</summary>
+    private void MergeWhenWritable(Side side, IReadOnlyList<KeyState> states)
+    {
+        if (side.HasEnded) return;
+        var mustWait = side.IsFill && host.IsDiskBehind;
+        if (mustWait) host.StartTimer(side.RecheckTimer, DiskPause, () => MergeWhenWritable(side, states));
+        else Merge(states, held => Run(side, effects => side.OnMerged(held, effects)));
+    }
+
+    private void OnCompleted(Side side, SeenClaim byPeer)
+    {
+        // Only an initiator removes the keys that its peer has reaped. A new primary may have some from its time as a fallback
+        // or an earlier primary, and would serve them once its replies to others had made it complete.
+        if (!side.IsInitiator && host.IsUnfilled) return;
+        host.Replica.OnExchangeCompleted(side.Peer, byPeer, host.SurvivingPeers, host.Effects);
+        side.OnCompleted?.Invoke();
     }
 
     /// <summary>Continues the exchange with the states that it is about to send, once the node's pace allows them.</summary>
@@ -182,9 +239,9 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         host.StopTimer(side.RecheckTimer);
         if (side.IsInitiator) _initiated.Remove(side.Session);
         else _responding.Remove((side.Peer, side.Session));
-        host.Publish(
-            new Ended(
-                new ExchangePair(host.Partition, side.Peer), side.IsInitiator, end.Outcome, end.KeysSent, end.KeysReceived));
+        var pair = new ExchangePair(host.Partition, side.Peer);
+        if (side.OnFillEnded is { } ended) ended(end.Outcome);
+        else host.Publish(new Ended(pair, side.IsInitiator, end.Outcome, end.KeysSent, end.KeysReceived));
     }
 
     private void Send(NodeId to, ulong session, ExchangeMessage message) =>
@@ -248,6 +305,11 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         public object RecheckTimer { get; } = new();
 
         public bool IsInitiator { get; init; }
+
+        /// <summary>Null unless this side fills its replica.</summary>
+        public Action<ExchangeEnd>? OnFillEnded { get; init; }
+
+        public bool IsFill => OnFillEnded is not null;
 
         public bool HasEnded { get; set; }
 

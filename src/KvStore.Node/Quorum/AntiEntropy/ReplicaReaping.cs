@@ -69,26 +69,17 @@ internal sealed class ReplicaReaping(IUpkeepRequests host, AntiEntropySettings s
         var agreed = new List<BucketKey>();
         Read(ask.Keys, static proposed => proposed.Key, (proposed, state) =>
         {
-            if (state.Hash == proposed.Hash && host.Replica.CanReap(proposed.Key, state, host.Now)) agreed.Add(proposed.Key);
+            if (state.Hash == proposed.Hash && CanReap(proposed.Key, state)) agreed.Add(proposed.Key);
         }, () => requester.Tell(new ReplicaProtocol.ReapAgreed(host.Self, host.Partition, [.. agreed])));
     });
 
     /// <summary>Reaps the keys on which all primaries agreed.</summary>
     public void OnCommitted(ReplicaProtocol.CommitReap commit) => Reap(commit.Epoch, commit.Keys);
 
-    public void OnRemoveOrphans(RemoveOrphans request)
+    private bool CanReap(BucketKey key, SiblingSet state)
     {
-        foreach (var entry in request.Entries)
-        {
-            var call = host.Call(answer =>
-            {
-                // The key may have been written since the entry was listed, with the same expiry.
-                var isAbsent =
-                    answer is ReplicaEffect.Answered { Answer.Kind: ReadReplyKind.NotFound or ReadReplyKind.NoInformation };
-                if (isAbsent && !host.Replica.IsStoring(entry.Key)) host.RemoveDue(entry);
-            });
-            host.Replica.OnRead(call, host.Replica.Fence, entry.Key, host.Now, host.Effects);
-        }
+        // An image has the key. It is then deleted and reaped without the receiver, which is no primary yet and keeps the value.
+        return !host.MayBeInImage && host.Replica.CanReap(key, state, host.Now);
     }
 
     private void Scan(ReapPass pass, byte[]? from) => host.ListDue(dueBy: null, from, page =>
@@ -125,7 +116,7 @@ internal sealed class ReplicaReaping(IUpkeepRequests host, AntiEntropySettings s
         var actual = DueKey.Of(entry.Key, state);
         if (actual == entry)
         {
-            pass.Add(entry.Key, state, host.Replica.CanReap(entry.Key, state, host.Now));
+            pass.Add(entry.Key, state, CanReap(entry.Key, state));
             pass.NoteUncovered(state, host.Replica.Seen);
         }
         // A store in flight may just have written this entry.
@@ -244,9 +235,6 @@ internal sealed class ReplicaReaping(IUpkeepRequests host, AntiEntropySettings s
         if (_removing == 0) action();
         else _afterRemovals.Enqueue(action);
     }
-
-    /// <summary>Deletes those of these entries whose keys have no record. There is no reply.</summary>
-    public sealed record RemoveOrphans(PartitionId Partition, IReadOnlyList<DueKey> Entries) : ILocalMessage;
 
     /// <summary>Starts a pass in this partition. The reply is <see cref="Ended"/>.</summary>
     public sealed record Start(PartitionId Partition, IActorRef ReplyTo) : ILocalMessage;

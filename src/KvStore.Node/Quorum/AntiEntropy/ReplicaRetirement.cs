@@ -55,6 +55,12 @@ internal sealed class ReplicaRetirement(IUpkeepRequests host, AntiEntropySetting
         StartRound();
     }
 
+    /// <summary>Starts a round for all copies, unless one is running. The caller checks the outcome, and repeats this.</summary>
+    public void Retire()
+    {
+        if (_round is null && NeedsRound) BeginRound();
+    }
+
     /// <summary>
     /// Replies to a fallback that wants this replica to adopt its dots, with the events that this replica has seen.
     /// </summary>
@@ -96,7 +102,11 @@ internal sealed class ReplicaRetirement(IUpkeepRequests host, AntiEntropySetting
             ReportRetired();
             return;
         }
+        BeginRound();
+    }
 
+    private void BeginRound()
+    {
         // A dot is minted, and its write is not stored yet. It is not among the origins, so a round could not hand it over.
         // The end of that round would also discard the other requests that the replica has pending.
         var origins = host.Replica.ToRetire;

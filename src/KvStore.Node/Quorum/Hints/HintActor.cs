@@ -71,6 +71,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
         {
             if (IsReady && !_table.IsKept(m.Drop.Key)) _context.Replicas.Tell(m.Drop);
         });
+        Receive<CountHints>(OnCountHints);
         Receive<GetStatus>(_ => Sender.Tell(Status()));
     }
 
@@ -108,7 +109,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
         var kept = Array.ConvertAll(
             copies, copy => new CopyStored(new HintId(primary, partition, CopyOf(copy.Key)), SizeOf(copy.ValueBytes)));
         // A node that has reported itself as drained can be removed at any moment, and the copy with it.
-        if (!IsReady || IsAboutToLeave) Refuse(Core.Calls.Refusal.NotReady);
+        if (!IsReady || IsAboutToLeave || _table.IsVacating(partition)) Refuse(Core.Calls.Refusal.NotReady);
         else if (kept.All(copy => _table.TryKeep(copy.Hint, copy.Bytes, counts: true, Now, _effects)))
             _context.Replicas.Tell(request, new ReplyAddress(new CopyReply(kept, Sender, Self)));
         else Refuse(Core.Calls.Refusal.Busy);
@@ -167,6 +168,17 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
             return;
         }
         Context.ActorOf(HintSearch.Props(_context, [.. _table.CountedCopiesIn(find.Buckets)], Sender));
+    }
+
+    private void OnCountHints(CountHints request)
+    {
+        // Until the hints are loaded, any partition may have some.
+        if (!IsReady) return;
+        var count = _table.CountIn(request.Partition);
+        var beginsToVacate = request.Vacates && !_table.IsVacating(request.Partition);
+        if (request.Vacates) _table.Vacate(request.Partition, Now);
+        if (beginsToVacate && count > 0) RequestQuota();
+        Sender.Tell(new HintsCounted(request, count));
     }
 
     private void OnGranted(NodeProtocol.HintQuota quota)
@@ -283,6 +295,11 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
     /// refers to it by now.
     /// </summary>
     public sealed record CopyRetired(ReplicaMessages.DropCopy Drop) : ILocalMessage;
+
+    /// <summary>Requests <see cref="HintsCounted"/>, and optionally calls <see cref="HintTable.Vacate"/>.</summary>
+    public sealed record CountHints(PartitionId Partition, bool Vacates) : ILocalMessage;
+
+    public sealed record HintsCounted(CountHints Request, int Count) : ILocalMessage;
 
     /// <summary>Requests a <see cref="HintStatus"/>.</summary>
     public sealed class GetStatus : ILocalMessage

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
+using KvStore.Storage.Images;
 using KvStore.Wire;
 
 namespace KvStore.Node.Replication;
@@ -11,11 +13,44 @@ namespace KvStore.Node.Replication;
 /// </summary>
 internal static class HandoffMessages
 {
+    /// <summary>A request to the replica of a partition.</summary>
+    public interface IRequest : ILocalMessage
+    {
+        PartitionId Partition { get; }
+    }
+
+    /// <summary>Requests <see cref="ImageFound"/> for the partition's epoch. An image of another epoch is deleted first.</summary>
+    public sealed record FindImage(PartitionId Partition, RingEpoch Epoch) : IRequest;
+
+    public sealed record ImageFound(bool IsInstalled) : ILocalMessage;
+
+    /// <summary>Makes a replica that is no primary retire its dots and refuse requests. The reply is <see cref="Vacated"/>.</summary>
+    public sealed record Vacate(PartitionId Partition) : IRequest;
+
+    /// <summary>The replica has answered its last write. <paramref name="Vacancy"/> is valid until it admits another.</summary>
+    public sealed record Vacated(long Vacancy) : ILocalMessage;
+
+    /// <summary>Deletes all keys of a vacated replica. The caller has since found no hint for them. There is no reply.</summary>
+    public sealed record DropKeys(PartitionId Partition, long Vacancy) : IRequest;
+
+    /// <summary>Like <see cref="DropKeys"/>, but replaces them with an image. The reply is <see cref="ImageFound"/>.</summary>
+    public sealed record InstallImage(PartitionId Partition, long Vacancy, RingEpoch Epoch, RangeImport Image) : IRequest;
+
+    /// <summary>
+    /// Makes a primary compare its hash tree with each source, and record that it is complete. The reply is
+    /// <see cref="Filled"/>. After streams, there are no sources, and <paramref name="Seen"/> has the events that theirs had seen.
+    /// </summary>
+    public sealed record Fill(PartitionId Partition, RingEpoch Epoch, ImmutableArray<NodeId> Sources, VersionVector Seen)
+        : IRequest;
+
+    /// <summary>The replica is complete. The metadata that records this may not be on disk yet.</summary>
+    public sealed record Filled(RingEpoch Epoch) : ILocalMessage;
+
     /// <summary>
     /// Prepares a stream from a replica. The reply is <see cref="SourceReady"/> if the replica is complete and has stored
     /// everything up to the epoch's fence; otherwise there is no reply.
     /// </summary>
-    public sealed record PrepareSource(PartitionId Partition, RingEpoch Epoch, ulong Generation, NodeId Receiver) : ILocalMessage;
+    public sealed record PrepareSource(PartitionId Partition, RingEpoch Epoch, ulong Generation, NodeId Receiver) : IRequest;
 
     /// <summary>
     /// The replica has stored all writes up to the fence. <paramref name="Seen"/> covers the events that it has certainly seen.
@@ -27,23 +62,8 @@ internal static class HandoffMessages
     /// <see cref="ReplicaProtocol.ReplicaStored"/> or <see cref="ReplicaProtocol.ReplicaRefused"/>.
     /// </summary>
     public sealed record StoreStreamed(
-        RingEpoch Epoch, PartitionId Partition, IReadOnlyList<KeyState> States, VersionVector SeenBySource) : ILocalMessage;
-
-    /// <summary>
-    /// Adds a finished table. The replies are those of <see cref="StoreStreamed"/>. "Condition failed" means that the keys must
-    /// be merged instead.
-    /// </summary>
-    public sealed record IngestTable(PartitionId Partition, StreamedTable Table) : ILocalMessage;
+        RingEpoch Epoch, PartitionId Partition, IReadOnlyList<KeyState> States, VersionVector SeenBySource) : IRequest;
 
     /// <summary>A stream is making progress. There is no reply.</summary>
-    public sealed record BatchArrived(PartitionId Partition) : ILocalMessage;
-
-    /// <summary>
-    /// Records that all data of the sources is stored. <paramref name="Seen"/> covers the events that they had seen. The
-    /// reply is <see cref="MarkedFilled"/>, or none.
-    /// </summary>
-    public sealed record MarkFilled(PartitionId Partition, RingEpoch Epoch, VersionVector Seen) : ILocalMessage;
-
-    /// <summary>The replica is complete. The metadata that records this may not be on disk yet.</summary>
-    public sealed record MarkedFilled(RingEpoch Epoch) : ILocalMessage;
+    public sealed record BatchArrived(PartitionId Partition) : IRequest;
 }

@@ -45,9 +45,6 @@ internal sealed class PartitionCounts(
     private bool _isOpen;
     private bool _isSaved;
 
-    /// <summary>Whether no count exists, in memory or on disk. The first one will read all keys.</summary>
-    public bool IsUnused => !_isSaved && _counts.Count == 0 && _records.Buckets.Count == 0;
-
     /// <summary>The size of the keys and values in the buckets whose counts are stored.</summary>
     public long Bytes => _records.Bytes;
 

@@ -29,12 +29,15 @@ internal sealed class ReplicaComponents
         Indexes = new KeyIndexes(context, partition, Disk.Send, Disk.ReadNames, (records, done) => Host!.Write(records, done));
         Driver = new ReplicaDriver(context, slot, Disk, Counts, Indexes, TreeSaver, Calls, clock, Session.BeginFetch, log);
         Reporter = new ReplicaReporter(partition, context.Disk, parent, events);
-        var owner = new UpkeepRequests.Owner(slot.Address, slot.Timers, events, Session.Perform, Session.WhenOpen);
+        var owner = new UpkeepRequests.Owner(slot, events, Session.Perform, Session.WhenOpen);
         Host = new UpkeepRequests(context, partition, Driver, Disk, Indexes, Calls, owner);
-        Fill = new FillWriter(context, partition, Driver, Calls, Counts, Indexes, TreeSaver);
+        Fill = new ReplicaFilling(context, Host);
+        Images = new ReplicaImages(context, this);
+        Vacancy = new ReplicaVacancy(context, this);
         Scrub = new ReplicaScrub(Driver, Disk, onDueEntryMissing: () => Reaping!.DistrustIndex(), log);
         Closing = new ReplicaClosing(Host, context.Settings.AntiEntropy, context.Current);
         Exchanges = new ReplicaExchanges(Host, context.Settings.AntiEntropy, context.Peers) { Fill = Fill, Closing = Closing };
+        Fill.Exchanges = Exchanges;
         Reaping = new ReplicaReaping(Host, context.Settings.AntiEntropy) { Closing = Closing };
         Retirement = new ReplicaRetirement(Host, context.Settings.AntiEntropy);
         Fetches = new ReplicaFetches(Host, context, slot.Address, Host.WritePages);
@@ -80,7 +83,11 @@ internal sealed class ReplicaComponents
 
     public ReplicaFetches Fetches { get; }
 
-    public FillWriter Fill { get; }
+    public ReplicaFilling Fill { get; }
+
+    public ReplicaImages Images { get; }
+
+    public ReplicaVacancy Vacancy { get; }
 
     public CellSources Sources { get; }
 

@@ -214,6 +214,13 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         Send(_lastTag, [MetaRecord(meta)], synced: true);
     }
 
+    /// <summary>Makes records durable atomically with the metadata.</summary>
+    public void SyncWithMeta(StorageProtocol.DataWrite[] records, ReplicaMeta meta) =>
+        Send(--_lastTag, [.. records, MetaRecord(meta)], synced: true);
+
+    /// <summary>Has the storage actor run a short action when all earlier writes are visible, and no later one is.</summary>
+    public void AfterWrites(Action action) => Send(new StorageProtocol.AfterWrites(Owner, action));
+
     /// <summary>Whether any metadata write is not yet durable.</summary>
     public bool HasUnsyncedMeta => _unsynced.Count > 0;
 

@@ -9,8 +9,8 @@ namespace KvStore.Node.Replication;
 
 /// <summary>
 /// Decides whether a replica runs, queues or refuses a request. A bounded number of requests wait while the metadata is loaded or
-/// the keys of a dropped bucket are deleted. Further requests, and all requests once the replica is closing, are refused as "not
-/// ready". Owned by one replica; not thread-safe.
+/// the keys of a dropped bucket are deleted. Further requests are refused as "not ready", as are all requests while the replica
+/// closes, is being healed, or gives up its keys for an image. Owned by one replica; not thread-safe.
 /// <para>Invariant: a request that is not admitted has changed no key.</para>
 /// </summary>
 internal sealed class ReplicaGate(ReplicaContext context, ReplicaComponents parts)
@@ -26,10 +26,13 @@ internal sealed class ReplicaGate(ReplicaContext context, ReplicaComponents part
         }
 
         // The ring may have dropped a bucket, which closes the replica until its keys are deleted.
-        if (!lifecycle.IsOpening) parts.Session.ApplyRing();
-        if (lifecycle.IsOpen) return true;
+        if (lifecycle.IsOpening) parts.Images.FollowRing();
+        else parts.Session.ApplyRing();
+        var isVacant = parts.Vacancy.IsVacant;
+        if (lifecycle.IsOpen && !isVacant) return true;
 
-        var mayWait = !parts.Repair.IsHeld && lifecycle.HasRoom;
+        var isHeld = isVacant || parts.Repair.IsHeld || parts.Images.IsHeld;
+        var mayWait = !isHeld && lifecycle.HasRoom;
         if (mayWait) lifecycle.Queue(request, from);
         else Refuse(from, Refusal.NotReady);
         return false;

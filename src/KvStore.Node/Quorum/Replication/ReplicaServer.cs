@@ -47,7 +47,7 @@ internal sealed class ReplicaServer : IHostedPart
         {
             StorageProtocol.Committed or ReplicaProtocol.StoreReplica => false, // the most frequent messages
             RunBatch run => run.Peek().MayRunLong,
-            ReplicaProtocol.AskCells or ServeCells or HandoffMessages.IngestTable => true,
+            ReplicaProtocol.AskCells or ServeCells => true,
             StorageProtocol.Loaded { Result.Set.Cells.IsLarge: true } => true,
             _ => false,
         };
@@ -82,6 +82,7 @@ internal sealed class ReplicaServer : IHostedPart
             case ReplicaRepair.Resume when _parts.Repair.IsHeld: _session.Open(); break;
             case CloseReplica: _session.OnClose(); break;
             case FollowRing when _parts.Lifecycle.IsOpen: _session.ApplyRing(); break;
+            case FollowRing: _parts.Images.FollowRing(); break;
             case ReplicaProtocol.CountReplica m: Requests.OnCount(m, from); break;
             case CountMessage m: _parts.Counts.Handle(m); break;
             case LeaderProtocol.RequestPreVote m: Requests.OnPreVote(m, from); break;

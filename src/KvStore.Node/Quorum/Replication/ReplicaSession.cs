@@ -47,13 +47,24 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         parts.Reaping.Abort();
         parts.Counts.OnOpening();
         parts.Repair.OnOpening();
+        parts.Fill.OnOpening();
+        parts.Images.OnOpening();
+        parts.Vacancy.OnOpening();
         parts.Scrub.End();
         parts.Disk.Open();
     }
 
     public void OnOpened(StorageProtocol.ReplicaOpened opened)
     {
+        // A restart of storage has lost the adoption of an image, and all later writes. Only a new replica can adopt it again.
+        if (opened.Image is not null && parts.Driver.IsStarted)
+        {
+            parts.Slot.Restart();
+            return;
+        }
+        parts.Disk.Generation = opened.Generation;
         var meta = parts.Repair.OnOpened(opened);
+        if (meta is not null && opened.Image is { } mark) meta = OpenImage(mark, meta, hasLostRecords: opened.Lost is not null);
         if (meta is null)
         {
             parts.Reporter.ReportReady();
@@ -62,7 +73,9 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
             return;
         }
         parts.Lifecycle.EndOpening();
-        parts.Disk.Generation = opened.Generation;
+
+        // The keys count as a fallback's from now on. If the mark became readable again, it would discard the new ones.
+        if (opened.IsImageUnreadable) parts.Disk.Write(new StorageProtocol.DataWrite(DataKeys.Image(parts.Partition), null));
         foreach (var write in opened.StagedPageDeletes) parts.Disk.Write(write);
         parts.Counts.OnOpened(opened.Counts, opened.Totals);
         parts.Indexes.OnOpened(opened.Indexes);
@@ -98,7 +111,7 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         if (parts.Lifecycle.IsOpening)
         {
             // Nothing has changed since the replica began to open, so there is nothing to save.
-            parts.Slot.Stop(isSaved: false);
+            parts.Slot.Stop(isSaved: parts.Images.IsKept);
             return;
         }
         parts.Reaping.Abort();
@@ -198,11 +211,20 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         }
     }
 
-    /// <summary>A replica that is being filled gets none yet, because its streams could then not add whole tables.</summary>
+    /// <summary>Returns the metadata with which the replica adopts its image, or null if it stays closed for now.</summary>
+    private ReplicaMeta? OpenImage(ImageMark mark, ReplicaMeta stored, bool hasLostRecords)
+    {
+        if (!parts.Images.Adopts(mark, hasLostRecords)) return null;
+        var meta = mark.MetaAfterAdoption(stored);
+        parts.Disk.SyncWithMeta([new(DataKeys.Image(parts.Partition), Value: null)], meta);
+        return meta;
+    }
+
+    /// <summary>An incomplete replica builds no indexes, because a single pass after its fill is cheaper.</summary>
     private void MaintainDerivedRecords()
     {
-        var isLarge = Replica.Meta.IsWhole && parts.Driver.Size.IsLarge;
-        if (isLarge) parts.Indexes.Build();
+        var isLarge = Replica.Meta is { Role: ReplicaRole.Primary, MustCompare: false } && parts.Driver.Size.IsLarge;
+        if (isLarge && Replica.Meta.IsWhole) parts.Indexes.Build();
         parts.TreeSaver.Save(Replica.Tree, mayBegin: isLarge && context.Ring.Level >= ClusterVersion.V6);
     }
 
@@ -234,6 +256,7 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
     /// <summary>Returns the tree of the stored states if there is one, and otherwise an empty one for a scan to fill.</summary>
     private HashTree FirstTree(StorageProtocol.ReplicaOpened opened, bool stoppedCleanly, int maxDepth)
     {
+        if (opened.Image?.Summary is { } image) return image.Tree.LimitedTo(maxDepth);
         if (opened.SavedTree is { } saved) return saved.Tree.LimitedTo(maxDepth);
 
         // Beside other records of a saved tree, this one is a checkpoint that lacks their changes.

@@ -22,6 +22,9 @@ internal sealed class ReplicaShardView(PartitionSlot<ReplicaServer> hosted, Repl
     /// <summary>Whether the replica saved its state before it stopped.</summary>
     public bool IsSaved { get; private set; }
 
+    /// <summary>Replaces the replica with one that opens from the state on disk.</summary>
+    public void Restart() => hosted.Restart();
+
     public void Stop(bool isSaved)
     {
         IsSaved = isSaved;

@@ -3,12 +3,14 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Calls;
 using KvStore.Core.Cells;
 using KvStore.Core.Identity;
+using KvStore.Core.Images;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.Actors;
 using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
+using KvStore.Node.Images;
 using KvStore.Node.Transactions;
 using KvStore.Wire;
 using static KvStore.Node.Replication.ReplicaMessages;
@@ -34,19 +36,16 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
             case ReplicaProtocol.AskCells m: OnCellsRequest(m, from); break;
             case ServeCells m: ServeCellsTo(from, m.Ask); break;
             case ReplicaProtocol.FenceReplica m: OnFence(m, from); break;
-            case HandoffMessages.PrepareSource m when parts.Lifecycle.IsOpen: parts.Reservations.PrepareSource(m, sender); break;
+            case HandoffMessages.IRequest m: OnHandoff(m, from); break;
+            case ExportImage m: OnExport(m); break;
+            case ReplicaImages.Discarded m: parts.Images.OnDiscarded(m); break;
             case PartDecided m: WhenOpen(() => parts.Reservations.OnDecided(m)); break;
-            case HandoffMessages.StoreStreamed m: OnStreamed(m, from, () => parts.Fill.Store(m, sender)); break;
-            case HandoffMessages.IngestTable m: OnStreamed(m, from, () => parts.Fill.Ingest(m.Table, sender)); break;
-            case HandoffMessages.BatchArrived: parts.Fill.OnBatchArrived(); break;
-            case HandoffMessages.MarkFilled m: OnMarkFilled(m, from); break;
             case ReplicaExchanges.Start m: OnStartExchange(m); break;
             case ReplicaProtocol.ExchangeStep step: WhenOpen(() => parts.Exchanges.OnStep(step)); break;
             case ReplicaReaping.Start m: OnStartReaping(m); break;
             case ReplicaProtocol.AskReap ask: WhenOpen(() => parts.Reaping.OnProposed(ask, sender)); break;
             case ReplicaProtocol.CommitReap commit: WhenOpen(() => parts.Reaping.OnCommitted(commit)); break;
             case ReplicaProtocol.AskClose m: OnCloseRequest(m, from); break;
-            case ReplicaReaping.RemoveOrphans orphans: OnRemoveOrphans(orphans, from); break;
             case ReplicaScrub.Check: OnScrub(sender); break;
             case PartitionCheck.Result result: OnScrubbed(result); break;
             case DropCopy drop: WhenOpen(() => parts.Retirement.Drop(drop, sender)); break;
@@ -76,7 +75,8 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
     {
         var isRoleUnknown = context.Ring.Epoch < m.Epoch;
         if (parts.Lifecycle.IsClosing || isRoleUnknown) return;
-        if (!parts.Lifecycle.IsOpening) session.ApplyRing(always: true);
+        if (parts.Lifecycle.IsOpening) parts.Images.FollowRing();
+        else session.ApplyRing(always: true);
         if (!parts.Lifecycle.IsOpen)
         {
             // A joining node's replica is created by its first fence. The move coordinator would retry only at its next tick.
@@ -87,21 +87,44 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
         session.Perform();
     }
 
-    private void OnStreamed(object request, Requester from, Action store)
+    private void OnHandoff(HandoffMessages.IRequest request, Requester from)
     {
-        if (parts.Lifecycle.IsOpen) session.ApplyRing(always: true);
-        var isAdmitted = gate.AdmitWrite(request, from);
-        if (!isAdmitted) return;
-        store();
-        session.Perform();
+        var sender = from.ReplyTo;
+        switch (request)
+        {
+            case HandoffMessages.FindImage m: parts.Images.Find(m, from); break;
+            case HandoffMessages.Vacate m: OnVacate(m, from); break;
+            case HandoffMessages.DropKeys m when parts.Lifecycle.IsOpen: parts.Vacancy.Drop(m); break;
+            case HandoffMessages.InstallImage m when parts.Lifecycle.IsOpen: parts.Vacancy.Install(m, sender); break;
+            case HandoffMessages.Fill m: WhenOpen(() => parts.Fill.Fill(m, sender)); break;
+            case HandoffMessages.PrepareSource m when parts.Lifecycle.IsOpen: parts.Reservations.PrepareSource(m, sender); break;
+            case HandoffMessages.StoreStreamed m: OnStreamed(m, from); break;
+            case HandoffMessages.BatchArrived: parts.Fill.OnProgress(); break;
+        }
     }
 
-    private void OnMarkFilled(HandoffMessages.MarkFilled m, Requester from)
+    private void OnExport(ExportImage export)
     {
-        if (!parts.Lifecycle.IsOpen || Replica.Fence < m.Epoch || Replica.Role != ReplicaRole.Primary) return;
-        var isFilled = Replica.OnFilled(m.Seen, context.Ring.StreamsSuffice(parts.Partition, context.Self), Effects);
+        var isOpen = session.IfOpen(() => parts.Images.Export(export));
+        if (!isOpen) export.Request.Decline(ImageFailure.NotReady);
+    }
+
+    /// <summary>The message may have created this replica, and then waits until it has opened.</summary>
+    private void OnVacate(HandoffMessages.Vacate request, Requester from)
+    {
+        parts.Images.FollowRing();
+        var isOpen = session.IfOpen(() => parts.Vacancy.Vacate(from.ReplyTo));
+        var mayWait = !parts.Images.IsHeld && !parts.Repair.IsHeld && parts.Lifecycle.HasRoom;
+        if (!isOpen && mayWait) parts.Lifecycle.Queue(request, from);
+    }
+
+    private void OnStreamed(HandoffMessages.StoreStreamed batch, Requester from)
+    {
+        if (parts.Lifecycle.IsOpen) session.ApplyRing(always: true);
+        var isAdmitted = gate.AdmitWrite(batch, from);
+        if (!isAdmitted) return;
+        parts.Fill.Store(batch, from.ReplyTo);
         session.Perform();
-        if (isFilled) parts.Slot.Pass.Reply(from, new HandoffMessages.MarkedFilled(m.Epoch));
     }
 
     private void OnStartExchange(ReplicaExchanges.Start start)
@@ -110,13 +133,6 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
         if (hasBegun) return;
         var pair = new ExchangePair(parts.Partition, start.Peer);
         parts.Host.Publish(new ReplicaExchanges.Ended(pair, true, ExchangeEnd.Failed, 0, 0));
-    }
-
-    /// <summary>The message may have created this replica, and then waits until it has opened.</summary>
-    private void OnRemoveOrphans(ReplicaReaping.RemoveOrphans orphans, Requester from)
-    {
-        var isAdmitted = gate.Admit(orphans, from);
-        if (isAdmitted) WhenOpen(() => parts.Reaping.OnRemoveOrphans(orphans));
     }
 
     private void OnStartReaping(ReplicaReaping.Start start)

@@ -64,12 +64,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         Receive<HoldTimedOut>(_ => ReleaseHeld());
         Receive<ReplicaProtocol.FenceReplica>(_ => { }, IsTooEarly);
         Receive<ReplicaProtocol.IReplicaRequest>(request => TargetOf(request).Forward(request), HasValidPartition);
-        Receive<HandoffMessages.PrepareSource>(request => ReplicaOf(request.Partition).Forward(request));
-        Receive<HandoffMessages.StoreStreamed>(request => ReplicaOf(request.Partition).Forward(request));
-        Receive<HandoffMessages.IngestTable>(request => ReplicaOf(request.Partition).Forward(request));
-        Receive<HandoffMessages.BatchArrived>(request => ReplicaOf(request.Partition).Forward(request));
-        Receive<HandoffMessages.MarkFilled>(request => ReplicaOf(request.Partition).Forward(request));
-        Receive<ReplicaReaping.RemoveOrphans>(request => ReplicaOf(request.Partition).Forward(request));
+        Receive<HandoffMessages.IRequest>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaMessages.DropCopy>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaExchanges.Start>(request => ReplicaOf(request.Partition).Forward(request));
         Receive<ReplicaRepair.Suspend>(request => ReplicaOf(request.Partition).Forward(request));

@@ -54,6 +54,17 @@ internal sealed class UpkeepRequests(
 
     public ReplicaTime Now => driver.Now;
 
+    public RingEpoch ExchangeEpoch => context.Ring is { Level: >= ClusterVersion.V6 } ring
+        ? ring.OldestLike(partition, Replica.ConfirmedFence)
+        : Replica.ConfirmedFence;
+
+    public bool MayBeInImage =>
+        context.Ring is { Level: >= ClusterVersion.V6 } ring && ring.PhaseOf(partition) == MovePhase.Waiting;
+
+    public bool IsUnfilled => !Replica.Meta.IsWhole && context.Ring.IsBeingFilled(partition, Self);
+
+    public bool IsDiskBehind => context.Disk.IsBehind;
+
     public BackgroundPace Pace => context.Disk.Pace;
 
     public TimeSpan? LastStoredAt => driver.LastStoredAt;
@@ -132,6 +143,8 @@ internal sealed class UpkeepRequests(
         context.Peers.Link(node).Tell(message, new TaggedRef(owner.Self, _lastRequestTag));
     }
 
+    public void Reply(IActorRef requester, object reply) => owner.Slot.Pass.Reply(Requester.Of(requester), reply);
+
     public void ClearPendingRequests() => _pendingRequests.Clear();
 
     public bool IsLinked(NodeId node) => context.Peers.IsLinked(node);
@@ -190,13 +203,16 @@ internal sealed class UpkeepRequests(
     }
 
     /// <summary>The services of the <see cref="ReplicaSession"/>.</summary>
-    /// <param name="Self">Receives the replies.</param>
-    /// <param name="Timers">The replica's timers.</param>
+    /// <param name="Slot">The replica's address and timers.</param>
     /// <param name="Events">The node's event stream.</param>
     /// <param name="Perform">Performs the replica's pending effects.</param>
     /// <param name="WhenOpen">Runs an action and performs its effects. Does nothing unless the replica is open.</param>
-    public sealed record Owner(
-        IActorRef Self, PartitionTimers Timers, EventStream Events, Action Perform, Action<Action> WhenOpen);
+    public sealed record Owner(ReplicaShardView Slot, EventStream Events, Action Perform, Action<Action> WhenOpen)
+    {
+        public IActorRef Self => Slot.Address;
+
+        public PartitionTimers Timers => Slot.Timers;
+    }
 
     /// <summary>A timer has expired.</summary>
     public sealed record Due(Action Action) : ILocalMessage;

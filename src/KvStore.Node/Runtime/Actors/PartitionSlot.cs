@@ -82,10 +82,9 @@ internal sealed class PartitionSlot<TPart>
         StopPart();
     }
 
-    private void Restart(Exception failure)
+    /// <summary>Replaces the part with a new one. A part that calls this must do nothing afterwards.</summary>
+    public void Restart()
     {
-        _host.OnFailure(Partition, failure);
-
         // The part may have stopped its slot before it threw.
         if (IsStopped) return;
 
@@ -96,6 +95,12 @@ internal sealed class PartitionSlot<TPart>
         Timers = new PartitionTimers(_host.Scheduler, Address);
         Part = _host.Start(this, failed: Part);
         IsStopped = false;
+    }
+
+    private void Restart(Exception failure)
+    {
+        _host.OnFailure(Partition, failure);
+        Restart();
     }
 
     private void StopPart()

@@ -1,14 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
-using KvStore.Core.Causality;
 using KvStore.Core.Identity;
-using KvStore.Core.Objects;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Actors;
-using KvStore.Node.AntiEntropy;
-using KvStore.Node.Disk;
-using KvStore.Node.Hints;
 using KvStore.Node.Membership;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
@@ -18,45 +13,37 @@ using KvStore.Wire;
 namespace KvStore.Node.Handoff;
 
 /// <summary>
-/// /user/kv/leftovers: deletes the copies in partitions of which this node is not a primary, unless a hint refers to them. If the
+/// /user/kv/leftovers: deletes the keys of partitions of which this node is not a primary, each partition as one range. If the
 /// node became a primary of the partition later, such a copy could resurrect a key whose tombstone has been reaped. The actor
-/// scans shortly after the ring stops changing, and periodically. A child of the node supervisor; it keeps no state across
-/// restarts.
-/// <para>Invariants: (1) when a copy is deleted, it still has the state that the scan saw, the replica is not a primary, and no
-/// hint refers to it; (2) at most <see cref="MaxAtOnce"/> keys are offered at once, at the node's
-/// <see cref="BackgroundPace"/>, and none while the disk is behind.</para>
+/// looks for them shortly after the ring stops changing, and periodically. A child of the node supervisor; it keeps no state
+/// across restarts.
+/// <para>Invariant: a partition's keys are deleted only after a <see cref="VacateActor"/> has found that they are not
+/// needed.</para>
 /// </summary>
 internal sealed class CleanupActor : ReceiveActor, IWithTimers
 {
-    private const int MaxAtOnce = 128;
-    private static readonly TimeSpan WhileBehind = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan AfterChange = TimeSpan.FromSeconds(20);
+    private const int MaxAtOnce = 16;
+    private static readonly TimeSpan AfterChange = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan WhileKeysRemain = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ScanInterval = TimeSpan.FromMinutes(10);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HandoffContext _context;
-    private readonly IActorRef _hints;
-    private int _partition;
-    private BucketKey? _after;
+    private readonly Queue<PartitionId> _waiting = [];
+    private readonly HashSet<PartitionId> _vacating = [];
 
-    /// <param name="context">This node's handoff context.</param>
-    /// <param name="hints">The hint actor. Every drop goes through it, because a hint may refer to the copy.</param>
-    public CleanupActor(HandoffContext context, IActorRef hints)
+    public CleanupActor(HandoffContext context)
     {
-        (_context, _hints) = (context, hints);
+        _context = context;
         Receive<CurrentRing.RingChanged>(_ => ScheduleScan(AfterChange));
-        Receive<StartScan>(_ =>
-        {
-            (_partition, _after) = (0, null);
-            ScanMore();
-        });
-        Receive<Step>(_ => ScanMore());
+        Receive<Scan>(_ => OnScan());
+        Receive<VacateActor.Ended>(OnVacated);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(HandoffContext context, IActorRef hints) =>
-        LocalProps.Of(() => new CleanupActor(context, hints)).WithDispatcher(StorageSettings.ScanDispatcher);
+    public static Props Props(HandoffContext context) =>
+        LocalProps.Of(() => new CleanupActor(context)).WithDispatcher(StorageSettings.ScanDispatcher);
 
     protected override void PreStart()
     {
@@ -64,87 +51,71 @@ internal sealed class CleanupActor : ReceiveActor, IWithTimers
         ScheduleScan(AfterChange);
     }
 
+    protected override SupervisorStrategy SupervisorStrategy() => KvSupervision.OfParts;
+
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    private void ScheduleScan(TimeSpan time)
-    {
-        Timers.Cancel(Step.Instance);
-        Timers.StartSingleTimer(StartScan.Instance, StartScan.Instance, time);
-    }
+    private void ScheduleScan(TimeSpan time) => Timers.StartSingleTimer(Scan.Instance, Scan.Instance, time);
 
-    private void ScanMore()
+    private void OnScan()
     {
         var ring = _context.Ring.Value!;
-        var isBehind = _context.Disk.IsBehind;
-        var budget = isBehind ? 0 : MaxAtOnce;
-        while (budget > 0 && _partition < ring.PartitionCount)
+        _waiting.Clear();
+
+        // Until then, the range may also have the registers of strong keys, which only their acceptor deletes.
+        var hasOnlyStates = VersionGate.IsOpen(ring) && !ring.IsMigrating;
+        foreach (var partition in ring.Partitions.Where(one => hasOnlyStates && IsNoLongerOwned(ring, one) && HasKeys(one)))
+            _waiting.Enqueue(partition);
+        ScheduleScan(_waiting.Count > 0 ? WhileKeysRemain : ScanInterval);
+        VacateMore();
+    }
+
+    private void VacateMore()
+    {
+        while (_vacating.Count < MaxAtOnce && _waiting.Count > 0)
         {
-            var partition = new PartitionId(_partition);
-            if (IsNoLongerOwned(ring, partition)) budget -= Offer(partition, budget);
-            if (budget > 0) (_partition, _after) = (_partition + 1, null);
+            var partition = _waiting.Dequeue();
+            var isNew = _vacating.Add(partition);
+            if (isNew) Context.ActorOf(VacateActor.Props(_context, partition, isForImage: false));
         }
-        if (_partition == ring.PartitionCount) ScheduleScan(ScanInterval);
-        else
-            Timers.StartSingleTimer(
-                Step.Instance, Step.Instance,
-                isBehind ? WhileBehind : _context.Disk.Pace.Take(PacedWork.Cleanup, MaxAtOnce));
+    }
+
+    private void OnVacated(VacateActor.Ended ended)
+    {
+        _vacating.Remove(ended.Partition);
+        if (ended.Vacancy is { } vacancy) _context.Replicas.Tell(new HandoffMessages.DropKeys(ended.Partition, vacancy));
+        VacateMore();
     }
 
     private bool IsNoLongerOwned(Ring ring, PartitionId partition) =>
         (ring.PhaseOf(partition) is MovePhase.None or MovePhase.Done)
         && !ring.PreferenceList(partition, ring.Replicas).IsPrimary(_context.Self);
 
-    /// <summary>Offers the next keys of a partition for deletion, and returns their number.</summary>
-    private int Offer(PartitionId partition, int budget)
+    /// <summary>Whether the partition has a key, an index entry or an image. A fallback's counts do not matter.</summary>
+    private bool HasKeys(PartitionId partition)
     {
-        var offered = 0;
         try
         {
-            using var states = _context.Disk.Store.NewIterator(
-                new IterateOptions { Prefix = DataKeys.States(partition), FillCache = false });
-            if (_after is { } after) states.Seek([.. DataKeys.State(partition, after), 0]);
-            else states.SeekToFirst();
-            var hasNoCopies = _after is null && !states.Valid;
-            if (hasNoCopies) OfferDueEntries(partition);
-            for (; states.Valid && offered < budget; states.Next())
-            {
-                if (!DataKeys.TryReadState(states.Key, out _, out var name)
-                    || !SiblingSetCodec.TryRead(states.Value.ToArray(), out var set))
-                    continue;
-                _hints.Tell(new HintActor.CopyRetired(new ReplicaMessages.DropCopy(partition, name, set.Hash)));
-                (_after, offered) = (name, offered + 1);
-            }
+            byte[][] prefixes =
+                [DataKeys.Image(partition), DataKeys.States(partition), DataKeys.DueIndex(partition), DataKeys.Names(partition)];
+            return prefixes.Any(HasRecord);
         }
         catch (StorageException e)
         {
-            _log.Warning("Old data in partition {0} cannot be read, and stays there: {1}", partition, e.Message);
+            _log.Warning("Old data in partition {0} cannot be read, and stays until it is healed: {1}", partition, e.Message);
+            return false;
         }
-        return offered;
     }
 
-    /// <summary>
-    /// A write that replaces an unreadable copy cannot delete that copy's entry in the due index, and only primaries run the reap
-    /// passes that correct it. Such entries are rare, so those beyond the limit wait for the next scan.
-    /// </summary>
-    private void OfferDueEntries(PartitionId partition)
+    private bool HasRecord(byte[] prefix)
     {
-        var entries = new List<DueKey>();
-        using var index = _context.Disk.Store.NewIterator(
-            new IterateOptions { Prefix = DataKeys.DueIndex(partition), FillCache = false });
-        for (index.SeekToFirst(); index.Valid && entries.Count < MaxAtOnce; index.Next())
-        {
-            if (DataKeys.TryReadDue(index.Key, out var entry)) entries.Add(entry);
-        }
-        if (entries.Count > 0) _context.Replicas.Tell(new ReplicaReaping.RemoveOrphans(partition, entries), ActorRefs.Nobody);
+        using var records = _context.Disk.Store.NewIterator(new IterateOptions { Prefix = prefix, FillCache = false });
+        records.SeekToFirst();
+        return records.Valid;
     }
 
-    private sealed class StartScan : ILocalMessage
+    private sealed class Scan : ILocalMessage
     {
-        public static readonly StartScan Instance = new();
-    }
-
-    private sealed class Step : ILocalMessage
-    {
-        public static readonly Step Instance = new();
+        public static readonly Scan Instance = new();
     }
 }

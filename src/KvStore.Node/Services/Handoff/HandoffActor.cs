@@ -6,6 +6,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Replication;
 using KvStore.Node.Actors;
 using KvStore.Node.Membership;
 using KvStore.Wire;
@@ -14,10 +15,11 @@ namespace KvStore.Node.Handoff;
 
 /// <summary>
 /// /user/kv/handoff: manages the partitions that are moving to or from this node. It routes each message to the child that runs
-/// its stream: a <see cref="FillActor"/> receives a partition, a <see cref="SourceActor"/> sends one, and a
-/// <see cref="RegisterMoveActor"/> writes registers to the new primaries. A partition's log moves by itself. A child of the node
-/// supervisor. A restart loses all state that is not on disk, and requesters retry.
-/// <para>Invariant: there is at most one stream for each partition, epoch, direction and peer.</para>
+/// its step: an <see cref="ImageReceiverActor"/> takes a partition's image, and a <see cref="FillActor"/> what that lacks. At old
+/// cluster versions, a <see cref="SourceActor"/> streams a partition, and a <see cref="RegisterMoveActor"/> writes registers to
+/// the new primaries. A partition's log moves by itself. A child of the node supervisor. A restart loses all state that is not on
+/// disk, and requesters retry.
+/// <para>Invariant: there is at most one child for each step, partition, epoch, direction and peer.</para>
 /// </summary>
 internal sealed class HandoffActor : ReceiveActor
 {
@@ -26,7 +28,9 @@ internal sealed class HandoffActor : ReceiveActor
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HandoffContext _context;
+    private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _images = [];
     private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _fills = [];
+    private readonly Dictionary<PartitionId, ReplicaProtocol.PrepareImage> _awaitingRing = [];
     private readonly Dictionary<(PartitionId Partition, RingEpoch Epoch), IActorRef> _registerMoves = [];
     private readonly Dictionary<HandoffId, IActorRef> _sources = [];
     private readonly StrongBox<int> _sourceCount = new();
@@ -35,11 +39,11 @@ internal sealed class HandoffActor : ReceiveActor
     public HandoffActor(HandoffContext context)
     {
         _context = context;
+        Receive<ReplicaProtocol.PrepareImage>(OnPrepareImage);
         Receive<ReplicaProtocol.FillReplica>(OnFill);
         Receive<ReplicaProtocol.MoveStrongData>(OnMoveStrongData);
         Receive<NodeProtocol.HandoffEnvelope>(OnEnvelope);
-        Receive<GetTransfers>(
-            _ => Sender.Tell(new Transfers([.. _fills.Keys.Select(fill => fill.Partition)], [.. _sources.Keys])));
+        Receive<GetTransfers>(_ => Sender.Tell(CurrentTransfers()));
         Receive<CurrentRing.RingChanged>(changed => OnRing(changed.Ring));
         Receive<Terminated>(OnEnded);
     }
@@ -52,15 +56,48 @@ internal sealed class HandoffActor : ReceiveActor
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    /// <summary>Stops the streams of partitions that are no longer being filled.</summary>
+    private Transfers CurrentTransfers()
+    {
+        var ring = _context.Ring.Value!;
+        var outgoing =
+            from partition in ring.Partitions
+            where ring.PhaseOf(partition) == MovePhase.WriteBothReadOld
+            from fill in PartitionMove.Of(ring, partition)!.Fills
+            where fill.Sources.Contains(_context.Self)
+            select new HandoffId(partition, _context.Self, fill.Receiver, ring.EpochOf(partition));
+        return new Transfers([.. _images.Keys.Concat(_fills.Keys).Select(step => step.Partition).Distinct()], [.. outgoing]);
+    }
+
+    /// <summary>Stops the children whose phase has ended.</summary>
     private void OnRing(Ring ring)
     {
+        foreach (var (image, child) in _images)
+            if (!ImageMark.IsAwaited(ring, image.Partition, image.Epoch)) Context.Stop(child);
+        var early = _awaitingRing.Values.ToList();
+        _awaitingRing.Clear();
+        foreach (var request in early) OnPrepareImage(request);
         foreach (var (fill, child) in _fills)
             if (ring.PhaseOf(fill.Partition) != MovePhase.WriteBothReadOld) Context.Stop(child);
         foreach (var (keys, child) in _registerMoves)
             if (ring.PhaseOf(keys.Partition) != MovePhase.WriteBothReadOld) Context.Stop(child);
         foreach (var (source, child) in _sources)
             if (ring.PhaseOf(source.Partition) != MovePhase.WriteBothReadOld) Context.Stop(child);
+    }
+
+    private void OnPrepareImage(ReplicaProtocol.PrepareImage request)
+    {
+        // The request often overtakes its ring, and the move coordinator would repeat it only at its next tick.
+        var ring = _context.Ring.Value!;
+        if (request.Partition.Value >= ring.PartitionCount) return;
+        if (ring.Epoch < request.Epoch) _awaitingRing[request.Partition] = request;
+        if (!ImageMark.IsAwaited(ring, request.Partition, request.Epoch)) return;
+        var step = (request.Partition, request.Epoch);
+        if (!_images.TryGetValue(step, out var child))
+        {
+            child = Context.Watch(Context.ActorOf(ImageReceiverActor.Props(_context, request.Partition, request.Epoch)));
+            _images.Add(step, child);
+        }
+        child.Forward(request);
     }
 
     private void OnFill(ReplicaProtocol.FillReplica fill)
@@ -128,6 +165,7 @@ internal sealed class HandoffActor : ReceiveActor
 
     private void OnEnded(Terminated ended)
     {
+        foreach (var image in _images.Where(entry => entry.Value.Equals(ended.ActorRef)).ToArray()) _images.Remove(image.Key);
         foreach (var fill in _fills.Where(entry => entry.Value.Equals(ended.ActorRef)).ToArray()) _fills.Remove(fill.Key);
         foreach (var keys in _registerMoves.Where(entry => entry.Value.Equals(ended.ActorRef)).ToArray())
             _registerMoves.Remove(keys.Key);

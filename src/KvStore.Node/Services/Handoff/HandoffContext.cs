@@ -5,6 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.Disk;
 using KvStore.Node.Health;
+using KvStore.Node.Images;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Registers;
@@ -25,6 +26,11 @@ internal sealed record HandoffContext(
     IActorRef RingOwner)
 {
     public static readonly HandoffOptions DefaultOptions = new() { Timeout = TimeSpan.FromSeconds(3) };
+
+    /// <summary>The hint actor.</summary>
+    public required IActorRef Hints { get; init; }
+
+    public required ImageContext Images { get; init; }
 
     public ReplicaOptions ReplicaOptions { get; init; } = new();
 

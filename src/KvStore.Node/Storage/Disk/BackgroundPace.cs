@@ -44,11 +44,10 @@ internal sealed class BackgroundPace(ITimeProvider clock)
 
     private TimeSpan Now => clock.MonotonicClock - _startedAt;
 
-    /// <summary>Returns the rate at the full share: keys per second for cleanup, and bytes per second otherwise.</summary>
+    /// <summary>Returns the bytes per second at the full share.</summary>
     public static long FullRateOf(PacedWork work) => work switch
     {
         PacedWork.Transfer => (long)(GuaranteedTransferRate / BackgroundShare.Min),
-        PacedWork.Cleanup => 8192,
         PacedWork.Backup => 64 << 20,
         _ => 512 << 20,
     };
@@ -70,8 +69,7 @@ internal sealed class BackgroundPace(ITimeProvider clock)
         {
             var now = Now;
             var share = ShareAt(now);
-            // Cleanup would flood the replicas' mailboxes. Other work is local, or waits for its peer's acknowledgments.
-            if (share >= 1 && work != PacedWork.Cleanup) return TimeSpan.Zero;
+            if (share >= 1) return TimeSpan.Zero;
             ref var freeAt = ref _freeAt[(int)work];
             var delay = (freeAt > now ? freeAt - now : TimeSpan.Zero) + TimeSpan.FromSeconds(amount / (FullRateOf(work) * share));
             if (delay > MaxDelay) delay = MaxDelay;

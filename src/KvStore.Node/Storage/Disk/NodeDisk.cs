@@ -368,8 +368,15 @@ public sealed class NodeDisk : IExtension
         }
     }
 
-    private static LoadResult ResultOf(byte[] bytes) =>
-        SiblingSetCodec.TryRead(bytes, out var set) ? new LoadResult(set) : LoadResult.Unreadable;
+    private LoadResult ResultOf(byte[] bytes)
+    {
+        if (!SiblingSetCodec.TryRead(bytes, out var set)) return LoadResult.Unreadable;
+
+        // A large object from an image names the source as the holder of its pages. Other nodes would fetch them from there,
+        // after the source has deleted the partition.
+        var namesOtherHolder = set.Cells.IsLarge && set.Cells.Holder != Data.Identity.Node;
+        return new LoadResult(namesOtherHolder ? set.With(set.Cells.HeldBy(Data.Identity.Node)) : set);
+    }
 
     private struct Copy : IValueSink
     {

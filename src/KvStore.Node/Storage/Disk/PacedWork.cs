@@ -6,9 +6,6 @@ internal enum PacedWork
     /// <summary>States that are sent to another node, by a move or a repair. They count with their stored size.</summary>
     Transfer,
 
-    /// <summary>Copies that are deleted after a move.</summary>
-    Cleanup,
-
     /// <summary>Reads of a whole partition.</summary>
     Scan,
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Causality;
+using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node.Actors;
 using KvStore.Node.Counting;
@@ -80,6 +81,7 @@ internal sealed class ReaderActor : ReceiveActor
         var meta = bytes is not null && ReplicaMetaCodec.TryRead(bytes, out var read) ? read : null;
         byte[]? counts = null;
         if (request.Counts is { } key && _disk.TryReadRecord(key, mayWait: true, out counts) != RecordLookup.Done) counts = [];
+        var imageLookup = _disk.TryReadRecord(DataKeys.Image(request.Partition), mayWait: true, out var image);
         var tree = Read(DataKeys.Tree(request.Partition));
         var savedTree = SavedTree.Read(_disk.Store, request.Partition, tree, out var hasSavedTreeRecords);
         request.ReplyTo.Tell(
@@ -88,6 +90,8 @@ internal sealed class ReaderActor : ReceiveActor
                 SavedTree = savedTree,
                 HasSavedTreeRecords = hasSavedTreeRecords,
                 IsDueIndexComplete = Read(DataKeys.DueIndexMark(request.Partition)) is not null,
+                Image = image is null ? null : ImageMark.Read(image),
+                IsImageUnreadable = imageLookup != RecordLookup.Done,
                 IsMetaUnreadable = metaLookup != RecordLookup.Done,
                 Lost = lost is null ? null : LostRange.Read(lost),
                 Totals = CountRecords.Read(_disk.Store, request.Partition),

@@ -144,6 +144,9 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case StorageProtocol.Settle settle:
                 WhenSettled(settle.ReplyTo, () => settle.ReplyTo.Tell(new StorageProtocol.Settled(settle.WriterId, _generation)));
                 break;
+            case StorageProtocol.AfterWrites after:
+                WhenSettled(after.Writer, after.Action);
+                break;
             default:
                 Unhandled(message);
                 break;

@@ -110,6 +110,11 @@ internal static class StorageProtocol
 
         public bool IsDueIndexComplete { get; init; }
 
+        /// <summary>Null unless the keys are an image that the replica has not adopted.</summary>
+        public ImageMark? Image { get; init; }
+
+        public bool IsImageUnreadable { get; init; }
+
         /// <summary>The deletes that remove the staged pages left by interrupted fetches.</summary>
         public IReadOnlyList<DataWrite> StagedPageDeletes { get; init; } = [];
 
@@ -196,6 +201,9 @@ internal static class StorageProtocol
     public sealed record Settle(IActorRef ReplyTo, long WriterId) : ILocalMessage;
 
     public sealed record Settled(long WriterId, long Generation) : ILocalMessage;
+
+    /// <summary>Runs an action that does not block, between the writer's earlier writes and its later ones.</summary>
+    public sealed record AfterWrites(IActorRef Writer, Action Action) : ILocalMessage;
 
     /// <summary>
     /// Published on the event stream when the storage actor has restarted. Earlier requests get no reply; each has by now either

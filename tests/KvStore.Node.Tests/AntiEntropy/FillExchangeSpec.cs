@@ -1,0 +1,107 @@
+using KvStore.Core.AntiEntropy;
+using KvStore.Core.Calls;
+using KvStore.Core.Causality;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Core.Replication;
+using KvStore.Node.AntiEntropy;
+using KvStore.Node.Disk;
+using KvStore.Node.Settings;
+using KvStore.Node.Tests.Disk;
+using KvStore.Wire;
+
+namespace KvStore.Node.Tests.AntiEntropy;
+
+/// <summary>Which exchanges may make a new primary complete.</summary>
+public sealed class FillExchangeSpec
+{
+    private static readonly NodeId Peer = new(1, 1);
+    private static readonly BucketKey Reaped = new(BucketName.Default, Key.Of("reaped"));
+    private static readonly Dot Write = new(new Incarnation(Peer, 1), 1);
+    private static readonly SiblingSet Stale = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Write, new byte[1]));
+    private static readonly SeenClaim Claim = new(VersionVector.Of(Write), VersionVector.Empty);
+
+    private ExchangeEnd? _outcome;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_new_primary_answers_an_exchange_but_does_not_count_it(bool isNew)
+    {
+        var host = new RecordingReplicaHost(ReplicaMeta.ToBeFilled) { IsUnfilled = isNew };
+        var exchanges = ExchangesOf(host);
+
+        exchanges.OnStep(StepOf(new ExchangeMessage.Open(host.ExchangeEpoch, 1, 0, Claim) { Step = 1 }));
+        exchanges.OnStep(StepOf(new ExchangeMessage.Complete { Step = 2, Responder = 1 }));
+
+        Assert.IsType<ExchangeMessage.Opened>(LastSent(host));
+        Assert.Equal(!isNew, host.Replica.Meta.IsWhole);
+        Assert.Equal(!isNew, host.Replica.Meta.Watermarks.Covers(Write));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_a_complete_replica_is_the_source_of_a_fill(bool isWhole)
+    {
+        var host = new RecordingReplicaHost(ReplicaMeta.New with { IsWhole = isWhole });
+        var open = new ExchangeMessage.Open(host.ExchangeEpoch, 1, 0, Claim) { Step = 1, IsFill = true };
+
+        ExchangesOf(host).OnStep(StepOf(open));
+
+        Assert.Equal(isWhole, LastSent(host) is ExchangeMessage.Opened);
+    }
+
+    [Fact]
+    public void A_fill_ends_only_when_a_reaped_key_is_removed()
+    {
+        var host = FillUntilTheRemoval();
+        Assert.Null(_outcome);
+        Assert.False(host.Replica.Meta.IsWhole);
+
+        host.Calls.Dequeue()(new ReplicaEffect.Stored(CallId.None, Held: null));
+
+        Assert.Equal(ExchangeEnd.Complete, _outcome);
+        Assert.True(host.Replica.Meta.IsWhole);
+    }
+
+    [Fact]
+    public void A_fill_fails_if_a_write_has_joined_the_reaped_version()
+    {
+        var host = FillUntilTheRemoval();
+        var joined = Stale.Update(VersionVector.Empty, Sibling.OfValue(Write with { Counter = 2 }, new byte[1]));
+
+        host.Calls.Dequeue()(new ReplicaEffect.Stored(CallId.None, joined));
+
+        Assert.Equal(ExchangeEnd.Failed, _outcome);
+        Assert.False(host.Replica.Meta.IsWhole);
+    }
+
+    private static ReplicaExchanges ExchangesOf(RecordingReplicaHost host) =>
+        new(host, NodeSettings.Read(TestNodes.ConfigOf(TestNodes.Alone)).AntiEntropy);
+
+    private static ReplicaProtocol.ExchangeStep StepOf(ExchangeMessage message) =>
+        new(Peer, RecordingReplicaHost.OnlyPartition, Session: 1, message);
+
+    private static ExchangeMessage LastSent(RecordingReplicaHost host) => ((ReplicaProtocol.ExchangeStep)host.Sent[^1]).Step;
+
+    /// <summary>The replica has one key, which its source has reaped.</summary>
+    private RecordingReplicaHost FillUntilTheRemoval()
+    {
+        var host = new RecordingReplicaHost(ReplicaMeta.ToBeFilled)
+        {
+            IsUnfilled = true, Leaves = [new KeyHash(Reaped, Stale.Hash)], Pace = new BackgroundPace(new PaceClock()),
+        };
+        host.Replica.Tree.Update(Token.Of(Reaped), before: 0, Stale.Hash);
+        var exchanges = ExchangesOf(host);
+        exchanges.BeginFill(Peer, outcome => _outcome = outcome);
+        Answer(new ExchangeMessage.Opened(Depth: 1, Root: 0, Claim));
+        Answer(new ExchangeMessage.Sums(Level: 0, Parents: [0], new ulong[HashTree.Fanout]));
+        Answer(new ExchangeMessage.Listed([], Missing: [0], Through: null));
+        host.Calls.Dequeue()(new ReplicaEffect.Answered(CallId.None, ReadReply.Found(Stale, provisional: true)));
+        Answer(new ExchangeMessage.Pushed([new KeyState(Reaped, SiblingSet.Empty)], Rest: []));
+        return host;
+
+        void Answer(ExchangeMessage reply) => exchanges.OnStep(StepOf(reply with { Step = LastSent(host).Step }));
+    }
+}
