@@ -188,13 +188,15 @@ internal sealed class ImageInstaller(
         {
             catalog.Install(edit);
         }
-        catch (Exception e)
+        catch (DiskFullException)
         {
             _replaced.Revoke();
-
-            // The edit may be on the disk. If it is not, the next start deletes the files.
-            if (e is not DiskFullException)
-                Disown(image, excision);
+            throw;
+        }
+        catch
+        {
+            // The edit may have taken effect. If it has not, the next start deletes the files.
+            Disown(image, excision);
             throw;
         }
 

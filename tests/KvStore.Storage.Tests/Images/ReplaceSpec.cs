@@ -1,3 +1,4 @@
+using KvStore.Storage.Compactions;
 using KvStore.Storage.Format;
 using KvStore.Storage.Images;
 using KvStore.Storage.Inspection;
@@ -175,6 +176,25 @@ public sealed class ReplaceSpec : IDisposable
 
         _target.AssertSameAs(_source, Part);
         Assert.Equal(60 + (80 * (ImageStore.Parts - 1)), _target.Entries().Count);
+    }
+
+    [Fact]
+    public void The_part_of_a_deep_table_stays_below_a_whole_table_with_newer_entries()
+    {
+        _source.Fill("older", 60);
+        _source.Deepen(cuts: false);
+        using var deeper = new ImageStore(
+            options => options with { LevelBaseBytes = 4096, Boundaries = KeyBoundaries.None, Level0CompactionTrigger = 1 },
+            _source.Files.Clone());
+        deeper.Settle();
+        deeper.Fill("newer", 50, Part);
+        deeper.Settle();
+        Assert.Equal([0, 0, 1, 1], deeper.Tables.Levels[..4].Select(level => level.Length));
+
+        _target.Replace(Part, deeper);
+
+        Assert.Equal("newer", _target.Get(Part, 0));
+        _target.AssertSameAs(deeper, Part);
     }
 
     [Fact]
