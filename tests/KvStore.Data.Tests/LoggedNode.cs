@@ -75,6 +75,13 @@ internal sealed class LoggedNode : TimeProvider, IDisposable
         }
     }
 
+    /// <summary>Compacts everything, and deletes the old tables.</summary>
+    public void Compact()
+    {
+        Data.Store.Compact();
+        _scheduler.RunAll();
+    }
+
     public bool Ingest(params string[] keys)
     {
         using var table = Data.Store.BeginIngestion();

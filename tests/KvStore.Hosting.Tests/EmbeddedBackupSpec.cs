@@ -1,7 +1,9 @@
 using KvStore.Backups.S3;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
+using KvStore.Data.Tests;
 using KvStore.Hosting.Backups;
+using KvStore.Storage.Vfs;
 using KvStore.TestSupport.Processes;
 
 namespace KvStore.Hosting.Tests;
@@ -42,6 +44,35 @@ public sealed class EmbeddedBackupSpec
 
         Task Until(Func<Catalog, bool> holds) =>
             Waiting.Until(() => Task.FromResult(holds(archive.ReadCatalog())), "the backup advances");
+    }
+
+    [Fact]
+    public async Task An_image_is_copied_over_remoting_without_a_new_base()
+    {
+        await using var group = new HostGroup(1);
+        var folder = Path.Combine(group.Folder, "backups");
+        group[0].Options!.Backup = new(folder);
+        await group.Start();
+        var archive = new BackupFolder(folder, RealFileSystem.Instance);
+        await UntilRestorable();
+        using var source = new ImageSource("m"u8.ToArray(), "n"u8.ToArray());
+        source.Fill(1000);
+
+        source.ReplaceIn((await group[0].Node()).Disk.Store);
+        await UntilRestorable();
+
+        var catalog = archive.ReadCatalog();
+        Assert.Single(catalog.Bases);
+        var plan = CutPlan.AtStamp(archive, catalog, catalog.LastStored!.Value.Stamp)!;
+        using var copy = ImageSource.NewStore();
+        await new HistoryReplay(archive, plan.Nodes[0], plan.Latest.Stamp).Apply(copy, _ => { }, CancellationToken.None);
+        Assert.Equal("+1000", source.Describe(copy));
+
+        Task UntilRestorable()
+        {
+            var now = DateTimeOffset.UtcNow;
+            return Waiting.Until(() => Task.FromResult(archive.ReadCatalog().LastRestorable?.Time > now), "the backup advances");
+        }
     }
 
     [Fact]

@@ -77,9 +77,12 @@ internal sealed class HttpBackupSource : ILogSource, IAsyncDisposable
     public async Task<LogSeal> Seal(NodeId node, long stamp, CancellationToken cancelled) =>
         (await _endpoints[node].Ask<Sealed>(HttpMethod.Post, $"/v1/log/seal?node={node}&stamp={stamp}", cancelled)).Seal;
 
-    public Task<LogPiece?> ReadLog(NodeId node, string reader, ulong after, ulong through, CancellationToken cancelled) =>
+    public Task<LogPiece?> ReadLog(
+        NodeId node, string reader, ulong after, long imageOffset, ulong through, CancellationToken cancelled) =>
         _endpoints[node].ReadLog(
-            $"{ReaderPath(node, reader)}&after={after}&through={through}&maxBytes={LogCopier.ChunkBytes}", cancelled);
+            $"{ReaderPath(node, reader)}&after={after}&imageOffset={imageOffset}&through={through}"
+            + $"&maxBytes={LogCopier.ChunkBytes}",
+            cancelled);
 
     public Task Release(NodeId node, string reader, ulong through, RestorableInterval? restorable, CancellationToken cancelled)
     {

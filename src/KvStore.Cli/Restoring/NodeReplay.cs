@@ -70,7 +70,7 @@ internal sealed class NodeReplay(BackupFolder folder, NodeHistory node, string d
             OnRead = onRead,
             Omits = DataKeys.IsIndexEntry,
         };
-        await replay.Apply(batch =>
+        await replay.Apply(store, batch =>
         {
             if (!store.Write(batch).IsDone) throw ReplayScheduler.Full(directory);
             scheduler.RunAll();

@@ -11,7 +11,10 @@ namespace KvStore.Data.Archives;
 /// </summary>
 internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowOptions options)
 {
-    /// <summary>Replaying a byte is far slower than copying it, so a longer log would dominate a restore.</summary>
+    /// <summary>
+    /// Replaying a byte is far slower than copying it, so a longer log would dominate a restore. An image is copied, so it counts
+    /// as a part of the base.
+    /// </summary>
     private const int BaseBytesPerLogByte = 10;
 
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(10);
@@ -93,7 +96,7 @@ internal sealed class BaseKeeper(ILogSource source, BackupWriter writer, FollowO
 
     private bool NeedsBase(LogRun? run, DateTimeOffset now) =>
         run is not { Bases: [.., var newest] } || now - newest.Cut.Time >= options.BaseEvery
-        || run.BytesSinceBase > Math.Max(newest.Bytes / BaseBytesPerLogByte, options.MinLogBytes)
+        || run.BytesSinceBase > Math.Max((newest.Bytes + run.ImageBytesSinceBase) / BaseBytesPerLogByte, options.MinLogBytes)
         || Damage?.NeedsBase(run) == true;
 
     private async Task TakeBase(IReadOnlyList<NodeId> nodes, FollowedTime followed, CancellationToken cancelled)

@@ -119,6 +119,7 @@ internal sealed record Catalog
             {
                 Bases = [.. run.Bases, new LogBase(backup.Name, backup.Cut!.Value, page, copy.Files.Sum(file => file.Bytes))],
                 BytesSinceBase = 0,
+                ImageBytesSinceBase = 0,
             }
             : run).JudgedSince(this);
 
@@ -132,10 +133,8 @@ internal sealed record Catalog
         ],
     };
 
-    public Catalog Append(LogChunk chunk, LogHead head) => (this with { Chunks = [.. Chunks, chunk] }).Change(run =>
-        run.Id == chunk.Run
-            ? run with { Head = head, Sealed = chunk.Sealed ?? run.Sealed, BytesSinceBase = run.BytesSinceBase + chunk.Bytes }
-            : run);
+    public Catalog Append(LogChunk chunk, LogHead head) =>
+        (this with { Chunks = [.. Chunks, chunk] }).Change(run => run.Id == chunk.Run ? run.With(chunk, head) : run);
 
     public Catalog WithEvents(IEnumerable<ArchiveEvent> found) => this with
     {

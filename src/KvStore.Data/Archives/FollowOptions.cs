@@ -20,7 +20,7 @@ internal sealed record FollowOptions(BackupOptions Backup)
 
     public TimeSpan BaseEvery { get; init; } = TimeSpan.FromDays(1);
 
-    /// <summary>A node's chunks cause a new base when they exceed both this size and a tenth of its last base.</summary>
+    /// <summary>A node's log causes a new base when it exceeds both this size and a tenth of its base and images.</summary>
     public long MinLogBytes { get; init; } = 256 << 20;
 
     /// <summary>Finds the events in log entries, given the last mark before them.</summary>

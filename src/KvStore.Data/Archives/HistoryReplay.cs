@@ -21,22 +21,40 @@ internal sealed class HistoryReplay(BackupFolder folder, NodeHistory node, long 
     /// <summary>Receives the stored size of each chunk that has been read to its end.</summary>
     public Action<long>? OnRead { get; init; }
 
-    /// <summary>Selects the keys that <see cref="Apply"/> leaves out. A node cannot run on such a copy.</summary>
+    /// <summary>Selects the keys that <see cref="Apply"/> leaves out of batches. A node cannot run on such a copy.</summary>
     public Func<ReadOnlySpan<byte>, bool>? Omits { get; init; }
 
-    /// <summary>Passes the writes to a function, in batches that are valid only during the call.</summary>
+    /// <summary>Brings a store from the base to the cut.</summary>
+    /// <param name="store">Receives the images.</param>
+    /// <param name="write">Writes a batch to that store. The batch is valid only during the call.</param>
+    /// <param name="cancelled">Ends the replay.</param>
     /// <exception cref="BackupException">The log is damaged or unavailable.</exception>
-    public async Task Apply(Action<WriteBatch> write, CancellationToken cancelled)
+    /// <exception cref="StorageException">An image is damaged, or the store cannot be written.</exception>
+    public async Task Apply(LsmStore store, Action<WriteBatch> write, CancellationToken cancelled)
     {
         var batch = new WriteBatch();
+        using var images = new ImageReplay(store);
         await Read(entry =>
         {
+            if (entry.Image is { } part)
+            {
+                // An earlier write that waited in the batch would survive the replace.
+                WriteBatched();
+                images.Add(part);
+                return;
+            }
+            images.RequireNoneUnfinished();
             Add(batch, entry.Operations.Span);
-            if (batch.Bytes < BatchBytes) return;
+            if (batch.Bytes >= BatchBytes) WriteBatched();
+        }, cancelled);
+        images.RequireNoneUnfinished();
+        WriteBatched();
+
+        void WriteBatched()
+        {
             write(batch);
             batch.Clear();
-        }, cancelled);
-        write(batch);
+        }
     }
 
     /// <exception cref="BackupException">The log is damaged or unavailable.</exception>
@@ -52,7 +70,7 @@ internal sealed class HistoryReplay(BackupFolder folder, NodeHistory node, long 
                 ahead.Enqueue(Fetch(i + ahead.Count, cancelled));
             foreach (var entry in LogEntries.In(await ahead.Dequeue()))
             {
-                if (entry.Last <= log.Sequence) continue;
+                if (entry.IsInCheckpointAt(log.Sequence)) continue;
                 if (entry.Mark?.Stamp > stamp) return;
                 onEntry(entry);
             }

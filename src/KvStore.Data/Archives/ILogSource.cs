@@ -17,7 +17,8 @@ internal interface ILogSource : IBackupSource
     Task<LogSeal> Seal(NodeId node, long stamp, CancellationToken cancelled);
 
     /// <summary>Returns about <see cref="LogCopier.ChunkBytes"/> at most, or null if the node has lost the entries.</summary>
-    Task<LogPiece?> ReadLog(NodeId node, string reader, ulong after, ulong through, CancellationToken cancelled);
+    Task<LogPiece?> ReadLog(
+        NodeId node, string reader, ulong after, long imageOffset, ulong through, CancellationToken cancelled);
 
     Task Release(NodeId node, string reader, ulong through, RestorableInterval? restorable, CancellationToken cancelled);
 

@@ -21,6 +21,7 @@ internal sealed class IdleProbe(ILogSource source, FollowOptions options)
     {
         foreach (var entry in LogEntries.In(entries))
         {
+            if (entry.Image is not null) return false;
             var rest = entry.Operations.Span;
             while (LogEntries.TryTake(ref rest, out _, out var key, out _))
             {
@@ -93,7 +94,7 @@ internal sealed class IdleProbe(ILogSource source, FollowOptions options)
         {
             var seal = await source.Seal(run.Node, cut.Stamp, cancelled);
             if (seal.DataSet != run.DataSet || seal.Sequence <= after) return null;
-            var piece = await source.ReadLog(run.Node, catalog.Reader!, after, seal.Sequence, cancelled);
+            var piece = await source.ReadLog(run.Node, catalog.Reader!, after, imageOffset: 0, seal.Sequence, cancelled);
             return piece?.Last >= seal.Sequence && IsQuiet(piece.Bytes) ? piece.Last : null;
         }
         catch (Exception problem) when (problem is NodeUnavailableException or BackupException)

@@ -62,8 +62,9 @@ internal sealed class LocalSource(
     public Task<LogSeal> Seal(NodeId node, long stamp, CancellationToken cancelled) =>
         At(node, all => all.Log.Seal(stamp), cancelled);
 
-    public Task<LogPiece?> ReadLog(NodeId node, string reader, ulong after, ulong through, CancellationToken cancelled) =>
-        At(node, all => all.Log.Read(reader, after, through, LogCopier.ChunkBytes), cancelled);
+    public Task<LogPiece?> ReadLog(
+        NodeId node, string reader, ulong after, long imageOffset, ulong through, CancellationToken cancelled) =>
+        At(node, all => all.Log.Read(reader, after, through, LogCopier.ChunkBytes, imageOffset), cancelled);
 
     public Task Release(NodeId node, string reader, ulong through, RestorableInterval? restorable, CancellationToken cancelled) =>
         Tell(node, all => all.Log.Release(reader, through, restorable?.From.Time, restorable?.To.Time), cancelled);

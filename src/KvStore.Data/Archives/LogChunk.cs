@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using KvStore.Core.Identity;
 using KvStore.Data.Backups;
 using ZstdSharp;
@@ -11,8 +12,12 @@ internal sealed record LogChunk(string Name, long Bytes, string Sha256)
     /// <summary>The id of its <see cref="LogRun"/>.</summary>
     public long Run { get; init; }
 
-    /// <summary>Its last sequence number.</summary>
+    /// <summary>Its last sequence number. If it ends within an image, the first number of that image's record.</summary>
     public ulong Through { get; init; }
+
+    /// <summary>The share of its size that images take.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long ImageBytes { get; init; }
 
     /// <summary>The cut that this chunk completes, if any.</summary>
     public Moment? Sealed { get; init; }

@@ -12,26 +12,37 @@ internal static class LogCopier
     public static async Task<Copied?> Next(
         ILogSource source, string reader, LogHead head, LogSeal seal, CancellationToken cancelled)
     {
-        if (await source.ReadLog(seal.Node, reader, head.Sequence, seal.Sequence, cancelled) is not { } piece) return null;
-        var (last, mark, beforeMark) = (head.Sequence, head.Mark, head.BeforeMark);
+        var piece = await source.ReadLog(seal.Node, reader, head.Sequence, head.ImageOffset, seal.Sequence, cancelled);
+        if (piece is null) return null;
+        var next = head;
+        var last = head.Sequence;
+        var imageBytes = 0L;
         foreach (var entry in LogEntries.In(piece.Bytes))
         {
-            if (entry.First != last + 1) throw Broken(last);
-            if (entry.Mark is { } next) (mark, beforeMark) = (next, last);
+            var continues = entry.First == last + 1 && (entry.Image?.Offset ?? 0) == next.ImageOffset;
+            if (!continues) throw Broken(last);
+            if (entry.Mark is { } mark) next = next with { Mark = mark, BeforeMark = last };
+            if (entry.Image is { } part) next = next with { ImageOffset = part.IsLast ? 0 : part.NextOffset };
+            imageBytes += entry.Image?.Bytes.Length ?? 0;
             last = entry.Last;
         }
-        if (last != piece.Last || last == head.Sequence) throw Broken(last);
+        next = next with { Sequence = last };
+        if (last != piece.Last || next == head) throw Broken(last);
         var chunk = new ChunkHeader(seal.Node, seal.DataSet, head.Sequence, last, head.Sha256).Pack(piece.Bytes.Span);
-        return new Copied(piece.Bytes, chunk, new LogHead(last, Checksum.Of(chunk), mark) { BeforeMark = beforeMark });
+        var storedImageBytes = chunk.Length * imageBytes / piece.Bytes.Length;
+        return new Copied(piece.Bytes, chunk, next with { Sha256 = Checksum.Of(chunk) }, storedImageBytes);
     }
 
     /// <summary>Returns false if the node's log differs from the run's, as after an old copy of its disk was put back.</summary>
-    public static async Task<bool> Continues(ILogSource source, string reader, LogRun run, CancellationToken cancelled) =>
-        run.Head.BeforeMark == 0
-        || (await source.ReadLog(run.Node, reader, run.Head.BeforeMark, run.Head.BeforeMark + 1, cancelled) is { } piece
-            && LogEntries.In(piece.Bytes).Any(entry => entry.Mark?.Stamp == run.Head.Mark.Stamp));
+    public static async Task<bool> Continues(ILogSource source, string reader, LogRun run, CancellationToken cancelled)
+    {
+        var before = run.Head.BeforeMark;
+        if (before == 0) return true;
+        var piece = await source.ReadLog(run.Node, reader, before, imageOffset: 0, before + 1, cancelled);
+        return piece is not null && LogEntries.In(piece.Bytes).Any(entry => entry.Mark?.Stamp == run.Head.Mark.Stamp);
+    }
 
     private static NodeUnavailableException Broken(ulong after) => new($"Its log does not continue after entry {after}.");
 
-    internal sealed record Copied(ReadOnlyMemory<byte> Entries, byte[] Chunk, LogHead Head);
+    internal sealed record Copied(ReadOnlyMemory<byte> Entries, byte[] Chunk, LogHead Head, long ImageBytes);
 }

@@ -53,7 +53,12 @@ internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted, RingR
                 _scan.Read(next.Entries, head.Mark);
                 _hasData = _hasData || !IdleProbe.IsQuiet(next.Entries);
                 head = next.Head;
-                var chunk = new LogChunk(name, next.Chunk.Length, head.Sha256) { Run = run.Id, Through = head.Sequence };
+                var chunk = new LogChunk(name, next.Chunk.Length, head.Sha256)
+                {
+                    Run = run.Id,
+                    Through = head.Reached,
+                    ImageBytes = next.ImageBytes,
+                };
                 _stored.Add((head.Sequence >= seal.Sequence ? chunk with { Sealed = cut } : chunk, head));
             }
             if (IsLost) Problem = "It no longer has the rest of its log, and needs a new base.";

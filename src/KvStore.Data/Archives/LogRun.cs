@@ -20,7 +20,11 @@ internal sealed record LogRun(long Id, NodeId Node, ulong DataSet, LogHead Head)
     /// <summary>The checkpoints onto which the run can be replayed, oldest first.</summary>
     public IReadOnlyList<LogBase> Bases { get; init; } = [];
 
+    /// <summary>The stored size of the chunks since the newest base, without their images.</summary>
     public long BytesSinceBase { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long ImageBytesSinceBase { get; init; }
 
     /// <summary>The node's states up to the head, oldest first. Empty if release 0.4.0 wrote the catalog.</summary>
     public IReadOnlyList<DiskState> States { get; init; } = [];
@@ -32,6 +36,14 @@ internal sealed record LogRun(long Id, NodeId Node, ulong DataSet, LogHead Head)
         : States.Select(state => state.Stamp).FirstOrDefault();
 
     public bool Serves(long stamp) => Bases.Count > 0 && Bases[0].Cut.Stamp <= stamp && Sealed?.Stamp >= stamp;
+
+    public LogRun With(LogChunk chunk, LogHead head) => this with
+    {
+        Head = head,
+        Sealed = chunk.Sealed ?? Sealed,
+        BytesSinceBase = BytesSinceBase + chunk.Bytes - chunk.ImageBytes,
+        ImageBytesSinceBase = ImageBytesSinceBase + chunk.ImageBytes,
+    };
 
     /// <summary>Appends states. They replace those from their first stamp on.</summary>
     public LogRun With(IReadOnlyList<DiskState> states) =>
@@ -49,6 +61,14 @@ internal sealed record LogHead(ulong Sequence, string Sha256, CutMark Mark)
 {
     /// <summary>The sequence number before that mark, or 0. The node keeps its log from there, so it can be compared.</summary>
     public ulong BeforeMark { get; init; }
+
+    /// <summary>How many bytes the run has of the image that follows the last sequence number.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long ImageOffset { get; init; }
+
+    /// <summary>The last sequence number of which the run has anything. A part of an image belongs to the next record.</summary>
+    [JsonIgnore]
+    public ulong Reached => ImageOffset > 0 ? Sequence + 1 : Sequence;
 }
 
 /// <param name="Backup">The backup that has the checkpoint.</param>

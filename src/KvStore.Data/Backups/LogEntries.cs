@@ -1,20 +1,32 @@
 using System.Buffers;
 using KvStore.Storage.CommitLog;
 using KvStore.Storage.Format;
+using KvStore.Storage.Retention;
 
 namespace KvStore.Data.Backups;
 
-/// <summary>The encoding in which a node serves its commit log: <c>(first count length operations)*</c>, with varints.</summary>
+/// <summary>
+/// The encoding in which a node serves its commit log (docs/internals/cuts.md). In a skip and in a part of an image, the count
+/// exceeds the length. Release 0.4.0 rejects that as malformed, so it cannot restore a log without its images.
+/// </summary>
 internal static class LogEntries
 {
-    public static void Write(IBufferWriter<byte> to, ulong first, int count, ReadOnlySpan<byte> operations)
+    private const ulong ImageCount = ulong.MaxValue;
+
+    public static void Write(IBufferWriter<byte> to, ulong first, ulong count, ReadOnlySpan<byte> operations)
     {
-        var bytes = to.GetSpan((3 * Varint.MaxSize) + operations.Length);
-        var size = Varint.Write(bytes, first);
-        size += Varint.Write(bytes[size..], (ulong)count);
-        size += Varint.Write(bytes[size..], (ulong)operations.Length);
-        operations.CopyTo(bytes[size..]);
-        to.Advance(size + operations.Length);
+        WriteNumber(to, first);
+        WriteNumber(to, count);
+        WriteBytes(to, operations);
+    }
+
+    public static void Write(IBufferWriter<byte> to, ulong first, ImagePart part)
+    {
+        Write(to, first, ImageCount, part.Bytes.Span);
+        WriteBytes(to, part.Begin);
+        WriteBytes(to, part.End);
+        WriteNumber(to, (ulong)part.ImageLength);
+        WriteNumber(to, (ulong)part.Offset);
     }
 
     /// <exception cref="BackupException">The bytes are malformed.</exception>
@@ -22,10 +34,12 @@ internal static class LogEntries
     {
         while (!bytes.IsEmpty)
         {
-            var (first, count, length) = (TakeNumber(ref bytes), TakeNumber(ref bytes), TakeNumber(ref bytes));
-            if (count > length || length > (ulong)bytes.Length) throw Malformed();
-            yield return new LogEntry(first, (int)count, bytes[..(int)length]);
-            bytes = bytes[(int)length..];
+            var first = TakeNumber(ref bytes);
+            var count = TakeNumber(ref bytes);
+            var content = TakeBytes(ref bytes);
+            if (count == ImageCount) yield return new LogEntry(first, 0, default) { Image = TakeImagePart(ref bytes, content) };
+            else if (content.IsEmpty || count <= (ulong)content.Length) yield return new LogEntry(first, count, content);
+            else throw Malformed();
         }
     }
 
@@ -36,6 +50,36 @@ internal static class LogEntries
 
     public static BackupException Malformed() =>
         new("A part of a node's commit log is malformed. Nothing was changed. Use an earlier time or another backup.");
+
+    private static void WriteNumber(IBufferWriter<byte> to, ulong number) =>
+        to.Advance(Varint.Write(to.GetSpan(Varint.MaxSize), number));
+
+    private static void WriteBytes(IBufferWriter<byte> to, ReadOnlySpan<byte> bytes)
+    {
+        WriteNumber(to, (ulong)bytes.Length);
+        to.Write(bytes);
+    }
+
+    private static ImagePart TakeImagePart(ref ReadOnlyMemory<byte> bytes, ReadOnlyMemory<byte> content)
+    {
+        var begin = TakeBytes(ref bytes).ToArray();
+        var end = TakeBytes(ref bytes).ToArray();
+        var length = TakeNumber(ref bytes);
+        var offset = TakeNumber(ref bytes);
+        var isRange = begin.AsSpan().SequenceCompareTo(end) < 0;
+        var isInImage = length <= long.MaxValue && offset < length && (ulong)content.Length <= length - offset;
+        if (!isRange || !isInImage || content.IsEmpty) throw Malformed();
+        return new ImagePart(begin, end, (long)length, (long)offset, content);
+    }
+
+    private static ReadOnlyMemory<byte> TakeBytes(ref ReadOnlyMemory<byte> bytes)
+    {
+        var length = TakeNumber(ref bytes);
+        if (length > (ulong)bytes.Length) throw Malformed();
+        var taken = bytes[..(int)length];
+        bytes = bytes[(int)length..];
+        return taken;
+    }
 
     private static ulong TakeNumber(ref ReadOnlyMemory<byte> bytes)
     {

@@ -1,16 +1,20 @@
 using KvStore.Storage;
 using KvStore.Storage.Format;
+using KvStore.Storage.Retention;
 using OperationCodec = KvStore.Storage.CommitLog.Operations;
 
 namespace KvStore.Data.Backups;
 
-/// <summary>A batch of a node's commit log, or a part of a table that the node ingested after the previous batch.</summary>
+/// <summary>A batch or a skip of a node's commit log, or a part of an ingested table or of an image.</summary>
 /// <param name="First">The sequence number after the previous entry's last.</param>
-/// <param name="Count">The sequence numbers that it uses: one for each operation, but none in a table.</param>
-/// <param name="Operations">The operations, in the engine's encoding.</param>
-internal readonly record struct LogEntry(ulong First, int Count, ReadOnlyMemory<byte> Operations)
+/// <param name="Count">The sequence numbers that it uses: one for each operation of a batch, and none for a part.</param>
+/// <param name="Operations">The operations, in the engine's encoding. A skip and a part of an image have none.</param>
+internal readonly record struct LogEntry(ulong First, ulong Count, ReadOnlyMemory<byte> Operations)
 {
-    public ulong Last => First + (ulong)Count - 1;
+    public ulong Last => First + Count - 1;
+
+    /// <summary>Null unless the entry is a part of an image. The last part replaces the image's range.</summary>
+    public ImagePart? Image { get; init; }
 
     /// <summary>Null unless the entry is a mark.</summary>
     public CutMark? Mark
@@ -22,6 +26,9 @@ internal readonly record struct LogEntry(ulong First, int Count, ReadOnlyMemory<
                 && key.SequenceEqual(DataKeys.Mark) ? CutMark.Read(value) : null;
         }
     }
+
+    /// <summary>A table follows its notice, but an image precedes its record.</summary>
+    public bool IsInCheckpointAt(ulong sequence) => (Image is null ? Last : First) <= sequence;
 
     /// <exception cref="BackupException">The operations are malformed.</exception>
     public void AddTo(WriteBatch batch)

@@ -57,15 +57,13 @@ internal sealed class NodeLog(DataSet data, Func<Ring> ring, TimeProvider time)
             [.. current.Partitions.Where(IsReadableAndWhole).Select(partition => partition.Value)]);
     }
 
-    /// <summary>Returns synced batches after a sequence number, or null if the reader needs a new checkpoint.</summary>
-    public LogPiece? Read(string reader, ulong after, ulong through, int maxBytes)
+    /// <summary>Returns the synced entries of a <see cref="LogRead"/>, or null if the reader needs a new checkpoint.</summary>
+    public LogPiece? Read(string reader, ulong after, ulong through, int maxBytes, long? imageOffset = null)
     {
         lock (_changing) Renew(reader);
-        var bytes = new ArrayBufferWriter<byte>();
-        var last = Feed.Read(
-            reader, after, through, Math.Clamp(maxBytes, 1, MaxReadBytes),
-            (first, count, operations) => LogEntries.Write(bytes, first, count, operations));
-        return last is { } sequence ? new LogPiece(sequence, bytes.WrittenMemory) : null;
+        var sink = new EncodingSink();
+        var last = Feed.Read(reader, new LogRead(after, through, Math.Clamp(maxBytes, 1, MaxReadBytes), imageOffset), sink);
+        return last is { } sequence ? new LogPiece(sequence, sink.Bytes.WrittenMemory) : null;
     }
 
     /// <summary>Lets the node delete the log through a sequence number, and records a follower's progress.</summary>
@@ -159,5 +157,15 @@ internal sealed class NodeLog(DataSet data, Func<Ring> ring, TimeProvider time)
             throw new BackupException(
                 $"This node keeps its commit log for {MaxReaders} backups already. Nothing was changed. "
                 + "Wait until one has ended, or end a continuous one with kv backup DEST --stop.");
+    }
+
+    private sealed class EncodingSink : ILogSink
+    {
+        public ArrayBufferWriter<byte> Bytes { get; } = new();
+
+        public void OnBatch(ulong first, ulong count, ReadOnlySpan<byte> operations) =>
+            LogEntries.Write(Bytes, first, count, operations);
+
+        public void OnImagePart(ulong first, ImagePart part) => LogEntries.Write(Bytes, first, part);
     }
 }

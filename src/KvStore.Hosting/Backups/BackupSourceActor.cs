@@ -63,7 +63,8 @@ internal sealed class BackupSourceActor : ReceiveActor
             case BackupCall.Kind.ReadFile: return ReadFile(PathOf(call, node), call);
             case BackupCall.Kind.Position: return Json(node.Log.Position());
             case BackupCall.Kind.Seal: return Json(node.Log.Seal(call.Stamp));
-            case BackupCall.Kind.ReadLog: return Encode(node.Log.Read(call.Name, call.After, call.Through, LogCopier.ChunkBytes));
+            case BackupCall.Kind.ReadLog:
+                return Encode(node.Log.Read(call.Name, call.After, call.Through, LogCopier.ChunkBytes, call.ImageOffset));
             case BackupCall.Kind.Release:
                 node.Log.Release(call.Name, call.Through, call.Restorable?.From.Time, call.Restorable?.To.Time);
                 break;

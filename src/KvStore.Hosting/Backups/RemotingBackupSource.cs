@@ -59,9 +59,11 @@ internal sealed class RemotingBackupSource(ActorSystem system, KvNode own) : ILo
     public Task<LogSeal> Seal(NodeId node, long stamp, CancellationToken cancelled) =>
         Ask<LogSeal>(new(node, Kind.Seal) { Stamp = stamp }, cancelled);
 
-    public async Task<LogPiece?> ReadLog(NodeId node, string reader, ulong after, ulong through, CancellationToken cancelled)
+    public async Task<LogPiece?> ReadLog(
+        NodeId node, string reader, ulong after, long imageOffset, ulong through, CancellationToken cancelled)
     {
-        var bytes = await Send(new(node, Kind.ReadLog) { Name = reader, After = after, Through = through }, cancelled);
+        BackupCall call = new(node, Kind.ReadLog) { Name = reader, After = after, ImageOffset = imageOffset, Through = through };
+        var bytes = await Send(call, cancelled);
         return bytes.IsEmpty ? null : new LogPiece(BinaryPrimitives.ReadUInt64LittleEndian(bytes.Span), bytes[sizeof(ulong)..]);
     }
 

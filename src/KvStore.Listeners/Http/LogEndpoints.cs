@@ -22,8 +22,9 @@ internal static class LogEndpoints
             .Needs(RouteRule.Admin);
         routes.MapRead(
             "/v1/log/readers/{name}",
-            (HttpResponse response, string? node, string name, ulong after, ulong? through, int? maxBytes) =>
-                At(node, log => Send(response, log.Read(name, after, through ?? ulong.MaxValue, maxBytes ?? int.MaxValue))))
+            (HttpResponse response, string? node, string name, ulong after, ulong? through, int? maxBytes, long? imageOffset) =>
+                At(node, log =>
+                    Send(response, log.Read(name, after, through ?? ulong.MaxValue, maxBytes ?? int.MaxValue, imageOffset))))
             .Needs(RouteRule.Admin);
         routes.MapPost(
             "/v1/log/readers/{name}/release",

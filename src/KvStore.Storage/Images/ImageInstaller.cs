@@ -177,7 +177,8 @@ internal sealed class ImageInstaller(
         SequenceNumber notice = commits.Skip(image.LargestSequence);
         image.NameAsTables();
         ImageTable[] tables = [.. image.Tables.Select(one => new ImageTable(one.Level, one.Table.Number, one.Table.FileSize))];
-        context.Retention.Replace(new ImageContents(image.Range, tables), notice, () => Edit(edit, image, excision));
+        FileNumber? removed = edit.Removed is [var (_, first), ..] ? first : null;
+        context.Retention.Replace(new ImageContents(image.Range, tables), notice, removed, () => Edit(edit, image, excision));
     }
 
     private void Edit(ManifestEdit edit, ImportedTables image, RangeExcision excision)

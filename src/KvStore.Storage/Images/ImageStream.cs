@@ -80,10 +80,20 @@ internal sealed class ImageStream : IDisposable
 
     /// <summary>Checks every checksum of the tables, as the receiver does.</summary>
     /// <exception cref="CorruptionException">A table is damaged.</exception>
-    internal void Verify()
+    internal void Verify() => VerifyTablesEndingIn(0, Length);
+
+    /// <summary>Checks every checksum of the tables whose last bytes are in a part of the stream.</summary>
+    /// <exception cref="CorruptionException">A table is damaged.</exception>
+    internal void VerifyTablesEndingIn(long offset, long length)
     {
-        foreach (ImageTable table in _contents.Tables)
+        IEnumerable<long> ends =
+            from part in _parts.Index()
+            where part.Item.Frame is null
+            select _starts[part.Index] + part.Item.Length;
+        foreach ((ImageTable table, long end) in _contents.Tables.Zip(ends))
         {
+            if (end <= offset || end > offset + length)
+                continue;
             Inspect(table, file =>
             {
                 using var window = new ReadAheadWindow(file);
@@ -92,6 +102,7 @@ internal sealed class ImageStream : IDisposable
         }
     }
 
+    /// <summary>Closes the open file. A later read opens it again.</summary>
     public void Dispose()
     {
         _open?.Dispose();

@@ -170,5 +170,6 @@ internal sealed class TableCatalog : IDisposable
         _context.TableCache.Evict(number);
         _context.Damage.Remove(number);
         _context.DeleteUnlisted(FileNames.Table(number));
+        _context.Retention.OnTableDeleted(number);
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using KvStore.Storage.Format;
 using KvStore.Storage.Images;
 using KvStore.Storage.Manifests;
@@ -7,11 +6,12 @@ using KvStore.Storage.Vfs;
 namespace KvStore.Storage.Retention;
 
 /// <summary>
-/// Keeps retired segments and ingested tables until the registered readers of the commit log have released them. Its durable
-/// state is in file names (docs/internals/cuts.md). Thread-safe. Calls block on the disk, and never take the store's gate.
+/// Keeps retired segments, ingested tables and images until the registered readers of the commit log have released them. Its
+/// durable state is in files (docs/internals/cuts.md). Thread-safe. Calls block on the disk, and never take the store's gate.
 /// <para>Invariants:
 /// 1. A file is deleted only after each durable reader has durably passed it or been removed. It is never recycled.
-/// 2. The files total at most <see cref="EngineOptions.MaxRetainedBytes"/>. The readers that need more are removed.
+/// 2. The files total at most <see cref="EngineOptions.MaxRetainedBytes"/>. The readers that need more are removed. An
+///    imported table counts only once the store has deleted it, because a move may bring far more than that limit.
 /// 3. After a crash, a table is kept only if the store had added it.</para>
 /// </summary>
 internal sealed class LogRetention(string directory, EngineOptions options)
@@ -21,8 +21,13 @@ internal sealed class LogRetention(string directory, EngineOptions options)
     private readonly IFileSystem _files = options.FileSystem;
     private readonly Lock _lock = new();
     private readonly List<KeptFile> _kept = [];
+
+    /// <summary>The imported tables that the store still has, whose links take no space.</summary>
+    private readonly Dictionary<FileNumber, KeptFile> _shared = [];
     private volatile Reader[] _readers = [];
     private long _bytes;
+
+    internal KeptImages Images { get; } = new(options.FileSystem, directory);
 
     internal bool HasReaders => _readers.Length > 0;
 
@@ -37,30 +42,33 @@ internal sealed class LogRetention(string directory, EngineOptions options)
     {
         foreach (string file in names.Order(StringComparer.Ordinal))
         {
-            if (TryParse(file, ReaderSuffix, out ulong position, out string name) && !(Find(name)?.Position > position))
+            if (KeptFile.TryParse(file, ReaderSuffix, out ulong position, out string name)
+                && !(Find(name)?.Position > position))
                 _readers = [.. _readers.Where(other => other.Name != name), new Reader(name, position) { File = file }];
         }
     }
 
-    /// <summary>Finds the kept tables, and deletes what a crash or another store has left. No compaction may have run.</summary>
+    /// <summary>Finds the kept files, and deletes what a crash or another store has left. No compaction may have run.</summary>
     internal void Recover(IReadOnlyList<string> names, TableSet tables)
     {
+        HashSet<FileNumber> listed = [.. tables.All.Select(table => table.Number)];
+        foreach (KeptFile kept in Images.Recover(names, listed, HasReaders))
+            Add(kept, isShared: kept.Kind == KeptKind.ImportedTable && listed.Contains(kept.Table));
         bool changed = false;
         foreach (string file in names.Order(StringComparer.Ordinal))
         {
             bool isPending = file.EndsWith(PendingSuffix, StringComparison.Ordinal);
-            if (TryParse(file, isPending ? PendingSuffix : IngestedSuffix, out ulong notice, out string digits)
-                && ulong.TryParse(digits, CultureInfo.InvariantCulture, out ulong number))
+            if (KeptFile.ParseTable(file, isPending ? PendingSuffix : IngestedSuffix) is var (notice, number))
             {
-                var kept = new KeptFile(file, notice, LengthOf(file), new FileNumber(number));
-                bool isNeeded = HasReaders && (!isPending || tables.All.Any(table => table.Number == kept.Table));
+                var kept = new KeptFile(KeptKind.IngestedTable, file, notice, LengthOf(file), number);
+                bool isNeeded = HasReaders && (!isPending || listed.Contains(number));
                 changed |= isPending || !isNeeded;
                 if (isNeeded)
                     Add(isPending ? Confirm(kept) : kept);
                 else
                     Delete(file);
             }
-            else if (TryParse(file, ReaderSuffix, out _, out string name) && Find(name)?.File != file)
+            else if (KeptFile.TryParse(file, ReaderSuffix, out _, out string name) && Find(name)?.File != file)
             {
                 Delete(file);
                 changed = true;
@@ -125,16 +133,8 @@ internal sealed class LogRetention(string directory, EngineOptions options)
     {
         if (Bytes == 0)
             return false;
-        try
-        {
-            lock (_lock)
-                ShrinkTo(0);
-            return true;
-        }
-        catch (StorageIOException)
-        {
-            return false;
-        }
+        lock (_lock)
+            return TryShrinkTo(0);
     }
 
     /// <summary>Takes over a retired segment, unless there are no readers.</summary>
@@ -147,7 +147,7 @@ internal sealed class LogRetention(string directory, EngineOptions options)
             if (!HasReaders)
                 return false;
             string file = FileNames.CommitLog(segment);
-            Add(new KeptFile(file, through.Value, LengthOf(file), Table: null));
+            Add(new KeptFile(KeptKind.Segment, file, through.Value, LengthOf(file)));
             ShrinkTo(options.MaxRetainedBytes);
             return true;
         }
@@ -158,7 +158,8 @@ internal sealed class LogRetention(string directory, EngineOptions options)
     {
         if (!HasReaders)
             return install();
-        var kept = new KeptFile($"{notice}-{table.Number}{PendingSuffix}", notice.Value, table.FileSize, table.Number);
+        string name = $"{notice}-{table.Number}{PendingSuffix}";
+        var kept = new KeptFile(KeptKind.IngestedTable, name, notice.Value, table.FileSize, table.Number);
         if (!TryLink(table, kept.Name) || !install())
         {
             Delete(kept.Name);
@@ -188,30 +189,54 @@ internal sealed class LogRetention(string directory, EngineOptions options)
     }
 
     /// <summary>
-    /// Runs the manifest edit that replaces a key range. The readers cannot follow it, and must take a new checkpoint.
-    /// <para>During the call, the image's tables are durable under <see cref="FileNames.Table"/>, no compaction uses them, and no
-    /// checkpoint or read of the feed begins. With links to those files and <see cref="ImageContents.Encode"/>,
-    /// <see cref="ImageStream.Open"/> yields the image again at any later time.</para>
+    /// Runs the manifest edit that replaces a key range, and keeps the image if that succeeds. During the call, no compaction
+    /// may use the edit's tables, and no checkpoint or read of the feed may begin.
     /// </summary>
-    /// <param name="image">The range and its new tables, of which there may be none.</param>
-    /// <param name="notice">The last number of the replacement's <see cref="CommitLog.SkipRecord"/>, which is synced. After a
-    /// failure or a crash, the log may have a skip record without a replacement.</param>
-    /// <param name="install">Makes the edit. After a <see cref="DiskFullException"/>, nothing has changed. Once it has returned,
-    /// this method must not throw.</param>
-    internal void Replace(ImageContents image, SequenceNumber notice, Action install)
+    /// <param name="image">The range and its new tables, which are durable under <see cref="FileNames.Table"/>.</param>
+    /// <param name="notice">The last number of the replacement's <see cref="CommitLog.SkipRecord"/>, which is synced.</param>
+    /// <param name="removed">One of the tables that the edit removes, if any.</param>
+    /// <param name="install">Makes the edit. Once it has returned, this method does not throw.</param>
+    internal void Replace(ImageContents image, SequenceNumber notice, FileNumber? removed, Action install)
     {
-        Remove(static _ => true);
-        install();
+        bool changesKeys = image.Tables.Count > 0 || removed is not null;
+        List<KeptFile> kept = HasReaders && changesKeys ? Prepare(image, notice, removed) : [];
+        try
+        {
+            install();
+        }
+        catch (DiskFullException)
+        {
+            // After any other failure, only the next start knows whether the edit was made.
+            Images.Delete(kept.ConvertAll(file => file.Name));
+            throw;
+        }
+
+        if (kept.Count > 0)
+            Keep(kept);
     }
 
-    /// <summary>Returns the tables that a reader needs, by their notices. Null if it may not read from there.</summary>
-    internal Dictionary<ulong, KeptFile>? TablesFor(Reader reader, ulong after)
+    /// <summary>From now on, a link to the table takes space of its own.</summary>
+    internal void OnTableDeleted(FileNumber table)
+    {
+        if (!HasReaders)
+            return;
+        lock (_lock)
+        {
+            if (!_shared.Remove(table, out KeptFile? link))
+                return;
+            Interlocked.Add(ref _bytes, link.Bytes);
+            TryShrinkTo(options.MaxRetainedBytes);
+        }
+    }
+
+    /// <summary>Returns a reader's ingested tables and images, by their notices. Null if it may not read from there.</summary>
+    internal Dictionary<ulong, KeptFile>? BypassesFor(Reader reader, ulong after)
     {
         lock (_lock)
         {
             return Serves(reader, after)
-                ? _kept.Where(file => file.Table is not null && file.Through > after).DistinctBy(file => file.Through)
-                    .ToDictionary(file => file.Through)
+                ? _kept.Where(file => file.Kind is KeptKind.IngestedTable or KeptKind.Image && file.Through > after)
+                    .DistinctBy(file => file.Through).ToDictionary(file => file.Through)
                 : null;
         }
     }
@@ -239,10 +264,64 @@ internal sealed class LogRetention(string directory, EngineOptions options)
         return pending with { Name = name };
     }
 
-    private void Add(KeptFile file)
+    /// <summary>Creates the files of an image. A backup must not stop a move, so a failure removes the readers.</summary>
+    private List<KeptFile> Prepare(ImageContents image, SequenceNumber notice, FileNumber? removed)
+    {
+        List<KeptFile> kept = KeptImages.FilesOf(image, notice, removed);
+        try
+        {
+            Images.Create(image, kept);
+            return kept;
+        }
+        catch (StorageIOException)
+        {
+            Remove(static _ => true);
+            Images.Delete(kept.ConvertAll(file => file.Name));
+            return [];
+        }
+    }
+
+    private void Keep(List<KeptFile> image)
+    {
+        lock (_lock)
+        {
+            long limit = options.MaxRetainedBytes;
+            try
+            {
+                image[0] = Images.Confirm(image[0]);
+            }
+            catch (StorageIOException)
+            {
+                // After a compaction, the next start could not tell that the range was replaced, so no reader may remain.
+                limit = 0;
+            }
+
+            foreach (KeptFile file in image)
+                Add(file, isShared: file.Kind == KeptKind.ImportedTable);
+            TryShrinkTo(limit);
+        }
+    }
+
+    private void Add(KeptFile file, bool isShared = false)
     {
         _kept.Add(file);
-        Interlocked.Add(ref _bytes, file.Bytes);
+        if (isShared)
+            _shared.Add(file.Table, file);
+        else
+            Interlocked.Add(ref _bytes, file.Bytes);
+    }
+
+    private bool TryShrinkTo(long bytes)
+    {
+        try
+        {
+            ShrinkTo(bytes);
+            return true;
+        }
+        catch (StorageIOException)
+        {
+            return false;
+        }
     }
 
     private void ShrinkTo(long bytes)
@@ -268,7 +347,8 @@ internal sealed class LogRetention(string directory, EngineOptions options)
         {
             Delete(file.Name);
             _kept.Remove(file);
-            Interlocked.Add(ref _bytes, -file.Bytes);
+            bool wasShared = file.Kind == KeptKind.ImportedTable && _shared.Remove(file.Table);
+            Interlocked.Add(ref _bytes, wasShared ? 0 : -file.Bytes);
         }
     }
 
@@ -288,20 +368,10 @@ internal sealed class LogRetention(string directory, EngineOptions options)
 
     private static string FileOf(Reader reader) => $"{reader.Position}-{reader.Name}{ReaderSuffix}";
 
-    private static bool TryParse(string file, string suffix, out ulong sequence, out string rest)
-    {
-        (sequence, rest) = (0, "");
-        if (!file.EndsWith(suffix, StringComparison.Ordinal) || file[..^suffix.Length].Split('-', 2) is not [var digits, var end])
-            return false;
-        rest = end;
-        return ulong.TryParse(digits, CultureInfo.InvariantCulture, out sequence);
-    }
-
-    /// <summary>A segment, or a table whose notice has the sequence number <c>Through</c>.</summary>
-    internal sealed record KeptFile(string Name, ulong Through, long Bytes, FileNumber? Table);
-
     internal sealed class Reader(string name, ulong position)
     {
+        private OpenImage? _image;
+
         internal string Name => name;
 
         /// <summary>The reader needs only what follows this sequence number.</summary>
@@ -312,5 +382,8 @@ internal sealed class LogRetention(string directory, EngineOptions options)
 
         /// <summary>Where its last read ended, which spares the next one a search.</summary>
         internal LogFeed.Place? Place { get; set; }
+
+        /// <summary>Swaps the image in which the last read has ended, which spares the next one all its indexes.</summary>
+        internal OpenImage? ExchangeImage(OpenImage? image) => Interlocked.Exchange(ref _image, image);
     }
 }

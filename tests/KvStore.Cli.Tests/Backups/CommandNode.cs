@@ -3,6 +3,7 @@ using KvStore.Cli.Accounts;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Nodes;
 using KvStore.Cli.Restoring;
+using KvStore.Node;
 using KvStore.TestSupport.Redis;
 
 namespace KvStore.Cli.Backups;
@@ -18,6 +19,8 @@ internal sealed class CommandNode(AccountCommandsSpec.OpenNode node) : IAsyncDis
         await node.InitializeAsync();
         return new CommandNode(node);
     }
+
+    public KvNode Node => node.Node;
 
     public string PathOf(string name) => Path.Combine(node.Folder, name);
 

@@ -1,6 +1,7 @@
 using KvStore.Storage.CommitLog;
 using KvStore.Storage.Format;
 using KvStore.Storage.Manifests;
+using KvStore.Storage.Retention;
 using KvStore.Storage.Scheduling;
 using KvStore.Storage.Tests.Crashes;
 using KvStore.Storage.Vfs;
@@ -84,10 +85,10 @@ public sealed class LogRecoverySpec
             store.Feed.Register(Reader, isDurable: true);
             FlushOneWrite(store);
         }
-        var read = new List<ulong>();
+        var read = new FirstNumbers();
 
         using LsmStore recovered = Open();
-        recovered.Feed.Read(Reader, after: 0, through: 1, maxBytes: 4096, (first, _, _) => read.Add(first));
+        recovered.Feed.Read(Reader, new LogRead(After: 0, Through: 1, MaxBytes: 4096, ImageOffset: 0), read);
 
         Assert.Equal([1UL], read);
     }
@@ -165,5 +166,12 @@ public sealed class LogRecoverySpec
     {
         using IWritableFile file = _files.OpenWrite(path);
         file.SetLength(_files.LengthOf(path) - 1);
+    }
+
+    private sealed class FirstNumbers : List<ulong>, ILogSink
+    {
+        public void OnBatch(ulong first, ulong count, ReadOnlySpan<byte> operations) => Add(first);
+
+        public void OnImagePart(ulong first, ImagePart part) => Add(first);
     }
 }

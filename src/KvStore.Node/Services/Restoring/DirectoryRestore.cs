@@ -53,7 +53,7 @@ internal sealed class DirectoryRestore(BackupFolder folder, PhysicalPlan plan, s
         using var store = LsmStore.Open(
             directory, engine with { CreateIfMissing = false, Durability = Durability.None, Compression = Compression.Lz4 });
         var replay = new HistoryReplay(folder, node, plan.Stamp) { OnRead = OnRead };
-        await replay.Apply(batch => store.Write(batch).ThrowIfRefused(), cancelled);
+        await replay.Apply(store, batch => store.Write(batch).ThrowIfRefused(), cancelled);
         var identity = new IdentityRecord(node.Base.Node, WireCodec.DecodeRing(plan.Ring).Cluster, dataSet);
         store.Write(Rebinding(store, identity)).ThrowIfRefused();
         store.Flush();
