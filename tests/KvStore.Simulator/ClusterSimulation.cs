@@ -142,6 +142,7 @@ internal static class ClusterSimulation
         var logs = world.Fork("logs").Chance(0.3)
             ? new LogOptions()
             : new LogOptions { MaxRetainedBytes = 500, PageBytes = 300, VerifyInterval = TimeSpan.FromSeconds(40) };
+        if (world.Fork("images").Chance(0.5)) logs = logs with { MinImageBytes = 0 };
         var cluster = new SimulatedCluster(world, scenario.Nodes, scenario.Settings, scenario.Buckets)
         {
             ReplicaOptions = new ReplicaOptions

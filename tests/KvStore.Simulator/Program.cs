@@ -65,6 +65,8 @@ internal static class Program
                     virtualTime += result.VirtualTime;
                     coverage.Add(result.Meetings);
                     coverage.PhysicalRestores += result.PhysicalRestores;
+                    coverage.KeyImages += result.KeyImages;
+                    coverage.RowImages += result.RowImages;
                     if (count == 1) Console.WriteLine($"{scenario.Name}: {result.Steps} steps, trace {result.TraceHash:x16}");
                     if (result.NeedsReplacement) Console.WriteLine($"seed {seeds[i]}: a node asks to be replaced");
                     if (result.Violations.Count == 0) continue;

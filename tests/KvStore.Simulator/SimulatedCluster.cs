@@ -8,6 +8,7 @@ using KvStore.Core.Replication;
 using KvStore.Data;
 using KvStore.Node;
 using KvStore.Node.Disk;
+using KvStore.Node.Images;
 using KvStore.Node.Links;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
@@ -38,6 +39,7 @@ internal sealed class SimulatedCluster
     private readonly string _settings;
     private readonly BucketCatalogue? _buckets;
     private readonly List<string> _waits = [];
+    private readonly List<ImageTransfers> _transfers = [];
 
     /// <summary>A node that is added to a restored cluster must not get an id that the original has used.</summary>
     private readonly int _skippedIds;
@@ -129,6 +131,9 @@ internal sealed class SimulatedCluster
 
     /// <summary>Returns the counters of a node's traffic to the other nodes; null while it is down or starting.</summary>
     public LinkCounters? Links(int index) => _nodes[index].Node?.Links;
+
+    /// <summary>Returns the number of images that have arrived whole, also in processes that have ended.</summary>
+    public long ImagesReceived(ImageKind kind) => _transfers.Sum(transfers => transfers.ImagesReceived(kind));
 
     /// <summary>Starts all nodes as a new cluster.</summary>
     public async Task StartAll()
@@ -357,6 +362,7 @@ internal sealed class SimulatedCluster
         node.System = process.Start("kv", config);
         OnProcessStarted?.Invoke(process);
         node.Node = await KvNode.Start(node.System, NodeSettings.Read(config), startup);
+        _transfers.Add(node.Node.ImageTransfers);
         node.Listener = new SimulatedListener(_world, process, node.Node);
     }
 

@@ -20,5 +20,11 @@ internal sealed record SimulationResult(
     /// <summary>The number of clusters that a combined run has started from its backup.</summary>
     public int PhysicalRestores { get; init; }
 
+    /// <summary>The images of replicas that have arrived in a combined run.</summary>
+    public long KeyImages { get; init; }
+
+    /// <summary>The images of logs that have arrived in a combined run.</summary>
+    public long RowImages { get; init; }
+
     public int Operations { get; init; } = History.Operations.Count;
 }

@@ -42,6 +42,9 @@ internal static class LogSamples
         Step("fetch-rows", new LogMessage.Fetch(Position, Data)),
         Step("fetched", new LogMessage.Fetched(Position, [Batch, Batch], 44, Page: null)),
         Step("fetched-rows", new LogMessage.Fetched(Position, [], 41, new RowPage([5], [new Row([6], Data)], [7]))),
+        Step("fetch-or-image", new LogMessage.Fetch(Position, Data) { AcceptsImage = true }),
+        Step("image-offered", new LogMessage.Fetched(Position, [Batch], 42, new RowPage([], [], [7])) { OffersImage = true }),
+        Step("retain", new LogMessage.Retain(Position)),
         Step("checksum", new LogMessage.Checksum(43, 0x0102_0304_0506_0708)),
         Step("standing", new LogMessage.Standing(
             Epoch, new LogState(Epoch) { History = new LogHistory(7, new byte[] { 1, 2 }), AbstainsSince = Epoch },

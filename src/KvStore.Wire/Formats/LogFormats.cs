@@ -199,12 +199,12 @@ internal static class LogFormats
                 writer.Flag(progress.IsComplete);
                 break;
             case LogMessage.Fetch fetch:
-                writer.Byte((byte)StepKind.Fetch);
+                writer.Byte((byte)(fetch.AcceptsImage ? StepKind.FetchOrImage : StepKind.Fetch));
                 writer.Position(fetch.After);
                 writer.RowKeyOrNone(fetch.CopyFrom);
                 break;
             case LogMessage.Fetched fetched:
-                writer.Byte((byte)StepKind.Fetched);
+                writer.Byte((byte)(fetched.OffersImage ? StepKind.ImageOffered : StepKind.Fetched));
                 writer.Position(fetched.Start);
                 writer.List([.. fetched.Batches], static (WireWriter target, LogBatch batch) => target.Bytes(batch.Encoded.Span));
                 writer.Number(fetched.SourceSlot);
@@ -217,6 +217,10 @@ internal static class LogFormats
                     target.Bytes(row.Value.Span);
                 });
                 writer.RowKeyOrNone(page.Next);
+                break;
+            case LogMessage.Retain retain:
+                writer.Byte((byte)StepKind.Retain);
+                writer.Position(retain.After);
                 break;
             case LogMessage.Checksum checksum:
                 writer.Byte((byte)StepKind.Checksum);
@@ -251,14 +255,19 @@ internal static class LogFormats
         StepKind.Commit => new LogMessage.Commit(reader.Number(), reader.Ballot()),
         StepKind.Progress => new LogMessage.Progress(reader.Position(), reader.Flag()),
         StepKind.Fetch => new LogMessage.Fetch(reader.Position(), reader.RowKeyOrNone()),
-        StepKind.Fetched => new LogMessage.Fetched(
-            reader.Position(), reader.List(WireLimits.MaxPage, itemSize: 2, static (ref WireReader source) => source.Batch()),
-            reader.Number(), reader.Flag() ? reader.Page() : null),
+        StepKind.FetchOrImage => new LogMessage.Fetch(reader.Position(), reader.RowKeyOrNone()) { AcceptsImage = true },
+        StepKind.Fetched => reader.Fetched(),
+        StepKind.ImageOffered => reader.Fetched() with { OffersImage = true },
+        StepKind.Retain => new LogMessage.Retain(reader.Position()),
         StepKind.Checksum => new LogMessage.Checksum(reader.Number(), reader.Number()),
         StepKind.Standing => new LogMessage.Standing(
             reader.Epoch(), reader.MemberState(), reader.Flag() ? reader.Batch() : null, reader.Number(), reader.Flag()),
         _ => throw new UnreachableException(),
     };
+
+    private static LogMessage.Fetched Fetched(this ref WireReader reader) => new(
+        reader.Position(), reader.List(WireLimits.MaxPage, itemSize: 2, static (ref WireReader source) => source.Batch()),
+        reader.Number(), reader.Flag() ? reader.Page() : null);
 
     private static void Vote(this WireWriter writer, StepKind kind, Ballot ballot)
     {
@@ -315,5 +324,8 @@ internal static class LogFormats
         Fetched = 11,
         Checksum = 12,
         Standing = 13,
+        FetchOrImage = 14,
+        ImageOffered = 15,
+        Retain = 16,
     }
 }

@@ -15,9 +15,7 @@ public sealed class DistantFetchSpec
     [Fact]
     public void A_member_fetches_from_the_nearest_source_until_that_fails()
     {
-        var output = new LogOutput(Self);
-        var member = new LogMember(new LogState(Ring.Epoch), null, Options, output);
-        var catchUp = new CatchUp(member, new FetchBudget(1), Options, output);
+        var catchUp = NewCatchUp();
         foreach (var (second, source) in new[] { (0, Near), (2, Far) })
         {
             catchUp.OnAhead(Near, slot: 5);
@@ -30,9 +28,7 @@ public sealed class DistantFetchSpec
     [Fact]
     public void A_source_whose_distance_is_not_measured_yet_does_not_count_as_the_nearest()
     {
-        var output = new LogOutput(Self);
-        var member = new LogMember(new LogState(Ring.Epoch), null, Options, output);
-        var catchUp = new CatchUp(member, new FetchBudget(1), Options, output);
+        var catchUp = NewCatchUp();
         catchUp.OnAhead(Near, slot: 5);
         catchUp.OnAhead(Far, slot: 5);
         var distances = new Distances(new() { [Near] = new(TimeSpan.FromMilliseconds(20)), [Far] = default });
@@ -71,4 +67,12 @@ public sealed class DistantFetchSpec
         {
             Distances = new(new() { [Near] = new(TimeSpan.FromMilliseconds(20)), [Far] = new(TimeSpan.FromMilliseconds(80)) }),
         };
+
+    private static CatchUp NewCatchUp()
+    {
+        var output = new LogOutput(Self);
+        var member = new LogMember(new LogState(Ring.Epoch), null, Options, output);
+        var image = new ImageCopy(member, new Standings(member, Options, output), Options, output);
+        return new CatchUp(member, image, new FetchBudget(1), Options, output);
+    }
 }

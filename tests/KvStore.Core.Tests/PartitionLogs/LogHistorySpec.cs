@@ -38,6 +38,24 @@ public sealed class LogHistorySpec
         Seeds.Run(0, 12, fresh: 2_000, seed => Run(seed, damages: seed % 2 == 0, hasSites: true));
 
     [Fact]
+    public void Histories_are_linearizable_if_members_take_images()
+    {
+        var images = 0;
+        var runs = Seeds.Run(
+            0, 80, fresh: 5_000, seed => images += RunWithImages(seed).World.Nodes.Sum(node => node.Images.Installed));
+        Assert.True(images > runs, $"{images} images in {runs} runs");
+    }
+
+    [Theory]
+    [Trait("Run", "Planted")]
+    [InlineData("ImageKeepsOldSlot")]
+    public void A_planted_bug_in_images_is_caught(string bug)
+    {
+        using var planted = PlantedBug.Enable(bug);
+        Assert.Contains(Enumerable.Range(0, 3_000), seed => PlantedBug.IsDetectedBy(Record.Exception(() => RunWithImages(seed))));
+    }
+
+    [Fact]
     [Trait("Run", "Release")]
     public void Five_hundred_histories_with_damage_are_linearizable() =>
         Seeds.Run(1_000, 500, fresh: 500, seed => Run(seed, sharesSteps: seed % 2 == 0, damages: true));
@@ -71,10 +89,13 @@ public sealed class LogHistorySpec
         Assert.Contains(Enumerable.Range(0, 3_000), seed => PlantedBug.IsDetectedBy(Record.Exception(() => Run(seed))));
     }
 
+    private static (LogWorld World, int Calls) RunWithImages(int seed) =>
+        Run(seed, sharesSteps: seed % 4 > 1, damages: seed % 2 == 0, hasImages: true);
+
     private static (LogWorld World, int Calls) Run(
-        int seed, bool sharesSteps = false, bool damages = false, bool hasSites = false)
+        int seed, bool sharesSteps = false, bool damages = false, bool hasSites = false, bool hasImages = false)
     {
-        var level = damages ? ClusterVersion.V5 : ClusterVersion.V4;
+        var level = hasImages ? ClusterVersion.V6 : damages ? ClusterVersion.V5 : ClusterVersion.V4;
         var world = new LogWorld(seed, level: level, hasSites: hasSites) { IsLossy = true, SharesSteps = sharesSteps };
         var (history, mover) = (new List<RegisterCall>(), new LogMover(world));
         var clients = Enumerable.Range(1, 4).Select(session => new LogClient(world, (ulong)session, history)).ToList();

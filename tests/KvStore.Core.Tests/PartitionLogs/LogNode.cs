@@ -48,6 +48,8 @@ internal sealed class LogNode(LogWorld world, NodeId id)
 
     public int Copies { get; private set; }
 
+    public NodeImages Images => field ??= new NodeImages(world, this);
+
     /// <summary>The number of calls that other nodes have relayed to this one.</summary>
     public int RelayedCalls { get; private set; }
 
@@ -81,6 +83,7 @@ internal sealed class LogNode(LogWorld world, NodeId id)
     {
         if (IsUp) return;
         (IsUp, _ballots) = (true, new BallotSource(id, ++_start));
+        if (Disk.State is { IsComplete: true } complete) world.OnApplied(complete, Disk);
         if (Disk.State is { } state) Open(state, state.Accepted.IsNone ? null : Disk.ReadBatch(state.Applied.Slot + 1));
         Do((log, view) => log.OnTick(view));
     }
@@ -160,6 +163,13 @@ internal sealed class LogNode(LogWorld world, NodeId id)
         return true;
     }
 
+    /// <summary>Returns the disk with all stores so far, or null if the log gives this member no image.</summary>
+    public MemoryLog? ExportTo(NodeId member) => IsUp && Log?.MayExportTo(member, View) == true ? _versions[^1] : null;
+
+    /// <summary>Replaces the rows after all stores so far. A crash may undo it until it has ended.</summary>
+    public void ReplaceRows(MemoryLog image, PartitionLog log, Action<PartitionLog, LogView> onDone) =>
+        Write(_versions[^1] with { Rows = image.Rows, Damaged = null }, isSynced: true, log, onDone);
+
     private void Open(LogState state, LogBatch? open) =>
         (Log, _tickAt) = (new PartitionLog(state, open, _ballots, new FetchBudget(1), world.Options), null);
 
@@ -193,8 +203,10 @@ internal sealed class LogNode(LogWorld world, NodeId id)
                 Later(DetachedReadTime, log, (current, _) => current.OnRead(read, isDone: true));
                 break;
             case LogEffect.Serve serve:
-                Read(log, null, (_, _) =>
-                    world.Send(this, serve.To, LogSource.Serve(snapshot, serve.Request, serve.MayBeginCopy, world.Options)));
+                Read(log, null, (_, _) => world.Send(this, serve.To, LogSource.Serve(snapshot, serve, world.Options)));
+                break;
+            case LogEffect.FetchImage or LogEffect.InstallImage or LogEffect.DropImage:
+                Images.Perform(log, effect);
                 break;
             case LogEffect.ComputeChecksum { Slot: var slot }:
                 Read(log, null, (current, view) => current.OnChecksum(slot, ChecksumOf(snapshot), view));
@@ -258,17 +270,23 @@ internal sealed class LogNode(LogWorld world, NodeId id)
 
     private void Store(PartitionLog log, LogEffect.Store store)
     {
-        var (version, session) = (_versions[^1].With(store), _session);
+        var version = _versions[^1].With(store);
         if (version.State is { IsComplete: true } state) world.OnApplied(state, version);
         if (store.Changes.OfType<LogChange.WriteRows>().Any(rows => rows.Writes is [{ Key: [] }, _, ..])) Copies++;
+        Write(version, store.Synced, log, static (current, view) => current.OnStored(view));
+    }
+
+    private void Write(MemoryLog version, bool isSynced, PartitionLog log, Action<PartitionLog, LogView> onDone)
+    {
+        var session = _session;
         _versions.Add(version);
         _diskFreeAt = Times.Longest(_diskFreeAt, world.Now + world.Delay(MaxDiskDelay));
         world.After(_diskFreeAt - world.Now, () =>
         {
             if (session != _session) return;
             Disk = version;
-            if (store.Synced) _versions.RemoveRange(0, _versions.FindIndex(other => ReferenceEquals(other, version)));
-            if (Log == log) Do((current, view) => current.OnStored(view));
+            if (isSynced) _versions.RemoveRange(0, _versions.FindIndex(other => ReferenceEquals(other, version)));
+            if (Log == log) Do(onDone);
         });
     }
 

@@ -45,6 +45,7 @@ internal sealed class LogWorld
         Options = options ?? new LogOptions
         {
             MaxRetainedBytes = 2000, FetchBytes = 1500, PageBytes = 200, VerifyInterval = TimeSpan.FromSeconds(20),
+            MinImageBytes = 0,
         };
         Ring = RingOf(Enumerable.Range(1, primaries).Select(Rings.Node), level);
         if (hasSites)

@@ -1,3 +1,4 @@
+using KvStore.Core.Placement;
 using KvStore.Simulator.Atomicity;
 using KvStore.Simulator.Combined.Audits;
 using KvStore.Simulator.Combined.Faults;
@@ -83,6 +84,8 @@ internal sealed class CombinedSimulation
         return new SimulationResult(_world.Options, new History(), _violations, _world.Now, steps, trace)
         {
             PhysicalRestores = _testbed.Restored.Count,
+            KeyImages = _testbed.Nodes.ImagesReceived(ImageKind.Keys),
+            RowImages = _testbed.Nodes.ImagesReceived(ImageKind.Rows),
             Operations = _periods.Requests,
             Meetings = [.. _periods.Meetings(_testbed.Mix.ClusterFeatures)],
         };

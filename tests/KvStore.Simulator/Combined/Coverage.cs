@@ -12,6 +12,10 @@ internal sealed class Coverage
 
     public int PhysicalRestores { get; set; }
 
+    public long KeyImages { get; set; }
+
+    public long RowImages { get; set; }
+
     private static IEnumerable<string> Features =>
         [.. Feature.All.Select(feature => feature.Name), Mix.Sites, Mix.AutomaticMembership];
 
@@ -32,6 +36,7 @@ internal sealed class Coverage
             .. Features.Select(feature => Row(feature, fault => $"{_seeds.GetValueOrDefault(new Meeting(feature, fault))}")),
             $"{pairs - _seeds.Count} of {pairs} pairs were not reached",
             $"{PhysicalRestores} clusters were restored physically",
+            $"{KeyImages} images of replicas and {RowImages} images of logs were transferred",
         ];
         return string.Join('\n', lines);
     }

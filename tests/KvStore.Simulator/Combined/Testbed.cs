@@ -138,11 +138,18 @@ internal sealed class Testbed
                     SmallObjectBytes = 128, FetchStepBytes = 1024, IndexedFromKeys = 3, IngestedFromKeys = 4,
                     ExchangeStepBytes = 512, RandomReadBytes = 0, MinChangesPerCheckpoint = 1, ImageFromBytes = 1,
                 },
-            LogOptions = random.Chance(0.5)
-                ? new LogOptions()
-                : new LogOptions { SmallObjectBytes = 128, MaxRetainedBytes = 2000, PageBytes = 1000 },
+            LogOptions = DrawLogOptions(random),
             OnProcessStarted = process => SimulatedSockets.Install(world, process),
         };
+    }
+
+    /// <summary>In most seeds, every copy of a log is an image.</summary>
+    private static LogOptions DrawLogOptions(SimulationRandom random)
+    {
+        var options = random.Chance(0.5)
+            ? new LogOptions()
+            : new LogOptions { SmallObjectBytes = 128, MaxRetainedBytes = 2000, PageBytes = 1000 };
+        return random.Chance(0.8) ? options with { MinImageBytes = 0 } : options;
     }
 
     private void SetDistances()

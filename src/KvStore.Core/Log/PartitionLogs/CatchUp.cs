@@ -8,7 +8,7 @@ namespace KvStore.Core.PartitionLogs;
 /// <para>Invariant: a fetch takes budget only after the previous one has returned its own. A redirect repeats the request on the
 /// same budget.</para>
 /// </summary>
-internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions options, LogOutput output)
+internal sealed class CatchUp(LogMember member, ImageCopy image, FetchBudget budget, LogOptions options, LogOutput output)
 {
     private ulong _target;
     private TimeSpan _nextAt;
@@ -58,7 +58,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     public bool AwaitsLastBatch => IsFetching && _target == member.State.Applied.Slot + 1;
 
     public TimeSpan? NextTick =>
-        IsFetching ? Times.Earliest(_nextAt, RedirectAt) : _heldBudget == 0 && NeedsFetch ? _nextAt : null;
+        IsFetching ? Times.Earliest(_nextAt, RedirectAt) : _heldBudget == 0 && NeedsFetch && !image.IsRunning ? _nextAt : null;
 
     private bool NeedsFetch => IsBehind || IsDamaged;
 
@@ -73,9 +73,8 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     /// A damaged member that gets no newer batch asks for its last one again. Without a batch in the reply, it could not replace
     /// its stored ones, and would begin the copy again and again.
     /// </summary>
-    private LogMessage.Fetch Request => new(
-        IsDamaged && CopyFrom is [] && _target <= member.State.Applied.Slot ? member.State.Previous : member.State.Applied,
-        CopyFrom);
+    private LogPosition FetchAfter =>
+        IsDamaged && CopyFrom is [] && _target <= member.State.Applied.Slot ? member.State.Previous : member.State.Applied;
 
     /// <summary>Whether the member has been behind for so long that its calls should stop waiting.</summary>
     public bool IsOverdue(TimeSpan now) => now - BehindSince >= options.RelayAfter;
@@ -116,6 +115,8 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
     /// <summary>Applies a reply. Returns whether the member has made progress.</summary>
     public bool OnFetched(NodeId from, LogMessage.Fetched fetched, LogPosition keepAfter, in LogView view)
     {
+        // A late page would count as copied, and then be replaced by rows of another slot. A late batch could overtake the image.
+        if (image.IsRunning) return false;
         var slotBefore = member.State.Applied.Slot;
 
         // A copy would exhaust the reserve of a full disk, which the deletes that free space need.
@@ -153,7 +154,18 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
             Pause(view.Now);
             ChooseNextSource(view);
         }
+
+        // The offer may be a late one, for a copy that has ended since.
+        var hasOffer = fetched.OffersImage && hasCopied && !member.State.IsComplete;
+        if (hasOffer && image.IsWanted(view)) image.Begin(from, view);
         return isApplied;
+    }
+
+    /// <summary>The source may be damaged, or unable to export its rows, so the next request goes to another.</summary>
+    public void OnImageFailed(in LogView view)
+    {
+        Pause(view.Now);
+        ChooseNextSource(view);
     }
 
     public void Advance(in LogView view)
@@ -163,6 +175,8 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         if (IsDamaged && member.State is { Applied.Slot: 0, Abstains: false }) member.Clear();
 
         BehindSince = IsBehind ? BehindSince ?? view.Now : null;
+        if (!NeedsFetch) image.OnUpToDate();
+        image.Advance(IsDamaged, view);
         if (IsFetching && (view.Now >= _nextAt || !view.IsUnsuspected(Source)))
         {
             IsFetching = false;
@@ -177,7 +191,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
 
         // A reply occupies memory until it is stored. If its arrival freed the budget, replies would pile up at a slow disk.
         if (!IsFetching && member.Stores.Completed >= _replyStore) Release();
-        if (_heldBudget > 0) return;
+        if (_heldBudget > 0 || image.IsRunning) return;
         if (NeedsFetch && view.Now >= _nextAt) TryFetch(view);
     }
 
@@ -227,8 +241,11 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
         IsFetching = true;
         _nextAt = earliest + _timeout;
         _redirectAt = earliest + options.RelayAfter;
-        output.Send(Source, Request);
+        SendRequest(view);
     }
+
+    private void SendRequest(in LogView view) =>
+        output.Send(Source, new LogMessage.Fetch(FetchAfter, CopyFrom) { AcceptsImage = image.IsWanted(view) });
 
     private void Pause(TimeSpan now)
     {
@@ -244,7 +261,7 @@ internal sealed class CatchUp(LogMember member, FetchBudget budget, LogOptions o
             Source = _alternative.Node;
             _redirectAt = null;
             _nextAt = view.Now + _timeout;
-            output.Send(Source, Request);
+            SendRequest(view);
         }
         _alternative = default;
     }

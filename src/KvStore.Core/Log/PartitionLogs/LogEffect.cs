@@ -35,7 +35,23 @@ internal abstract record LogEffect
     public sealed record Read(DetachedRead Detached) : LogEffect;
 
     /// <summary>Replies with <see cref="LogSource.Serve"/>, from a snapshot that contains all earlier stores.</summary>
-    public sealed record Serve(NodeId To, LogMessage.Fetch Request, bool MayBeginCopy) : LogEffect;
+    public sealed record Serve(NodeId To, LogMessage.Fetch Request, bool MayBeginCopy) : LogEffect
+    {
+        /// <summary>Whether a copy should be an image.</summary>
+        public bool OffersImage { get; init; }
+    }
+
+    /// <summary>Fetches an image of a member's rows, and calls <see cref="PartitionLog.OnImageFetched"/>.</summary>
+    public sealed record FetchImage(NodeId Source) : LogEffect;
+
+    /// <summary>
+    /// Replaces the rows with the fetched image, atomically and durably, and calls <see cref="PartitionLog.OnImageInstalled"/>.
+    /// It follows all earlier stores, and precedes all later ones, even those after the log has been closed.
+    /// </summary>
+    public sealed record InstallImage : LogEffect;
+
+    /// <summary>Ends the fetch of an image, and deletes what remains of it. No event about it may follow.</summary>
+    public sealed record DropImage : LogEffect;
 
     /// <summary>
     /// Computes a <see cref="RowChecksum"/> from a snapshot that contains the earlier stores and no later one, and passes it to

@@ -163,7 +163,26 @@ internal sealed class LogMember(LogState state, LogBatch? open, LogOptions optio
         return true;
     }
 
-    /// <summary>Stops using the rows, which are wrong, until a copy has replaced them.</summary>
+    /// <summary>Ends a copy whose rows have been replaced by an image. The member keeps its own promise.</summary>
+    public void CompleteWith(LogImage image)
+    {
+        Invariant.Check(!State.IsComplete && image.Slot >= State.Applied.Slot, "an image never lowers the applied slot");
+        if (image.Previous.Slot > State.Applied.Slot) SkipTo(image.Previous);
+
+        // The image has this batch's writes already, and repeating them changes no row. At the image's own slot, the member
+        // keeps its open batch instead, which its vote may have helped to choose.
+        if (image.Slot > State.Applied.Slot)
+        {
+            _writer.Add(new LogChange.PutBatch(image.Slot, image.Last), image.Last.Encoded.Length);
+            Apply(image.Last);
+        }
+        State = State with { CopyFrom = null };
+        RowsVersion++;
+        Store(synced: true);
+        _copiedBy = Stores.Issued;
+    }
+
+    /// <summary>Stops using the rows until a copy has replaced them.</summary>
     public void Distrust()
     {
         State = State with { CopyFrom = [] };

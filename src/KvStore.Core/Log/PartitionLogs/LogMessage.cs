@@ -47,14 +47,25 @@ internal abstract record LogMessage
     /// <summary>Requests the batches after a position. The reply is <see cref="Fetched"/>.</summary>
     /// <param name="After">The requester's last applied slot.</param>
     /// <param name="CopyFrom">The key from which it also needs rows, or null.</param>
-    public sealed record Fetch(LogPosition After, byte[]? CopyFrom) : LogMessage;
+    public sealed record Fetch(LogPosition After, byte[]? CopyFrom) : LogMessage
+    {
+        /// <summary>Whether the requester would take an image instead of pages. From cluster version 6.</summary>
+        public bool AcceptsImage { get; init; }
+    }
 
     /// <param name="Start">The position before the first batch. It is beyond the requested one if those batches are gone.</param>
     /// <param name="Batches">Chosen batches, in order.</param>
     /// <param name="SourceSlot">The last slot that the sender has applied.</param>
     /// <param name="Page">Rows as of <paramref name="SourceSlot"/>. Only present if the batches reach that slot.</param>
     public sealed record Fetched(LogPosition Start, IReadOnlyList<LogBatch> Batches, ulong SourceSlot, RowPage? Page)
-        : LogMessage;
+        : LogMessage
+    {
+        /// <summary>Whether the page is empty, because the requester should fetch an image of the rows.</summary>
+        public bool OffersImage { get; init; }
+    }
+
+    /// <summary>The sender is taking an image, and will need batches after this position. From cluster version 6.</summary>
+    public sealed record Retain(LogPosition After) : LogMessage;
 
     /// <summary>The checksum of the sender's rows as of a slot.</summary>
     public sealed record Checksum(ulong Slot, ulong Hash) : LogMessage;

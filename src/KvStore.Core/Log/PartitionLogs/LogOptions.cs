@@ -58,6 +58,12 @@ internal sealed record LogOptions
     /// <summary>The size of the rows in one page of a copy. The last one may exceed it.</summary>
     public int PageBytes { get; init; } = 1 << 20;
 
+    /// <summary>Rows of at least this size are copied as an image instead of pages, from cluster version 6.</summary>
+    public long MinImageBytes { get; init; } = 16 << 20;
+
+    /// <summary>A member that is still behind after this many images, failed or not, copies pages.</summary>
+    public int MaxImageAttempts { get; init; } = 3;
+
     /// <summary>A member whose disk has this much to write takes no further batch.</summary>
     public long MaxUnstoredBytes { get; init; } = 4 << 20;
 

@@ -20,17 +20,17 @@ internal interface ILogReader : IRowReader
 internal static class LogSource
 {
     /// <param name="log">The source's log.</param>
-    /// <param name="request">The request.</param>
-    /// <param name="mayBeginCopy">False if the source knows that it could not finish a copy.</param>
+    /// <param name="serve">The request, and what the source may offer.</param>
     /// <param name="options">The size limits.</param>
-    public static LogMessage.Fetched Serve(ILogReader log, LogMessage.Fetch request, bool mayBeginCopy, LogOptions options)
+    public static LogMessage.Fetched Serve(ILogReader log, LogEffect.Serve serve, LogOptions options)
     {
+        var request = serve.Request;
         var state = log.ReadState();
         var nothing = new LogMessage.Fetched(request.After, [], state?.Applied.Slot ?? 0, Page: null);
         if (state is null || state.Applied.Slot < request.After.Slot) return nothing;
         var hasGap = request.After.Slot < state.Trimmed.Slot;
         var (start, copyFrom) = hasGap ? (state.Previous, []) : (request.After, request.CopyFrom);
-        if (!state.IsComplete || (copyFrom is [] && !mayBeginCopy)) copyFrom = null;
+        if (!state.IsComplete || (copyFrom is [] && !serve.MayBeginCopy)) copyFrom = null;
         if (hasGap && copyFrom is null) return nothing;
 
         var (batches, end) = (new List<LogBatch>(), start);
@@ -42,11 +42,14 @@ internal static class LogSource
             batches.Add(batch);
             end = end.After(batch);
         }
-        // After a large batch the page is empty, and only begins the copy.
+        // After a large batch, or before an image, the page is empty and only begins the copy.
         var page = copyFrom is not null && end.Slot == state.Applied.Slot
-            ? ReadPage(log, copyFrom, room < 0 ? 0 : options.PageBytes)
+            ? ReadPage(log, copyFrom, room < 0 || serve.OffersImage ? 0 : options.PageBytes)
             : null;
-        return new LogMessage.Fetched(start, batches, state.Applied.Slot, page);
+        return new LogMessage.Fetched(start, batches, state.Applied.Slot, page)
+        {
+            OffersImage = serve.OffersImage && page is { Next: not null },
+        };
     }
 
     public static RowPage ReadPage(IRowReader rows, byte[] from, int maxBytes)

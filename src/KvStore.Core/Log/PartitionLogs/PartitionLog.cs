@@ -21,6 +21,7 @@ internal sealed class PartitionLog
     private readonly LogOutput _output;
     private readonly LogOptions _options;
     private readonly LogMember _member;
+    private readonly ImageCopy _image;
     private readonly CatchUp _catchUp;
     private readonly PeerProgress _peers;
     private readonly LogFollower _follower;
@@ -51,9 +52,10 @@ internal sealed class PartitionLog
         _output = new LogOutput(ballots.Node);
         _options = options;
         _member = new LogMember(state, open, options, _output);
-        _catchUp = new CatchUp(_member, fetches, options, _output);
-        _peers = new PeerProgress(_member, options, _output);
         _standings = new Standings(_member, options, _output);
+        _image = new ImageCopy(_member, _standings, options, _output);
+        _catchUp = new CatchUp(_member, _image, fetches, options, _output);
+        _peers = new PeerProgress(_member, options, _output);
         _vote = new VoteRecovery(_member, _standings, _output);
         _follower = new LogFollower(_member, _catchUp, _peers, _standings, options, _output);
         _outbox = new OutboxRelay(_member, options, _output);
@@ -95,8 +97,11 @@ internal sealed class PartitionLog
         : State.IsComplete ? LogHealth.Intact
         : LogHealth.Copying;
 
-    /// <summary>Whether the member may vote and lead. One that is outvoted would extend a history that is given up.</summary>
-    private bool TakesPart => !State.Abstains && !IsOutvoted;
+    /// <summary>
+    /// Whether the member may vote and lead. One that is outvoted would extend a history that is given up. One whose rows are
+    /// being replaced could apply a batch to them out of order.
+    /// </summary>
+    private bool TakesPart => !State.Abstains && !IsOutvoted && !_image.IsInstalling;
 
     /// <summary>Whether this is a follower that is up to date, so that only its vote waits for the disk.</summary>
     private bool IsQuietFollower =>
@@ -230,6 +235,31 @@ internal sealed class PartitionLog
     public void OnChecksum(ulong slot, ulong hash, in LogView view)
     {
         foreach (var node in view.List.AllPrimaries) _output.Send(node, new LogMessage.Checksum(slot, hash));
+        Step(view);
+    }
+
+    /// <summary>Whether a member may take an image of the stored rows, which <see cref="LogImage.Of"/> describes.</summary>
+    public bool MayExportTo(NodeId member, in LogView view) =>
+        State.IsComplete && !_catchUp.IsDamaged && !_standings.IsForeign(member) && !LogQuorums.Excludes(view, member);
+
+    /// <summary>The result of <see cref="LogEffect.FetchImage"/>; null after a failure.</summary>
+    public void OnImageFetched(LogImage? image, in LogView view)
+    {
+        var isUsable = _image.OnFetched(image, view);
+        if (!isUsable) _catchUp.OnImageFailed(view);
+        Step(view);
+    }
+
+    /// <summary>The result of <see cref="LogEffect.InstallImage"/>.</summary>
+    public void OnImageInstalled(bool isDone, in LogView view)
+    {
+        var isComplete = _image.OnInstalled(isDone, view);
+        if (isComplete)
+        {
+            _follower.Resume(view);
+            if (!_catchUp.Source.IsNone) ReportProgress(_catchUp.Source, view);
+        }
+        else _catchUp.OnImageFailed(view);
         Step(view);
     }
 
@@ -396,11 +426,10 @@ internal sealed class PartitionLog
                 _catchUp.OnAhead(from, progress.Applied.Slot);
                 break;
             case LogMessage.Fetch fetch:
-                _peers.OnFetch(from, fetch, view.Now);
-                // The reply is read from the disk, and would lack a slot that this member has announced but not stored.
-                _member.Flush();
-                // The requester would give up its rows for a copy that a damaged source cannot finish.
-                _output.Effects.Add(new LogEffect.Serve(from, fetch, MayBeginCopy: !_catchUp.IsDamaged));
+                OnFetch(from, fetch, view);
+                break;
+            case LogMessage.Retain retain:
+                _peers.OnRetain(from, retain.After, view.Now);
                 break;
             case LogMessage.Standing standing:
                 _standings.OnStanding(from, standing, view);
@@ -429,6 +458,18 @@ internal sealed class PartitionLog
             default:
                 throw new UnreachableException();
         }
+    }
+
+    private void OnFetch(NodeId from, LogMessage.Fetch fetch, in LogView view)
+    {
+        _peers.OnFetch(from, fetch, view.Now);
+
+        // The reply is read from the disk, and would lack a slot that this member has announced but not stored.
+        _member.Flush();
+        var offersImage = fetch.AcceptsImage && view.RowBytes >= _options.MinImageBytes && MayExportTo(from, view);
+
+        // The requester would give up its rows for a copy that a damaged source cannot finish.
+        _output.Effects.Add(new LogEffect.Serve(from, fetch, MayBeginCopy: !_catchUp.IsDamaged) { OffersImage = offersImage });
     }
 
     /// <summary>In a move, the member that waits to seal the log need not be the source.</summary>
@@ -482,7 +523,8 @@ internal sealed class PartitionLog
         var relayAt = _leader.Calls.HasWaiting ? _catchUp.BehindSince + _options.RelayAfter : null;
         NextTick = Times.Earliest(
             _leader.NextTick, _catchUp.NextTick, _peers.NextTick, _standings.NextTick, _member.StoreAt, _held.NextTick,
-            TakesPart ? _duties.NextTick : null, TakesPart ? _outbox.NextTick : null, relayAt > view.Now ? relayAt : null);
+            TakesPart ? _duties.NextTick : null, TakesPart ? _outbox.NextTick : null, relayAt > view.Now ? relayAt : null,
+            _image.NextTick);
     }
 
     private void Heal(in LogView view)
@@ -495,7 +537,9 @@ internal sealed class PartitionLog
             // The round in flight may already have counted that member's vote.
             _leader.StepDown();
         }
-        _vote.Advance(view);
+
+        // An operator's salvage would declare the rows complete while an image replaces them.
+        if (!_image.IsInstalling) _vote.Advance(view);
         _standings.Advance(view);
         if (_containsAfter is not { } damagedAt) return;
 

@@ -47,6 +47,13 @@ internal sealed class PeerProgress(LogMember member, LogOptions options, LogOutp
         _fetching[peer] = (fetch.After.Slot < state.Trimmed.Slot ? state.Previous : fetch.After, now + 2 * options.LongestPause);
     }
 
+    /// <summary>Keeps the batches that a peer will ask for after its image, as far as this member still has them.</summary>
+    public void OnRetain(NodeId peer, LogPosition after, TimeSpan now)
+    {
+        var trimmed = member.State.Trimmed;
+        _fetching[peer] = (after.Slot < trimmed.Slot ? trimmed : after, now + 2 * options.LongestPause);
+    }
+
     public bool HasApplied(NodeId peer, ulong slot) =>
         _known.TryGetValue(peer, out var known) && known.IsComplete && known.Applied.Slot >= slot;
 

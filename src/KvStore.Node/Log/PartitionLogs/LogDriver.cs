@@ -14,6 +14,7 @@ using KvStore.Node.Clocks;
 using KvStore.Node.Decisions;
 using KvStore.Node.Disk;
 using KvStore.Node.Health;
+using KvStore.Node.Images;
 using KvStore.Node.Membership;
 using KvStore.Node.RingOwner;
 using KvStore.Wire;
@@ -57,6 +58,7 @@ internal sealed class LogDriver : IHostedPart
     private LogDisk _disk = null!;
     private PostponedCalls _postponed = null!;
     private OutboxCourier _courier = null!;
+    private LogImages _images = null!;
     private PartitionLog? _log;
     private bool _isInPass;
     private bool _isOpening;
@@ -117,6 +119,7 @@ internal sealed class LogDriver : IHostedPart
         _log = null;
         ReportBacklog();
         _clients.Abandon();
+        _images.Drop();
         _courier.ReportSize(0);
         _counter.Reset();
         _context.Requests.LeaderGate.Slots.Release(_held.CountOf<LogRequest>());
@@ -145,6 +148,13 @@ internal sealed class LogDriver : IHostedPart
             case Tagged reply:
                 if (_courier.OnReply(reply) is var (delivery, isDone)) _log?.OnDelivered(delivery, isDone, _view);
                 else if (!_counter.OnReply(reply)) _postponed.OnReply(reply);
+                break;
+            case ExportImage export:
+                _images.OnExport(export, _log, _view);
+                break;
+            case ImageFetchActor.Fetched or ImageFetchActor.Failed when _log is not null:
+                Perform();
+                _images.OnFetched(from.ReplyTo, (message as ImageFetchActor.Fetched)?.Image, _log, _view);
                 break;
             case LogCounter.Due:
                 _counter.OnDue();
@@ -219,6 +229,7 @@ internal sealed class LogDriver : IHostedPart
         _disk = new LogDisk(_context, _shard.Storage, _partition, _self);
         _postponed = new PostponedCalls(_context, _partition, _self, _timers, call => _log!.OnCall(call, _view));
         _courier = new OutboxCourier(_context, _self, _shard.Messages);
+        _images = new LogImages(_shard, _disk, _counter);
         (_log, _isOpening, _sealRequest) = (null, true, null);
         _disk.Begin();
     }
@@ -270,6 +281,7 @@ internal sealed class LogDriver : IHostedPart
         if (replacement is not null) Store(replacement);
         _replacement = replacement;
         _courier.ReportSize(0);
+        _images.Drop();
         Open();
     }
 
@@ -378,6 +390,7 @@ internal sealed class LogDriver : IHostedPart
         }
         else if (job is LogJob.Detached detached) OnRead(detached.TakeBack(), failure);
         else if (job is LogJob.Evaluate evaluate) OnEvaluated(evaluate, failure);
+        else if (job is LogImages.Install install) _images.OnInstalled(install, failure, _log!, _view);
         else if (failure is not null) OnUnreadable(evaluation: null, failure);
         else if (job is ReservationWatch.Check check) _reservations.OnChecked(check, _view.Ring);
         else if (job is LogJob.Serve serve) Send(serve.To, serve.Reply!);
@@ -441,6 +454,7 @@ internal sealed class LogDriver : IHostedPart
                 _disk.Run(new LogJob.Serve(_disk, serve, _context.Served.LimitsFor(serve.To, _context.Options, _view)));
                 break;
             case LogEffect.ComputeChecksum checksum: _disk.Run(new LogJob.Checksum(_disk, checksum.Slot)); break;
+            case LogEffect.FetchImage or LogEffect.InstallImage or LogEffect.DropImage: _images.Perform(effect, _view); break;
             case LogEffect.Warn warn:
                 foreach (var message in warn.Messages) _shard.Logger.Warning("After the loss of nodes: {Finding}", message);
                 break;

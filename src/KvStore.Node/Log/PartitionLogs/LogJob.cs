@@ -114,7 +114,7 @@ internal abstract class LogJob(LogDisk disk) : DiskJob(disk.Self, disk.Partition
 
         protected override (bool, long) Read(ILogReader log)
         {
-            Reply = LogSource.Serve(log, request.Request, request.MayBeginCopy, options);
+            Reply = LogSource.Serve(log, request, options);
             return (true, Reply.Page?.Rows.Sum(row => (long)row.Key.Length + row.Value.Length) ?? 0);
         }
     }

@@ -28,4 +28,6 @@ internal sealed record LogShard(
     public List<LogDriver> InPass { get; } = [];
 
     public required EventStream Events { get; init; }
+
+    public required ImageFetches ImageFetches { get; init; }
 }

@@ -5,6 +5,7 @@ using KvStore.Core.PartitionLogs;
 using KvStore.Node.Actors;
 using KvStore.Node.Disk;
 using KvStore.Node.Health;
+using KvStore.Node.Images;
 using KvStore.Node.Membership;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
@@ -36,6 +37,7 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
         _shard = new LogShard(context, Context.System.Scheduler, Context.GetLogger(), EvaluatorOf)
         {
             Events = Context.System.EventStream,
+            ImageFetches = new ImageFetches(context.Images, Context),
         };
         _partitions = [.. ring.Partitions.Where(partition => partition.Value % context.Shards == number)];
         _evaluators = new IActorRef?[ring.PartitionCount];
@@ -101,6 +103,9 @@ internal sealed class LogShardActor : UntypedActor, IWithTimers
             case CommitGroup.AllCommitted committed: OnCommitted(committed.Members); break;
             case CommitGroup.Insert insert: insert.Run(); break;
             case Wake: OnWake(); break;
+            case ImageFetchActor.Fetched or ImageFetchActor.Failed:
+                if (_shard.ImageFetches.PartitionOf(sender) is { } fetching) Deliver(fetching, message, Requester.Of(sender));
+                break;
             case FindLogs.Found found: found.Partitions.ForEach(partition => _host.Open(partition)); break;
             case CurrentRing.RingChanged changed: OnRing(changed); break;
             case AvailabilityChanged:

@@ -26,6 +26,18 @@ internal abstract class DiskJob(IActorRef replyTo, PartitionId partition) : ILoc
     /// <summary>Whether it reads a snapshot that has the requester's earlier writes, and none of its later ones.</summary>
     public virtual bool NeedsSnapshot => false;
 
+    /// <summary>Whether it runs after the requester's earlier writes, and its later ones wait until it has ended.</summary>
+    public virtual bool HoldsWrites => false;
+
+    /// <summary>Whether it waits for flushes and compactions. No read waits behind such a job.</summary>
+    public virtual bool ReplacesFiles => false;
+
+    /// <summary>Whether it need not follow the requester's earlier writes.</summary>
+    public bool MayOvertakeWrites => !NeedsSnapshot && !HoldsWrites;
+
+    /// <summary>Set by the storage actor, and called after the job's last step.</summary>
+    public Action? OnEnded { get; set; }
+
     /// <summary>Set by the storage actor, and disposed after the job's last step.</summary>
     public StoreSnapshot? Snapshot { get; set; }
 
@@ -41,7 +53,11 @@ internal abstract class DiskJob(IActorRef replyTo, PartitionId partition) : ILoc
         }
         finally
         {
-            if (result != this) Snapshot?.Dispose();
+            if (result != this)
+            {
+                Snapshot?.Dispose();
+                OnEnded?.Invoke();
+            }
         }
         var recipient = result == this ? self : Recipient;
         var delay = backgroundBytes == 0 ? TimeSpan.Zero : disk.Pace.Take(PacedWork.Scan, backgroundBytes);

@@ -14,6 +14,7 @@ internal sealed class DiskReaders
     private const int MaxLoads = 64;
 
     private readonly IActorRef[] _readers, _scanners;
+    private readonly IActorRef _installer;
 
     public DiskReaders(NodeDisk disk, IActorContext parent)
     {
@@ -22,6 +23,7 @@ internal sealed class DiskReaders
             parent.ActorOf(ReaderActor.Props(disk, timer).WithDispatcher(StorageSettings.ReaderDispatcher), $"reader-{i + 1}"))];
         _scanners = [.. Enumerable.Range(1, disk.Settings.Readers).Select(number =>
             parent.ActorOf(ScannerActor.Props(disk).WithDispatcher(StorageSettings.ScanDispatcher), $"scanner-{number}"))];
+        _installer = parent.ActorOf(ScannerActor.Props(disk).WithDispatcher(StorageSettings.ImageDispatcher), "installer");
     }
 
     public OperationTimer[] Timers { get; }
@@ -30,7 +32,7 @@ internal sealed class DiskReaders
     public static PartitionId? PartitionOf(object message) => message switch
     {
         StorageProtocol.ReadRecord read => read.Partition,
-        DiskJob { NeedsSnapshot: false } job => job.Partition,
+        DiskJob { MayOvertakeWrites: true } job => job.Partition,
         _ => null,
     };
 
@@ -50,6 +52,11 @@ internal sealed class DiskReaders
     /// <summary>Passes a read on. That of a single key is timed from here, because it may wait behind others.</summary>
     public void Start(PartitionId partition, object read)
     {
+        if (read is DiskJob { ReplacesFiles: true })
+        {
+            _installer.Tell(read, ActorRefs.NoSender);
+            return;
+        }
         var scans = read is DiskJob { Scans: true };
         if (!scans) Timers[partition.Value % _readers.Length].Begin();
         (scans ? ScannerOf(partition.Value) : ReaderOf(partition.Value)).Tell(read, ActorRefs.NoSender);

@@ -44,8 +44,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private readonly Queue<Settling> _settling = new();
     private readonly Dictionary<IActorRef, Queue<object>> _held = [];
 
-    /// <summary>The writers whose table is being written. Their later writes stay held.</summary>
-    private readonly HashSet<IActorRef> _ingesting = [];
+    /// <summary>The writers whose table is being written, or whose job holds writes. Their later writes stay held.</summary>
+    private readonly HashSet<IActorRef> _occupied = [];
     private readonly IActorRef?[] _tableWriters = new IActorRef?[2];
     private BatchTickets _tickets = new();
     private long _submitted;
@@ -105,7 +105,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case StorageProtocol.ListDue list: ScannerOf(list.Partition.Value).Tell(list); break;
             case StorageProtocol.ListNames list: ScannerOf(list.Request.Partition.Value).Tell(list); break;
             case ReadNames { From: not null } read: ScannerOf(read.Partition.Value).Tell(read); break;
-            case DiskJob { NeedsSnapshot: false } job: Start(job); break;
+            case DiskJob { MayOvertakeWrites: true } job: Start(job); break;
+            case JobEnded ended: EndHoldingJob(ended); break;
             case StorageProtocol.CloseDisk: OnClose(sender); break;
             default: OnOrderedRead(message); break;
         }
@@ -129,6 +130,9 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
                 break;
             case ReadNames read:
                 WhenSettled(read.ReplyTo, () => ScannerOf(read.Partition.Value).Tell(read));
+                break;
+            case DiskJob { HoldsWrites: true } job:
+                WhenSettled(job.ReplyTo, () => BeginHoldingJob(job));
                 break;
             case DiskJob job:
                 WhenSettled(job.ReplyTo, () =>
@@ -159,6 +163,22 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
 
     private void Start(DiskJob job) => _readers.Start(job.Partition, job);
 
+    private void BeginHoldingJob(DiskJob job)
+    {
+        if (_isClosed) return;
+        _occupied.Add(job.ReplyTo);
+        job.OnEnded = () => _self.Tell(new JobEnded(job.ReplyTo, _generation), ActorRefs.NoSender);
+        Start(job);
+    }
+
+    private void EndHoldingJob(JobEnded ended)
+    {
+        if (ended.Generation != _generation) return;
+        _occupied.Remove(ended.Writer);
+        Release(ended.Writer);
+        RunSettled();
+    }
+
     private void OnCommit(StorageProtocol.Commit commit)
     {
         if (commit.Ticket.Generation != _generation || _isClosed) return;
@@ -183,14 +203,14 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private void BeginTable(TableWriterActor.TableCommit table)
     {
         var number = table.Partition.Value % _tableWriters.Length;
-        _ingesting.Add(table.Commit.Ticket.ReplyTo);
+        _occupied.Add(table.Commit.Ticket.ReplyTo);
         (_tableWriters[number] ??= Context.ActorOf(TableWriterActor.Props(_disk), $"table-writer-{number + 1}")).Tell(table);
     }
 
     private void EndTable(StorageProtocol.Commit rest)
     {
         if (rest.Ticket.Generation != _generation || _isClosed) return;
-        _ingesting.Remove(rest.Ticket.ReplyTo);
+        _occupied.Remove(rest.Ticket.ReplyTo);
         Gather(rest);
         Release(rest.Ticket.ReplyTo);
         RunSettled();
@@ -328,7 +348,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
         {
             _settling.Dequeue();
             settled.Action();
-            if (!_ingesting.Contains(settled.Writer)) Release(settled.Writer);
+            if (!_occupied.Contains(settled.Writer)) Release(settled.Writer);
         }
         Volatile.Write(ref _progress.IsAwaited, _settling.Count > 0);
     }
@@ -375,6 +395,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     {
         public static readonly Retry Instance = new();
     }
+
+    private sealed record JobEnded(IActorRef Writer, long Generation) : ILocalMessage;
 
     private sealed record BatchEnded(Exception? Failure) : ILocalMessage;
 
