@@ -165,9 +165,12 @@ internal static class DynamoDbPart
     private static Sample Measure(RequestsPlan plan, Subject subject, DynamoDbLoad load) =>
         subject.Measure(() => load.RunFor(subject, plan.Seconds));
 
-    public static void CreateTable(Subject subject, string name, bool hasIndex = false)
+    public static void CreateTable(Subject subject, string name, bool hasIndex = false) =>
+        CreateTable(subject.EndpointOf(0), name, hasIndex);
+
+    public static void CreateTable(IPEndPoint endpoint, string name, bool hasIndex = false)
     {
-        using var connection = new DynamoDbConnection(subject.EndpointOf(0));
+        using var connection = new DynamoDbConnection(endpoint);
         var indexKey = hasIndex ? """,{"AttributeName":"g","AttributeType":"S"}""" : "";
         connection.Call("CreateTable", $$"""
             {"TableName":"{{name}}","BillingMode":"PAY_PER_REQUEST",{{(hasIndex ? Index : "")}}

@@ -8,7 +8,7 @@ internal static class ValkeyPart
 {
     private const string Heading = "Three nodes beside Valkey with `appendfsync always`, two replicas and `WAIT 1 0`";
 
-    private static readonly string[] Settings =
+    public static readonly string[] Settings =
         ["--appendonly", "yes", "--appendfsync", "always", "--save", "", "--repl-diskless-sync-delay", "0"];
 
     public static void Print(Testbed testbed) => Print(testbed, testbed.SharedCluster());

@@ -1,8 +1,9 @@
 using KvStore.Benchmarks.Faults;
+using KvStore.Benchmarks.Moves;
 
 namespace KvStore.Benchmarks.Scale;
 
-/// <summary>`./kv bench scale`: requests, recovery, repair, backups and files, with up to 100 million keys.</summary>
+/// <summary>`./kv bench scale`: requests, recovery, repair, backups, files and moves, with up to 100 million keys.</summary>
 internal static class ScaleBenchmark
 {
     public const string ChildCommand = "scale-child";
@@ -39,6 +40,7 @@ internal static class ScaleBenchmark
         var sizes = MeasureSizes(plan, run, maxBackupKeys);
         if (sizes.Count > 0) new ScaleReport(plan, [.. sizes.OrderBy(size => size.Keys)]).PrintSizes();
         if (plan.Parts.Contains("files")) new ScaleReport(plan, [run.MeasureFiles()]).PrintFiles();
+        if (plan.Parts.Contains("moves")) MovesPart.Print(plan, directory);
         return 0;
     });
 
@@ -63,10 +65,15 @@ internal static class ScaleBenchmark
 
     private static long NeededBytes(ScalePlan plan)
     {
-        var forSizes = plan.Parts is ["files"] ? 0 : PeakBytes(plan.Sizes.Max(), plan.ValueBytes);
+        var measuresSizes = plan.MeasuresServing || plan.Parts.Contains("backup");
+        var forSizes = measuresSizes ? PeakBytes(plan.Sizes.Max(), plan.ValueBytes) : 0;
         var forFiles = plan.Parts.Contains("files") ? PeakBytes(plan.FileKeys, ScaleRun.FileValueBytes) : 0;
-        return FixedBytes + Math.Max(forSizes, forFiles);
+        var forMoves = plan.Parts.Contains("moves") ? MovesPart.DataSetsOf(plan).Max(PeakBytes) : 0;
+        return FixedBytes + Math.Max(forSizes, Math.Max(forFiles, forMoves));
     }
+
+    /// <summary>The backup stays for the next case, and the new node takes a seventh copy.</summary>
+    private static long PeakBytes(IDataSet data) => PeakBytes(data.Count, data.ValueBytes) * 7 / 6;
 
     /// <summary>The peak is during a restore: three compressed copies in the backup, and three on the nodes.</summary>
     private static long PeakBytes(long keys, int valueBytes) => keys * 2 * ScaleCluster.Nodes * ((valueBytes * 55 / 100) + 40);

@@ -34,7 +34,10 @@ internal sealed class ScaleCluster(ScalePlan plan, string directory) : IDisposab
     /// <summary>After <see cref="EvictTables"/>, this is what the nodes have read of their tables.</summary>
     public long CachedTableBytes => ColdFiles.CachedBytesOf(Tables);
 
-    public long TableBytes => Tables.Sum(table => table.Length);
+    /// <summary>A table that is deleted meanwhile counts as empty.</summary>
+    public long TableBytes => Tables.Sum(table => table.Exists ? table.Length : 0);
+
+    public RealCluster Processes => _cluster;
 
     private IEnumerable<int> Pids => Enumerable.Range(1, Nodes).Select(_cluster.Pid);
 
@@ -46,7 +49,7 @@ internal sealed class ScaleCluster(ScalePlan plan, string directory) : IDisposab
     {
         using (var empty = new ScaleCluster(plan, directory))
         {
-            empty.Kv("up", "--nodes", $"{Nodes}", "--port-offset", $"{plan.PortOffset}", "--detach");
+            empty.StartEmpty();
             empty.Kv("backup", backups, "--strict");
         }
         ColdFiles.Evict(file);
@@ -56,15 +59,20 @@ internal sealed class ScaleCluster(ScalePlan plan, string directory) : IDisposab
     /// <summary>Returns the seconds that a command takes.</summary>
     public double Kv(params string[] arguments) => _cluster.TimeKv(arguments).Seconds;
 
+    public void StartEmpty() => Kv("up", "--nodes", $"{Nodes}", "--port-offset", $"{plan.PortOffset}", "--detach");
+
+    public void StartFrom(string backups) =>
+        Kv("up", "--detach", "--restore", backups, "--yes", "--port-offset", $"{plan.PortOffset}");
+
     /// <summary>Starts the nodes, and returns the seconds until each has served a read.</summary>
     public double Restore(string backups)
     {
         ColdFiles.Evict(backups);
-        return TimeStart("--restore", backups, "--yes", "--port-offset", $"{plan.PortOffset}");
+        return TimeStart(() => StartFrom(backups));
     }
 
     /// <summary>Starts the nodes that are down, and returns the seconds until each has served a read.</summary>
-    public double Restart() => TimeStart();
+    public double Restart() => TimeStart(() => Kv("up", "--detach"));
 
     public void Kill(int node)
     {
@@ -76,6 +84,19 @@ internal sealed class ScaleCluster(ScalePlan plan, string directory) : IDisposab
     {
         Programs.Execute("sync", "-f", directory);
         PageCache.Evict(Tables);
+    }
+
+    /// <summary>Times a copy of a node's tables. Hard links keep them while the node compacts.</summary>
+    public (long Bytes, double Seconds) TimeCopyOfTables(int node)
+    {
+        var links = Directory.CreateDirectory(Path.Combine(directory, "tables")).FullName;
+        Programs.Execute(
+            "find", _cluster.DataOf(node), "-maxdepth", "1", "-name", "*.sst", "-exec", "sh", "-c",
+            "for table; do ln \"$table\" \"$0\" || test ! -e \"$table\" || exit; done", links, "{}", "+");
+        var bytes = ColdFiles.BytesOf(links);
+        var seconds = ColdFiles.TimeCopy(links);
+        ColdFiles.Remove(links);
+        return (bytes, seconds);
     }
 
     /// <summary>Runs a command whose reply is not an array, and returns the reply.</summary>
@@ -122,10 +143,10 @@ internal sealed class ScaleCluster(ScalePlan plan, string directory) : IDisposab
         _cluster.Dispose();
     }
 
-    private double TimeStart(params string[] options)
+    private double TimeStart(Action start)
     {
         var clock = Stopwatch.StartNew();
-        Kv(["up", "--detach", .. options]);
+        start();
         for (var node = 1; node <= Nodes; node++)
         {
             if (Call(node, "GET", KeyFile.KeyOf(node)).Length == 0) throw new IOException($"Node {node} does not find a key.");

@@ -1,4 +1,5 @@
 using System.Globalization;
+using KvStore.Benchmarks.Moves;
 using KvStore.Benchmarks.Requests;
 
 namespace KvStore.Benchmarks.Scale;
@@ -10,7 +11,7 @@ internal sealed class ScalePlan(Options options)
     private const int MaxKeys = 100_000_000;
 
     private static readonly string[] UsualParts = ["idle", "rate", "scan", "crash", "repair", "backup", "files"];
-    private static readonly string[] AllParts = [.. UsualParts, "reap"];
+    private static readonly string[] AllParts = [.. UsualParts, "reap", "moves"];
 
     public static readonly Options.Option[] Known =
     [
@@ -19,7 +20,8 @@ internal sealed class ScalePlan(Options options)
         new("file-keys", "N", "30000000", "the number of 400-byte values that the part files imports and exports"),
         new("memory", "MIB", "2048", "the memory budget of each node"),
         new("seconds", "S", "20", "length of the idle time and of the load, whose warm-up is three times as long"),
-        new("parts", "LIST", string.Join(',', UsualParts), "the measurements to make. Also: reap"),
+        new("parts", "LIST", string.Join(',', UsualParts), "the measurements to make. Also: reap, moves"),
+        .. MovePlan.Known,
         new("placement", "NAME", "tag", "the placement of the keys. together: all in one partition"),
         new("app", "DIR", "", "the built programs to measure. Empty: artifacts/app of this checkout"),
         new("port-offset", "N", "900", "added to the ports of the nodes"),
@@ -44,7 +46,9 @@ internal sealed class ScalePlan(Options options)
 
     public int PortOffset { get; } = options.Number("port-offset", 0, 50_000);
 
-    public bool MeasuresServing => Parts.Except(["backup", "files"]).Any();
+    public MovePlan Moves { get; } = new(options);
+
+    public bool MeasuresServing => Parts.Except(["backup", "files", "moves"]).Any();
 
     private static int SizeOf(string text) =>
         int.TryParse(text, CultureInfo.InvariantCulture, out var keys) && keys is >= 10_000 and <= MaxKeys
