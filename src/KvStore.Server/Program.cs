@@ -68,6 +68,7 @@ internal static class Program
             {
                 Init = arguments.Init,
                 Announce = Console.Error.WriteLine,
+                Scheduler = process.BackgroundYields ? () => new YieldingScheduler(node.Storage.CompactionThreads) : null,
             };
             if (arguments.Recover) return await RecoverMode.Run(configuration, node, startup, arguments);
             ListenerPorts.EnsureFree(listeners);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text;
@@ -53,24 +54,29 @@ public sealed class FirstClusterSpec(ThreeNodes nodes) : SharedClusterSpec(nodes
     }
 
     [Fact]
+    public void The_background_threads_of_a_node_yield_to_its_event_loop()
+    {
+        const int niceAfterName = 16;
+        var loop = Assert.Single(NiceValuesOf("kv-loop"));
+        Assert.Equal([loop], NiceValuesOf("kv-reader"));
+        Assert.Equal([loop], NiceValuesOf("kv-flush"));
+        Assert.True(Assert.Single(NiceValuesOf("kv-background")) > loop);
+
+        HashSet<int> NiceValuesOf(string name) =>
+        [
+            .. from stat in ThreadStats()
+               where stat.Contains($"({name})", StringComparison.Ordinal)
+               select int.Parse(FieldAfterName(stat, niceAfterName), CultureInfo.InvariantCulture),
+        ];
+    }
+
+    [Fact]
     public void All_threads_of_a_node_use_the_batch_scheduling_policy()
     {
         const int policyAfterName = 38, batch = 3;
-        var policies = Directory.GetDirectories($"/proc/{Cluster.Pid(1)}/task").SelectMany(PolicyOf).ToList();
+        var policies = ThreadStats().ConvertAll(stat => FieldAfterName(stat, policyAfterName));
         Assert.InRange(policies.Count, 5, 200);
         Assert.All(policies, policy => Assert.Equal($"{batch}", policy));
-
-        static string[] PolicyOf(string thread)
-        {
-            try
-            {
-                return [File.ReadAllText(Path.Combine(thread, "stat")).Split(") ")[^1].Split(' ')[policyAfterName]];
-            }
-            catch (IOException)
-            {
-                return []; // the thread ended after it was listed
-            }
-        }
     }
 
     [Fact]
@@ -135,4 +141,20 @@ public sealed class FirstClusterSpec(ThreeNodes nodes) : SharedClusterSpec(nodes
         (await Programs.Run("redis-cli", ["-p", $"{Cluster.RespPort(1)}", "-x", "SET", key], value)).Output;
 
     private int[] Pids() => [.. Enumerable.Range(1, 3).Select(Cluster.Pid)];
+
+    private static string FieldAfterName(string stat, int index) => stat.Split(") ")[^1].Split(' ')[index];
+
+    private static string[] StatOf(string thread)
+    {
+        try
+        {
+            return [File.ReadAllText(Path.Combine(thread, "stat"))];
+        }
+        catch (IOException)
+        {
+            return []; // the thread ended after it was listed
+        }
+    }
+
+    private List<string> ThreadStats() => [.. Directory.GetDirectories($"/proc/{Cluster.Pid(1)}/task").SelectMany(StatOf)];
 }

@@ -21,8 +21,9 @@ internal sealed partial record ProcessSettings(bool RunsAsBatch)
         StorageSettings.WriterDispatcher,
     ];
 
-    private static readonly string[] Blocking =
-        [StorageSettings.ReaderDispatcher, StorageSettings.ScanDispatcher, StorageSettings.ImageDispatcher];
+    private static readonly string[] Blocking = [StorageSettings.ReaderDispatcher, StorageSettings.QueryDispatcher];
+
+    private static readonly string[] Background = [StorageSettings.ScanDispatcher, StorageSettings.ImageDispatcher];
 
     /// <summary>The threads of the event loop; 0 if the node runs on the thread pool.</summary>
     public int LoopThreads { get; init; }
@@ -30,11 +31,17 @@ internal sealed partial record ProcessSettings(bool RunsAsBatch)
     /// <summary>Whether <see cref="StageMeter"/> is on.</summary>
     public bool MeasuresStages { get; init; }
 
+    /// <summary>Whether compactions, moves and background scans have a <see cref="BackgroundPriority"/>.</summary>
+    public bool BackgroundYields { get; init; }
+
     /// <summary>The executors of a standalone node. Those that the operator has chosen take precedence.</summary>
     public Config Dispatchers => ConfigurationFactory.ParseString(string.Join(
         '\n',
         (LoopThreads > 0 ? OnLoop : []).Select(dispatcher => $"{dispatcher}.executor = \"{EventLoopSetup.Executor}\"")
-            .Concat(Blocking.Select(dispatcher => $"{dispatcher}.executor = \"{BlockingExecutor.Setting}\""))));
+            .Concat(Blocking.Select(dispatcher => $"{dispatcher}.executor = \"{BlockingExecutor.Setting}\""))
+            .Concat(Background.Select(dispatcher => $"{dispatcher}.executor = \"{BackgroundExecutor}\""))));
+
+    private string BackgroundExecutor => BackgroundYields ? BlockingExecutor.YieldingSetting : BlockingExecutor.Setting;
 
     /// <summary>Reads the settings and records errors in the reader. The result is valid only if there are none.</summary>
     public static ProcessSettings Read(SettingsReader reader)
@@ -49,9 +56,13 @@ internal sealed partial record ProcessSettings(bool RunsAsBatch)
                 namePath,
                 $"'{name}' is not a cluster name. It has letters from a to z, digits, and '-' after the first character");
         var threads = ThreadsOf(reader, "kv-store.process.loop-threads");
+        var loopThreads = EventLoop.IsSupported ? threads : 0;
+        var yields = reader.Flag("kv-store.process.background-yields");
         return new ProcessSettings(scheduling == "batch")
         {
-            LoopThreads = EventLoop.IsSupported ? threads : 0,
+            LoopThreads = loopThreads,
+            // Without the loop, requests run on threads of the pool, which could inherit the low priority.
+            BackgroundYields = yields && loopThreads > 0,
             MeasuresStages = reader.Flag("kv-store.process.measure-stages"),
         };
     }

@@ -10,15 +10,22 @@ namespace KvStore.Server.Timing;
 internal sealed class BlockingExecutor : ExecutorService
 {
     private readonly Queue<IRunnable> _ready = new();
+    private readonly bool _yields;
     private bool _isShutDown;
 
-    public BlockingExecutor(string id, int threads) : base(id)
+    /// <param name="yields">Whether the threads have a <see cref="BackgroundPriority"/>.</param>
+    public BlockingExecutor(string id, int threads, bool yields) : base(id)
     {
-        for (var i = 0; i < threads; i++) new Thread(Work) { IsBackground = true, Name = "kv-reader" }.UnsafeStart();
+        _yields = yields;
+        var name = yields ? "kv-background" : "kv-reader";
+        for (var i = 0; i < threads; i++) new Thread(Work) { IsBackground = true, Name = name }.UnsafeStart();
     }
 
     /// <summary>The value of a dispatcher's <c>executor</c> setting that selects it.</summary>
-    public static string Setting { get; } = $"{typeof(Configurator).FullName}, {typeof(Configurator).Assembly.GetName().Name}";
+    public static string Setting { get; } = SettingOf(typeof(Configurator));
+
+    /// <summary>The same, with a <see cref="BackgroundPriority"/>.</summary>
+    public static string YieldingSetting { get; } = SettingOf(typeof(YieldingConfigurator));
 
     public override void Execute(IRunnable run)
     {
@@ -41,8 +48,14 @@ internal sealed class BlockingExecutor : ExecutorService
         }
     }
 
+    private static string SettingOf(Type configurator) => $"{configurator.FullName}, {configurator.Assembly.GetName().Name}";
+
+    /// <summary>Reads the number of threads from the settings of the fork-join executor.</summary>
+    private static int ThreadsIn(Config config) => Math.Max(1, config.GetInt("fork-join-executor.parallelism-max"));
+
     private void Work()
     {
+        if (_yields) BackgroundPriority.Lower(BackgroundPriority.OfScans);
         while (Take() is { } run) run.Run();
     }
 
@@ -55,11 +68,17 @@ internal sealed class BlockingExecutor : ExecutorService
         }
     }
 
-    /// <summary>Created by Akka.NET. It reads the number of threads from the settings of the fork-join executor.</summary>
+    /// <summary>Created by Akka.NET.</summary>
     internal sealed class Configurator(Config config, IDispatcherPrerequisites prerequisites)
         : ExecutorServiceConfigurator(config, prerequisites)
     {
-        public override ExecutorService Produce(string id) => new BlockingExecutor(
-            id, Math.Max(1, Config.GetInt("fork-join-executor.parallelism-max")));
+        public override ExecutorService Produce(string id) => new BlockingExecutor(id, ThreadsIn(Config), yields: false);
+    }
+
+    /// <summary>Created by Akka.NET.</summary>
+    internal sealed class YieldingConfigurator(Config config, IDispatcherPrerequisites prerequisites)
+        : ExecutorServiceConfigurator(config, prerequisites)
+    {
+        public override ExecutorService Produce(string id) => new BlockingExecutor(id, ThreadsIn(Config), yields: true);
     }
 }

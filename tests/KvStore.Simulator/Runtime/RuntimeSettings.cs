@@ -15,7 +15,7 @@ internal static class RuntimeSettings
         "akka.persistence.dispatchers.default-plugin-dispatcher", "akka.persistence.dispatchers.default-replay-dispatcher",
         "akka.persistence.dispatchers.default-stream-dispatcher",
         "kv-store.storage.writer-dispatcher", "kv-store.storage.reader-dispatcher", "kv-store.storage.scan-dispatcher",
-        "kv-store.storage.image-dispatcher",
+        "kv-store.storage.query-dispatcher", "kv-store.storage.image-dispatcher",
     ];
 
     private static readonly string[] Mailboxes =

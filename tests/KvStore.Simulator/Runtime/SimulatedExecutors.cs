@@ -18,7 +18,8 @@ internal sealed class SimulatedExecutors(Config config, IDispatcherPrerequisites
         {
             // A step allocates, unlike an item of the event loop, so it is not charged to the sender.
             using var unmetered = Unmetered.Begin();
-            var reads = Id is StorageSettings.ReaderDispatcher or StorageSettings.ScanDispatcher or StorageSettings.ImageDispatcher;
+            var reads = Id is StorageSettings.ReaderDispatcher or StorageSettings.QueryDispatcher
+                or StorageSettings.ScanDispatcher or StorageSettings.ImageDispatcher;
             if (reads && process.Machine.ReadDelay > TimeSpan.Zero) process.After(process.Machine.ReadDelay, run.Run);
             else if (run is Mailbox { MessageQueue: SimulatedQueue queue }) process.Soon(queue.Path, queue.DrawNext(), run.Run);
             else process.Soon(Id, drawn: 0, run.Run);

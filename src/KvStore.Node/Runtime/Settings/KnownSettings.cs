@@ -14,8 +14,8 @@ internal static class KnownSettings
     /// <summary>The subsections that Akka.NET reads.</summary>
     private static readonly string[] OfTheRuntime =
     [
-        StorageSettings.WriterDispatcher, StorageSettings.ReaderDispatcher, StorageSettings.ScanDispatcher,
-        StorageSettings.ImageDispatcher,
+        StorageSettings.WriterDispatcher, StorageSettings.ReaderDispatcher, StorageSettings.QueryDispatcher,
+        StorageSettings.ScanDispatcher, StorageSettings.ImageDispatcher,
     ];
 
     /// <summary>Every setting of the section, with its whole path.</summary>

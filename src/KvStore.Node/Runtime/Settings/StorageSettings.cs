@@ -15,7 +15,10 @@ public sealed record StorageSettings(
     /// <summary>The dispatcher of the storage actor.</summary>
     public const string WriterDispatcher = "kv-store.storage.writer-dispatcher";
 
-    /// <summary>The dispatcher of the actors that read ranges of keys.</summary>
+    /// <summary>The dispatcher of the long reads and writes that clients may wait for.</summary>
+    internal const string QueryDispatcher = "kv-store.storage.query-dispatcher";
+
+    /// <summary>The dispatcher of background work on the disk. Its threads may have a low priority.</summary>
     internal const string ScanDispatcher = "kv-store.storage.scan-dispatcher";
     internal const string ImageDispatcher = "kv-store.storage.image-dispatcher";
 

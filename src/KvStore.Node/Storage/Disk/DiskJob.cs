@@ -23,6 +23,9 @@ internal abstract class DiskJob(IActorRef replyTo, PartitionId partition) : ILoc
     /// <summary>Whether it reads ranges. Reads of single records never wait behind such a job.</summary>
     public virtual bool Scans => true;
 
+    /// <summary>Whether it is a scan that no client waits for, and so may run at a low priority.</summary>
+    public virtual bool IsBackground => false;
+
     /// <summary>Whether it reads a snapshot that has the requester's earlier writes, and none of its later ones.</summary>
     public virtual bool NeedsSnapshot => false;
 

@@ -13,7 +13,7 @@ internal sealed class DiskReaders
     /// <summary>The first load of a batch waits for the last.</summary>
     private const int MaxLoads = 64;
 
-    private readonly IActorRef[] _readers, _scanners;
+    private readonly IActorRef[] _readers, _queryScanners, _backgroundScanners;
     private readonly IActorRef _installer;
 
     public DiskReaders(NodeDisk disk, IActorContext parent)
@@ -21,9 +21,12 @@ internal sealed class DiskReaders
         Timers = [.. Enumerable.Range(0, disk.Settings.Readers).Select(_ => new OperationTimer(parent.System.Scheduler))];
         _readers = [.. Timers.Select((timer, i) =>
             parent.ActorOf(ReaderActor.Props(disk, timer).WithDispatcher(StorageSettings.ReaderDispatcher), $"reader-{i + 1}"))];
-        _scanners = [.. Enumerable.Range(1, disk.Settings.Readers).Select(number =>
-            parent.ActorOf(ScannerActor.Props(disk).WithDispatcher(StorageSettings.ScanDispatcher), $"scanner-{number}"))];
+        _queryScanners = StartScanners("query", StorageSettings.QueryDispatcher);
+        _backgroundScanners = StartScanners("scanner", StorageSettings.ScanDispatcher);
         _installer = parent.ActorOf(ScannerActor.Props(disk).WithDispatcher(StorageSettings.ImageDispatcher), "installer");
+
+        IActorRef[] StartScanners(string name, string dispatcher) => [.. Enumerable.Range(1, disk.Settings.Readers)
+            .Select(number => parent.ActorOf(ScannerActor.Props(disk).WithDispatcher(dispatcher), $"{name}-{number}"))];
     }
 
     public OperationTimer[] Timers { get; }
@@ -38,7 +41,11 @@ internal sealed class DiskReaders
 
     public IActorRef ReaderOf(int partition) => _readers[partition % _readers.Length];
 
-    public IActorRef ScannerOf(int partition) => _scanners[partition % _scanners.Length];
+    /// <summary>Returns the scanner for work that no client waits for.</summary>
+    public IActorRef ScannerOf(int partition) => _backgroundScanners[partition % _backgroundScanners.Length];
+
+    /// <summary>Returns the scanner for work that a client may wait for. It never waits behind a move or a repair.</summary>
+    public IActorRef QueryScannerOf(int partition) => _queryScanners[partition % _queryScanners.Length];
 
     /// <summary>Passes loads on, with one message for each reader.</summary>
     public void Start(IEnumerable<StorageProtocol.Load> loads)
@@ -57,8 +64,13 @@ internal sealed class DiskReaders
             _installer.Tell(read, ActorRefs.NoSender);
             return;
         }
-        var scans = read is DiskJob { Scans: true };
-        if (!scans) Timers[partition.Value % _readers.Length].Begin();
-        (scans ? ScannerOf(partition.Value) : ReaderOf(partition.Value)).Tell(read, ActorRefs.NoSender);
+        if (read is DiskJob { Scans: true } job)
+        {
+            var scanner = job.IsBackground ? ScannerOf(partition.Value) : QueryScannerOf(partition.Value);
+            scanner.Tell(job, ActorRefs.NoSender);
+            return;
+        }
+        Timers[partition.Value % _readers.Length].Begin();
+        ReaderOf(partition.Value).Tell(read, ActorRefs.NoSender);
     }
 }

@@ -24,6 +24,8 @@ internal sealed class LeafLookup(StorageProtocol.ListStates request, ulong sumOf
 
     public override bool NeedsSnapshot => true;
 
+    public override bool IsBackground => true;
+
     private ListingFilter Filter => request.Filter;
 
     public (StorageProtocol.Listed Page, long BytesRead) Read(LsmStore store)

@@ -23,6 +23,8 @@ internal sealed class PartitionCheck(IActorRef replica, PartitionId partition) :
 
     public override bool NeedsSnapshot => true;
 
+    public override bool IsBackground => true;
+
     protected override (object Result, long BackgroundBytes) Run(LsmStore store)
     {
         try

@@ -8,9 +8,10 @@ using KvStore.Wire;
 namespace KvStore.Node.Disk;
 
 /// <summary>
-/// /user/kv/storage/scanner-N: reads ranges of keys. It has its own threads, so that reads of single keys never wait behind it.
-/// Each partition is assigned to one scanner. Scans for hash trees run one at a time, in parts. They and all other work that no
-/// client waits for are paced by <see cref="BackgroundPace"/>. A child of the storage actor.
+/// /user/kv/storage/query-N and scanner-N: reads ranges of keys, for clients or in the background. Each kind has its own threads,
+/// so that reads of single keys never wait behind it. Each partition is assigned to one scanner of each kind. Scans for hash
+/// trees run one at a time, in parts. They and all other work that no client waits for are paced by <see cref="BackgroundPace"/>.
+/// A child of the storage actor.
 /// </summary>
 internal sealed class ScannerActor : ReceiveActor
 {

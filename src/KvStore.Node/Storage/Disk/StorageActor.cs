@@ -103,7 +103,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
             case BatchEnded ended: OnBatchEnded(ended); break;
             case StorageProtocol.ListStates list: ScannerOf(list.Partition.Value).Tell(list); break;
             case StorageProtocol.ListDue list: ScannerOf(list.Partition.Value).Tell(list); break;
-            case StorageProtocol.ListNames list: ScannerOf(list.Request.Partition.Value).Tell(list); break;
+            case StorageProtocol.ListNames list: _readers.QueryScannerOf(list.Request.Partition.Value).Tell(list); break;
             case ReadNames { From: not null } read: ScannerOf(read.Partition.Value).Tell(read); break;
             case DiskJob { MayOvertakeWrites: true } job: Start(job); break;
             case JobEnded ended: EndHoldingJob(ended); break;
@@ -125,8 +125,8 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
                     ScannerOf(scan.Partition.Value).Tell(new ScannerActor.ScanSnapshot(scan, _disk.Store.Snapshot())));
                 break;
             case Recounts.Request recount:
-                WhenSettled(recount.ReplyTo, () =>
-                    ScannerOf(recount.Partition.Value).Tell(new Recounts.AtSnapshot(recount, _disk.Store.Snapshot())));
+                WhenSettled(recount.ReplyTo, () => _readers.QueryScannerOf(recount.Partition.Value)
+                    .Tell(new Recounts.AtSnapshot(recount, _disk.Store.Snapshot())));
                 break;
             case ReadNames read:
                 WhenSettled(read.ReplyTo, () => ScannerOf(read.Partition.Value).Tell(read));

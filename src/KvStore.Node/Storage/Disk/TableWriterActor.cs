@@ -22,7 +22,7 @@ internal sealed class TableWriterActor(NodeDisk disk) : UntypedActor
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     public static Props Props(NodeDisk disk) =>
-        LocalProps.Of(() => new TableWriterActor(disk)).WithDispatcher(StorageSettings.ScanDispatcher);
+        LocalProps.Of(() => new TableWriterActor(disk)).WithDispatcher(StorageSettings.QueryDispatcher);
 
     protected override void OnReceive(object message)
     {
