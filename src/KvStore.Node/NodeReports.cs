@@ -24,10 +24,14 @@ internal static class NodeReports
         var healing = new HealingFigures(
             [.. hints.ByPrimary.Select(primary => new HintsFor(primary.Primary, primary.Hints))], hints.Delivered, compared.Done,
             compared.KeysReceived);
+        var move = node.Moves.Measure();
         return new Reported(new Report(
             node.Start.Number, (long)running.TotalMilliseconds, ring.Epoch, status.Staged.Length, RequestCounters.Times.Read(),
             DiskOf(node), healing, [.. ring.Members.Select(member => member.Id).Where(member => !node.IsReachable(member))],
-            heartbeats));
+            heartbeats)
+        {
+            Received = new ReceivedImages(move.BytesReceived, move.ReceiveRate),
+        });
     }
 
     private static DiskFigures DiskOf(NodeContext node)

@@ -47,6 +47,7 @@ internal sealed class RingAdoption(
                 + "the lowest cluster version that this release serves",
                 held, ClusterVersion.Lowest);
         node.Disk.OnClusterVersion(ring.Level);
+        node.Moves.Measure();
         retirement.OnRing(ring);
         OpenLinks(ring);
         if (ring.Level >= ClusterVersion.V6) node.Disk.Data.History.Begin(_identity!.Process);

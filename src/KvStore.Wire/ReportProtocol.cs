@@ -25,7 +25,13 @@ internal static class ReportProtocol
     /// <param name="Heartbeats">The last heartbeat that it has received from each member, itself included.</param>
     public sealed record Report(
         uint Start, long Milliseconds, RingEpoch Epoch, int Staged, RequestFigures Requests, DiskFigures Disk,
-        HealingFigures Healing, ImmutableArray<NodeId> Unreachable, ImmutableArray<HeartbeatStatus> Heartbeats);
+        HealingFigures Healing, ImmutableArray<NodeId> Unreachable, ImmutableArray<HeartbeatStatus> Heartbeats)
+    {
+        public ReceivedImages Received { get; init; }
+    }
+
+    /// <summary>The bytes of images that a node has received during the running ring change, and recently per second.</summary>
+    public readonly record struct ReceivedImages(long Bytes, long Rate);
 
     /// <param name="Failed">The requests that were refused for overload, were not done, or have an unknown outcome.</param>
     /// <param name="Times">A latency histogram. Index i counts the requests that took 2^(i/2) to 2^((i+1)/2)

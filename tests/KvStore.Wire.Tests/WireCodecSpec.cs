@@ -183,6 +183,7 @@ public sealed class WireCodecSpec
     private static IWireMessage WithoutTermFields(IWireMessage message) => message switch
     {
         LeaderProtocol.TermPromised promised => promised with { Latest = default },
+        ReportProtocol.Reported { Report: { } report } => new ReportProtocol.Reported(report with { Received = default }),
         LogProtocol.FindOldestReservation find => find with { Absent = [] },
         LogProtocol.OldestReservation oldest => oldest with { Silence = TimeSpan.Zero },
         ReplicaProtocol.StoreReplica store => store with { Term = Term.None },

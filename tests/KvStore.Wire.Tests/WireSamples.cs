@@ -140,6 +140,11 @@ internal static class WireSamples
             new ReportProtocol.Reported(new(
                 3, 60_000, Epoch, 1, new(2, [0, 300, 4]), new(5, 6, 1L << 33, 1L << 34, true, 7, 8), new([new(B, 9)], 10, 11, 12),
                 [B], [new(B, 13, 850)]))),
+        ("reported-images",
+            new ReportProtocol.Reported(new(3, 60, Epoch, 0, new(0, []), new(5, 6, 7, 8, false, 0, 0), new([], 0, 0, 0), [], [])
+            {
+                Received = new(1L << 33, 50_000_000),
+            })),
         ("commit-reap", new ReplicaProtocol.CommitReap(Epoch, Partition, [new KeyHash(Key, 1)])),
         ("ask-seen", new ReplicaProtocol.AskSeen(Epoch, Partition)),
         ("seen-is",

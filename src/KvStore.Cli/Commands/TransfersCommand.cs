@@ -14,6 +14,9 @@ internal static class TransfersCommand
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A log gets a line for new bytes alone only every ten seconds.</summary>
+    private const int LooksPerLine = 20;
+
     public static Command Create()
     {
         var watch = new Option<bool>("--watch") { Description = "show progress until everything has moved" };
@@ -41,34 +44,53 @@ internal static class TransfersCommand
 
     private static async Task<int> Show(VerbContext context)
     {
-        var answers = await context.Cluster.AskAll(HttpMethod.Get, "/v1/ring/transfers", context.Cancelled);
+        var answers = await context.Cluster.AskAll(HttpMethod.Get, TransferPoll.Path, context.Cancelled);
         if (context.WantsJson) return HttpVerb.WriteJson(answers);
         var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
-        using (endpoint) HttpVerb.Remark(Words(await endpoint.Get("/v1/ring", context.Cancelled)));
-        var table = new TextTable("node", "does", "partition", "to");
+        var summary = TransferSummary.Of([.. answers.Select(answer => answer.Answer).OfType<JsonElement>()]);
+        using (endpoint) HttpVerb.Remark(Words(await endpoint.Get("/v1/ring", context.Cancelled), summary));
+        var table = new TextTable("node", "does", "partition", "to", "bytes");
         foreach (var (node, answer) in answers)
         {
-            if (answer is not { } reply)
-            {
-                table.Add(node.Name, "no answer", "", "");
-                continue;
-            }
-            foreach (var partition in reply.Items("filling")) table.Add(node.Name, "is filled", partition.ToString(), node.Name);
-            foreach (var stream in reply.Items("sending"))
-                table.Add(node.Name, "sends", stream.Text("partition"), context.Cluster.NameOf(stream.Text("to")));
+            if (answer is not { } reply) table.Add(node.Name, "no answer", "", "", "");
+            else foreach (var row in RowsOf(node.Name, reply, context.Cluster.NameOf)) table.Add(row);
         }
         table.Write(Console.Out);
         return HttpVerb.ExitCodeOf(answers);
     }
 
+    /// <summary>Returns a row for each image of a node, and for each of its other transfers.</summary>
+    internal static IEnumerable<string[]> RowsOf(string node, JsonElement answer, Func<string, string> nameOf)
+    {
+        var images = answer.Items("images").ToLookup(image => image.Text("direction"));
+        foreach (var image in images["in"])
+            yield return [node, "is filled", image.Text("partition"), node, TransferSummary.BytesOf(image)];
+        var otherFills = answer.Items("filling").Select(partition => partition.ToString())
+            .Except(images["in"].Select(image => image.Text("partition")));
+        foreach (var partition in otherFills) yield return [node, "is filled", partition, node, ""];
+        foreach (var image in images["out"])
+            yield return [node, "sends", image.Text("partition"), nameOf(image.Text("peer")), TransferSummary.BytesOf(image)];
+        foreach (var stream in answer.Items("sending"))
+            yield return [node, "sends", stream.Text("partition"), nameOf(stream.Text("to")), ""];
+    }
+
     private static async Task WatchPlain(VerbContext context, NodeHttpClient endpoint)
     {
+        var poll = new TransferPoll(context.Cluster, context.Cancelled);
         var lastShown = "";
+        var lastBytes = 0L;
+        var looksSinceLine = 0;
         while (await Look(context, endpoint) is { } ring)
         {
-            var words = Words(ring);
-            if (words != lastShown) HttpVerb.Remark(words);
-            lastShown = words;
+            var summary = poll.Next();
+            var withoutFigures = Words(ring, summary: default);
+            looksSinceLine++;
+            var hasNewBytesToShow = looksSinceLine >= LooksPerLine && summary.Bytes != lastBytes;
+            if (withoutFigures == lastShown && !hasNewBytesToShow) continue;
+            HttpVerb.Remark(Words(ring, summary));
+            lastShown = withoutFigures;
+            lastBytes = summary.Bytes;
+            looksSinceLine = 0;
         }
     }
 
@@ -76,10 +98,11 @@ internal static class TransfersCommand
     {
         var console = AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(Console.Error) });
         return console.Progress().AutoClear(false).HideCompleted(false)
-            .Columns(new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn(), new RemainingTimeColumn())
+            .Columns(new TaskDescriptionColumn(), new ProgressBarColumn(), new PercentageColumn())
             .StartAsync(async progress =>
             {
                 var bar = progress.AddTask("moving");
+                var poll = new TransferPoll(context.Cluster, context.Cancelled);
                 string? shown = null;
                 while (await Look(context, endpoint) is { } ring)
                 {
@@ -89,7 +112,8 @@ internal static class TransfersCommand
                     var (moved, moving, waiting) = (ring.Number("moved"), ring.Number("moving"), ring.Number("waiting"));
                     bar.MaxValue = Math.Max(1, moved + moving + waiting);
                     bar.Value = moved;
-                    bar.Description = $"{moved} of {moved + moving + waiting} partitions moved, {moving} in progress";
+                    bar.Description = $"{moved} of {moved + moving + waiting} partitions moved, {moving} in progress"
+                        + poll.Next().Suffix();
                 }
                 bar.Value = bar.MaxValue;
             });
@@ -103,8 +127,8 @@ internal static class TransfersCommand
         return ring.Is("changing") ? ring : null;
     }
 
-    private static string Words(JsonElement ring) => ring.Is("changing")
+    private static string Words(JsonElement ring, TransferSummary summary) => ring.Is("changing")
         ? $"ring {ring.Text("epoch")}: {ring.Text("moved")} partitions moved, {ring.Text("moving")} in progress, "
-            + $"{ring.Text("waiting")} waiting" + (AdviceOf(ring) is { } advice ? $". {advice}" : "")
+            + $"{ring.Text("waiting")} waiting{summary.Suffix()}" + (AdviceOf(ring) is { } advice ? $". {advice}" : "")
         : $"ring {ring.Text("epoch")}: at rest, nothing moves";
 }

@@ -138,7 +138,8 @@ internal sealed class ClusterAccess
         return await endpoint.Get(NodeHttpClient.StatusPath, cancelled);
     }
 
-    private async Task<JsonElement?> Ask(NodeTarget node, HttpMethod method, string path, CancellationToken cancelled)
+    /// <summary>Returns null if the node does not respond.</summary>
+    public async Task<JsonElement?> Ask(NodeTarget node, HttpMethod method, string path, CancellationToken cancelled)
     {
         using var endpoint = ClientOf(node);
         try

@@ -5,6 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Sites;
 using KvStore.Node;
 using KvStore.Node.Handoff;
+using KvStore.Node.Images;
 using KvStore.Node.RingOwner;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -137,11 +138,26 @@ internal static class RingEndpoints
     internal static async Task<IResult> Transfers(KvNode node)
     {
         var transfers = await node.Handoff.Ask<HandoffActor.Transfers>(HandoffActor.GetTransfers.Instance, Longest);
+        var move = node.Moves.Measure();
         return Results.Json(new
         {
             schema = 1,
             filling = transfers.In.Select(partition => partition.Value).Order(),
             sending = transfers.Out.Select(stream => new { partition = stream.Partition.Value, to = stream.Receiver.ToString() }),
+            images = node.Moves.Images.Select(image => new
+            {
+                partition = image.Partition.Value,
+                kind = image.Kind == ImageKind.Keys ? "keys" : "rows",
+                direction = image.Direction == ImageDirection.In ? "in" : "out",
+                peer = image.Peer.ToString(),
+                bytes = image.BytesDone,
+                total_bytes = image.Length,
+            }),
+            received_bytes = move.BytesReceived,
+            received_bytes_per_second = move.ReceiveRate,
+            sent_bytes = move.BytesSent,
+            sent_bytes_per_second = move.SendRate,
+            remaining_seconds = move.RemainingSeconds,
         });
     }
 

@@ -48,6 +48,7 @@ internal sealed class ClusterView
             account = new { name = login.Account, role = rights.Role.Name() },
             ring = epoch == $"{ring.Cluster}/{ring.Epoch}" ? null : Shown(ring, rights),
             nodes = ring.Members.Select(member => Shown(member.Id, member.Id == looked)),
+            remainingSeconds = _node.Moves.Measure().RemainingSeconds,
             safety = new { level = safety.Label, safety.Summary, safety.Problems },
             backups = _node.Backups.Select(backup => new { stalled = backup.IsStalled, backup.Summary, backup.Remedy }),
             sites = _sites.Show(ring),

@@ -46,6 +46,7 @@ internal static class ReportFormats
             writer.Number(heard.Count);
             Sums(writer, heard.Suspicion);
         });
+        if (report.Received != default) Sums(writer, report.Received.Bytes, report.Received.Rate);
     }
 
     private static Report Read(ref WireReader reader) => new(
@@ -59,7 +60,10 @@ internal static class ReportFormats
             Sum(ref reader), Sum(ref reader), Sum(ref reader)),
         reader.List(Ring.MaxMembers, NodeId.Size, static (ref WireReader reader) => reader.Node()),
         reader.List(Ring.MaxMembers + 1, NodeId.Size, static (ref WireReader reader) =>
-            new HeartbeatStatus(reader.Node(), reader.Number(), Sum(ref reader))));
+            new HeartbeatStatus(reader.Node(), reader.Number(), Sum(ref reader))))
+    {
+        Received = reader.HasMore ? new ReceivedImages(Sum(ref reader), Sum(ref reader)) : default,
+    };
 
     private static void Sums(WireWriter writer, params ReadOnlySpan<long> sums)
     {

@@ -33,7 +33,12 @@ public sealed class KvPaletteSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alo
         Assert.Contains($"node id     {Id}", status);
         Assert.Contains("quorum      n 1, r 1, w 1", status);
         Assert.Equal($"  {Id}  127.0.0.1:4053        yes        {ClusterVersion.Highest}", status.Last(line => line.Length > 0));
-        Assert.Equal(["filling  none", "sending  none", ""], Ask("transfers").Lines);
+        Assert.Equal(
+            [
+                "filling none", "sending none", "images none", "received bytes 0", "received bytes per second 0", "sent bytes 0",
+                "sent bytes per second 0", "remaining seconds", "",
+            ],
+            Ask("transfers").Lines.Select(line => string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
         Assert.Contains($"  {Id}  127.0.0.1:4053        100     valid   64    64        yes", Ask("ring").Lines);
         Assert.Equal(64, Ask("ring", ("-p", "")).Lines.Count(line => line.Contains("at rest", StringComparison.Ordinal)));
     }

@@ -22,7 +22,7 @@ export async function readCluster(last) {
   for (const owners of ring.owners) for (const place of owners) shares[place]++;
   const hints = snapshot.nodes.flatMap(node => node.report?.healing.hints ?? []);
   const own = snapshot.playground?.find(node => node.id === snapshot.self);
-  const { version, safety, backups, sites, network, playground } = snapshot;
+  const { version, safety, backups, sites, network, playground, remainingSeconds } = snapshot;
   const ownSite = ring.members.find(member => member.id === snapshot.self)?.rack;
   const isCut = (/** @type {string} */ site) => site !== ownSite && !!network?.cutOff.some(cut => cut === site || cut === ownSite);
   const members = ring.members.map((member, place) => {
@@ -40,7 +40,7 @@ export async function readCluster(last) {
   }).sort((a, b) => a.rack.localeCompare(b.rack) || (a.play?.number ?? Infinity) - (b.play?.number ?? Infinity) || a.place - b.place);
   const self = members.find(member => member.id === snapshot.self);
   if (!self) throw new Error('This node has left the ring.');
-  return { self, ring, members, version, safety, backups, sites, network, playground };
+  return { self, ring, members, version, safety, backups, sites, network, playground, remainingSeconds };
 }
 
 /** @param {Cluster} cluster @param {string} id A node id or a prefix of one. */

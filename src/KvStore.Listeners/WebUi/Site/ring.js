@@ -4,7 +4,7 @@ import { focus, memberOf, nameOf } from './cluster.js';
 import { h } from './dom.js';
 import { badge, bar, card, facts, heading, nodeName, nodeState, pageOf, quiet, row, table } from './parts.js';
 import { flowsOf, ringPicture, SPOKES } from './ring-picture.js';
-import { capital, count, duration, number, percent, size } from './words.js';
+import { capital, count, duration, number, percent, size, sum } from './words.js';
 
 /** @type {View} */
 export const ring = {
@@ -36,7 +36,18 @@ export function progress(cluster) {
   return h('div.stack.tight.progress', {},
     h('p', {}, `${number(moved)} of ${count(all, 'partition')} moved.`),
     bar(moved / (all || 1)),
+    pace(cluster),
     flowsOf(cluster.ring).slice(0, 8).map(flow => quiet(`${count(flow.partitions, 'partition')} to go from ${name(flow.from)} to ${name(flow.to)}`)));
+}
+
+/** Small partitions move without an image, so a change may have no bytes. @param {Cluster} cluster */
+function pace(cluster) {
+  const received = cluster.members.flatMap(member => member.report?.received ?? []);
+  const bytes = sum(received.map(node => node.bytes));
+  const sentences = [];
+  if (bytes > 0) sentences.push(`${size(bytes)} transferred, at ${size(sum(received.map(node => node.rate)))}/s.`);
+  if (cluster.remainingSeconds) sentences.push(`About ${duration(cluster.remainingSeconds * 1e6)} left.`);
+  return sentences.length > 0 && h('p', {}, sentences.join(' '));
 }
 
 /** @param {string} id @param {Child} text @param {boolean} isChosen */

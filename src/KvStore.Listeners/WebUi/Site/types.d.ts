@@ -28,6 +28,8 @@ interface NodeReport {
   requests: { failed: number; times: number[] };
   disk: { keys: number; bytes: number; free: number; total: number; isFull: boolean; damaged: number; incomplete: number };
   healing: { hints: { node: string; count: number }[]; delivered: number; compared: number; repaired: number };
+  /** The images of the running ring change. `rate` is in bytes per second. */
+  received: { bytes: number; rate: number };
   unreachable: string[];
   heartbeats: { node: string; count: number; suspicion: number }[];
 }
@@ -58,6 +60,7 @@ interface Safety { level: string; summary: string; problems: { kind: string; nod
 interface Backup { stalled: boolean; summary: string; remedy: string }
 interface Snapshot {
   self: string;
+  remainingSeconds?: number | null;
   version: string;
   account: Account;
   ring: Ring | null;

@@ -1,0 +1,25 @@
+using System.Text.Json;
+using KvStore.Cli.Output;
+
+namespace KvStore.Cli.Nodes;
+
+/// <summary>
+/// Keeps asking the running nodes for the figures of a ring change. It never waits for them, so that a node that hangs delays no
+/// command. Not thread-safe.
+/// </summary>
+internal sealed class TransferPoll(ClusterAccess cluster, CancellationToken cancelled)
+{
+    public const string Path = "/v1/ring/transfers";
+
+    private Task<JsonElement?[]>? _asking;
+    private TransferSummary _latest;
+
+    /// <summary>Returns the last complete summary, and asks again unless some answers are still due.</summary>
+    public TransferSummary Next()
+    {
+        if (_asking is { IsCompleted: false }) return _latest;
+        if (_asking is { IsCompletedSuccessfully: true }) _latest = TransferSummary.Of([.. _asking.Result.OfType<JsonElement>()]);
+        _asking = Task.WhenAll(cluster.Nodes.Select(node => cluster.Ask(node, HttpMethod.Get, Path, cancelled)));
+        return _latest;
+    }
+}

@@ -1,0 +1,49 @@
+using System.Text.Json;
+using KvStore.Cli.Backups;
+
+namespace KvStore.Cli.Output;
+
+/// <summary>The bytes, the rate and the remaining time of a ring change, from the answers of some of its nodes.</summary>
+/// <param name="Bytes">The bytes of the images that have been transferred.</param>
+/// <param name="Rate">The recent bytes per second.</param>
+/// <param name="RemainingSeconds">Null if no node has an estimate.</param>
+internal readonly record struct TransferSummary(long Bytes, long Rate, long? RemainingSeconds)
+{
+    private const int Minute = 60, Hour = 60 * Minute;
+
+    /// <param name="answers">Answers to <c>/v1/ring/transfers</c>. Those of earlier releases have no figures.</param>
+    public static TransferSummary Of(IReadOnlyList<JsonElement> answers)
+    {
+        // Both ends count each byte, but only some of the nodes may have been asked.
+        var direction = Total("received_bytes") >= Total("sent_bytes") ? "received" : "sent";
+
+        // A node counts only its own images as partial progress, so the busiest one knows most.
+        var remaining = answers.OrderByDescending(answer => FigureOf(answer, "received_bytes") + FigureOf(answer, "sent_bytes"))
+            .Select(answer => FigureOf(answer, "remaining_seconds")).FirstOrDefault(seconds => seconds is not null);
+        return new TransferSummary(Total($"{direction}_bytes"), Total($"{direction}_bytes_per_second"), remaining);
+
+        long Total(string name) => answers.Sum(answer => FigureOf(answer, name) ?? 0);
+    }
+
+    /// <summary>Returns the progress of one element of an answer's <c>images</c>.</summary>
+    public static string BytesOf(JsonElement image) => FigureOf(image, "total_bytes") is long total and > 0
+        ? $"{ByteSize.Text(FigureOf(image, "bytes") ?? 0)} of {ByteSize.Text(total)}"
+        : "being prepared";
+
+    /// <summary>Returns what is known, to be appended to a line. Small partitions move without an image or its bytes.</summary>
+    public string Suffix()
+    {
+        var bytes = Bytes > 0 ? $"; {ByteSize.Text(Bytes)} at {ByteSize.Text(Rate)}/s" : "";
+        return RemainingSeconds is long seconds and > 0 ? $"{bytes}; about {TimeOf(seconds)} left" : bytes;
+    }
+
+    private static long? FigureOf(JsonElement answer, string name) =>
+        answer.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.Number ? value.GetInt64() : null;
+
+    private static string TimeOf(long seconds) => seconds switch
+    {
+        < 2 * Minute => $"{seconds} s",
+        < 2 * Hour => $"{(seconds + (Minute / 2)) / Minute} min",
+        _ => $"{(seconds + (Hour / 2)) / Hour} h",
+    };
+}
