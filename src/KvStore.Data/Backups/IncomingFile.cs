@@ -32,7 +32,7 @@ internal sealed class IncomingFile : IDisposable
 
     public void Append(ReadOnlySpan<byte> bytes)
     {
-        _file.WriteAt(Length, bytes);
+        _file.AppendAt(Length, bytes);
         _hash.AppendData(bytes);
         Length += bytes.Length;
     }

@@ -30,4 +30,7 @@ public interface IWritableFile : IDisposable
     /// Preallocates space up to a length, extending the file with zeros. A later write below it cannot run out of space.
     /// </summary>
     void Allocate(long length);
+
+    /// <summary>Like <see cref="WriteAt"/>, for a file that grows in order and is synced only at its end.</summary>
+    internal void AppendAt(long offset, ReadOnlySpan<byte> bytes) => WriteAt(offset, bytes);
 }

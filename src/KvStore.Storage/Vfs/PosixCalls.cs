@@ -36,6 +36,9 @@ internal static partial class PosixCalls
     /// <summary>RWF_NOWAIT: a read returns only what the page cache has.</summary>
     internal const int NoWait = 8;
 
+    /// <summary>SYNC_FILE_RANGE_WRITE. The flags that wait would consume an error that the next sync must report.</summary>
+    internal const uint StartWriteback = 2;
+
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int Open(string path, int flags, uint mode);
 
@@ -57,6 +60,9 @@ internal static partial class PosixCalls
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     internal static partial int SyncAll(int descriptor);
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range")]
+    internal static partial int SyncRange(int descriptor, long offset, long length, uint flags);
 
     [LibraryImport("libc", EntryPoint = "ftruncate", SetLastError = true)]
     internal static partial int Truncate(int descriptor, long length);

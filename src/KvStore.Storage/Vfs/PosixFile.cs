@@ -14,6 +14,7 @@ internal sealed class PosixFile : IWritableFile, IRandomAccessFile
     private readonly int _descriptor = -1;
     private int _closed;
     private bool _lacksCachedReads;
+    private Writeback _writeback;
 
     internal PosixFile(string path, int flags)
     {
@@ -38,8 +39,18 @@ internal sealed class PosixFile : IWritableFile, IRandomAccessFile
 
     public void Append(ReadOnlySpan<byte> bytes)
     {
-        WriteAt(Position, bytes);
+        AppendAt(Position, bytes);
         Position += bytes.Length;
+    }
+
+    public void AppendAt(long offset, ReadOnlySpan<byte> bytes)
+    {
+        WriteAt(offset, bytes);
+        var due = _writeback.Advance(offset + bytes.Length);
+
+        // The result does not matter: the call promises nothing, and leaves a failed write for the sync to report.
+        if (due.Length > 0)
+            _ = PosixCalls.SyncRange(_descriptor, due.Offset, due.Length, PosixCalls.StartWriteback);
     }
 
     public unsafe void WriteAt(long offset, ReadOnlySpan<byte> bytes)
