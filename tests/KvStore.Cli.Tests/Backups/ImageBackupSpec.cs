@@ -193,7 +193,12 @@ public sealed class ImageBackupSpec : IDisposable
         await AssertRestores($"+{Values}", await _cluster.Round("last"));
     }
 
-    private static ReplayOptions Scratch() => new(new MemoryFileSystem(), "/scratch");
+    private static ReplayOptions Scratch()
+    {
+        var files = new MemoryFileSystem();
+        files.CreateDirectory("/scratch");
+        return new ReplayOptions(files, "/scratch");
+    }
 
     private async Task Begin(bool isObjectStorage = true, long? minLogBytes = null)
     {
@@ -247,7 +252,7 @@ public sealed class ImageBackupSpec : IDisposable
 
     private async Task<string> RestoreLogically(NodeHistory node, long stamp)
     {
-        var replay = new NodeReplay(_cluster.Folder, node, "/scratch", Scratch());
+        var replay = new NodeReplay(_cluster.Folder, node, "/scratch/0", Scratch());
         await replay.Run(stamp, _ => { }, CancellationToken.None);
         using var store = replay.Open();
         return _source.Describe(store);
