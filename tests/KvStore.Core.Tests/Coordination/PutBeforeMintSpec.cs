@@ -1,5 +1,7 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Coordination;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using static KvStore.Core.Tests.Nodes;
 
 namespace KvStore.Core.Tests.Coordination;
@@ -18,6 +20,20 @@ public sealed class PutBeforeMintSpec
         _put.OnPreferenceList(Settled(epoch: 2), _effects);
 
         Assert.Empty(_effects);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_coordinator_that_has_left_the_ring_reports_no_effect_only_if_its_mint_was_refused(bool isRefused)
+    {
+        var newer = new PreferenceList(new RingEpoch(1, 2), Partition, 3, MovePhase.None, [B, C, D, E], [B, C, D, E]);
+        if (isRefused) _put.OnRefused(A, Refusal.StaleEpoch, newer.Epoch, _effects);
+
+        _put.OnPreferenceList(newer, _effects);
+
+        var result = Assert.Single(_effects.OfType<PutEffect.Reply>()).Outcome.Result;
+        Assert.Equal(isRefused ? RequestResult.NotDone : RequestResult.Unknown, result);
     }
 
     [Fact]

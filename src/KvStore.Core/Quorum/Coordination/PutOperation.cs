@@ -602,8 +602,9 @@ internal sealed class PutOperation
     /// </summary>
     private void GiveUpAfterMove(List<PutEffect> effects)
     {
-        var result = _set is null ? RequestResult.NotDone : RequestResult.Unknown;
-        Reply(result, PutReason.Refused, Refusal.StaleEpoch, effects);
+        // The local replica has not answered the mint yet. It may have stored the write, which the move would then carry along.
+        var mayBeStored = _set is not null || _minting;
+        Reply(mayBeStored ? RequestResult.Unknown : RequestResult.NotDone, PutReason.Refused, Refusal.StaleEpoch, effects);
         Finish(effects);
     }
 
