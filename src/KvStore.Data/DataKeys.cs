@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;

@@ -15,6 +15,7 @@ using KvStore.Node.Decisions;
 using KvStore.Node.Disk;
 using KvStore.Node.Gossip;
 using KvStore.Node.Handoff;
+using KvStore.Node.HandoffStreams;
 using KvStore.Node.Health;
 using KvStore.Node.Hints;
 using KvStore.Node.Images;
@@ -117,12 +118,15 @@ internal sealed class NodeComponents
         var images = StartImages(identity, replicas, context.Logs);
         var moves = new HandoffContext(settings.Id, Disk, Storage, replicas, _node.Ring, _node.Peers.Link, _ringOwner)
         {
-            Health = _node.Peers.Health,
             Hints = hints,
             Images = images,
             Logs = context.Logs,
-            Options = HandoffContext.DefaultOptions.WithinLink(settings.Links.MaxBytes),
-            ReplicaOptions = _node.ReplicaOptions,
+            Streams = new StreamContext(settings.Id, Disk, replicas, _node.Ring, _node.Peers.Link)
+            {
+                Health = _node.Peers.Health,
+                Options = StreamContext.DefaultOptions.WithinLink(settings.Links.MaxBytes),
+                ReplicaOptions = _node.ReplicaOptions,
+            },
             OperationOn = (preferenceList, request, requester) =>
                 RegisterRewriteActor.Props(context, preferenceList, request, requester),
         };

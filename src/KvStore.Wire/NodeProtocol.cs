@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using KvStore.Core.Gossip;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;

@@ -9,7 +9,7 @@ using KvStore.Core.Coordination;
 using KvStore.Core.Counting;
 using KvStore.Core.Elections;
 using KvStore.Core.Gossip;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Health;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 
 namespace KvStore.Wire.Formats;
 

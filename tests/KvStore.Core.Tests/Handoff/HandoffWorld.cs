@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using KvStore.Core.Causality;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Identity;
 using KvStore.Core.Tests.Placement;
 using static KvStore.Core.Tests.Nodes;

@@ -1,4 +1,5 @@
 using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Links;
 
 namespace KvStore.Core.Tests.Links;

@@ -1,5 +1,5 @@
 using KvStore.Core.Causality;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
 using KvStore.Core.Placement;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using KvStore.Core.Causality;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;

@@ -5,7 +5,7 @@ using KvStore.Core.Clocks;
 using KvStore.Core.Coordination;
 using KvStore.Core.Deletes;
 using KvStore.Core.Elections;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;

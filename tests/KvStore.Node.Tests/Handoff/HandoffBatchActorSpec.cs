@@ -2,12 +2,12 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
 using KvStore.Node.Disk;
-using KvStore.Node.Handoff;
+using KvStore.Node.HandoffStreams;
 using KvStore.Node.Membership;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
@@ -108,12 +108,8 @@ public sealed class HandoffBatchActorSpec : ActorSpec
 
     private IActorRef Offer(TimeSpan? timeout = null, TimeSpan? pause = null)
     {
-        var context = new HandoffContext(
-            JoiningNode, _disk, ActorRefs.Nobody, TestActor, _current, _ => ActorRefs.Nobody, ActorRefs.Nobody)
+        var context = new StreamContext(JoiningNode, _disk, TestActor, _current, _ => ActorRefs.Nobody)
         {
-            Hints = ActorRefs.Nobody,
-            Images = null!,
-            OperationOn = (_, _, _) => Props.Empty,
             RetryPause = pause ?? TimeSpan.FromMilliseconds(1),
             StoreTimeout = timeout ?? TimeSpan.FromMinutes(1),
         };

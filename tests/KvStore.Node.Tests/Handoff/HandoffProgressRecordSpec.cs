@@ -1,8 +1,8 @@
 using KvStore.Core.Causality;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Identity;
 using KvStore.Data;
-using KvStore.Node.Handoff;
+using KvStore.Node.HandoffStreams;
 using KvStore.Storage;
 using KvStore.Storage.Vfs;
 

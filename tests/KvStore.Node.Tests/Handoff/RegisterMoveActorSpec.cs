@@ -105,6 +105,7 @@ public sealed class RegisterMoveActorSpec : ActorSpec
         {
             Hints = ActorRefs.Nobody,
             Images = null!,
+            Streams = null!,
             OperationOn = (preferenceList, request, requester) =>
                 Props.Create(() => new Operation(TestActor, new Begun(preferenceList, request, requester))),
         };

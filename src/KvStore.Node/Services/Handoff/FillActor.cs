@@ -3,6 +3,7 @@ using KvStore.Core.Causality;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Disk;
+using KvStore.Node.HandoffStreams;
 using KvStore.Node.Replication;
 using KvStore.Wire;
 
@@ -49,7 +50,7 @@ internal sealed class FillActor : ReceiveActor
     {
         if (_context.Ring.Value!.Level >= ClusterVersion.V6)
             _request = new HandoffMessages.Fill(_fill.Partition, _fill.Epoch, _fill.Sources, VersionVector.Empty);
-        else _streams = Context.Watch(Context.ActorOf(StreamReceiverActor.Props(_context, _fill, _random)));
+        else _streams = Context.Watch(Context.ActorOf(StreamReceiverActor.Props(_context.Streams, _fill, _random)));
     }
 
     /// <summary>The request is repeated, because the replica or the storage actor may have restarted meanwhile.</summary>

@@ -3,11 +3,12 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Binary;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Node.Actors;
+using KvStore.Node.HandoffStreams;
 using KvStore.Node.Membership;
 using KvStore.Wire;
 
@@ -158,7 +159,7 @@ internal sealed class HandoffActor : ReceiveActor
         if (_sources.TryGetValue(handoff, out var known)) return known;
         if (message is not HandoffMessage.Request || IsFull()) return null;
         Volatile.Write(ref _sourceCount.Value, _sources.Count + 1);
-        return _sources[handoff] = Context.Watch(Context.ActorOf(SourceActor.Props(_context, handoff, _sourceCount)));
+        return _sources[handoff] = Context.Watch(Context.ActorOf(SourceActor.Props(_context.Streams, handoff, _sourceCount)));
     }
 
     private bool IsFull() => _fills.Count + _registerMoves.Count + _sources.Count >= MaxStreams;

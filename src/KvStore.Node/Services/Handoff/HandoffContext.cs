@@ -1,10 +1,8 @@
 using Akka.Actor;
-using KvStore.Core.Handoff;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
-using KvStore.Core.Replication;
 using KvStore.Node.Disk;
-using KvStore.Node.Health;
+using KvStore.Node.HandoffStreams;
 using KvStore.Node.Images;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
@@ -25,18 +23,14 @@ internal sealed record HandoffContext(
     NodeId Self, NodeDisk Disk, IActorRef Storage, IActorRef Replicas, CurrentRing Ring, Func<NodeId, IActorRef> NodeOf,
     IActorRef RingOwner)
 {
-    public static readonly HandoffOptions DefaultOptions = new() { Timeout = TimeSpan.FromSeconds(3) };
-
     /// <summary>The hint actor.</summary>
     public required IActorRef Hints { get; init; }
 
     public required ImageContext Images { get; init; }
 
-    public ReplicaOptions ReplicaOptions { get; init; } = new();
+    public required StreamContext Streams { get; init; }
 
     public LogTable Logs { get; init; } = new();
-
-    public CurrentHealth Health { get; init; } = new();
 
     /// <summary>Sends a message to the ring owners of all members, because any of them may be coordinating the move.</summary>
     public void Announce(IWireMessage fact)
@@ -50,12 +44,4 @@ internal sealed record HandoffContext(
     /// sends <see cref="RegisterRewriteActor.RewriteDone"/> to the given reference and stops.
     /// </summary>
     public required Func<PreferenceList, RegisterRewriteActor.Rewrite, IActorRef, Props> OperationOn { get; init; }
-
-    public HandoffOptions Options { get; init; } = DefaultOptions;
-
-    /// <summary>The delay before a rejected item of a batch is retried.</summary>
-    public TimeSpan RetryPause { get; init; } = TimeSpan.FromMilliseconds(200);
-
-    /// <summary>The time that a batch waits for the replica's reply before its fill restarts from the progress on disk.</summary>
-    public TimeSpan StoreTimeout { get; init; } = WireLimits.MaxBudget;
 }

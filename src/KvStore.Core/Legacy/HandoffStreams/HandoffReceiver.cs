@@ -1,7 +1,7 @@
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 
-namespace KvStore.Core.Handoff;
+namespace KvStore.Core.HandoffStreams;
 
 /// <summary>
 /// The receiving side of one handoff, which drives the transfer. It requests the stream and stores the batches in order. After a

@@ -5,7 +5,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Node.Actors;
@@ -15,7 +15,7 @@ using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Wire;
 
-namespace KvStore.Node.Handoff;
+namespace KvStore.Node.HandoffStreams;
 
 /// <summary>
 /// Streams one partition from an engine snapshot to another node, by performing the effects of its <see cref="HandoffSender"/>. A
@@ -29,7 +29,7 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly HandoffContext _context;
+    private readonly StreamContext _context;
     private readonly HandoffId _handoff;
     private readonly HandoffSender _sender;
     private readonly List<HandoffEffect> _effects = [];
@@ -40,7 +40,7 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
     private StoreSnapshot? _snapshot;
     private ulong _generation;
 
-    public SourceActor(HandoffContext context, HandoffId handoff, StrongBox<int> streams)
+    public SourceActor(StreamContext context, HandoffId handoff, StrongBox<int> streams)
     {
         (_context, _handoff, _streams) = (context, handoff, streams);
         _sender = new HandoffSender(handoff, context.Options);
@@ -53,7 +53,7 @@ internal sealed class SourceActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(HandoffContext context, HandoffId handoff, StrongBox<int> streams) =>
+    public static Props Props(StreamContext context, HandoffId handoff, StrongBox<int> streams) =>
         LocalProps.Of(() => new SourceActor(context, handoff, streams)).WithDispatcher(StorageSettings.ScanDispatcher);
 
     protected override void PostStop() => _snapshot?.Dispose();

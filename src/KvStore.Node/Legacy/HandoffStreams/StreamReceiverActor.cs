@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Causality;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Identity;
 using KvStore.Data;
 using KvStore.Node.Actors;
@@ -11,7 +11,7 @@ using KvStore.Node.Replication;
 using KvStore.Storage;
 using KvStore.Wire;
 
-namespace KvStore.Node.Handoff;
+namespace KvStore.Node.HandoffStreams;
 
 /// <summary>
 /// Receives one partition from each of its sources in turn, by performing the effects of a <see cref="HandoffReceiver"/> for
@@ -21,7 +21,7 @@ namespace KvStore.Node.Handoff;
 internal sealed class StreamReceiverActor : ReceiveActor, IWithTimers
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly HandoffContext _context;
+    private readonly StreamContext _context;
     private readonly ReplicaProtocol.FillReplica _fill;
     private readonly ulong _random;
     private readonly EngineWrites _writes;
@@ -31,7 +31,7 @@ internal sealed class StreamReceiverActor : ReceiveActor, IWithTimers
     private VersionVector _seen = VersionVector.Empty;
     private ulong _randomCounter;
 
-    public StreamReceiverActor(HandoffContext context, ReplicaProtocol.FillReplica fill, ulong random)
+    public StreamReceiverActor(StreamContext context, ReplicaProtocol.FillReplica fill, ulong random)
     {
         _context = context;
         _fill = fill;
@@ -52,7 +52,7 @@ internal sealed class StreamReceiverActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(HandoffContext context, ReplicaProtocol.FillReplica fill, ulong random) =>
+    public static Props Props(StreamContext context, ReplicaProtocol.FillReplica fill, ulong random) =>
         LocalProps.Of(() => new StreamReceiverActor(context, fill, random));
 
     protected override SupervisorStrategy SupervisorStrategy() => KvSupervision.OfParts;

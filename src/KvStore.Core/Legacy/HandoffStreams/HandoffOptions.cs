@@ -1,6 +1,6 @@
 using KvStore.Core.Links;
 
-namespace KvStore.Core.Handoff;
+namespace KvStore.Core.HandoffStreams;
 
 /// <summary>Settings for streaming a partition.</summary>
 internal sealed record HandoffOptions

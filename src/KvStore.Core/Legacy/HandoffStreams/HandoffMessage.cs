@@ -4,7 +4,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Paxos;
 using KvStore.Core.StrongCalls;
 
-namespace KvStore.Core.Handoff;
+namespace KvStore.Core.HandoffStreams;
 
 /// <summary>
 /// A message between the two sides of a handoff. The receiver chooses a random session number for each request. Messages with

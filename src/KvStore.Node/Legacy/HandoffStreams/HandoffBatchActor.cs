@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Data;
@@ -12,7 +12,7 @@ using KvStore.Node.Settings;
 using KvStore.Storage;
 using KvStore.Wire;
 
-namespace KvStore.Node.Handoff;
+namespace KvStore.Node.HandoffStreams;
 
 /// <summary>
 /// Stores one batch of a stream. It passes its items to the replica and then, page by page, an empty state for every other local
@@ -27,7 +27,7 @@ internal sealed class HandoffBatchActor : ReceiveActor, IWithTimers
     private const int MaxPage = 256;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly HandoffContext _context;
+    private readonly StreamContext _context;
     private readonly ulong _session;
     private readonly HandoffEffect.Store _store;
     private readonly HashSet<BucketKey> _streamed = [];
@@ -35,7 +35,7 @@ internal sealed class HandoffBatchActor : ReceiveActor, IWithTimers
     private BucketKey? _after;
     private TimeSpan _paused;
 
-    public HandoffBatchActor(HandoffContext context, ulong session, HandoffEffect.Store store)
+    public HandoffBatchActor(StreamContext context, ulong session, HandoffEffect.Store store)
     {
         (_context, _session, _store, _after) = (context, session, store, store.After);
         Receive<ReplicaProtocol.ReplicaStored>(_ => NextPage());
@@ -47,7 +47,7 @@ internal sealed class HandoffBatchActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(HandoffContext context, ulong session, HandoffEffect.Store store) =>
+    public static Props Props(StreamContext context, ulong session, HandoffEffect.Store store) =>
         LocalProps.Of(() => new HandoffBatchActor(context, session, store)).WithDispatcher(StorageSettings.ScanDispatcher);
 
     protected override void PreStart()

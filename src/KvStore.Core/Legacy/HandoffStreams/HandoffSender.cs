@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 
-namespace KvStore.Core.Handoff;
+namespace KvStore.Core.HandoffStreams;
 
 /// <summary>
 /// The source side of one handoff. It has no durable state: after a restart, the receiver requests the stream from its own

@@ -1,9 +1,9 @@
 using KvStore.Core.Causality;
-using KvStore.Core.Handoff;
+using KvStore.Core.HandoffStreams;
 using KvStore.Data;
 using KvStore.Storage;
 
-namespace KvStore.Node.Handoff;
+namespace KvStore.Node.HandoffStreams;
 
 /// <summary>
 /// The progress of a stream, as stored on its receiver's disk: <c>format (1 byte) | complete (1 byte) | the source's seen vector

@@ -3,7 +3,7 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 
-namespace KvStore.Core.Handoff;
+namespace KvStore.Core.HandoffStreams;
 
 /// <summary>
 /// An action that a <see cref="HandoffSender"/> or <see cref="HandoffReceiver"/> requests. Effects run in order.
