@@ -132,9 +132,8 @@ public sealed class ImageMoveSpec : MovingPartitionTests
         // No watermark covers this write, so no exchange would take it for a reaped one.
         await StoreOn(Departing, KeyOf(-1), counter: 1);
         await BeginLeave();
-        await InstallAndIsolate();
+        await InstallAndCancel();
 
-        await Command(RingCommands.Cancel.Instance);
         await Command(new RingCommands.ChangeBucket(new BucketChange.Empty(BucketName.Default)));
         await Put(1);
         await BeginLeave();
@@ -147,9 +146,8 @@ public sealed class ImageMoveSpec : MovingPartitionTests
     public void The_image_of_a_canceled_change_is_deleted() => Run(async () =>
     {
         await BeginLeave();
-        await InstallAndIsolate();
+        await InstallAndCancel();
 
-        await Command(RingCommands.Cancel.Instance);
         Cluster.HealAll();
         await World.Delay(TimeSpan.FromSeconds(30));
 
@@ -161,7 +159,7 @@ public sealed class ImageMoveSpec : MovingPartitionTests
     public void A_large_object_from_an_image_names_its_new_holder() => Run(async () =>
     {
         string[] fields = [.. Enumerable.Range(0, 200).SelectMany(field => new[] { $"field{field}", "a value" })];
-        var written = await new CommandSession(World, Cluster, 1).Send(KeyOf(-1), ["HSET", "{tag}-1", .. fields]);
+        var written = await new CommandSession(World, Cluster, 1).Send(KeyOf(-1), ["HSET", NameOf(-1), .. fields]);
         Assert.Equal(RequestResult.Done, written.Result);
         await World.Delay(TimeSpan.FromSeconds(1));
 
@@ -208,7 +206,7 @@ public sealed class ImageMoveSpec : MovingPartitionTests
     public void A_damaged_source_is_healed_and_its_damage_does_not_spread() => Run(async () =>
     {
         await Cluster.Stop(Departing);
-        Cluster.DamageLargestTable(Departing, position: 0.1);
+        Cluster.DamageLargestTable(Departing);
         await Cluster.Start(Departing);
         await Cluster.Connected();
 

@@ -23,6 +23,7 @@ public abstract class MovingPartitionTests : IDisposable
     private protected static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
 
     private ulong _requests;
+    private int _tag;
 
     private protected World World { get; } = new(new SimulationOptions { MaxSteps = 5_000_000 });
 
@@ -51,7 +52,9 @@ public abstract class MovingPartitionTests : IDisposable
         GC.SuppressFinalize(this);
     }
 
-    private protected static BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"{{tag}}{number}"));
+    private protected string NameOf(int number) => $"{{{_tag}}}{number}";
+
+    private protected BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of(NameOf(number)));
 
     private protected void Run(Func<Task> test, string settings = "", int version = ClusterVersion.Highest)
     {
@@ -115,6 +118,15 @@ public abstract class MovingPartitionTests : IDisposable
         Assert.Equal(MovePhase.Waiting, Ring.PhaseOf(Partition));
     }
 
+    /// <summary>Cancels the change as soon as the isolated receiver has the image, before any other partition has moved.</summary>
+    private protected async Task InstallAndCancel()
+    {
+        await Until(() => Mark is not null);
+        Cluster.Isolate(Receiver);
+        await Until(() => Mark!.Summary is not null);
+        await Command(RingCommands.Cancel.Instance);
+    }
+
     /// <summary>Waits for the move's end, and checks that the receiver has exactly the states of a primary that stays.</summary>
     private protected async Task Moved()
     {
@@ -159,6 +171,8 @@ public abstract class MovingPartitionTests : IDisposable
 
     private void AssignRoles()
     {
+        // The first partition is the first to take an image, so the change can still be canceled then.
+        while (Cluster.Ring(0)!.PreferenceList(KeyOf(0), 3).Partition.Value != 0) _tag++;
         var list = Cluster.Ring(0)!.PreferenceList(KeyOf(0), 3);
         int[] primaries = [.. Enumerable.Range(0, Cluster.Count).Where(node => list.IsPrimary(Cluster.Id(node)))];
         Partition = list.Partition;
