@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Core;
@@ -16,6 +17,7 @@ namespace KvStore.Node.Images;
 /// <see cref="ImagesActor"/>, which stops it. It blocks on the disk.
 /// <para>Invariant: the export's tables are released when the actor has stopped.</para>
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of the request.")]
 internal sealed class ImageExportActor : ReceiveActor, IWithTimers
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
