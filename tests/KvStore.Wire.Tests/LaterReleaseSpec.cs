@@ -35,6 +35,7 @@ public sealed class LaterReleaseSpec
             LogProtocol.FindOldestReservation { Absent.IsEmpty: true } or LogProtocol.OldestReservation { Silence.Ticks: 0 } => 1,
             NodeProtocol.Hello or NodeProtocol.Welcome or NodeProtocol.Apply or NodeProtocol.StageChange => 1,
             NodeProtocol.HelloRejected => 2,
+            ReportProtocol.Reported { Report.Received: { Bytes: 0, Rate: 0 } } => 2,
             ClientProtocol.Get get => get.KnowsStreams ? 1 : 2,
             BatchProtocol.ReadKeys reads => reads.Count,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,

@@ -17,6 +17,9 @@ public sealed class ImageBackupSpec : IDisposable
     /// <summary>The image then needs three chunks.</summary>
     private const int Values = 1000;
 
+    /// <summary>A follower finds a rewritten object by comparing two listings.</summary>
+    private static readonly TimeSpan UntilNextCheck = TimeSpan.FromSeconds(140);
+
     private static readonly (byte[] Begin, byte[] End) Range = DataKeys.RowsOf(new PartitionId(1));
 
     private readonly ImageSource _source = new(Range.Begin, Range.End);
@@ -159,6 +162,7 @@ public sealed class ImageBackupSpec : IDisposable
         Replace();
         var time = await _cluster.Round("v");
         var part = _cluster.Stored.Chunks.Where(chunk => chunk.ImageBytes > 0).ElementAt(1);
+        await _cluster.Idle(UntilNextCheck);
         if (isDeleted) _objects.Delete(part.Name);
         else _objects.Put(part.Name, new byte[part.Bytes]);
 
@@ -168,7 +172,7 @@ public sealed class ImageBackupSpec : IDisposable
         await Assert.ThrowsAsync<StorageException>(() => RestoreLogically(cut.Plan.Nodes[0], cut.Stamp));
         Assert.Equal(2, (await PhysicalSurvey.Run(_cluster.Folder, cut, Scratch(), CancellationToken.None)).Copies.Count);
 
-        await _cluster.Idle(TimeSpan.FromSeconds(140));
+        await _cluster.Idle(UntilNextCheck);
         Assert.Equal(2, Run.Bases.Count);
         await AssertRestores($"+{Values}", await _cluster.Round("repaired"));
     }

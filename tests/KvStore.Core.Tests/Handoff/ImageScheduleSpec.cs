@@ -114,7 +114,7 @@ public sealed class ImageScheduleSpec
 
     private Ring Begin(int clusterVersion)
     {
-        var change = new RingChange.Replace(Rings.Node(1), Rings.Member(5));
+        var change = new RingChange.Replace(Rings.Node(1), Rings.Member(5)) { Level = clusterVersion };
         Assert.Null(RingPlanner.Plan(Rings.Of(4, 64).Next(level: clusterVersion), [change], null, out var plan));
         _coordinator.OnRing(plan!.Next, _ => true, _effects);
         return plan.Next;

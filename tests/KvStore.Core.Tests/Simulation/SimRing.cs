@@ -120,6 +120,11 @@ internal sealed class SimRing
                 case MoveEffect.Propose propose:
                     _world.After(_world.Milliseconds(1, 30), () => Decide(propose.Ring));
                     break;
+                case MoveEffect.AskImage image:
+                    // These nodes have no engine, so they do without an image, as any receiver may.
+                    _world.After(TimeSpan.Zero, () => Direct(
+                        next => _moveCoordinator.OnImagePrepared(image.Receiver, Partition, image.Epoch, IsLive, next)));
+                    break;
                 case MoveEffect.AskFence fence:
                     _world.After(_world.Milliseconds(1, 2_000), _world.Node(fence.Primary).LearnRing);
                     break;

@@ -36,7 +36,7 @@ public sealed class KvPaletteSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alo
         Assert.Equal(
             [
                 "filling none", "sending none", "images none", "received bytes 0", "received bytes per second 0", "sent bytes 0",
-                "sent bytes per second 0", "remaining seconds", "",
+                "sent bytes per second 0", "",
             ],
             Ask("transfers").Lines.Select(line => string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
         Assert.Contains($"  {Id}  127.0.0.1:4053        100     valid   64    64        yes", Ask("ring").Lines);

@@ -48,7 +48,7 @@ public sealed class LinkDispatcherSpec() : ActorSpec(TestNodes.ConfigOf(""))
         {
             Replicas = TestActor, Coordinator = TestActor, Gossip = TestActor, Ring = TestActor,
             Handoff = TestActor, Hints = TestActor, ClusterJoin = TestActor, Supervisor = TestActor, Health = TestActor,
-            PubSub = TestActor, Announcements = TestActor, Decisions = TestActor,
+            PubSub = TestActor, Announcements = TestActor, Decisions = TestActor, Images = TestActor,
             Logs = new LogTable { Parent = TestActor },
         };
         var messages = typeof(IWireMessage).Assembly.GetTypes()

@@ -34,7 +34,7 @@ internal sealed class ExchangeResponder
     public ExchangeResponder(HashTree tree, Func<SeenClaim> seenClaim, RingEpoch epoch, ulong number, ExchangeOptions options) =>
         (_tree, _seenClaim, _epoch, _number, _options) = (tree, seenClaim, epoch, number, options);
 
-    /// <summary>Whether the local replica is complete. If it ceases to be, it replaces its tree, which ends the exchange.</summary>
+    /// <summary>Whether the local replica is complete. If it ceases to be, its new tree ends the exchange.</summary>
     public bool IsWhole { get; init; }
 
     /// <summary>Handles a request from the initiator.</summary>

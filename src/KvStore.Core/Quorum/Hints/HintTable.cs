@@ -308,8 +308,8 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         var isPrimary = list.IsPrimary(hint.Id.Primary) && !IsInTheWayOfImage(hint, ring);
         if (hint.Counts && list.IsMoving)
         {
-            // A departing primary has handed its data over, takes the copy, and is deleted with it. Or a new primary takes the copy
-            // on behalf of an old one, and the change is canceled. Either way, the write loses a copy that its quorum counted.
+            // A departing primary has handed its data over, takes the copy, and is deleted with it. Or a new primary takes the
+            // copy on behalf of an old one, and the change is canceled. Either way, the write loses a copy of its quorum.
             var isForNewPrimary = list.NewPrimaries.Contains(hint.Id.Primary);
             if (!isForNewPrimary || !isReachable(hint.Id.Primary))
                 return NodeId.None;

@@ -88,7 +88,8 @@ internal sealed class ImageExportActor : ReceiveActor, IWithTimers
     /// <summary>The engine reports damage to the healer as it does for any read.</summary>
     private void OnVerify()
     {
-        _log.Warning("Node {Node} has found damage in an image of {Partition}. Its files are checked", _receiver, _open.Partition);
+        _log.Warning(
+            "Node {Node} has found damage in an image of {Partition}. Its files are checked", _receiver, _open.Partition);
         UseDisk(() => _export?.Verify());
         Context.Stop(Self);
     }
