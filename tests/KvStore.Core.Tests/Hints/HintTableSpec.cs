@@ -297,6 +297,29 @@ public sealed class HintTableSpec
         Assert.Empty(considered);
     }
 
+    [Fact]
+    public void A_tick_does_not_visit_each_hint_that_waits_for_an_unreachable_primary()
+    {
+        var table = new HintTable(new HintOptions());
+        for (var key = 0; key < 1000; key++)
+        {
+            var id = new HintId(Primary, List.Partition, new BucketKey(BucketName.Default, Key.Of($"{key}")));
+            table.TryKeep(id, bytes: 10, counts: true, TimeSpan.Zero, _effects);
+        }
+        var lookups = 0;
+
+        table.OnTick(TimeSpan.Zero, Ring, IsReachable, _effects);
+
+        Assert.Empty(_effects);
+        Assert.Equal(1, lookups);
+
+        bool IsReachable(NodeId node)
+        {
+            lookups++;
+            return node != Primary;
+        }
+    }
+
     private bool Keep(string key, int bytes = 10, bool counts = true, NodeId primary = default) => _book.TryKeep(
         new HintId(primary.IsNone ? Primary : primary, List.Partition, new BucketKey(BucketName.Default, Key.Of(key))),
         bytes, counts, TimeSpan.Zero, _effects);

@@ -19,6 +19,7 @@ internal sealed class ExchangeSchedule
     private readonly TimeSpan _timeout;
     private readonly int _limit;
     private readonly Dictionary<ExchangePair, Entry> _entries = [];
+    private ILookup<PartitionId, ExchangePair> _byPartition = Array.Empty<ExchangePair>().ToLookup(pair => pair.Partition);
     private int _inFlight;
 
     /// <param name="interval">The time between two exchanges of a pair, with 25% jitter.</param>
@@ -49,6 +50,7 @@ internal sealed class ExchangeSchedule
 
         foreach (var pair in current.Order())
             _entries.TryAdd(pair, new Entry { Due = now + _interval * random() });
+        _byPartition = current.ToLookup(pair => pair.Partition);
     }
 
     /// <summary>
@@ -65,7 +67,7 @@ internal sealed class ExchangeSchedule
             return;
         }
 
-        foreach (var other in _entries.Keys.Where(other => other.Partition == pair.Partition))
+        foreach (var other in _byPartition[pair.Partition])
             MarkDirty(other, now);
     }
 

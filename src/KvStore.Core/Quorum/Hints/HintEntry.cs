@@ -11,6 +11,9 @@ internal sealed class HintEntry(HintId id, TimeSpan since, bool counts)
     /// <summary>The time of the first write that the hint covers. Coalescing later writes does not reset it.</summary>
     public TimeSpan Since => since;
 
+    /// <summary>Its position in its <see cref="HintQueue"/>.</summary>
+    public long Arrival { get; set; }
+
     /// <summary>Whether a quorum counted this copy. If so, it may be dropped only after a primary has stored it.</summary>
     public bool Counts { get; set; } = counts;
 

@@ -29,7 +29,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     /// <summary>The partitions that are being vacated, and until when.</summary>
     private readonly Dictionary<PartitionId, TimeSpan> _vacating = [];
 
-    private readonly SortedDictionary<NodeId, LinkedList<HintEntry>> _byPrimary = [];
+    private readonly SortedDictionary<NodeId, HintQueue> _byPrimary = [];
     private readonly Dictionary<HintId, LinkedListNode<HintEntry>> _entries = [];
     private readonly Dictionary<BucketKey, (int Hints, bool Counted)> _copies = [];
     private readonly int[] _countByPartition = new int[PartitionId.MaxCount];
@@ -53,7 +53,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
 
     /// <summary>Returns the primaries whose oldest hint has outlasted an attempt to deliver it.</summary>
     public IEnumerable<NodeId> Backlogged(TimeSpan now) =>
-        _byPrimary.Where(entry => now - entry.Value.First!.Value.Since >= BacklogAge).Select(entry => entry.Key);
+        _byPrimary.Where(entry => now - entry.Value.Oldest.Since >= BacklogAge).Select(entry => entry.Key);
 
     /// <summary>
     /// Adds or updates a hint. Returns false if the table is full. A counted copy must then not be acknowledged. For an uncounted
@@ -269,11 +269,12 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     private SortedDictionary<NodeId, List<HintEntry>> Deliverable(Ring ring, Func<NodeId, bool> isReachable)
     {
         var found = new SortedDictionary<NodeId, List<HintEntry>>();
-        foreach (var (_, hints) in _byPrimary)
+        foreach (var (primary, hints) in _byPrimary)
         {
             var taken = 0;
             var bytes = 0L;
-            foreach (var hint in hints)
+            var waitsForPrimary = !isReachable(primary) && !hints.Oldest.IsOverdue;
+            foreach (var hint in hints.In(partition => !waitsForPrimary || !IsStillTarget(primary, partition, ring)))
             {
                 // A second delivery would take a second place in the window, and only one of them would be released.
                 if (!hint.InFlightTo.IsNone)
@@ -297,15 +298,21 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         return found;
     }
 
-    private bool IsInTheWayOfImage(HintEntry hint, Ring ring) => IsVacating(hint.Id.Partition) && ring.IsLost(hint.Id.Primary);
+    /// <summary>Whether a partition's hints for a node are still meant for that node.</summary>
+    private bool IsStillTarget(NodeId primary, PartitionId partition, Ring ring) =>
+        ring.PreferenceList(partition, ring.Replicas).IsPrimary(primary) && !IsInTheWayOfImage(primary, partition, ring);
+
+    private bool IsInTheWayOfImage(NodeId primary, PartitionId partition, Ring ring) =>
+        IsVacating(partition) && ring.IsLost(primary);
 
     /// <summary>Whether a counted copy that does not go to its own primary goes to two others.</summary>
-    private bool GoesToTwo(HintEntry hint, Ring ring) => ring.HasSites || IsInTheWayOfImage(hint, ring);
+    private bool GoesToTwo(HintEntry hint, Ring ring) =>
+        ring.HasSites || IsInTheWayOfImage(hint.Id.Primary, hint.Id.Partition, ring);
 
     private NodeId TargetOf(HintEntry hint, Ring ring, Func<NodeId, bool> isReachable)
     {
         var list = ring.PreferenceList(hint.Id.Partition, ring.Replicas);
-        var isPrimary = list.IsPrimary(hint.Id.Primary) && !IsInTheWayOfImage(hint, ring);
+        var isPrimary = IsStillTarget(hint.Id.Primary, hint.Id.Partition, ring);
         if (hint.Counts && list.IsMoving)
         {
             // A departing primary has handed its data over, takes the copy, and is deleted with it. Or a new primary takes the
@@ -347,7 +354,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         var ended = new List<HintEntry>();
         foreach (var (_, hints) in _byPrimary)
         {
-            foreach (var hint in hints)
+            foreach (var hint in hints.In(static _ => true))
             {
                 if (now - hint.Since < options.Window)
                     break;
@@ -381,11 +388,11 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         hint.Generation = ++_lastGeneration;
         if (!_byPrimary.TryGetValue(hint.Id.Primary, out var hints))
         {
-            hints = new LinkedList<HintEntry>();
+            hints = new HintQueue();
             _byPrimary.Add(hint.Id.Primary, hints);
         }
 
-        var isNew = _entries.TryAdd(hint.Id, hints.AddLast(hint));
+        var isNew = _entries.TryAdd(hint.Id, hints.Add(hint));
         Invariant.Check(isNew, "there is one hint for each primary and key");
         var (others, counted) = _copies.GetValueOrDefault(hint.Id.Key);
         _copies[hint.Id.Key] = (others + 1, counted || hint.Counts);
