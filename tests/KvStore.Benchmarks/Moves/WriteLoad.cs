@@ -7,8 +7,8 @@ namespace KvStore.Benchmarks.Moves;
 /// <summary>Writes at a fixed rate. A write's latency counts from the time at which it was due.</summary>
 internal sealed class WriteLoad(IWriters writers) : IDisposable
 {
-    private const double BusyShare = 0.45;
-    private const int CalibrationSteps = 6, StepSeconds = 2;
+    private const double BusyShare = 0.45, Tolerance = 0.03;
+    private const int MaxCalibrationSteps = 60, SteadySteps = 3, StepSeconds = 2;
 
     /// <summary>Writes per second; 0 for no limit.</summary>
     public double Rate { get; private set; }
@@ -22,11 +22,16 @@ internal sealed class WriteLoad(IWriters writers) : IDisposable
         ProcessorLoad.AwaitIdle();
         Rate = rate > 0 ? rate : fullRate / 8;
         if (rate > 0) return;
-        for (var step = 0; step < CalibrationSteps; step++)
+
+        // Compactions after the warm-up would otherwise be taken for the cost of the writes.
+        var steady = 0;
+        for (var step = 0; step < MaxCalibrationSteps && steady < SteadySteps; step++)
         {
             var trial = new ProcessorLoad();
             RunFor(StepSeconds);
-            Rate *= Math.Clamp(BusyShare / trial.Busy, 0.5, 2);
+            var busy = trial.Busy;
+            steady = Math.Abs(busy - BusyShare) <= Tolerance ? steady + 1 : 0;
+            Rate = Math.Max(fullRate / 100, Rate * Math.Clamp(BusyShare / busy, 0.5, 2));
         }
     }
 

@@ -59,7 +59,7 @@ internal sealed record LogOptions
     public int PageBytes { get; init; } = 1 << 20;
 
     /// <summary>Rows of at least this size are copied as an image instead of pages, from cluster version 6.</summary>
-    public long MinImageBytes { get; init; } = 16 << 20;
+    public long MinImageBytes { get; init; } = 1 << 20;
 
     /// <summary>A member that is still behind after this many images, failed or not, copies pages.</summary>
     public int MaxImageAttempts { get; init; } = 3;
