@@ -146,25 +146,32 @@ public sealed class StoreIterator : IDisposable
     /// <param name="skipping">Whether to skip the entries of the remembered key.</param>
     private void FindForward(bool skipping)
     {
-        for (; _entries.Valid; _entries.Next())
+        while (_entries.Valid)
         {
             ReadOnlySpan<byte> internalKey = _entries.Key;
             ReadOnlySpan<byte> userKey = InternalKey.UserKey(internalKey);
-            if (skipping && userKey.SequenceEqual(_key.AsSpan(0, _keyLength)))
-                continue;
             if (_upper is not null && userKey.SequenceCompareTo(_upper) >= 0)
                 break;
             ulong trailer = InternalKey.Trailer(internalKey);
-            if (trailer >> 8 > _snapshot.Value)
-                continue;
-            RememberKey(userKey);
-            if (!IsDeleted(userKey, trailer))
+            SequenceNumber tombstone = TombstoneOver(userKey);
+            if (tombstone.Value > trailer >> 8)
             {
-                Valid = true;
-                return;
+                // A deleted partition would otherwise be decompressed by each scan, until its tables are dropped.
+                _entries.SkipDeleted(_ranges.EndOfFragment(userKey), tombstone);
+                continue;
             }
 
-            skipping = true;
+            bool isShadowed = skipping && userKey.SequenceEqual(_key.AsSpan(0, _keyLength));
+            if (!isShadowed && trailer >> 8 <= _snapshot.Value)
+            {
+                RememberKey(userKey);
+                Valid = (ValueKind)(byte)trailer != ValueKind.Delete;
+                if (Valid)
+                    return;
+                skipping = true;
+            }
+
+            _entries.Next();
         }
 
         Valid = false;
@@ -197,8 +204,10 @@ public sealed class StoreIterator : IDisposable
     }
 
     private bool IsDeleted(ReadOnlySpan<byte> userKey, ulong trailer) =>
-        (ValueKind)(byte)trailer == ValueKind.Delete
-        || (!_ranges.IsEmpty && _ranges.Covering(userKey, _snapshot).Value > trailer >> 8);
+        (ValueKind)(byte)trailer == ValueKind.Delete || TombstoneOver(userKey).Value > trailer >> 8;
+
+    private SequenceNumber TombstoneOver(ReadOnlySpan<byte> userKey) =>
+        _ranges.IsEmpty ? SequenceNumber.Zero : _ranges.Covering(userKey, _snapshot);
 
     private void SeekEntries(ReadOnlySpan<byte> userKey)
     {

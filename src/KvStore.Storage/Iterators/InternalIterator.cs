@@ -1,8 +1,10 @@
+using KvStore.Storage.Format;
+
 namespace KvStore.Storage.Iterators;
 
 /// <summary>
 /// A cursor over the internal keys of a memtable, a block, a table, a level or a merge of them, in the order of
-/// <see cref="Format.InternalKey.Compare"/>. Used by one thread at a time. Steps do not allocate.
+/// <see cref="InternalKey.Compare"/>. Used by one thread at a time. Steps do not allocate.
 /// <para>Invariants:
 /// 1. A new iterator is not positioned: <see cref="Valid"/> is false until the first seek.
 /// 2. <see cref="Key"/>, <see cref="Value"/>, <see cref="Next"/> and <see cref="Prev"/> require <see cref="Valid"/>. The spans
@@ -30,4 +32,11 @@ public abstract class InternalIterator : IDisposable
     public abstract void Prev();
 
     public abstract void Dispose();
+
+    /// <summary>
+    /// Moves past the current entry, which a range tombstone deletes. It may skip further entries that the tombstone deletes.
+    /// </summary>
+    /// <param name="end">The user key at which the tombstone ends.</param>
+    /// <param name="tombstone">The tombstone's sequence number.</param>
+    internal virtual void SkipDeleted(byte[] end, SequenceNumber tombstone) => Next();
 }

@@ -64,6 +64,21 @@ public sealed class LevelIterator(
 
     public override void Dispose() => Leave();
 
+    internal override void SkipDeleted(byte[] end, SequenceNumber tombstone)
+    {
+        // The table may also have a key that was written after the tombstone.
+        if (tables[_ordinal].LargestSequence >= tombstone)
+        {
+            Next();
+            return;
+        }
+
+        var target = new byte[end.Length + InternalKey.TrailerSize];
+        InternalKey.Write(target, end, SequenceNumber.Max, ValueKind.Lookup);
+        _table!.Seek(target);
+        SkipForward();
+    }
+
     // Skips past the end of a table, and past tables that hold only range tombstones.
     private void SkipForward()
     {

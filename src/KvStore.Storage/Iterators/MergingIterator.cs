@@ -80,6 +80,15 @@ public sealed class MergingIterator : InternalIterator
         _count = 0;
     }
 
+    internal override void SkipDeleted(byte[] end, SequenceNumber tombstone)
+    {
+        if (!_forward)
+            TurnForward();
+        InternalIterator top = _heap[0].Iterator;
+        top.SkipDeleted(end, tombstone);
+        RestoreTop(top);
+    }
+
     private void TurnForward()
     {
         (InternalIterator current, int ordinal) = (_heap[0].Iterator, _heap[0].Ordinal);

@@ -59,6 +59,9 @@ internal sealed class RangeTombstoneSet
         return SequenceNumber.Zero;
     }
 
+    /// <summary>Returns the end of the fragment that covers a key, up to which the same tombstones apply.</summary>
+    internal byte[] EndOfFragment(ReadOnlySpan<byte> coveredKey) => _fragments[Find(coveredKey)].End;
+
     private int Find(ReadOnlySpan<byte> userKey)
     {
         int low = 0, high = _fragments.Length;

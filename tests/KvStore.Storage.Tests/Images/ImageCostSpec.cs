@@ -26,6 +26,22 @@ public sealed class ImageCostSpec : IDisposable
     }
 
     [Fact]
+    public void A_scan_does_not_read_the_blocks_of_a_deleted_range()
+    {
+        _target.Fill("deep", 5000, 3);
+        _target.Deepen();
+        _target.Delete(3);
+        _target.Fill("new", 2, 3);
+        int tables = _target.Tables.All.Count();
+        long callsBefore = _target.Faulty.Calls;
+
+        Assert.Equal(2, _target.Entries(3).Count);
+
+        const int CallsToOpenAndSeek = 12;
+        Assert.InRange(_target.Faulty.Calls - callsBefore, 1, CallsToOpenAndSeek * tables);
+    }
+
+    [Fact]
     public void Ranges_in_which_the_store_has_nothing_are_replaced_without_a_flush_or_a_rewrite()
     {
         _target.Fill("level 1", 50, 0, 7);
