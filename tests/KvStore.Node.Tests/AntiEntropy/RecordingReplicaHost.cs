@@ -25,6 +25,8 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
 
     public Action<IReadOnlyList<KeyHash>?>? OnListed { get; private set; }
 
+    public Action? OnListingProgress { get; private set; }
+
     /// <summary>The result of every listing of leaves.</summary>
     public IReadOnlyList<KeyHash> Leaves { get; init; } = [];
 
@@ -63,7 +65,11 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
 
     public List<ReplicaEffect> Effects { get; } = [];
 
-    public void List(ListingFilter wanted, Action<IReadOnlyList<KeyHash>?> done) => OnListed = done;
+    public void List(ListingFilter wanted, Action progressed, Action<IReadOnlyList<KeyHash>?> done)
+    {
+        OnListingProgress = progressed;
+        OnListed = done;
+    }
 
     public void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done) => done(new LeafKeys(Leaves, Through: null));
 

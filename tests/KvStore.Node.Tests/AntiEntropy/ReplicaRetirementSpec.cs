@@ -61,6 +61,17 @@ public sealed class ReplicaRetirementSpec() : ActorSpec(TestNodes.ConfigOf(TestN
         Assert.Equal((timersBefore + 1, Settings.Timeout), (host.TimersStarted, host.LastTimer.After));
     }
 
+    /// <summary>A former primary has the whole partition, whose scan may take minutes.</summary>
+    [Fact]
+    public void The_timeout_of_a_round_begins_again_with_each_step_of_its_listing()
+    {
+        var host = AwaitListingOnFallback();
+        var timersBefore = host.TimersStarted;
+        host.OnListingProgress!();
+
+        Assert.Equal((timersBefore + 1, Settings.Timeout), (host.TimersStarted, host.LastTimer.After));
+    }
+
     [Fact]
     public void A_primary_does_not_repeat_a_drop()
     {

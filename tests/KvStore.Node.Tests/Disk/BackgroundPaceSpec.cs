@@ -27,12 +27,12 @@ public sealed class BackgroundPaceSpec
     }
 
     [Fact]
-    public void Under_any_load_transfers_get_16_MiB_of_stored_bytes_per_second()
+    public void Under_any_load_transfers_get_32_MiB_of_stored_bytes_per_second()
     {
         _pace.CompressedShare = () => 0.25;
         Load();
         Assert.Equal(BackgroundShare.Min, _pace.Share);
-        Assert.Equal(TimeSpan.FromSeconds(1), _pace.TakeTransfer(uncompressedBytes: 64 << 20));
+        Assert.Equal(TimeSpan.FromSeconds(1), _pace.TakeTransfer(uncompressedBytes: 128 << 20));
     }
 
     [Fact]

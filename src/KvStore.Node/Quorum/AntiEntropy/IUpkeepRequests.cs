@@ -63,9 +63,9 @@ internal interface IUpkeepRequests
 
     /// <summary>
     /// Lists the matching keys, or null if damage has cut the listing short. Unreadable keys are reported to the replica before
-    /// the callback runs.
+    /// the callback runs. A large partition is read in steps, and <paramref name="progressed"/> is called between them.
     /// </summary>
-    void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>?> done);
+    void List(ListingFilter filter, Action progressed, Action<IReadOnlyList<KeyHash>?> done);
 
     /// <summary>Like <see cref="List"/>, but for one step of an exchange, which reads a bounded part of the range.</summary>
     void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using KvStore.Core;
+using KvStore.Core.AntiEntropy;
 using KvStore.Core.Calls;
 using KvStore.Core.Deletes;
 using KvStore.Core.Identity;
@@ -133,7 +134,7 @@ internal sealed class ReplicaRetirement(IUpkeepRequests host, AntiEntropySetting
 
     /// <summary>
     /// Without a timeout, a round whose request or reply is lost would keep every later one from starting. It covers one step,
-    /// because a round that sends many states would otherwise time out at every attempt.
+    /// because a round that reads or sends many states would otherwise time out at every attempt.
     /// </summary>
     private void RestartTimeout() => host.StartTimer(this, settings.Timeout, () => Run(round => round.OnFailed));
 
@@ -181,13 +182,9 @@ internal sealed class ReplicaRetirement(IUpkeepRequests host, AntiEntropySetting
                 });
                 break;
             case RetireEffect.ListKeys:
-                host.List(ListingFilter.Where(round.Needs), entries => RunIf(round, followUps =>
-                {
-                    // Writes were stored behind a block that is already known to be damaged. The primary would adopt their dots
-                    // without having them, and then drop their other copies as reaped.
-                    if (entries is null) round.OnFailed(followUps);
-                    else round.OnListed(entries.Select(entry => entry.Key), host.Replica.Origins, followUps);
-                }));
+                host.List(
+                    ListingFilter.Where(round.Needs), progressed: () => RunIf(round, _ => RestartTimeout()),
+                    done: entries => RunIf(round, followUps => OnListed(round, entries, followUps)));
                 break;
             case RetireEffect.Push push:
                 _pushes.Enqueue(push);
@@ -211,6 +208,14 @@ internal sealed class ReplicaRetirement(IUpkeepRequests host, AntiEntropySetting
             default:
                 throw new UnreachableException();
         }
+    }
+
+    private void OnListed(RetireRound round, IReadOnlyList<KeyHash>? entries, List<RetireEffect> followUps)
+    {
+        // Writes were stored behind a block that is already known to be damaged. The primary would adopt their dots without
+        // having them, and then drop their other copies as reaped.
+        if (entries is null) round.OnFailed(followUps);
+        else round.OnListed(entries.Select(entry => entry.Key), host.Replica.Origins, followUps);
     }
 
     /// <summary>

@@ -77,8 +77,24 @@ internal sealed class UpkeepRequests(
 
     public CallId Call(Action<ReplicaEffect> done) => calls.Add(done);
 
-    public void List(ListingFilter filter, Action<IReadOnlyList<KeyHash>?> done) =>
-        Scan(filter, listed => done(listed.HasHoles ? null : listed.Entries));
+    public void List(ListingFilter filter, Action progressed, Action<IReadOnlyList<KeyHash>?> done)
+    {
+        var step = filter with { MaxReadBytes = context.Options.ExchangeStepBytes };
+        var found = new List<KeyHash>();
+        Scan(step, OnListed);
+
+        void OnListed(StorageProtocol.Listed listed)
+        {
+            found.AddRange(listed.Entries);
+            if (listed.HasHoles || listed.Through is null)
+            {
+                done(listed.HasHoles ? null : found);
+                return;
+            }
+            progressed();
+            Scan(step with { Range = filter.Range with { After = listed.Through } }, OnListed);
+        }
+    }
 
     public void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done)
     {

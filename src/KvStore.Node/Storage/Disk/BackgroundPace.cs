@@ -16,7 +16,7 @@ internal sealed class BackgroundPace(ITimeProvider clock)
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(5);
 
     /// <summary>The stored bytes per second that a node may send under any load, so that no move takes days.</summary>
-    private const long GuaranteedTransferRate = 16 << 20;
+    private const long GuaranteedTransferRate = 32 << 20;
 
     private readonly Lock _gate = new();
     private readonly BackgroundShare _share = new();
