@@ -102,6 +102,11 @@ public sealed class LogImageClusterSpec
         var files = log.Cluster.Files(source);
         foreach (var table in TablesOf(files)) files.FlipBit(table, files.LengthOf(table) * 8 * 9 / 10);
         log.Cluster.Machine(Receiver).Bandwidth = 0;
+
+        // Given more time, the source's own background reads would find the damage too.
+        await log.World.Delay(2 * Second);
+        var found = log.Cluster.Node(source)!.Disk.Damage;
+        Assert.True(found.Blocks + found.Healed > 0);
         await log.World.Delay(60 * Second);
 
         Assert.True(log.Cluster.Node(source)!.Disk.LogHealth.Repairs > 0);

@@ -84,7 +84,7 @@ public sealed class ImageMoveSpec : MovingPartitionTests
         await BeginLeave();
         await InstallAndIsolate();
         await Delete(0);
-        await World.Delay(TimeSpan.FromSeconds(20));
+        await World.Delay(TimeSpan.FromSeconds(100));
         Assert.False(StateOn(Staying[0], KeyOf(0)).IsEmpty);
 
         Cluster.HealAll();
