@@ -261,6 +261,19 @@ internal sealed class SimulatedCluster
         files.FlipBit(table, (long)(files.LengthOf(table) * 8 * position));
     }
 
+    /// <summary>Moves the data of a node that is down into level 2, whose tables an image takes without reading them.</summary>
+    public void Deepen(int index)
+    {
+        var options = OfflineOptions(_nodes[index]) with
+        {
+            LevelBaseBytes = 4096, LevelMultiplier = 10_000, Boundaries = DataKeys.Boundaries,
+        };
+        using var store = LsmStore.Open("/data", options);
+        store.Compact();
+        store.WaitForBackgroundWork();
+        store.Compact();
+    }
+
     /// <summary>Whether the node has begun a table whose first blocks are still in memory.</summary>
     public bool HasOpenTable(int index) => _nodes[index].Files is var files && files.List("/data")
         .Any(name => name.EndsWith(".sst", StringComparison.Ordinal) && files.LengthOf($"/data/{name}") == 0);

@@ -53,6 +53,15 @@ public sealed class MoveProgressSpec
         Assert.Equal(new MoveEstimate(1000, 2000, 0, 0, 360), Sample(second: 40, filled: 10, bytes: 6000));
     }
 
+    [Fact]
+    public void A_stalled_change_has_no_remaining_time_until_it_advances()
+    {
+        Sample(second: 0, filled: 0);
+        Sample(second: 10, filled: 10);
+        Assert.Null(Sample(second: 41, filled: 10).RemainingSeconds);
+        Assert.Equal(200, Sample(second: 50, filled: 20).RemainingSeconds);
+    }
+
     [Theory]
     [InlineData(true, 60)]
     [InlineData(false, 0)]

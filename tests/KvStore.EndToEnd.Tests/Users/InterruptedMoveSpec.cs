@@ -25,19 +25,22 @@ public sealed class InterruptedMoveSpec
         var staying = AnnouncedNode.AllIn(started.EnsureSuccess("kv up"))[..^1];
         await StoreKeys(staying[0]);
         await cluster.Stop(Source);
-        DamageLargestTable(cluster.DataOf(Source));
+        DamageLargestTable(cluster.DataOf(Source), position: 0.5);
         await cluster.Up();
 
         var faults = new FaultLog(Size) { ClockSkew = TimeSpan.FromMilliseconds(50) };
         await using var users = new RealUsers(cluster, staying, UserKeys);
         await users.UntilEveryPortHasWritten();
         (await cluster.Kv("leave", $"{Source}")).EnsureSuccess("kv leave");
-        await RingChanges.Commit(staying[1].Api);
+        await RingChanges.Commit(staying[0].Api);
         foreach (var node in (int[])[Source, Receiver])
         {
             await Waiting.Until(() => IsReceiving(staying[Receiver - 1]), "an image is on its way", everyMilliseconds: 10);
             var fault = faults.Down(users.Now, node - 1);
             await cluster.Kill(node);
+
+            // The first block may have been healed before the move began.
+            if (node == Source) DamageLargestTable(cluster.DataOf(Source), position: 0.8);
             await cluster.Up();
             fault.Ended = users.Now;
         }
@@ -80,11 +83,11 @@ public sealed class InterruptedMoveSpec
             for (var key = first; key < StoredKeys; key += Connections) await action(redis, key);
         }));
 
-    private static void DamageLargestTable(string directory)
+    private static void DamageLargestTable(string directory, double position)
     {
         var table = new DirectoryInfo(directory).EnumerateFiles("*.sst", SearchOption.AllDirectories).MaxBy(file => file.Length)!;
         using var bytes = table.Open(FileMode.Open);
-        bytes.Position = bytes.Length / 2;
+        bytes.Position = (long)(bytes.Length * position);
         var sound = bytes.ReadByte();
         bytes.Position--;
         bytes.WriteByte((byte)~sound);

@@ -93,6 +93,12 @@ public sealed class LogImageClusterSpec
     {
         await log.LeaveThirdBehind();
         await log.Write(200);
+        for (var node = 0; node < Receiver; node++)
+        {
+            await log.Cluster.Stop(node);
+            log.Cluster.Deepen(node);
+            await log.Cluster.Start(node);
+        }
         log.Cluster.Machine(Receiver).Bandwidth = 500_000;
         await log.Cluster.Start(Receiver);
         await log.Until(() => TransfersOf(log, Receiver).BytesReceived > 0);
@@ -104,7 +110,8 @@ public sealed class LogImageClusterSpec
         log.Cluster.Machine(Receiver).Bandwidth = 0;
 
         // Given more time, the source's own background reads would find the damage too.
-        await log.World.Delay(2 * Second);
+        await log.Until(() => !TransfersOf(log, source).Snapshot().Any());
+        await log.World.Delay(Second / 2);
         var found = log.Cluster.Node(source)!.Disk.Damage;
         Assert.True(found.Blocks + found.Healed > 0);
         await log.World.Delay(60 * Second);

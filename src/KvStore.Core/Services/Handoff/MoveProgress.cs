@@ -22,6 +22,7 @@ internal sealed class MoveProgress
     private MoveSample? _first;
     private int _filled;
     private double _done;
+    private TimeSpan _advancedAt;
 
     public void OnRest() => _first = null;
 
@@ -30,6 +31,7 @@ internal sealed class MoveProgress
         // A reversal, or a change that follows without a rest, has fewer filled partitions.
         var first = _first is not null && sample.Filled >= _filled ? _first : Begin(sample);
         _filled = sample.Filled;
+        if (DoneIn(sample) > _done || sample == first) _advancedAt = sample.At;
         _done = Math.Max(_done, DoneIn(sample));
         Remember(sample);
         var oldest = _recent[0];
@@ -64,6 +66,9 @@ internal sealed class MoveProgress
         var progress = _done - DoneIn(first);
         var elapsed = sample.At - first.At;
         if (progress < MinProgress || elapsed < Resolution) return null;
+
+        // The change waits for a failed node or a full disk, and nobody knows how long that will take.
+        if (sample.At - _advancedAt > RateWindow) return null;
         var left = Math.Max(0, sample.Filled + sample.Unfilled - _done);
         return (long)Math.Ceiling(elapsed.TotalSeconds * left / progress);
     }
