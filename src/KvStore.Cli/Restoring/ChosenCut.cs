@@ -16,6 +16,9 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
     /// <summary>A mark that is this far outside the two seals is from a wrong clock.</summary>
     private static readonly TimeSpan MaxSealDelay = TimeSpan.FromSeconds(5);
 
+    /// <summary>Above the jitter of a corrected time, and below the error at which a node corrects its clock.</summary>
+    private static readonly TimeSpan MinClockStep = TimeSpan.FromMilliseconds(500);
+
     /// <summary>The compressed size of the logs to replay; 0 for a backup without a cut.</summary>
     public long LogBytes => Plan.Nodes.Sum(node => node.Chunks.Sum(chunk => chunk.Bytes));
 
@@ -54,6 +57,10 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
         if (earliest.Stamp == latest.Stamp) return latest.Stamp;
         var expected = earliest.Stamp + (long)(time - earliest.Time).TotalMicroseconds;
         var found = logs.Select(marks => StampIn(marks, time, earliest, latest)).OfType<Reading>().ToList();
+
+        // A node starts with a fast clock, and corrects it moments later. Beside only one right clock, it could decide the cut,
+        // which would then lack the writes of the last seconds.
+        if (found.Exists(one => !one.WasSetBack && !one.WasStopped)) found.RemoveAll(one => one.WasSetBack);
         var stamps = found.Where(one => !one.WasStopped).Select(one => one.Stamp)
             .DefaultIfEmpty(found.Count == 0 ? expected : earliest.Stamp).Order().ToList();
         var (low, high) = (stamps[(stamps.Count - 1) / 2], stamps[stamps.Count / 2]);
@@ -68,16 +75,26 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
     private static Reading? StampIn(IEnumerable<CutMark> marks, DateTimeOffset time, Moment earliest, Moment latest)
     {
         var before = default(CutMark);
+        var previous = default(CutMark);
+        Reading? reading = null;
         try
         {
             foreach (var mark in marks)
             {
+                var isSetBack = previous.Time - mark.Time > MinClockStep;
+                previous = mark;
+                if (reading is not null)
+                {
+                    if (isSetBack) return reading with { WasSetBack = true };
+                    continue;
+                }
+
                 // An idle node writes no marks, so the next one may be much later.
                 var stamp = mark.Stamp - 1 - Math.Max(0, (long)(mark.Time - time).TotalMicroseconds - Precision);
                 if (mark.Time < time) before = mark;
                 else if (mark.Time > latest.Time + MaxSealDelay) continue;
                 else if (stamp >= Math.Max(before.Stamp, earliest.Stamp) - MaxClockError)
-                    return new Reading(Math.Max(before.Stamp, stamp), WasStopped: false);
+                    reading = new Reading(Math.Max(before.Stamp, stamp), WasStopped: false);
                 else if (before.Time >= earliest.Time - MaxSealDelay) return new Reading(before.Stamp, WasStopped: true);
             }
         }
@@ -85,7 +102,7 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
         {
             // The replay reports it, if it needs that chunk.
         }
-        return null;
+        return reading;
     }
 
     /// <summary>Begins with the chunk that a seal has ended, which has the first marks above that seal.</summary>
@@ -124,5 +141,9 @@ internal sealed record ChosenCut(CutPlan Plan, long Stamp, DateTimeOffset? At)
     }
 
     /// <summary>Stamps that lead the clock stand still while a node is down, so its last one is only a lower bound.</summary>
-    private sealed record Reading(long Stamp, bool WasStopped);
+    private sealed record Reading(long Stamp, bool WasStopped)
+    {
+        /// <summary>Whether the node's clock was set back before the next seal, so that it may have been wrong.</summary>
+        public bool WasSetBack { get; init; }
+    }
 }

@@ -31,6 +31,27 @@ public sealed class ChosenCutSpec
     public void A_slow_clock_that_is_corrected_after_the_time_does_not_move_the_cut() => AssertIsAtTheTime(
         Marks(every: 100, time => time < 4500 ? -5000 : 0), Marks(every: 100, _ => 0), Marks(every: 100, _ => 0));
 
+    /// <summary>The second node starts at 1 s with a clock that is 4 s ahead, which makes the stamps jump.</summary>
+    [Theory]
+    [InlineData(2000)]
+    [InlineData(3000)]
+    public void A_fast_clock_that_is_corrected_after_its_start_does_not_move_the_cut(int correctedAt)
+    {
+        const int Lead = 4000;
+        int[] times = [.. Enumerable.Range(10, 41).Select(tenth => tenth * 100)];
+        CutMark[] right = [Mark(0, 0), .. times.Select(time => Mark(time + Lead, time))];
+        CutMark[] fast = [Mark(0, 0), .. times.Select(time => Mark(time + Lead, time < correctedAt ? time + Lead : time))];
+        var earliest = new Moment(Microseconds(0), TimeAt(0));
+        var latest = new Moment(Microseconds(5000 + Lead), TimeAt(5000));
+
+        var stamp = ChosenCut.StampAt(TimeAt(2500), earliest, latest, [right, fast]);
+
+        Assert.InRange(stamp, Microseconds(2499 + Lead), Microseconds(2501 + Lead));
+
+        static long Microseconds(int time) => TimeAt(time).ToUnixTimeMilliseconds() * 1000;
+        static CutMark Mark(int stamp, int time) => new(Microseconds(stamp), TimeAt(time));
+    }
+
     [Fact]
     public void A_time_at_which_all_nodes_were_down_has_their_last_writes_and_none_after_the_restart()
     {
