@@ -96,7 +96,8 @@ public sealed class ImageTransferSpec
         _source.OnTick(2 * Second, _export);
         _source.OnTick(Options.Timeout, _export);
 
-        Assert.Equal([new ExportEffect.Send(Peer, new ImageMessage.Offer(1, 1, 50)), new ExportEffect.Release(1, false)], _export);
+        Assert.Equal(
+            [new ExportEffect.Send(Peer, new ImageMessage.Offer(1, 1, 50)), new ExportEffect.Release(1, false)], _export);
     }
 
     [Fact]

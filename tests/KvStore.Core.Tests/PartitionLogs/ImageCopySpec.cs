@@ -66,7 +66,7 @@ public sealed class ImageCopySpec : LogScenario
         AssertHeals();
     }
 
-    /// <summary>A step lasts a millisecond, and the last one ends after the copy. The world compares the rows at each start.</summary>
+    /// <summary>A step lasts 1 ms, and the last one ends after the copy. The world compares the rows at each start.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -41,7 +41,8 @@ public sealed class LogImageSpec
         _log.HoldsStores = true;
         Install();
 
-        Assert.True(_log.Effects.OfType<LogEffect.Store>().Last() is { Synced: true, State: { IsComplete: true, Applied.Slot: 8 } });
+        Assert.True(
+            _log.Effects.OfType<LogEffect.Store>().Last() is { Synced: true, State: { IsComplete: true, Applied.Slot: 8 } });
         Assert.Equal(LogHealth.Copying, _log.Health);
     }
 
@@ -65,7 +66,8 @@ public sealed class LogImageSpec
         _log.Receive(C, new LogMessage.Prepare(BallotOfC));
 
         Assert.True(_log.State.IsComplete);
-        Assert.Equal(new LogMessage.Promise(BallotOfC, PositionOf(3), BallotOfC, OpenBatch), _log.SentTo<LogMessage.Promise>(C)[0]);
+        Assert.Equal(
+            new LogMessage.Promise(BallotOfC, PositionOf(3), BallotOfC, OpenBatch), _log.SentTo<LogMessage.Promise>(C)[0]);
     }
 
     [Fact]

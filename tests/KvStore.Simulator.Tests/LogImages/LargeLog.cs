@@ -106,7 +106,8 @@ internal sealed class LargeLog : IDisposable
     }
 
     public IEnumerable<int> Primaries() =>
-        Enumerable.Range(0, Cluster.Count).Where(node => Cluster.Ring(0)!.PreferenceList(Partition, 3).IsPrimary(Cluster.Id(node)));
+        Enumerable.Range(0, Cluster.Count)
+            .Where(node => Cluster.Ring(0)!.PreferenceList(Partition, 3).IsPrimary(Cluster.Id(node)));
 
     public async Task Until(Func<bool> isDone)
     {

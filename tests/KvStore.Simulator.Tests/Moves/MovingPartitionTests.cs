@@ -118,7 +118,7 @@ public abstract class MovingPartitionTests : IDisposable
         Assert.Equal(MovePhase.Waiting, Ring.PhaseOf(Partition));
     }
 
-    /// <summary>Cancels the change as soon as the isolated receiver has the image, before any other partition has moved.</summary>
+    /// <summary>Cancels the change once the isolated receiver has the image, before any other partition has moved.</summary>
     private protected async Task InstallAndCancel()
     {
         await Until(() => Mark is not null);

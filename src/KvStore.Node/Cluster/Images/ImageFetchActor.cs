@@ -143,7 +143,7 @@ internal sealed class ImageFetchActor : ReceiveActor, IWithTimers
     /// <summary>To the parent: there is no image, and no file remains.</summary>
     public sealed record Failed(ImageFailure Failure) : ILocalMessage;
 
-    /// <summary>From the <see cref="ImagesActor"/>: a message of the source. It may arrive after this actor has stopped.</summary>
+    /// <summary>From the <see cref="ImagesActor"/>: a message of the source. It may arrive after this actor stops.</summary>
     public sealed record Arrived(ImageMessage Message) : ILocalMessage, IDeadLetterSuppression;
 
     private sealed class Tick : ILocalMessage

@@ -16,7 +16,7 @@ namespace KvStore.Node.HandoffStreams;
 /// <summary>
 /// Receives one partition from each of its sources in turn, by performing the effects of a <see cref="HandoffReceiver"/> for
 /// each. Each batch goes to a <see cref="HandoffBatchActor"/>. A child of a fill, which it tells <see cref="Streamed"/>.
-/// <para>Invariant: a stream's progress is written, with a sync, only after the replica has stored the data that it covers.</para>
+/// <para>Invariant: a stream's progress is written and synced only after the replica has stored the data that it covers.</para>
 /// </summary>
 internal sealed class StreamReceiverActor : ReceiveActor, IWithTimers
 {

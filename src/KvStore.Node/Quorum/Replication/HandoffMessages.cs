@@ -19,12 +19,12 @@ internal static class HandoffMessages
         PartitionId Partition { get; }
     }
 
-    /// <summary>Requests <see cref="ImageFound"/> for the partition's epoch. An image of another epoch is deleted first.</summary>
+    /// <summary>Requests <see cref="ImageFound"/> for the partition's epoch. Any other image is deleted first.</summary>
     public sealed record FindImage(PartitionId Partition, RingEpoch Epoch) : IRequest;
 
     public sealed record ImageFound(bool IsInstalled) : ILocalMessage;
 
-    /// <summary>Makes a replica that is no primary retire its dots and refuse requests. The reply is <see cref="Vacated"/>.</summary>
+    /// <summary>Makes a fallback retire its dots and refuse requests. The reply is <see cref="Vacated"/>.</summary>
     public sealed record Vacate(PartitionId Partition) : IRequest;
 
     /// <summary>The replica has answered its last write. <paramref name="Vacancy"/> is valid until it admits another.</summary>
@@ -38,7 +38,7 @@ internal static class HandoffMessages
 
     /// <summary>
     /// Makes a primary compare its hash tree with each source, and record that it is complete. The reply is
-    /// <see cref="Filled"/>. After streams, there are no sources, and <paramref name="Seen"/> has the events that theirs had seen.
+    /// <see cref="Filled"/>. After streams, there are no sources, and <paramref name="Seen"/> has what their sources had seen.
     /// </summary>
     public sealed record Fill(PartitionId Partition, RingEpoch Epoch, ImmutableArray<NodeId> Sources, VersionVector Seen)
         : IRequest;
