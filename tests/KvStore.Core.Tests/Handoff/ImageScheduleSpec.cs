@@ -60,6 +60,23 @@ public sealed class ImageScheduleSpec
         Assert.Contains(Requests, request => request.Partition == earlier[0].Partition);
     }
 
+    /// <summary>A future primary's loss does not give its waiting partitions a new epoch.</summary>
+    [Fact]
+    public void No_image_is_awaited_from_a_receiver_that_is_declared_lost()
+    {
+        var leave = new RingChange.Leave(Rings.Node(1));
+        Assert.Null(RingPlanner.Plan(Rings.Of(7, 64).Next(level: ClusterVersion.V6), [leave], null, out var leaving));
+        _coordinator.OnRing(leaving!.Next, _ => true, _effects);
+        var lost = Requests[0].Receiver;
+        Assert.Null(RingPlanner.Plan(leaving.Next, [new RingChange.Remove(lost)], null, out var removal));
+        _effects.Clear();
+
+        _coordinator.OnRing(PartitionEpochs.Carry(leaving.Next, removal!.Next), node => node != lost, _effects);
+
+        Assert.NotEmpty(_effects);
+        Assert.DoesNotContain(Requests, request => request.Receiver == lost);
+    }
+
     [Fact]
     public void Below_cluster_version_6_moves_begin_without_images()
     {

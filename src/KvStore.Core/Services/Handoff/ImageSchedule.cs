@@ -19,6 +19,9 @@ internal sealed class ImageSchedule
     public IEnumerable<PartitionId> Prepared =>
         _begun.Where(entry => entry.Value.Unanswered.Count == 0).Select(entry => entry.Key);
 
+    /// <summary>Forgets all replies. A receiver keeps its image, and replies again when it is asked.</summary>
+    public void Reset() => _begun.Clear();
+
     public void OnRing(Ring ring)
     {
         // A change is canceled, a key is reaped, and the next change has the same receiver. Only the request in the new epoch

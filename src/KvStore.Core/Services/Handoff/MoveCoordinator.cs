@@ -57,6 +57,7 @@ internal sealed class MoveCoordinator(MoveOptions options)
         if (!KeepsProgress(ring))
         {
             _moving.Clear();
+            _images.Reset();
             _window.Reset();
         }
         _ring = ring;
@@ -140,7 +141,7 @@ internal sealed class MoveCoordinator(MoveOptions options)
         if (ring.Epoch != _ring.Epoch.Next())
             return false;
 
-        // A source or a receiver fails, and is declared lost. The fills that were planned with it would never end.
+        // A source or a receiver fails, and is declared lost. The images and fills planned with it would never end.
         return StatusesOf(ring).SequenceEqual(StatusesOf(_ring));
     }
 
