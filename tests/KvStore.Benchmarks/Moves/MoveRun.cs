@@ -40,9 +40,7 @@ internal sealed class MoveRun(ScalePlan plan, ScaleCluster cluster, IDataSet dat
         var movingShare = PlanChange();
         var movingBytes = (long)(copy.Bytes * movingShare);
         var bytesBefore = cluster.TableBytes;
-
-        // Each write reads its key, so a cold cache would raise the p99 without any move.
-        if (!change.HasWrites) cluster.EvictTables();
+        cluster.EvictTables();
         var move = Period("the move", Move);
         var freedSeconds = change.IsJoin ? TimeFreeing(bytesBefore - (long)(FreedShare * movingBytes)) : double.NaN;
         data.Check(cluster);
