@@ -147,7 +147,9 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
                 shareAt = elapsed + BacklogAfter;
             }
             if (elapsed < IterationLimit) continue;
-            while (_deferred.TryDequeue(out var overdue)) _ready.Enqueue(overdue);
+
+            // This thread may have lost its slot. The holder can find both queues empty while an item is between them, and sleep.
+            while (_deferred.TryDequeue(out var overdue)) Post(overdue);
             return;
         }
     }
@@ -195,7 +197,16 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
         lock (_gate)
         {
             if (_isDisposed) return true;
-            if (!worker.HasSlot || _isPolling) return (worker.HasSlot && !TryReleaseSlot(worker)) || Park(worker);
+            if (worker.HasSlot && _isPolling)
+            {
+                ReleaseSpareSlot(worker);
+                if (worker.HasSlot) return true;
+            }
+            if (!worker.HasSlot)
+            {
+                _parked.Push(worker);
+                return false;
+            }
             _isPolling = true;
             Interlocked.Exchange(ref _needsWake, _taken == 1);
             mayBlock = !HasWork;
@@ -209,19 +220,15 @@ internal sealed class EventLoop : IWorkQueue, IDisposable
     }
 
     /// <summary>Releases a slot while another thread polls, unless there is work. REQUIRES: the gate is held.</summary>
-    private bool TryReleaseSlot(Worker worker)
+    private void ReleaseSpareSlot(Worker worker)
     {
+        // The watchdog has taken the slot of the polling thread just as its item ended. That thread parks after its poll, so
+        // without this slot no thread would ever poll again.
+        if (_taken == 1) return;
         if (_taken == 2) Interlocked.Exchange(ref _needsWake, true);
-        if (HasWork) return false;
+        if (HasWork) return;
         worker.HasSlot = false;
         _taken--;
-        return true;
-    }
-
-    private bool Park(Worker worker)
-    {
-        _parked.Push(worker);
-        return false;
     }
 
     private void ShareBacklog()
