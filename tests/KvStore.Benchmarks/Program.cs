@@ -26,7 +26,7 @@ internal static class Program
             Faults.FaultsBenchmark.Run),
         new(
             "requests",
-            "rate, latency and cost of requests beside 0.3.0, Redis, Valkey, Kvrocks and dynalite",
+            "rate, latency and cost of requests beside the last release, Redis, Valkey, Kvrocks and dynalite",
             Requests.RequestsBenchmark.Run),
         new(
             "cost", "instructions, allocated bytes and messages of an operation, by stage and by function",
@@ -47,7 +47,7 @@ internal static class Program
             "overload", "40,000 writes in flight in each policy: rate, errors, elections, and the latency of another client",
             Overload.OverloadBenchmark.Run),
         new("cache", "a bucket that evicts: its size under load, its hit rate, and its speed", Caches.CacheBenchmark.Run),
-        new("bulk", "loading, listing, moving and restoring a million keys, beside 0.3.0", Bulk.BulkBenchmark.Run),
+        new("bulk", "loading, listing, moving and restoring a million keys, beside the last release", Bulk.BulkBenchmark.Run),
         new(
             "sites", "three sites with delay between them: latency, the loss of a site, jitter, refilling a node",
             Sites.SitesBenchmark.Run),

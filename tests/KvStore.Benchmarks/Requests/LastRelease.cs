@@ -6,9 +6,9 @@ namespace KvStore.Benchmarks.Requests;
 /// </summary>
 internal static class LastRelease
 {
-    public const string Name = "0.3.0";
+    public const string Name = "0.4.0";
 
-    private const string Commit = "60b50ff4";
+    private const string Commit = "c60381ee";
 
     public static string App => Path.Combine(Folder, "artifacts", "bin", "KvStore.Server", "release");
 
