@@ -26,7 +26,7 @@ internal static class Program
             Faults.FaultsBenchmark.Run),
         new(
             "requests",
-            "rate, latency and cost of requests beside the last release, Redis, Valkey, Kvrocks and dynalite",
+            "rate, latency and cost of requests beside the last release, Redis, Valkey, Kvrocks, MongoDB, Garnet and others",
             Requests.RequestsBenchmark.Run),
         new(
             "cost", "instructions, allocated bytes and messages of an operation, by stage and by function",

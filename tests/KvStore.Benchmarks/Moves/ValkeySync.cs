@@ -1,12 +1,12 @@
 using System.Diagnostics;
 using System.Text;
 using KvStore.Benchmarks.Capacity;
-using KvStore.Benchmarks.Requests;
+using KvStore.Benchmarks.Requests.Peers;
 using KvStore.TestSupport.InProcess;
 
 namespace KvStore.Benchmarks.Moves;
 
-/// <summary>Measures the full sync of a new Valkey replica, with the settings of <see cref="ValkeyPart"/>.</summary>
+/// <summary>Measures the full sync of a new Valkey replica, with the settings of <see cref="ValkeyPeer"/>.</summary>
 internal static class ValkeySync
 {
     /// <summary>Returns the seconds from REPLICAOF until the running replica has loaded every session.</summary>
@@ -26,7 +26,7 @@ internal static class ValkeySync
     }
 
     private static RedisServer Start(string program) =>
-        RedisServer.Start(program, FreePorts.Next(), ValkeyPart.Settings).GetAwaiter().GetResult();
+        RedisServer.Start(program, FreePorts.Next(), ValkeyPeer.Settings).GetAwaiter().GetResult();
 
     private static void Await(RedisServer server, string section, string text) => server.Until(
         connection => Encoding.ASCII.GetString(connection.Call("INFO", section).Value.Span)

@@ -17,9 +17,11 @@ internal sealed class CommandTemplate
 
     private readonly byte[] _bytes;
     private readonly int _keyAt, _lastKeyAt, _noiseAt, _memberAt;
+    private readonly string[] _commands;
 
     private CommandTemplate(params string[] commands)
     {
+        _commands = commands;
         var text = string.Concat(
             from command in commands
             let words = command.Split(' ')
@@ -34,9 +36,6 @@ internal sealed class CommandTemplate
     public static CommandTemplate Get { get; } = new($"GET key:{Key}");
 
     public static CommandTemplate Set { get; } = new($"SET key:{Key} {Value(Noise)}");
-
-    /// <summary>Both commands are sent together, which saves Valkey a round trip.</summary>
-    public static CommandTemplate SetAndWait { get; } = new($"SET key:{Key} {Value(Noise)}", "WAIT 1 0");
 
     public static CommandTemplate IncrementOne { get; } = new("INCR counter");
 
@@ -53,9 +52,23 @@ internal sealed class CommandTemplate
 
     public int Replies { get; }
 
+    public bool EndsWithWait { get; private init; }
+
     public int Length => _bytes.Length;
 
     public static CommandTemplate SetOf(int valueBytes) => new($"SET key:{Key} {Noise.PadRight(valueBytes, 'x')}");
+
+    /// <summary>Reads a key of <see cref="SetLarge"/>.</summary>
+    public static CommandTemplate GetLarge(int valueBytes) => new($"GET large{valueBytes}:{Key}");
+
+    /// <summary>Each size has keys of its own. The value is random text, so that compression gains little within it.</summary>
+    public static CommandTemplate SetLarge(int valueBytes)
+    {
+        var random = new byte[valueBytes];
+        new Random(valueBytes).NextBytes(random);
+        var value = (Noise + Convert.ToBase64String(random))[..valueBytes];
+        return new($"SET large{valueBytes}:{Key} {value}");
+    }
 
     /// <summary>Overwrites a field of one hash. The key's digits choose the field.</summary>
     public static CommandTemplate SetField(string hash) => new($"HSET {hash} {Key} 1{Noise}");
@@ -63,6 +76,11 @@ internal sealed class CommandTemplate
     /// <summary>Sets two keys in a transaction. The functions return their names for the number of a key.</summary>
     public static CommandTemplate Transaction(Func<string, string> one, Func<string, string> other) =>
         new("MULTI", $"SET {one(Key)} {Value(Noise)}", $"SET {other(Key)} {Value("")}", "EXEC");
+
+    /// <summary>Adds a wait for one replica. Both commands are sent together, which saves a round trip.</summary>
+    /// <param name="timeoutMilliseconds">0 for none.</param>
+    public CommandTemplate AndWait(int timeoutMilliseconds) =>
+        new([.. _commands, $"WAIT 1 {timeoutMilliseconds}"]) { EndsWithWait = true };
 
     /// <summary>Writes one request of <see cref="Length"/> bytes.</summary>
     public void Write(Span<byte> output, int key, ulong random)

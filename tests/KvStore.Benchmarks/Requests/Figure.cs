@@ -20,5 +20,8 @@ internal sealed record Figure(string Name, string Format, Func<Sample, double> O
     public static Figure Garbage { get; } =
         new("garbage, KB per operation", "N1", sample => sample.PerOperation(Usage.AllocatedBytes) / 1000);
 
+    public static Figure Traffic { get; } =
+        new("bytes between nodes per operation", "N0", sample => sample.BytesBetweenNodes / sample.Load.Operations);
+
     public string MedianText(Rounds rounds) => rounds.Median(Of).ToString(Format, CultureInfo.InvariantCulture);
 }

@@ -16,6 +16,7 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
 {
     private readonly RespConnection _connection = new(endpoint);
     private readonly int[] _repliesDue = new int[depth];
+    private readonly bool[] _endsWithWait = new bool[depth];
     private int _operations, _finished;
     private bool _hasFailed;
     private long _sentAt;
@@ -32,6 +33,7 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
     public void Add(CommandTemplate command, int key, ulong random)
     {
         command.Write(_connection.Reserve(command.Length), key, random);
+        _endsWithWait[_operations] = command.EndsWithWait;
         _repliesDue[_operations++] = command.Replies;
     }
 
@@ -67,6 +69,11 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
             _hasFailed = true;
         }
         if (--_repliesDue[_finished] > 0) return;
+        if (_endsWithWait[_finished] && reply.StartsWith(":0"u8))
+        {
+            onError("timeouts of WAIT");
+            _hasFailed = true;
+        }
         if (!_hasFailed) latencies.Add(nanoseconds);
         _hasFailed = false;
         _finished++;

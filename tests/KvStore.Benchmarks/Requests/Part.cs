@@ -7,12 +7,14 @@ internal sealed record Part(string Name, Action<Testbed> Print, bool UsesSharedC
     public static IReadOnlyList<Part> All { get; } =
     [
         new("release", ReleasePart.Print, UsesSharedCluster: true, UsesLastRelease: true),
-        new("valkey", ValkeyPart.Print, UsesSharedCluster: true),
+        new("peers", PeersPart.Print, UsesSharedCluster: true),
         new("accounts", AccountsPart.Print, UsesSharedCluster: true),
         new("commands", CommandsPart.Print, UsesSharedCluster: true),
         new("wake-up", WakeUpPart.Print, UsesSharedCluster: true),
         new("pubsub", PubSubPart.Print, UsesSharedCluster: true),
         new("multi", TransactionsPart.Print, UsesSharedCluster: true),
+        new("redis-benchmark", RedisBenchmarkPart.Print, UsesSharedCluster: true, UsesLastRelease: true),
+        new("values", ValuesPart.Print, UsesSharedCluster: true),
         new("multi-release", TransactionsPart.PrintBesideRelease, UsesLastRelease: true),
         new("blocked", BlockedClientsPart.Print),
         new("bullmq", BullMqPart.Print),

@@ -26,6 +26,6 @@ internal static class Report
     public static void Errors(params Subject[] subjects) =>
         Console.WriteLine($"\n{string.Join(' ', subjects.Select(one => $"Errors of {one.Name}: {one.TakeErrors()}."))}");
 
-    public static void NotRun(string heading, string program, string package) =>
-        Console.WriteLine($"\n{heading}: **not run**, because {program} is not on PATH. conda-forge has it in `{package}`.");
+    public static void NotRun(string heading, string program, string package, string source = "conda-forge") =>
+        Console.WriteLine($"\n{heading}: **not run**, because {program} is not on PATH. {source} has it in `{package}`.");
 }

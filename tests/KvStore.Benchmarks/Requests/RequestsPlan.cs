@@ -1,3 +1,5 @@
+using KvStore.Benchmarks.Requests.Peers;
+
 namespace KvStore.Benchmarks.Requests;
 
 /// <summary>The validated options of `./kv bench requests`.</summary>
@@ -12,6 +14,9 @@ internal sealed class RequestsPlan(Options options)
         new("warmup", "S", "50", "unmeasured load on each new cluster, and again before the commands"),
         new("rounds", "N", "5", "measurements of each system under each load. The tables show their medians"),
         new("seconds", "S", "2", "length of each measurement"),
+        new("peers", "LIST", string.Join(',', PeerKind.All.Select(kind => kind.Name)), "the stores of the part peers"),
+        new("tests", "LIST", "all", $"the tests of the part redis-benchmark: all, or some of {RedisBenchmarkTest.Names}"),
+        new("requests", "N", "10000", "requests in each measurement of the part redis-benchmark"),
         new("port-offset", "N", "700", "added to the ports of the servers"),
     ];
 
@@ -30,12 +35,18 @@ internal sealed class RequestsPlan(Options options)
 
     public int WarmUp { get; } = options.Number("warmup", 0, 3600);
 
-    /// <summary>Valkey and Kvrocks have no JIT compiler to wait for.</summary>
+    /// <summary>For servers that have no JIT compiler to wait for.</summary>
     public int PeerWarmUp => Math.Min(WarmUp, 4);
 
     public int Rounds { get; } = options.Number("rounds", 1, 100);
 
     public int Seconds { get; } = options.Number("seconds", 1, 3600);
+
+    public IReadOnlyList<PeerKind> Peers { get; } = PeerKind.Select(options.Text("peers"));
+
+    public IReadOnlyList<RedisBenchmarkTest> Tests { get; } = RedisBenchmarkTest.Select(options.Text("tests"));
+
+    public int Requests { get; } = options.Number("requests", RedisBenchmarkTest.MinRequests, 10_000_000);
 
     public int PortOffset { get; } = options.Number("port-offset", 0, 50_000);
 

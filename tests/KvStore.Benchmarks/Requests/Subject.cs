@@ -22,16 +22,21 @@ internal sealed class Subject(
 
     public IReadOnlyList<int> ProcessIds => processIds;
 
+    public IReadOnlyList<RealNode> Nodes => nodes;
+
     /// <summary>Returns the endpoints in turn.</summary>
     public IPEndPoint EndpointOf(int client) => endpoints[client % endpoints.Count];
 
     public static Subject Of(string name, RequestsPlan plan, NodeGroup cluster) =>
         new(name, plan, cluster.Endpoints, [.. cluster.Nodes.Select(node => node.Pid)], cluster.Nodes);
 
-    public void WriteEachKey(CommandTemplate write, string? bucket = null)
+    public void WriteEachKey(CommandTemplate write, string? bucket = null) =>
+        WriteEachKey(Workload.Pipelined.Only(write) with { Bucket = bucket });
+
+    public void WriteEachKey(Workload workload)
     {
-        Console.Error.WriteLine($"{name}: {write.Name} of {plan.Keys:N0} keys");
-        using var loop = Connect(Workload.Pipelined.Only(write) with { Bucket = bucket });
+        Console.Error.WriteLine($"{name}: {workload.Write.Name} of {workload.Keys ?? plan.Keys:N0} keys");
+        using var loop = Connect(workload);
         loop.WriteEachKey();
     }
 

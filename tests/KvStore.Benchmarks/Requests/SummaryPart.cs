@@ -1,3 +1,4 @@
+using KvStore.Benchmarks.Requests.Peers;
 using KvStore.Client;
 
 namespace KvStore.Benchmarks.Requests;
@@ -44,7 +45,7 @@ internal static class SummaryPart
             Sample Measure(Subject subject) => subject.Measure(() => runFor(subject, plan.Seconds));
         }
         Report.Errors([.. nodes, .. ports]);
-        ValkeyPart.Print(testbed, nodes[0]);
+        PeersPart.Print(testbed, nodes[0], [PeerKind.Valkey]);
         CommandsPart.Print(plan, nodes[0], plan.WarmUp * 2 / 3);
     }
 }

@@ -77,6 +77,16 @@ internal sealed class Testbed(RequestsPlan plan, string directory) : IDisposable
         return RedisServer.Start(program, endpoint.Port, arguments).GetAwaiter().GetResult();
     }
 
+    /// <summary>Returns free endpoints for the servers of a replicated peer.</summary>
+    /// <param name="number">Distinguishes the peers that run at the same time.</param>
+    public IPEndPoint[] PeerEndpoints(int number, int count)
+    {
+        var first = 6379 + plan.PortOffset + 2 * PortDistance + number * count;
+        IPEndPoint[] endpoints = [.. Enumerable.Range(first, count).Select(port => new IPEndPoint(IPAddress.Loopback, port))];
+        RequireFree(endpoints);
+        return endpoints;
+    }
+
     /// <summary>Runs a comparison with one Redis that has no persistence and no replica, or reports that there is none.</summary>
     public void BesideRedis(string heading, Action<Subject> compare)
     {

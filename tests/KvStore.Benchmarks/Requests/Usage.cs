@@ -50,7 +50,19 @@ internal sealed partial class Usage
             series.Name, $"{node.Number}{series.Labels}", series.Value, StageLabel().Match(series.Labels).Groups[1].Value));
     }
 
-    private static Counter OfLoad() => new(LoadCpuSeconds, "", Environment.CpuUsage.TotalTime.TotalSeconds);
+    private static Counter OfLoad() => new(LoadCpuSeconds, "", Environment.CpuUsage.TotalTime.TotalSeconds + ChildSeconds());
+
+    /// <summary>The CPU time of the child processes that have ended, because a load may come from another program.</summary>
+    private static double ChildSeconds()
+    {
+        const int UserTicks = 13, KernelTicks = 14, TicksPerSecond = 100;
+        var stat = File.ReadAllText("/proc/self/stat");
+        // The fields are counted from the end of the program's name, which may contain spaces.
+        var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
+        return (Ticks(UserTicks) + Ticks(KernelTicks)) / TicksPerSecond;
+
+        double Ticks(int field) => double.Parse(fields[field], CultureInfo.InvariantCulture);
+    }
 
     /// <summary>Linux counts context switches only by thread, so those of a thread that ends meanwhile are left out.</summary>
     private static List<Counter> OfProcess(int id)

@@ -2,7 +2,7 @@ namespace KvStore.Benchmarks.Requests;
 
 /// <summary>A closed-loop load: each connection sends a pipeline of operations, and the next one after the last reply.</summary>
 /// <param name="Depth">The operations in each pipeline.</param>
-/// <param name="ReadPercent">The share of GET. The other operations are <see cref="Write"/>.</param>
+/// <param name="ReadPercent">The share of <see cref="Read"/>. The other operations are <see cref="Write"/>.</param>
 internal sealed record Workload(int Connections, int Depth, int ReadPercent)
 {
     public static Workload Concurrent { get; } = new(64, 1, 50);
@@ -10,6 +10,8 @@ internal sealed record Workload(int Connections, int Depth, int ReadPercent)
     public static Workload Pipelined { get; } = new(16, 32, 50);
 
     public static Workload Sequential { get; } = new(1, 1, 50);
+
+    public CommandTemplate Read { get; init; } = CommandTemplate.Get;
 
     public CommandTemplate Write { get; init; } = CommandTemplate.Set;
 

@@ -70,7 +70,7 @@ internal sealed class WorkloadRun : IDisposable
     {
         for (var i = 0; i < _workload.Depth; i++)
         {
-            var command = _random.Below(100) < _workload.ReadPercent ? CommandTemplate.Get : _workload.Write;
+            var command = _random.Below(100) < _workload.ReadPercent ? _workload.Read : _workload.Write;
             connection.Add(command, (int)_random.Below(_keys), _random.Next());
         }
         return true;
