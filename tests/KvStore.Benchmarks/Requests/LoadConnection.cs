@@ -18,10 +18,12 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
     private readonly int[] _repliesDue = new int[depth];
     private readonly bool[] _endsWithWait = new bool[depth];
     private int _operations, _finished;
-    private bool _hasFailed;
+    private bool _hasFailed, _hasSentWait;
     private long _sentAt;
 
     public Socket Socket => _connection.Socket;
+
+    private bool IsWaitReplyDue => _finished < _operations && _endsWithWait[_finished] && _repliesDue[_finished] == 1;
 
     public void Prepare(string? bucket, string? login)
     {
@@ -34,6 +36,7 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
     {
         command.Write(_connection.Reserve(command.Length), key, random);
         _endsWithWait[_operations] = command.EndsWithWait;
+        _hasSentWait |= command.EndsWithWait;
         _repliesDue[_operations++] = command.Replies;
     }
 
@@ -59,6 +62,12 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
 
     private void Count(ReadOnlySpan<byte> reply, long nanoseconds)
     {
+        // Kvrocks occasionally answers a WAIT twice. In a load with WAIT, no other command returns an integer.
+        if (_hasSentWait && reply[0] == ':' && !IsWaitReplyDue)
+        {
+            onError("repeated replies to WAIT");
+            return;
+        }
         if (_finished == _operations) throw new IOException($"The server at {endpoint} sent more replies than expected.");
         // EXEC returns the error of one of its commands as an element.
         if (reply[0] == '*' && reply.IndexOf("\n-"u8) is >= 0 and var error) reply = reply[(error + 1)..];

@@ -21,7 +21,9 @@ internal sealed record RedisBenchmarkTest(string Name, string Title, string[] Ar
         Of("lpush"), Of("rpush"), Of("lpop", "lpush"), Of("rpop", "rpush"),
         Of("sadd"), Of("hset"), Of("spop", "sadd"), Of("zadd"), Of("zpopmin", "zadd"),
         new(RangeFill, "`LPUSH`, for `LRANGE`", ["-t", "lpush"], []), Range(100), Range(300), Range(500), Range(600),
-        Of("mset"), Of("xadd"),
+        Of("mset"),
+        // Older programs do not know this test.
+        new("xadd", "`XADD`", ["XADD", "mystream", "*", "myfield", "xxx"], []),
     ];
 
     public static string Names => string.Join(", ", Selectable);

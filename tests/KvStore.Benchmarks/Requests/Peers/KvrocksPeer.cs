@@ -5,8 +5,8 @@ internal sealed class KvrocksPeer(PeerServers servers, RequestsPlan plan) : Resp
 {
     private const int KeysInBatch = 1000;
 
-    /// <summary>A WAIT can miss its acknowledgment until the next write, and the last write of a load has no successor.</summary>
-    private const int WaitMilliseconds = 500;
+    /// <summary>Without a timeout, a WAIT occasionally blocks its connection for good, and the load would never end.</summary>
+    private const int WaitMilliseconds = 200;
 
     private const string Writes = "the primary and one of two replicas have synced it (`rocksdb.write_options.sync`, `WAIT 1`)";
 

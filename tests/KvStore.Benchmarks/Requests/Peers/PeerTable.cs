@@ -19,7 +19,7 @@ internal sealed class PeerTable(IReadOnlyList<Contender> contenders, params Figu
         foreach (var (index, rounds) in all.Index())
         {
             var ratio = index == 0 ? "" : $"{ownRate / rounds.Median(Figure.Rate.Of):F2}";
-            var cells = figures.Select(figure => double.IsNaN(rounds.Median(figure.Of)) ? "" : figure.MedianText(rounds));
+            var cells = figures.Select(figure => double.IsFinite(rounds.Median(figure.Of)) ? figure.MedianText(rounds) : "");
             Report.Row([index == 0 ? load : "", contenders[index].Subject.Name, Figure.Rate.MedianText(rounds), ratio, .. cells]);
         }
     }
