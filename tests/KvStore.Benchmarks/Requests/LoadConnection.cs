@@ -16,11 +16,14 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
 {
     private readonly RespConnection _connection = new(endpoint);
     private readonly int[] _repliesDue = new int[depth];
+    private readonly bool[] _endsWithWait = new bool[depth];
     private int _operations, _finished;
-    private bool _hasFailed;
+    private bool _hasFailed, _hasSentWait;
     private long _sentAt;
 
     public Socket Socket => _connection.Socket;
+
+    private bool IsWaitReplyDue => _finished < _operations && _endsWithWait[_finished] && _repliesDue[_finished] == 1;
 
     public void Prepare(string? bucket, string? login)
     {
@@ -32,6 +35,8 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
     public void Add(CommandTemplate command, int key, ulong random)
     {
         command.Write(_connection.Reserve(command.Length), key, random);
+        _endsWithWait[_operations] = command.EndsWithWait;
+        _hasSentWait |= command.EndsWithWait;
         _repliesDue[_operations++] = command.Replies;
     }
 
@@ -57,6 +62,12 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
 
     private void Count(ReadOnlySpan<byte> reply, long nanoseconds)
     {
+        // Kvrocks occasionally answers a WAIT twice. In a load with WAIT, no other command returns an integer.
+        if (_hasSentWait && reply[0] == ':' && !IsWaitReplyDue)
+        {
+            onError("repeated replies to WAIT");
+            return;
+        }
         if (_finished == _operations) throw new IOException($"The server at {endpoint} sent more replies than expected.");
         // EXEC returns the error of one of its commands as an element.
         if (reply[0] == '*' && reply.IndexOf("\n-"u8) is >= 0 and var error) reply = reply[(error + 1)..];
@@ -67,6 +78,11 @@ internal sealed class LoadConnection(IPEndPoint endpoint, int depth, LatencyHist
             _hasFailed = true;
         }
         if (--_repliesDue[_finished] > 0) return;
+        if (_endsWithWait[_finished] && reply.StartsWith(":0"u8))
+        {
+            onError("timeouts of WAIT");
+            _hasFailed = true;
+        }
         if (!_hasFailed) latencies.Add(nanoseconds);
         _hasFailed = false;
         _finished++;
