@@ -50,7 +50,11 @@ internal static class BatchProtocol
     /// <summary>The hashes of keys that were read without their leader, which must not evict them. It has no reply.</summary>
     public sealed record KeysUsed(BucketName Bucket, ImmutableArray<ulong> Hashes) : IWireMessage;
 
-    public readonly record struct ReadEntry(PartitionId Partition, BucketKey Key, int MaxBytes = 0);
+    /// <param name="Partition">The key's partition.</param>
+    /// <param name="Key">The key.</param>
+    /// <param name="MaxBytes">The largest state that the reply may have; 0 for no limit.</param>
+    /// <param name="AcceptsHeader">Whether another replica sends the value. Sent from <see cref="ClusterVersion.V6"/>.</param>
+    public readonly record struct ReadEntry(PartitionId Partition, BucketKey Key, int MaxBytes = 0, bool AcceptsHeader = false);
 
     /// <param name="Index">The entry's index in its batch.</param>
     /// <param name="Message">The reply that the entry would get alone; null if <paramref name="Stored"/> is the reply.</param>
@@ -61,5 +65,8 @@ internal static class BatchProtocol
     {
         /// <summary>Whether the replica has a write in progress that replaces <see cref="Stored"/>.</summary>
         public bool IsChanging { get; init; }
+
+        /// <summary>Whether <see cref="Stored"/> is only the <see cref="Core.Causality.StateHeader"/>.</summary>
+        public bool IsHeader { get; init; }
     }
 }

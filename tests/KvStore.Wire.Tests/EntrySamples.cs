@@ -24,6 +24,7 @@ internal static class EntrySamples
     public static IEnumerable<(string Name, IWireMessage Message)> All =>
     [
         ("read-keys", new ReadKeys(Epoch, Budget, [new(new(5), Plain), new(new(217), User), new(new(6), User)])),
+        ("read-keys-headers", new ReadKeys(Epoch, Budget, [new(new(5), Plain, AcceptsHeader: true), new(new(6), User)])),
         ("store-keys", new StoreKeys(
         [
             Store, Store with { ReadClocks = [State.Context] }, Store with { Term = new Term(8, Node) },
@@ -35,6 +36,8 @@ internal static class EntrySamples
             new(0, new ReplicaStored(Node, Durable: false)), new(255, new ReplicaStored(Node, Durable: true)), new(2, null, Data),
             new(3, null) { IsChanging = true }, new(4, new ReplicaRefused(Node, Refusal.StaleEpoch, Epoch)),
         ])),
+        ("entry-replies-headers", new EntryReplies(
+            Node, [new(0, null, Data) { IsHeader = true }, new(1, null, Data) { IsHeader = true, IsChanging = true }])),
         ("batch-with-entries", new NodeProtocol.Batch(new LinkBatch(
             1, 2, 3, 4, WantsAck: false, TimeSpan.Zero, [LinkItem.Of(LinkItemKind.Answer, 5, TimeSpan.MaxValue, Data, 256)]))),
     ];

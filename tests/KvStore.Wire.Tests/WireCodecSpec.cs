@@ -56,8 +56,13 @@ public sealed class WireCodecSpec
         Assert.Equal(bytes, whole[..bytes.Length]);
         // A reply to a read has two optional fields, and may end between them.
         var between = Sample(name) is ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: false } ? 1 : 0;
+        // Release 0.4.0 ends a batch of reads after their limits, each of which has one byte here.
+        var afterLimits = bytes.Length + ((message as BatchProtocol.ReadKeys)?.Count ?? 0);
         for (var length = bytes.Length + 1 + between; length < whole.Length; length++)
+        {
+            if (length == afterLimits) continue;
             Assert.Throws<WireFormatException>(() => WireCodec.Decode(WireCodec.ManifestOf(message), whole.AsMemory(0, length)));
+        }
         var ends = EndsInEarlierReleases(message);
         for (var length = 0; length < bytes.Length; length++)
         {
@@ -186,6 +191,8 @@ public sealed class WireCodecSpec
         ReportProtocol.Reported { Report: { } report } => new ReportProtocol.Reported(report with { Received = default }),
         LogProtocol.FindOldestReservation find => find with { Absent = [] },
         LogProtocol.OldestReservation oldest => oldest with { Silence = TimeSpan.Zero },
+        BatchProtocol.ReadKeys reads =>
+            reads with { Entries = Array.ConvertAll(reads.Entries, entry => entry with { AcceptsHeader = false }) },
         ReplicaProtocol.StoreReplica store => store with { Term = Term.None },
         ReplicaProtocol.ReadReplica read => read with { Term = Term.None },
         ReplicaProtocol.ReplicaRead read =>

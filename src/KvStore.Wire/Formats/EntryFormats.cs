@@ -18,7 +18,8 @@ internal static class EntryFormats
     private const byte Overwrite = 32;
 
     /// <summary>The kinds of reply, in the low bits of its index.</summary>
-    private const int Acknowledged = 0, Durable = 1, StoredBytes = 2, WholeReply = 3, ChangingBytes = 4, KindBits = 3;
+    private const int Acknowledged = 0, Durable = 1, StoredBytes = 2, WholeReply = 3, ChangingBytes = 4;
+    private const int StoredHeader = 5, ChangingHeader = 6, KindBits = 3;
 
     public static readonly MessageFormat[] All =
     [
@@ -33,15 +34,18 @@ internal static class EntryFormats
         writer.Budget(message.Budget);
         writer.Count(message.Count);
         var bucket = BucketName.Default;
-        foreach (var (partition, key, _) in message.Entries)
+        foreach (var (partition, key, _, _) in message.Entries)
         {
             var isNewBucket = key.Bucket != bucket;
             writer.Count((partition.Value << 1) | (isNewBucket ? 1 : 0));
             if (isNewBucket) writer.Bucket(bucket = key.Bucket);
             writer.Bytes(key.Key.Span);
         }
-        if (Array.TrueForAll(message.Entries, static entry => entry.MaxBytes == 0)) return;
+        var acceptsHeaders = Array.Exists(message.Entries, static entry => entry.AcceptsHeader);
+        if (!acceptsHeaders && Array.TrueForAll(message.Entries, static entry => entry.MaxBytes == 0)) return;
         foreach (ref var entry in message.Entries.AsSpan()) writer.Count(entry.MaxBytes);
+        if (!acceptsHeaders) return;
+        foreach (ref var entry in message.Entries.AsSpan()) writer.Flag(entry.AcceptsHeader);
     }
 
     private static ReadKeys ReadReads(ref WireReader reader)
@@ -56,6 +60,8 @@ internal static class EntryFormats
         }
         if (reader.HasMore)
             foreach (ref var entry in entries.AsSpan()) entry = entry with { MaxBytes = reader.Count(int.MaxValue) };
+        if (reader.HasMore)
+            foreach (ref var entry in entries.AsSpan()) entry = entry with { AcceptsHeader = reader.Flag() };
         return new ReadKeys(epoch, budget, entries);
     }
 
@@ -138,6 +144,7 @@ internal static class EntryFormats
             var (index, reply, stored) = entry;
             var kind = reply switch
             {
+                null when entry.IsHeader => entry.IsChanging ? ChangingHeader : StoredHeader,
                 null => entry.IsChanging ? ChangingBytes : StoredBytes,
                 ReplicaStored done when done.Node == message.Node => done.Durable ? Durable : Acknowledged,
                 _ => WholeReply,
@@ -157,12 +164,17 @@ internal static class EntryFormats
         {
             var head = reader.Count((MaxEntries << KindBits) - 1);
             var index = head >> KindBits;
-            replies[i] = (head & ((1 << KindBits) - 1)) switch
+            var kind = head & ((1 << KindBits) - 1);
+            replies[i] = kind switch
             {
                 Acknowledged => new EntryReply(index, acknowledged ??= new ReplicaStored(node, Durable: false)),
                 Durable => new EntryReply(index, durable ??= new ReplicaStored(node, Durable: true)),
-                StoredBytes => new EntryReply(index, Message: null, reader.Bytes(WireLimits.MaxState)),
-                ChangingBytes => new EntryReply(index, Message: null, reader.Bytes(WireLimits.MaxState)) { IsChanging = true },
+                StoredBytes or ChangingBytes or StoredHeader or ChangingHeader =>
+                    new EntryReply(index, Message: null, reader.Bytes(WireLimits.MaxState))
+                    {
+                        IsChanging = kind is ChangingBytes or ChangingHeader,
+                        IsHeader = kind is StoredHeader or ChangingHeader,
+                    },
                 WholeReply => new EntryReply(index, reader.Enclosed(WireCodec.ReadReplicaReply)),
                 _ => throw new WireFormatException("A reply has an unknown kind."),
             };

@@ -8,7 +8,7 @@ namespace KvStore.Core.Tests.Coordination;
 
 public sealed class ReadRoundSpec
 {
-    private static readonly byte[] One = [1], Two = [2];
+    private static readonly StoredReply One = new(new byte[] { 1 }), Two = new(new byte[] { 2 });
 
     [Fact]
     public void A_lone_read_asks_the_same_nodes_and_ends_with_the_same_tally_as_its_own_operation()
@@ -68,9 +68,9 @@ public sealed class ReadRoundSpec
         {
             var round = new ReadRound(A);
             Assert.True(round.TryAdd(Settled(), Quorum.Default, AllReachable));
-            round.OnState(0, A, BytesOf(isOlderFirst ? older : other), !isOlderFirst || isOlderChanging);
-            var progress = round.OnState(0, B, BytesOf(isOlderFirst ? other : older), isOlderFirst || isOlderChanging);
-            return progress == ReadRound.Progress.Agreed ? round.StateOf(0).ToArray() : null;
+            round.OnState(0, A, Whole(isOlderFirst ? older : other), !isOlderFirst || isOlderChanging);
+            var progress = round.OnState(0, B, Whole(isOlderFirst ? other : older), isOlderFirst || isOlderChanging);
+            return progress == ReadRound.Progress.Agreed ? round.StateOf(0).Bytes.ToArray() : null;
         }
     }
 
@@ -91,10 +91,68 @@ public sealed class ReadRoundSpec
         var newer = older.Update(older.Context, Value(B, 2));
         var round = new ReadRound(A);
         Assert.True(round.TryAdd(Settled(), Quorum.Create(3, 3, 2), AllReachable));
-        round.OnState(0, A, BytesOf(older), isChanging: true);
+        round.OnState(0, A, Whole(older), isChanging: true);
 
-        Assert.Equal(ReadRound.Progress.Differs, round.OnState(0, B, BytesOf(newer)));
-        Assert.Equal(BytesOf(older), round.StateOf(0).ToArray());
+        Assert.Equal(ReadRound.Progress.Differs, round.OnState(0, B, Whole(newer)));
+        Assert.Equal(BytesOf(older), round.StateOf(0).Bytes.ToArray());
+    }
+
+    [Fact]
+    public void Only_the_coordinator_or_else_the_first_asked_primary_sends_the_value()
+    {
+        foreach (var (self, source) in new[] { (A, A), (C, C), (D, A) })
+        {
+            var round = new ReadRound(self);
+            Assert.True(round.TryAdd(Settled(), Quorum.Default, AllReachable));
+
+            Assert.Equal(source, Assert.Single(round.AskedOf(0), node => round.NeedsValueFrom(0, node)));
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_header_agrees_only_with_a_value_that_equals_or_supersedes_its_own(bool isHeaderFirst)
+    {
+        var older = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Dot(B, 1), new byte[1000]));
+        var newer = older.Update(older.Context, Sibling.OfValue(Dot(B, 2), new byte[1000]));
+        var concurrent = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Dot(C, 1), new byte[1000]));
+
+        Assert.Equal(BytesOf(newer), Read(local: newer, remote: newer, areChanging: false));
+        Assert.Equal(BytesOf(newer), Read(local: newer, remote: older, areChanging: true));
+        Assert.Null(Read(local: newer, remote: older, areChanging: false));
+        Assert.Null(Read(local: older, remote: newer, areChanging: true));
+        Assert.Null(Read(local: SiblingSet.Empty, remote: newer, areChanging: true));
+        Assert.Null(Read(local: concurrent, remote: newer, areChanging: true));
+
+        byte[]? Read(SiblingSet local, SiblingSet remote, bool areChanging)
+        {
+            var round = new ReadRound(A);
+            Assert.True(round.TryAdd(Settled(), Quorum.Default, AllReachable));
+            List<(NodeId From, StoredReply Reply)> replies = [(A, local.IsEmpty ? default : Whole(local)), (B, Header(remote))];
+            if (isHeaderFirst) replies.Reverse();
+            var progress = replies.ConvertAll(one => round.OnState(0, one.From, one.Reply, areChanging))[^1];
+            return progress == ReadRound.Progress.Agreed ? round.StateOf(0).Bytes.ToArray() : null;
+        }
+    }
+
+    [Fact]
+    public void A_header_from_the_node_that_must_send_the_value_is_not_counted()
+    {
+        var header = Header(SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Dot(B, 1), new byte[1000])));
+        var round = new ReadRound(A);
+        Assert.True(round.TryAdd(Settled(), Quorum.Default, AllReachable));
+
+        Assert.Equal(ReadRound.Progress.Waiting, round.OnState(0, B, header));
+        Assert.Equal(ReadRound.Progress.Differs, round.OnState(0, A, header));
+    }
+
+    private static StoredReply Whole(SiblingSet state) => new(BytesOf(state));
+
+    private static StoredReply Header(SiblingSet state)
+    {
+        var stored = BytesOf(state);
+        return new StoredReply(stored.AsMemory(0, StateHeader.LengthIn(stored)), IsHeader: true);
     }
 
     private static byte[] BytesOf(SiblingSet state)

@@ -25,6 +25,8 @@ namespace KvStore.Node.Tests.Coordination;
 /// </summary>
 public sealed class QuorumReadBatchSpec : ActorSpec
 {
+    private const int ValueBytes = 1000;
+
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
 
     private readonly TestClock _time;
@@ -157,6 +159,48 @@ public sealed class QuorumReadBatchSpec : ActorSpec
     }
 
     [Fact]
+    public void A_header_that_equals_the_value_ends_the_read_also_after_the_hedge()
+    {
+        Reply(1, Header(0, version: 1));
+        Reply(0, Stored(0, version: 1), Stored(1, version: 1));
+        Assert.Equal(ValueBytes, ExpectDone(0).State.ValueBytes());
+
+        _time.Advance(_context.Timeouts.Hedge);
+        _primaries[2].Link.ExpectMsg<ReplicaProtocol.ReadReplica>();
+        Reply(1, Header(1, version: 1));
+
+        Assert.Equal(ValueBytes, ExpectDone(1).State.ValueBytes());
+    }
+
+    [Fact]
+    public void The_value_of_a_newer_header_is_requested_and_then_repairs_the_other_replica()
+    {
+        Reply(1, Header(0, version: 2));
+        Reply(0, Stored(0, version: 1));
+
+        AnswerAlone(1, version: 2);
+        var result = ExpectDone(0).State;
+        Assert.True(result.StateEquals(State(2)));
+        Assert.Equal(ValueBytes, result.ValueBytes());
+        AnswerAlone(2, version: 2);
+        Assert.Equal(ValueBytes, _primaries[0].Link.ExpectMsg<ReplicaProtocol.StoreReplica>().Set.ValueBytes());
+    }
+
+    [Fact]
+    public void A_header_does_not_count_without_its_value_if_the_node_that_should_send_it_is_slow()
+    {
+        Reply(1, Header(0, version: 1), new(1, null));
+        Reply(0, new BatchProtocol.EntryReply(1, null));
+        ExpectDone(1);
+
+        _time.Advance(_context.Timeouts.Hedge);
+
+        AnswerAlone(2, version: 1);
+        AnswerAlone(1, version: 1);
+        Assert.Equal(ValueBytes, ExpectDone(0).State.ValueBytes());
+    }
+
+    [Fact]
     public void A_read_that_throws_ends_alone()
     {
         Reply(0, new(0, new ReplicaProtocol.ReplicaRead(_primaries[0].Node, null!)), Stored(1, version: 1));
@@ -167,12 +211,21 @@ public sealed class QuorumReadBatchSpec : ActorSpec
 
     private static SiblingSet State(ulong version) => SiblingSet.Empty.Update(
         VersionVector.Empty,
-        new Sibling(new Dot(Incarnation.Of(new NodeId(1, 1), 1, 1), version), new byte[1], isTombstone: false));
+        new Sibling(new Dot(Incarnation.Of(new NodeId(1, 1), 1, 1), version), new byte[ValueBytes], isTombstone: false));
 
     private static BatchProtocol.EntryReply Stored(int index, ulong version)
     {
         var bytes = new byte[SiblingSetCodec.MaxSize(State(version))];
         return new BatchProtocol.EntryReply(index, null, bytes.AsMemory(0, SiblingSetCodec.Write(bytes, State(version))));
+    }
+
+    private static IEnumerable<bool> AcceptsHeaders(TestProbe link) =>
+        link.ExpectMsg<BatchProtocol.ReadKeys>().Entries.Select(entry => entry.AcceptsHeader);
+
+    private static BatchProtocol.EntryReply Header(int index, ulong version)
+    {
+        var whole = Stored(index, version);
+        return whole with { Stored = whole.Stored[..^ValueBytes], IsHeader = true };
     }
 
     private ClientProtocol.Get Get(ulong number) => new(new RequestId(1, number), _key, Budget);
@@ -183,7 +236,8 @@ public sealed class QuorumReadBatchSpec : ActorSpec
         outbox.Tell(_coordinators.Address, Get(0), TestActor);
         outbox.Tell(_coordinators.Address, Get(1), TestActor);
         outbox.Flush();
-        foreach (var (_, link) in _primaries[..2]) Assert.Equal(2, link.ExpectMsg<BatchProtocol.ReadKeys>().Count);
+        Assert.Equal([false, false], AcceptsHeaders(_primaries[0].Link));
+        Assert.Equal([true, true], AcceptsHeaders(_primaries[1].Link));
         return _primaries[0].Link.LastSender;
     }
 

@@ -160,10 +160,10 @@ public sealed class StorageActorSpec : ActorSpec
     {
         Commit(TestActor, 1, "fruit", 1);
         ExpectMsg<StorageProtocol.Logged>();
-        Assert.Equal(RecordLookup.Done, _disk.TryReadState(Partition, NameOf("fruit"), out var bytes));
+        Assert.Equal(RecordLookup.Done, _disk.TryReadState(Partition, NameOf("fruit"), false, out var bytes, out _));
         Assert.Null(bytes);
         _engine.RunAll();
-        Assert.Equal(RecordLookup.Done, _disk.TryReadState(Partition, NameOf("fruit"), out bytes));
+        Assert.Equal(RecordLookup.Done, _disk.TryReadState(Partition, NameOf("fruit"), false, out bytes, out _));
         Assert.Equal(BytesOf(1), bytes);
     }
 

@@ -52,6 +52,29 @@ public sealed class ReplicaShardSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.
     }
 
     [Fact]
+    public async Task A_read_that_accepts_a_header_gets_no_large_value_even_while_the_key_is_being_written()
+    {
+        const int ValueBytes = 16_384;
+        _node = await TestNodes.Start(Sys);
+        Write(Mint(0, bytes: ValueBytes));
+        var read = Reads(0).Entries[0];
+        var reads = Reads() with { Entries = [read, read with { AcceptsHeader = true }] };
+        Send(reads);
+        var idle = Next();
+        Send(Mint(0, term: new Term(1, _node.Settings.Id)));
+        var proposed = ExpectMsg<ReplicaMinted>();
+        Send(reads);
+        var changing = Next();
+        Accept(proposed);
+
+        Assert.All([idle, changing], replies =>
+        {
+            Assert.Equal([false, true], replies.Select(reply => reply.IsHeader));
+            Assert.Equal(replies[0].Stored[..^ValueBytes].ToArray(), replies[1].Stored.ToArray());
+        });
+    }
+
+    [Fact]
     public async Task A_large_value_is_sent_apart_from_the_other_replies()
     {
         _node = await TestNodes.Start(Sys);

@@ -49,6 +49,17 @@ internal static class SiblingSetCodec
     /// <summary>Whether a record has the format of a plain state, which is never a large object. Checks nothing else.</summary>
     public static bool IsPlain(ReadOnlySpan<byte> stored) => stored is [Format, ..];
 
+    /// <summary>Returns the length of the value that ends a plain state with one sibling, or 0 for any other bytes.</summary>
+    public static int LengthOfOnlyValue(ReadOnlySpan<byte> stored)
+    {
+        if (!IsPlain(stored)) return 0;
+        var rest = stored[1..];
+        if (!ClockCodec.TryReadVector(ref rest, out _)) return 0;
+        if (rest is not [1, var flags, ..] || (flags & ~KnownFlags) != 0) return 0;
+        rest = rest[2..];
+        return TryReadFields(flags, ref rest, out var fields) && fields.Length == rest.Length ? fields.Length : 0;
+    }
+
     /// <summary>Writes a state; returns its length, at most <see cref="MaxSize"/>.</summary>
     public static int Write(Span<byte> target, SiblingSet set)
     {
@@ -153,6 +164,22 @@ internal static class SiblingSetCodec
             return false;
         var flags = rest[0];
         rest = rest[1..];
+        if (!TryReadFields(flags, ref rest, out var fields))
+            return false;
+        var value = source.Slice(source.Length - rest.Length, fields.Length);
+        rest = rest[fields.Length..];
+        var isTombstone = (flags & TombstoneFlag) != 0;
+        sibling = new Sibling(fields.Dot, isTombstone ? default : value, isTombstone)
+        {
+            Request = fields.Request, Timestamp = fields.Timestamp, ExpiresAt = fields.ExpiresAt, TouchedAt = fields.TouchedAt,
+        };
+        return true;
+    }
+
+    /// <summary>Reads what lies between a sibling's flags and its value, and checks that the value follows.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool TryReadFields(byte flags, ref ReadOnlySpan<byte> rest, out SiblingFields fields)
+    {
         ulong session = 0, sequence = 0, stamp = 0, expiry = 0, touch = 0, length = 0;
         var isValid = ClockCodec.TryReadDot(ref rest, out var dot)
             && ReadIf(flags, RequestFlag, ref rest, out session) && ReadIf(flags, RequestFlag, ref rest, out sequence)
@@ -160,17 +187,10 @@ internal static class SiblingSetCodec
             && expiry <= long.MaxValue && ReadIf(flags, TouchFlag, ref rest, out touch)
             && ((flags & TombstoneFlag) != 0 || ClockCodec.TryReadVarint(ref rest, out length))
             && length <= (ulong)rest.Length;
-        if (!isValid)
-            return false;
-        var value = source.Slice(source.Length - rest.Length, (int)length);
-        rest = rest[(int)length..];
-        var isTombstone = (flags & TombstoneFlag) != 0;
-        sibling = new Sibling(dot, isTombstone ? default : value, isTombstone)
-        {
-            Request = new RequestId(session, sequence), Timestamp = new HybridTimestamp(stamp), ExpiresAt = (long)expiry,
-            TouchedAt = new HybridTimestamp(touch),
-        };
-        return true;
+        fields = isValid
+            ? new SiblingFields(dot, new RequestId(session, sequence), new(stamp), (long)expiry, new(touch), (int)length)
+            : default;
+        return isValid;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -179,4 +199,7 @@ internal static class SiblingSetCodec
         value = 0;
         return (flags & flag) == 0 || ClockCodec.TryReadVarint(ref rest, out value);
     }
+
+    private readonly record struct SiblingFields(
+        Dot Dot, RequestId Request, HybridTimestamp Timestamp, long ExpiresAt, HybridTimestamp TouchedAt, int Length);
 }

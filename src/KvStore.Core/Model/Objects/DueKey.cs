@@ -26,6 +26,13 @@ internal readonly record struct DueKey(BucketKey Key, long Second)
         return new DueKey(key, SecondOf(last));
     }
 
+    /// <summary>Whether two states of a key have the same entry, or none.</summary>
+    public static bool AreEqual(BucketKey key, SiblingSet one, SiblingSet other)
+    {
+        var mayHaveEntry = MayBecomeDue(one) || MayBecomeDue(other);
+        return !mayHaveEntry || Of(key, one) == Of(key, other);
+    }
+
     /// <summary>Returns the second of a key that expires at a time in milliseconds.</summary>
     public static long SecondOf(long expiresAt) => expiresAt == 0 ? 0 : (expiresAt - 1) / 1000 + 1;
 

@@ -9,11 +9,12 @@ namespace KvStore.Core.Coordination;
 
 /// <summary>
 /// The state machine for a batch of quorum reads, across partitions. It handles only the common case: each read asks as many
-/// healthy primaries as its quorum needs, and they return the same bytes or differ only by a write in progress. Any other
-/// read continues in a <see cref="GetOperation"/>, which takes over <see cref="AskedOf"/> and <see cref="AgreeingOf"/>. Not
-/// thread-safe.
-/// <para>Invariant: a read is agreed only when every primary that it has asked has replied with its result, or with a state that
-/// the result supersedes. <c>ReadRoundSpec</c> checks this, and compares the round with a <see cref="GetOperation"/>.</para>
+/// healthy primaries as its quorum needs, and they return the same bytes or differ only by a write in progress. Only the nearest
+/// one must send the value. Any other read continues in a <see cref="GetOperation"/>, which takes over <see cref="AskedOf"/> and
+/// <see cref="AgreeingOf"/>. Not thread-safe.
+/// <para>Invariants: (1) a read is agreed only when every primary that it has asked has replied with its result, or with a state
+/// that the result supersedes; (2) a result is never a header. <c>ReadRoundSpec</c> checks these, and compares the round with a
+/// <see cref="GetOperation"/>.</para>
 /// </summary>
 /// <param name="self">The coordinating node, which is asked first if it is a primary.</param>
 /// <param name="capacity">The expected number of reads.</param>
@@ -72,8 +73,16 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
             if (ReadsAt(node) is { } reads) reads.Add(_reads.Count);
             else Targets.Add((node, new List<int>(_reads.Capacity) { _reads.Count }));
         }
-        _reads.Add(new Read { PreferenceList = preferenceList, Asked = asked });
+        var source = local != 0 ? local : (uint)Distances.Nearest(primaries, asked);
+        _reads.Add(new Read { PreferenceList = preferenceList, Asked = asked, ValueSource = source });
         return true;
+    }
+
+    /// <summary>Whether a node must send the value of a read. For the others, the <see cref="StateHeader"/> suffices.</summary>
+    public bool NeedsValueFrom(int number, NodeId node)
+    {
+        ref var read = ref At(number);
+        return read.PreferenceList.Primaries[BitOperations.TrailingZeroCount(read.ValueSource)] == node;
     }
 
     /// <summary>Returns the reads that a node is asked for, or null if there are none.</summary>
@@ -97,17 +106,24 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
         return awaited != 0;
     }
 
-    /// <summary>Counts the stored bytes of a complete primary, which are empty for an absent key.</summary>
-    public Progress OnState(int number, NodeId from, ReadOnlyMemory<byte> stored, bool isChanging = false)
+    /// <summary>Counts the reply of a complete primary.</summary>
+    public Progress OnState(int number, NodeId from, in StoredReply stored, bool isChanging = false)
     {
         ref var read = ref At(number);
         var bit = read.BitOf(from);
         Invariant.Check((bit & read.Asked) != 0, "only a primary that was asked is counted");
+
+        // A node that omitted the value although it was asked for it would leave the read without one.
+        if (stored.IsHeader && bit == read.ValueSource) return Progress.Differs;
         if (read.Agreeing == 0)
         {
             read.State = stored;
         }
-        else if (!read.State.Span.SequenceEqual(stored.Span))
+        else if (read.State.Matches(stored))
+        {
+            if (read.State.IsHeader) read.State = stored;
+        }
+        else
         {
             // The first replica may have missed an acknowledged write that this one has.
             var isResolved = TakeNewer(ref read, bit, stored, isChanging);
@@ -115,7 +131,9 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
         }
         read.HasIdleReplica |= !isChanging;
         read.Agreeing |= bit;
-        return read.Agreeing == read.Asked ? Progress.Agreed : Progress.Waiting;
+        if (read.Agreeing != read.Asked) return Progress.Waiting;
+        Invariant.Check(!read.State.IsHeader, "a result has its value");
+        return Progress.Agreed;
     }
 
     public PreferenceList PreferenceListOf(int number) => At(number).PreferenceList;
@@ -128,36 +146,30 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
     /// <summary>Returns the nodes that have replied with <see cref="StateOf"/>.</summary>
     public IEnumerable<NodeId> AgreeingOf(int number) => NodesOf(number, At(number).Agreeing);
 
-    public ReadOnlyMemory<byte> StateOf(int number) => At(number).State;
+    public StoredReply StateOf(int number) => At(number).State;
 
     public OperationTally TallyOf(int number) => new(BitOperations.PopCount(At(number).Agreeing), 0, 0, 0, 0);
 
     /// <summary>Drops the state of a read that has ended, so that a slow read does not keep the others' values alive.</summary>
     public void OnEnded(int number) => At(number).State = default;
 
-    /// <summary>Returns null for a damaged record.</summary>
-    public static SiblingSet? Decode(ReadOnlyMemory<byte> stored)
-    {
-        if (stored.IsEmpty) return SiblingSet.Empty;
-        return SiblingSetCodec.TryRead(stored, out var state) ? state : null;
-    }
-
     /// <summary>
     /// Resolves a difference in the last reply, if only replicas that are writing the key are behind. That is normal for a hot
     /// key, and a repair would only repeat the write. If a replica stays behind, a later read repairs it.
     /// </summary>
-    private static bool TakeNewer(ref Read read, uint bit, ReadOnlyMemory<byte> stored, bool isChanging)
+    private static bool TakeNewer(ref Read read, uint bit, in StoredReply stored, bool isChanging)
     {
         // If a further reply differed, the GetOperation would take over the newer state as the reply of the replica that is
         // behind, and would not repair it.
         var isLastReply = (read.Agreeing | bit) == read.Asked;
         if (!isLastReply) return false;
-        if (Decode(read.State) is not { } earlier) return false;
-        if (Decode(stored) is not { } last) return false;
+        if (read.State.Decode() is not { } earlier) return false;
+        if (stored.Decode() is not { } last) return false;
 
         // A replica that is behind and idle has missed the write. Without a repair, it would stay behind after every read.
-        if (earlier.Dominates(last)) return isChanging;
-        if (read.HasIdleReplica) return false;
+        // If the newer state is only a header, its replica must be asked for the value.
+        if (earlier.Dominates(last)) return isChanging && !read.State.IsHeader;
+        if (read.HasIdleReplica || stored.IsHeader) return false;
 
         // The states are concurrent. Either one alone may lack an acknowledged write.
         if (!last.Dominates(earlier)) return false;
@@ -193,8 +205,9 @@ internal sealed class ReadRound(NodeId self, int capacity = 1)
     private struct Read
     {
         public PreferenceList PreferenceList;
-        public ReadOnlyMemory<byte> State;
+        public StoredReply State;
         public uint Asked;
+        public uint ValueSource;
         public uint Replied;
         public uint Agreeing;
         public bool HasIdleReplica;

@@ -38,6 +38,18 @@ internal sealed record ReadReply(ReadReplyKind Kind, SiblingSet Set, bool Provis
     /// <summary>The records of the reservations that cover the key at this replica.</summary>
     public ImmutableArray<BucketKey> ReservedBy { get; init; } = [];
 
+    /// <summary>Whether the encoded state, which is empty for an absent key, says all that this reply does.</summary>
+    public bool IsOnlyRecord
+    {
+        get
+        {
+            if (Provisional || !ReservedBy.IsEmpty) return false;
+
+            // Not every state keeps its encoding. The coordinator would take the empty bytes for "not found".
+            return Kind == ReadReplyKind.NotFound || (Kind == ReadReplyKind.Found && !Set.Encoded.Bytes.IsEmpty);
+        }
+    }
+
     /// <summary>Returns the reply for a stored state.</summary>
     public static ReadReply Found(SiblingSet set, bool provisional) => new(ReadReplyKind.Found, set, provisional);
 }

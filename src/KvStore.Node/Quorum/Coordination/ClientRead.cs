@@ -50,6 +50,22 @@ internal sealed class ClientRead(
     /// <summary>Continues a read for which a batch has asked these nodes. The batch passes their replies on.</summary>
     public void Continue(IActorRef self, IEnumerable<NodeId> asked) => ContinueRead(self, quorum, asked, began);
 
+    /// <summary>Handles a reply to the batch that this read has left.</summary>
+    public void OnStored(NodeId from, StoredReply reply)
+    {
+        var state = reply.IsHeader ? FindState(reply) : reply.Decode();
+
+        // Either no other replica has sent the value of this header, or the record is damaged. The replica has not decoded it
+        // either, and a separate read makes it find the damage.
+        if (state is null)
+        {
+            ReadAgain(from);
+            return;
+        }
+        var answer = state.IsEmpty ? ReadReply.NotFound : ReadReply.Found(state, provisional: false);
+        OnMessage(new ReplicaProtocol.ReplicaRead(from, answer));
+    }
+
     public override bool OnMessage(object message)
     {
         if (IsFinished) return true;
@@ -72,4 +88,7 @@ internal sealed class ClientRead(
         }
         else client.Tell(Conclude(Node, get, outcome, Node.Alarms.Now - began));
     }
+
+    private SiblingSet? FindState(StoredReply header) =>
+        States.FirstOrDefault(state => header.Matches(new StoredReply(state.Encoded.Bytes)));
 }

@@ -60,6 +60,7 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
         _began = context.Alarms.Now;
         var hedge = context.Timeouts.Hedge;
         context.Alarms.SetAt(ref _alarm, _began + (hedge > TimeSpan.Zero ? hedge : _shortestBudget), Self);
+        var allowsHeaders = context.Ring.Level >= ClusterVersion.V6;
         foreach (var (node, reads) in _round.Targets)
         {
             var keys = new BatchProtocol.ReadEntry[reads.Count];
@@ -68,7 +69,8 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
             {
                 var partition = _round.PreferenceListOf(reads[i]).Partition;
                 var get = At(reads[i]).Get!;
-                keys[i] = new BatchProtocol.ReadEntry(partition, get.Key, get.ReplyLimit);
+                var acceptsHeader = allowsHeaders && !_round.NeedsValueFrom(reads[i], node);
+                keys[i] = new BatchProtocol.ReadEntry(partition, get.Key, get.ReplyLimit, acceptsHeader);
                 if (needed != epoch && ring.OldestLike(partition, epoch) is var oldest && oldest > needed) needed = oldest;
             }
             var request = new BatchProtocol.ReadKeys(needed, _longestBudget, keys);
@@ -107,15 +109,6 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
         ReleaseSlots(Count);
     }
 
-    private static void PassState(ClientRead read, NodeId from, ReadOnlyMemory<byte> stored)
-    {
-        // The replica has not decoded the record either. A separate read makes it find the damage.
-        if (ReadRound.Decode(stored) is not { } state) read.ReadAgain(from);
-        else
-            read.OnMessage(new ReplicaProtocol.ReplicaRead(
-                from, state.IsEmpty ? ReadReply.NotFound : ReadReply.Found(state, provisional: false)));
-    }
-
     private ref Entry At(int number) => ref CollectionsMarshal.AsSpan(_entries)[number];
 
     /// <summary>A read that has asked another site stays in the round for that round trip longer.</summary>
@@ -138,10 +131,11 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
         ref var entry = ref At(number);
         if (entry.Get is not { } get || !_round.OnReplied(number, from)) return;
         var isCounted = entry.Alone is null && reply.Message is null;
-        var progress = isCounted ? _round.OnState(number, from, reply.Stored, reply.IsChanging) : ReadRound.Progress.Differs;
+        var stored = new StoredReply(reply.Stored, reply.IsHeader);
+        var progress = isCounted ? _round.OnState(number, from, stored, reply.IsChanging) : ReadRound.Progress.Differs;
         if (progress == ReadRound.Progress.Waiting) return;
-        if (progress == ReadRound.Progress.Differs) Continue(number, reply.Message ?? new StoredAt(from, reply.Stored));
-        else if (ReadRound.Decode(_round.StateOf(number)) is not { } state) Continue(number, message: null);
+        if (progress == ReadRound.Progress.Differs) Continue(number, reply.Message ?? new StoredAt(from, stored));
+        else if (_round.StateOf(number).Decode() is not { } state) Continue(number, message: null);
         else Conclude(number, get, new GetOutcome(GetResult.Done, state, _round.TallyOf(number)), took);
     }
 
@@ -166,7 +160,7 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
         {
             var read = At(number).Alone ?? Detach(number);
             if (message is null) read.HedgeIfDue();
-            else if (message is StoredAt stored) PassState(read, stored.Node, stored.Bytes);
+            else if (message is StoredAt stored) read.OnStored(stored.Node, stored.Reply);
             else read.OnMessage(message);
             if (!read.IsFinished) return;
         }
@@ -183,7 +177,7 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
         var read = entry.Alone =
             new ClientRead(context, _round.PreferenceListOf(number), entry.Quorum, entry.Get!, entry.Client, _began);
         read.Continue(new TaggedRef(Self, number), _round.AskedOf(number));
-        foreach (var node in _round.AgreeingOf(number)) PassState(read, node, _round.StateOf(number));
+        foreach (var node in _round.AgreeingOf(number)) read.OnStored(node, _round.StateOf(number));
         return read;
     }
 
@@ -204,5 +198,5 @@ internal sealed class QuorumReadBatch(RequestContext context, RequestCapacity sl
     /// <summary>One read. <c>Get</c> is null once it has ended, and <c>Alone</c> while the round counts its replies.</summary>
     private record struct Entry(ClientProtocol.Get? Get, Quorum Quorum, IActorRef Client, ClientRead? Alone = null);
 
-    private sealed record StoredAt(NodeId Node, ReadOnlyMemory<byte> Bytes);
+    private sealed record StoredAt(NodeId Node, StoredReply Reply);
 }

@@ -4,6 +4,7 @@ using KvStore.Core.AntiEntropy;
 using KvStore.Core.Buckets;
 using KvStore.Core.Causality;
 using KvStore.Core.Cells;
+using KvStore.Core.Coordination;
 using KvStore.Core.Hints;
 using KvStore.Core.Identity;
 using KvStore.Core.Objects;
@@ -92,14 +93,15 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <summary>Like <see cref="TryRead"/>, but also returns null for a large object, whose calls may block.</summary>
     public SiblingSet? TryReadSmall(BucketKey name) => TryRead(name) is { Cells.IsLarge: false } set ? set : null;
 
-    /// <summary>Like <see cref="TryReadSmall"/>, for the undecoded state, which is null if the key does not exist.</summary>
-    public bool TryReadBytes(BucketKey name, out byte[]? stored)
+    /// <summary>Like <see cref="TryReadSmall"/>, for the undecoded state or its header.</summary>
+    public bool TryReadBytes(BucketKey name, bool acceptsHeader, out StoredReply stored)
     {
-        var lookup = context.Disk.TryReadState(partition, name, out stored);
+        var lookup = context.Disk.TryReadState(partition, name, acceptsHeader, out var bytes, out var isHeader);
+        stored = new StoredReply(bytes, isHeader);
         _lastReadMissedCache = lookup == RecordLookup.NeedsDisk;
         if (lookup != RecordLookup.Done) return false;
-        return stored is null || SiblingSetCodec.IsPlain(stored)
-            || (SiblingSetCodec.TryRead(stored, out var set) && !set.Cells.IsLarge);
+        return bytes is null || SiblingSetCodec.IsPlain(bytes)
+            || (SiblingSetCodec.TryRead(bytes, out var set) && !set.Cells.IsLarge);
     }
 
     /// <summary>
@@ -117,16 +119,17 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <param name="derived">The counts and index entries that change with it.</param>
     public void Store(ReplicaEffect.Store store, StorageProtocol.DataWrite[] derived)
     {
-        var (wasDue, due) = (DueKey.Of(store.Key, store.Before ?? SiblingSet.Empty), DueKey.Of(store.Key, store.Set));
+        var before = store.Before ?? SiblingSet.Empty;
+        var keepsDueEntry = DueKey.AreEqual(store.Key, before, store.Set);
         _hasPart |= PartKeys.IsRecord(store.Key);
-        if (wasDue == due && _batch.Count == 0 && !_hasPart && IsOneSmallRecord(store))
+        if (keepsDueEntry && _batch.Count == 0 && !_hasPart && IsOneSmallRecord(store))
         {
             Span<byte> key = stackalloc byte[DataKeys.StateSize(store.Key)];
             DataKeys.WriteState(key, partition, store.Key);
             slot.Pass.Storage.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), key, store.Set, derived);
             context.Disk.LargeValues.Record(store.Key, bytes: 0);
         }
-        else StoreRecords(store, derived, wasDue, due);
+        else StoreRecords(store, derived, DueKey.Of(store.Key, before), DueKey.Of(store.Key, store.Set));
     }
 
     private void StoreRecords(ReplicaEffect.Store store, StorageProtocol.DataWrite[] derived, DueKey? wasDue, DueKey? due)

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using KvStore.Core.Calls;
 using KvStore.Core.Causality;
+using KvStore.Core.Coordination;
 using KvStore.Core.Identity;
 using KvStore.Node.Actors;
 using KvStore.Node.Clocks;
@@ -57,17 +58,33 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
 
     public void Reply(Requester to, object reply)
     {
-        var bytes = reply is ReplicaProtocol.ReplicaRead read ? SiblingSetCodec.MaxSize(read.Answer.Set) : 0;
+        var answer = (reply as ReplicaProtocol.ReplicaRead)?.Answer;
+        if (to.IsEntry && answer is { IsOnlyRecord: true })
+        {
+            ReplyWithState(to, answer.Set.Encoded.Bytes, isChanging: false);
+            return;
+        }
+        var bytes = answer is null ? 0 : SiblingSetCodec.MaxSize(answer.Set);
         if (!to.Accepts(bytes)) RefuseRead(to, bytes);
         else if (to.IsEntry) Add(to.ReplyTo, new EntryReply(to.Index, reply), bytes);
         else _loneReplies.Add((to.ReplyTo, reply));
     }
 
-    /// <summary>Replies to an entry of <see cref="ReadKeys"/> with an undecoded state.</summary>
-    public void ReplyWithBytes(Requester to, ReadOnlyMemory<byte> stored, bool isChanging)
+    /// <summary>Replies to an entry of <see cref="ReadKeys"/> with an encoded state, or its header if that suffices.</summary>
+    public void ReplyWithState(Requester to, ReadOnlyMemory<byte> stored, bool isChanging)
     {
-        if (!to.Accepts(stored.Length)) RefuseRead(to, stored.Length);
-        else Add(to.ReplyTo, new EntryReply(to.Index, Message: null, stored) { IsChanging = isChanging }, stored.Length);
+        var headerLength = to.AcceptsHeader ? StateHeader.LengthIn(stored.Span) : 0;
+        var reply = headerLength > 0 ? new StoredReply(stored[..headerLength], IsHeader: true) : new StoredReply(stored);
+        Reply(to, reply, isChanging);
+    }
+
+    /// <summary>Replies to an entry of <see cref="ReadKeys"/>.</summary>
+    public void Reply(Requester to, StoredReply stored, bool isChanging)
+    {
+        var length = stored.Bytes.Length;
+        var reply = new EntryReply(to.Index, Message: null, stored.Bytes) { IsChanging = isChanging, IsHeader = stored.IsHeader };
+        if (to.Accepts(length)) Add(to.ReplyTo, reply, length);
+        else RefuseRead(to, length);
     }
 
     /// <summary>Sends what has been collected, and discards the reading of the clock.</summary>

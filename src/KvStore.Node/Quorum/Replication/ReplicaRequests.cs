@@ -42,11 +42,11 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
         if (!Replica.CanReplyWithBytes(renewed, key))
         {
             if (!Replica.TryReadChanging(renewed, key, out var before)) return false;
-            parts.Slot.Pass.ReplyWithBytes(from, before, isChanging: true);
+            parts.Slot.Pass.ReplyWithState(from, before, isChanging: true);
             return true;
         }
-        if (!parts.Disk.TryReadBytes(key, out var stored)) return false;
-        parts.Slot.Pass.ReplyWithBytes(from, stored, isChanging: false);
+        if (!parts.Disk.TryReadBytes(key, from.AcceptsHeader, out var stored)) return false;
+        parts.Slot.Pass.Reply(from, stored, isChanging: false);
         return true;
     }
 

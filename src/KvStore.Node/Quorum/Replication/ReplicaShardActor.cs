@@ -130,9 +130,9 @@ internal sealed class ReplicaShardActor : UntypedActor
         var isKnown = reads.Epoch <= _context.Ring.Epoch;
         for (var i = 0; i < reads.Entries.Length; i++)
         {
-            var (partition, key, maxBytes) = reads.Entries[i];
+            var (partition, key, maxBytes, acceptsHeader) = reads.Entries[i];
             if (!IsOwn(partition)) continue;
-            var from = new Requester(replyTo, i) { MaxBytes = maxBytes };
+            var from = new Requester(replyTo, i) { MaxBytes = maxBytes, AcceptsHeader = acceptsHeader };
             if (RefusesBySize(partition, key, from)) continue;
             var hasReplied = isKnown && TryReadBytes(partition, reads.Epoch, key, from);
             if (hasReplied) continue;

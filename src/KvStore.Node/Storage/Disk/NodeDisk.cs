@@ -205,9 +205,10 @@ public sealed class NodeDisk : IExtension
     /// <summary>Loads the state of a key if that needs no disk access. Returns false otherwise.</summary>
     public bool TryLoad(ReadOnlySpan<byte> key, out LoadResult result)
     {
-        var lookup = TryReadCached(key, out var bytes);
+        var sink = new Copy();
+        var lookup = TryReadCached(key, ref sink);
         if (lookup == RecordLookup.Unreadable) result = LoadResult.Unreadable;
-        else result = bytes is null ? LoadResult.Absent : ResultOf(bytes);
+        else result = sink.Bytes is null ? LoadResult.Absent : ResultOf(sink.Bytes);
         return lookup != RecordLookup.NeedsDisk;
     }
 
@@ -247,11 +248,17 @@ public sealed class NodeDisk : IExtension
     }
 
     /// <summary>Reads a key's encoded state if that needs no disk access. The bytes are null if it has none.</summary>
-    internal RecordLookup TryReadState(PartitionId partition, BucketKey name, out byte[]? bytes)
+    /// <param name="isHeader">Whether only the <see cref="StateHeader"/> was copied, which the caller must accept.</param>
+    internal RecordLookup TryReadState(
+        PartitionId partition, BucketKey name, bool acceptsHeader, out byte[]? bytes, out bool isHeader)
     {
         Span<byte> key = stackalloc byte[DataKeys.StateSize(name)];
         DataKeys.WriteState(key, partition, name);
-        return TryReadCached(key, out bytes);
+        var sink = new Copy { AcceptsHeader = acceptsHeader };
+        var lookup = TryReadCached(key, ref sink);
+        bytes = sink.Bytes;
+        isHeader = sink.IsHeader;
+        return lookup;
     }
 
     /// <summary>Starts to read a key that <see cref="Load"/> will need. May block on the disk.</summary>
@@ -351,15 +358,12 @@ public sealed class NodeDisk : IExtension
         return StableHash.Of(bytes);
     }
 
-    private RecordLookup TryReadCached(ReadOnlySpan<byte> key, out byte[]? bytes)
+    private RecordLookup TryReadCached(ReadOnlySpan<byte> key, ref Copy sink)
     {
-        var sink = new Copy();
-        bytes = null;
         try
         {
             var answer = Store.TryGetCached(key, null, ref sink);
             StorageMetrics.Count(answer);
-            bytes = sink.Bytes;
             return answer == CachedLookup.NotCached ? RecordLookup.NeedsDisk : RecordLookup.Done;
         }
         catch (StorageException)
@@ -381,8 +385,17 @@ public sealed class NodeDisk : IExtension
     private struct Copy : IValueSink
     {
         public byte[] Bytes;
+        public bool AcceptsHeader;
+        public bool IsHeader;
 
-        public void Accept(ReadOnlySpan<byte> value) => Bytes = value.ToArray();
+        public void Accept(ReadOnlySpan<byte> value)
+        {
+            var headerLength = AcceptsHeader ? StateHeader.LengthIn(value) : 0;
+            IsHeader = headerLength > 0;
+            if (IsHeader) value = value[..headerLength];
+            Bytes = GC.AllocateUninitializedArray<byte>(value.Length);
+            value.CopyTo(Bytes);
+        }
     }
 }
 

@@ -1,0 +1,37 @@
+namespace KvStore.Core.Causality;
+
+/// <summary>
+/// The header of an encoded state with one plain value: all its bytes before that value, which are the clock, the dot, the
+/// metadata and the value's length. A dot identifies one value, so two states with the same header are equal.
+/// <para>A header is not a valid state, so code that mistakes it for one finds damage instead of an empty value.</para>
+/// </summary>
+internal static class StateHeader
+{
+    /// <summary>A shorter state is always sent whole. Its bytes cost less than asking for them after a difference.</summary>
+    public const int MinStateBytes = 512;
+
+    /// <summary>Returns the length of a state's header, or 0 if the state must be sent whole.</summary>
+    public static int LengthIn(ReadOnlySpan<byte> stored)
+    {
+        if (stored.Length < MinStateBytes) return 0;
+        var valueLength = SiblingSetCodec.LengthOfOnlyValue(stored);
+        return valueLength > 0 ? stored.Length - valueLength : 0;
+    }
+
+    /// <summary>Whether a header belongs to an encoded state.</summary>
+    public static bool Matches(ReadOnlySpan<byte> header, ReadOnlySpan<byte> stored) =>
+        !header.IsEmpty && stored.StartsWith(header);
+
+    /// <summary>
+    /// Returns the state with an empty value, or null if the header is damaged. Never store, replicate or return the result.
+    /// </summary>
+    public static SiblingSet? Decode(ReadOnlySpan<byte> header)
+    {
+        if (header.IsEmpty) return null;
+
+        // The value's length is the last varint, and the one before it ends at a byte without the continuation bit.
+        var fields = header[..^1].LastIndexOfAnyInRange((byte)0, (byte)0x7F) + 1;
+        byte[] withEmptyValue = [.. header[..fields], 0];
+        return SiblingSetCodec.TryRead(withEmptyValue, out var state) ? state : null;
+    }
+}
