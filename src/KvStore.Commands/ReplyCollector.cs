@@ -33,6 +33,7 @@ internal sealed class ReplyCollector
         Reply.Bytes bytes => bytes.Value.Length,
         Reply.Status status => Encoding.UTF8.GetByteCount(status.Word),
         Reply.Error error => Encoding.UTF8.GetByteCount(error.Code) + Encoding.UTF8.GetByteCount(error.Text),
+        Reply.List { Items: PackedStrings strings } => (ItemSize * strings.Count) + strings.ValueBytes,
         Reply.List list => list.Items.Sum(SizeOf),
         Reply.Map map => map.Entries.Sum(entry => entry.Key.Length + SizeOf(entry.Value)),
         Reply.Marked marked => SizeOf(marked.Plain),

@@ -14,7 +14,9 @@ namespace KvStore.Commands.Codecs;
 /// </summary>
 internal static class ReplyCodec
 {
-    private const byte Status = 1, Error = 2, Integer = 3, Bytes = 4, Nothing = 5, List = 6, Map = 7, Marked = 8;
+    internal const byte Bytes = 4;
+
+    private const byte Status = 1, Error = 2, Integer = 3, Nothing = 5, List = 6, Map = 7, Marked = 8;
 
     /// <summary>Whether an error says that nothing was changed, as Redis's own do not. The format has no flag for it.</summary>
     public static bool StatesOutcome(Reply.Error error) => error.Text.Contains("nothing was", StringComparison.OrdinalIgnoreCase);
@@ -47,7 +49,7 @@ internal static class ReplyCodec
             case Reply.List list:
                 Begin(target, List);
                 WriteNumber(target, (ulong)list.Items.Count);
-                foreach (var item in list.Items) Write(target, item);
+                WriteItems(target, list.Items);
                 break;
             case Reply.Map map:
                 Begin(target, Map);
@@ -111,6 +113,11 @@ internal static class ReplyCodec
     private static Reply.List? ReadList(ReadOnlyMemory<byte> source, ref ReadOnlySpan<byte> rest, int depth)
     {
         if (!ClockCodec.TryReadVarint(ref rest, out var count) || count > (ulong)rest.Length) return null;
+        if (depth > 0 && PackedStrings.TryRead(source[^rest.Length..], (int)count) is { } strings)
+        {
+            rest = rest[strings.Encoded.Length..];
+            return new Reply.List(strings);
+        }
         var items = new Reply[count];
         for (var i = 0; i < items.Length; i++)
         {
@@ -140,6 +147,18 @@ internal static class ReplyCodec
             ? Encoding.UTF8.GetString(bytes.Span)
             : null;
         return text is not null;
+    }
+
+    private static void WriteItems(IBufferWriter<byte> target, IReadOnlyList<Reply> items)
+    {
+        if (items is PackedStrings strings)
+        {
+            var encoded = strings.Encoded.Span;
+            encoded.CopyTo(target.GetSpan(encoded.Length));
+            target.Advance(encoded.Length);
+            return;
+        }
+        foreach (var item in items) Write(target, item);
     }
 
     private static void Begin(IBufferWriter<byte> target, byte kind)

@@ -14,7 +14,7 @@ namespace KvStore.Commands.Copies;
 /// <param name="onMiss">Called when a command needs a page that has not been fetched.</param>
 internal sealed class KeyCopy(ReadOnlyMemory<byte> key, Action<KeyCopy> onMiss) : IPageStore
 {
-    private const int MaxNames = 256, MaxNameBytes = 256, PathBytes = 4 * CellNode.PageBytes, MaxDoublings = 12;
+    private const int MaxNames = 256, MaxNameBytes = 256, PathBytes = 8 * CellNode.PageBytes, MaxDoublings = 12;
 
     private readonly Dictionary<long, ReadOnlyMemory<byte>> _pages = [];
     private readonly List<long> _missed = [];

@@ -28,10 +28,10 @@ internal static class HashCommands
         Hashes.OnObject("HSTRLEN", 3, Reads | Fast, "Returns the length of a field's value in bytes.",
             arguments => hash => MemberReplies.Of(hash.Find(arguments[1])?.Value.Length ?? 0)),
         Hashes.OnObject("HKEYS", 2, Reads | Many, "Returns the field names.",
-            _ => hash => MemberReplies.List(hash.All().Select(MemberReplies.Name), hash.Count))
+            _ => hash => MemberReplies.Strings(hash.All(), static entry => entry.Name, hash.Count))
             with { Tips = CommandTips.OrderVaries },
         Hashes.OnObject("HVALS", 2, Reads | Many, "Returns the values of all fields.",
-            _ => hash => MemberReplies.List(hash.All().Select(MemberReplies.Value), hash.Count))
+            _ => hash => MemberReplies.Strings(hash.All(), static entry => entry.Value, hash.Count))
             with { Tips = CommandTips.OrderVaries },
         Hashes.OnObject("HGETALL", 2, Reads | Many, "Returns every field with its value.",
             _ => hash =>

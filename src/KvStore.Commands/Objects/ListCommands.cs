@@ -50,7 +50,7 @@ internal static class ListCommands
         index >= -list.Count && index < list.Count ? list.MemberAt(index < 0 ? index + list.Count : index) : null;
 
     private static Reply.List Show(IEnumerable<Member> elements, long count) =>
-        MemberReplies.List(elements.Select(MemberReplies.Value), count);
+        MemberReplies.Strings(elements, static element => element.Value, count);
 
     private static OnObject Push(Arguments arguments, bool atEnd, bool creates) => list =>
     {

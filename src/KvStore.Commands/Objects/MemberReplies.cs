@@ -37,8 +37,26 @@ internal static class MemberReplies
             : throw new RefusedException(TooLarge);
     }
 
+    /// <summary>Returns a list with one string of each member, as <see cref="PackedStrings"/> if they fit.</summary>
+    public static Reply.List Strings(IEnumerable<Member> members, Func<Member, ReadOnlyMemory<byte>> stringOf, long count)
+    {
+        if (count is < PackedStrings.MinCount or > PackedStrings.MaxCount) return List(RepliesOf(members), count);
+        using var packed = new PackedStrings.Builder();
+        using var next = members.GetEnumerator();
+        while (next.MoveNext())
+        {
+            var isPacked = packed.TryAdd(stringOf(next.Current).Span);
+
+            // The members are not enumerated a second time, because that is metered.
+            if (!isPacked) return List(packed.Build().Concat(RepliesOf(FromCurrent(next))));
+        }
+        return new Reply.List(packed.Build());
+
+        IEnumerable<Reply> RepliesOf(IEnumerable<Member> some) => some.Select(member => new Reply.Bytes(stringOf(member)));
+    }
+
     public static Reply Set(IEnumerable<Member> members, long count = 0) =>
-        new Reply.Marked(ReplyMark.Members, List(members.Select(Name), count));
+        new Reply.Marked(ReplyMark.Members, Names(members, second: null, count));
 
     /// <summary>Returns a list that alternates names and their associated values.</summary>
     public static Reply.List Interleaved(IEnumerable<Member> members, Func<Member, Reply> second, long count = 0) =>
@@ -47,6 +65,12 @@ internal static class MemberReplies
     /// <summary>Returns the names, each paired with an associated value if a selector is given.</summary>
     public static Reply Names(IEnumerable<Member> members, Func<Member, Reply>? second, long count = 0) =>
         second is null
-            ? List(members.Select(Name), count)
+            ? Strings(members, static member => member.Name, count)
             : new Reply.Marked(ReplyMark.Couples, Interleaved(members, second, count));
+
+    private static IEnumerable<Member> FromCurrent(IEnumerator<Member> members)
+    {
+        do yield return members.Current;
+        while (members.MoveNext());
+    }
 }

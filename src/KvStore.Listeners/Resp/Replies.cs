@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Diagnostics;
 using KvStore.Commands;
+using KvStore.Commands.Codecs;
 using KvStore.Listeners.Keys;
 
 namespace KvStore.Listeners.Resp;
@@ -18,6 +19,7 @@ internal static class Replies
         Reply.Integer integer => RespArguments.Integer(integer.Value),
         Reply.Bytes bytes => new RespReply.Bulk(bytes.Value),
         Reply.Nothing => RespReply.Null,
+        Reply.List { Items: PackedStrings strings } => new RespReply.Array(new PackedBulks(strings)),
         Reply.List { Items.Count: > MaxCopiedItems } large => new RespReply.Array(new ConvertedItems(large.Items)),
         Reply.List list => new RespReply.Array([.. list.Items.Select(Of)]),
         Reply.Map map => new RespReply.Map(

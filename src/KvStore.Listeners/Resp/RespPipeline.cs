@@ -4,6 +4,7 @@ using KvStore.Commands;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
 using KvStore.Listeners.Resp.Pushes;
+using KvStore.Listeners.Resp.Sockets;
 using KvStore.Listeners.Resp.Statistics;
 using KvStore.Node.Actors;
 using KvStore.Node.Calls;
@@ -373,9 +374,10 @@ internal sealed class RespPipeline(
     private async ValueTask<bool> Write(RespReply reply, RespVersion version, CancellationToken closed)
     {
         if (reply is RespReply.Marked marked && version == RespVersion.Resp2) reply = marked.Plain;
-        if (reply is RespReply.Bulk { Bytes.Length: > FlushBytes } large) return await WriteInParts(large, closed);
+        if (reply is RespReply.Bulk { Bytes.Length: >= SocketOutput.MinSharedBytes } large)
+            return await WriteInParts(large, closed);
         if (reply is RespReply.Streamed streamed) return await WriteInParts(streamed, closed);
-        if (reply is not RespReply.Array array)
+        if (reply is not RespReply.Array { Items: not PackedBulks } array)
         {
             RespWriter.Write(output, reply, version);
             return output.UnflushedBytes < FlushBytes || await Flush(closed);
@@ -423,14 +425,20 @@ internal sealed class RespPipeline(
         RespWriter.WriteLength(output, bulk);
         if (!await WriteInParts(bulk.Bytes, closed)) return false;
         RespWriter.WriteEnd(output);
-        return true;
+
+        // The output may refer to the value, which must stay charged to the connection for as long as it is in memory.
+        return await Flush(closed);
     }
 
     private async ValueTask<bool> WriteInParts(RespReply.Streamed streamed, CancellationToken closed)
     {
         await foreach (var chunk in streamed.Chunks.WithCancellation(closed))
         {
-            if (!await WriteInParts(chunk, closed) || (output.UnflushedBytes >= FlushBytes && !await Flush(closed))) return false;
+            if (!await WriteInParts(chunk, closed)) return false;
+
+            // The output may refer to a long chunk, whose bytes the producer reuses.
+            var mustFlush = chunk.Length >= SocketOutput.MinSharedBytes || output.UnflushedBytes >= FlushBytes;
+            if (mustFlush && !await Flush(closed)) return false;
         }
         return true;
     }
@@ -440,11 +448,17 @@ internal sealed class RespPipeline(
     {
         for (; rest.Length > FlushBytes; rest = rest[FlushBytes..])
         {
-            output.Write(rest.Span[..FlushBytes]);
+            WriteShared(rest[..FlushBytes]);
             if (!await Flush(closed)) return false;
         }
-        output.Write(rest.Span);
+        WriteShared(rest);
         return true;
+    }
+
+    private void WriteShared(ReadOnlyMemory<byte> bytes)
+    {
+        if (output is SocketOutput socket) socket.WriteShared(bytes);
+        else output.Write(bytes.Span);
     }
 
     private ValueTask WaitUntilFits(int slots, long bytes, CancellationToken closed) =>

@@ -33,6 +33,7 @@ internal abstract record RespReply
         Simple or Integer => 0,
         Encoded encoded => encoded.Bytes.Length,
         Verbatim verbatim => verbatim.Text.Length,
+        Array { Items: PackedBulks bulks } => (ItemSize * bulks.Count) + bulks.Strings.ValueBytes,
         Array array => array.Items.Sum(item => item.Size),
         Push push => push.Items.Sum(item => item.Size),
         Map map => map.Entries.Sum(entry => entry.Key.Size + entry.Value.Size),

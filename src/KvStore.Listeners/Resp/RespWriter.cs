@@ -3,6 +3,7 @@ using System.Buffers.Text;
 using System.Diagnostics;
 using System.Text;
 using KvStore.Commands;
+using KvStore.Commands.Codecs;
 
 namespace KvStore.Listeners.Resp;
 
@@ -14,6 +15,9 @@ internal static class RespWriter
 
     /// <summary>A bound on the length of a line with a number.</summary>
     private const int MaxNumber = 24;
+
+    /// <summary>The marker, six digits and two line breaks of a string that is within <see cref="PackedStrings.MaxBytes"/>.</summary>
+    private const int MaxPackedFraming = 11;
 
     private static ReadOnlySpan<byte> NewLine => "\r\n"u8;
 
@@ -44,7 +48,7 @@ internal static class RespWriter
                 break;
             case RespReply.Array array:
                 WriteCount(output, array);
-                foreach (var item in array.Items) Write(output, item, version);
+                WriteItems(output, array.Items, version);
                 break;
             case RespReply.Push push:
                 Number(output, version == RespVersion.Resp3 ? (byte)'>' : (byte)'*', push.Items.Count);
@@ -71,11 +75,7 @@ internal static class RespWriter
         if (reply is RespReply.Bulk bulk)
         {
             var bytes = bulk.Bytes.Span;
-            if (bytes.Length > target.Length - MaxNumber) return 0;
-            var head = Format(target, (byte)'$', bytes.Length);
-            bytes.CopyTo(target[head..]);
-            NewLine.CopyTo(target[(head + bytes.Length)..]);
-            return head + bytes.Length + 2;
+            return bytes.Length > target.Length - MaxNumber ? 0 : FormatBulk(target, bytes);
         }
         if (reply is RespReply.Integer integer) return Format(target, (byte)':', integer.Value);
         var text = ReferenceEquals(reply, RespReply.Ok) ? "+OK\r\n"u8
@@ -94,6 +94,33 @@ internal static class RespWriter
         Number(output, (byte)'$', bulk.Bytes.Length);
 
     public static void WriteEnd(IBufferWriter<byte> output) => output.Write(NewLine);
+
+    private static void WriteItems(IBufferWriter<byte> output, IReadOnlyList<RespReply> items, RespVersion version)
+    {
+        if (items is PackedBulks bulks)
+        {
+            WriteBulks(output, bulks.Strings);
+            return;
+        }
+        foreach (var item in items) Write(output, item, version);
+    }
+
+    private static void WriteBulks(IBufferWriter<byte> output, PackedStrings strings)
+    {
+        var target = output.GetSpan(strings.ValueBytes + (strings.Count * MaxPackedFraming));
+        var encoded = strings.Encoded.Span;
+        var length = 0;
+        while (PackedStrings.TryTake(ref encoded, out var value)) length += FormatBulk(target[length..], value);
+        output.Advance(length);
+    }
+
+    private static int FormatBulk(Span<byte> target, ReadOnlySpan<byte> bytes)
+    {
+        var head = Format(target, (byte)'$', bytes.Length);
+        bytes.CopyTo(target[head..]);
+        NewLine.CopyTo(target[(head + bytes.Length)..]);
+        return head + bytes.Length + 2;
+    }
 
     private static void WriteMap(IBufferWriter<byte> output, RespReply.Map map, RespVersion version)
     {
@@ -124,7 +151,7 @@ internal static class RespWriter
             case (ReplyMark.Pairs or ReplyMark.Members, RespReply.Array array):
                 if (marked.Mark == ReplyMark.Pairs) Number(output, (byte)'%', array.Items.Count / 2);
                 else Number(output, (byte)'~', array.Items.Count);
-                foreach (var item in array.Items) Write(output, item, RespVersion.Resp3);
+                WriteItems(output, array.Items, RespVersion.Resp3);
                 return true;
             case (ReplyMark.Keyed, RespReply.Array array):
                 Number(output, (byte)'%', array.Items.Count);

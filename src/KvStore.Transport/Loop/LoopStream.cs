@@ -10,7 +10,7 @@ namespace KvStore.Transport.Loop;
 /// thread unless the socket is full.</para>
 /// <para>One reader and one writer at a time; any thread may dispose of it, which fails the pending operations.</para>
 /// </summary>
-internal sealed class LoopStream : Stream
+internal sealed class LoopStream : Stream, IGatherWriter
 {
     private readonly Socket _socket;
     private readonly Poller _poller;
@@ -83,6 +83,9 @@ internal sealed class LoopStream : Stream
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
+    public ValueTask WriteAsync(List<ArraySegment<byte>> buffers, CancellationToken cancelled) =>
+        _writing.Begin(buffers, cancelled);
+
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public override void Flush()
@@ -153,26 +156,34 @@ internal sealed class LoopStream : Stream
     private sealed class Writing(Socket socket, EventLoop loop, Stage stage) : LoopOperation(loop, stage)
     {
         private ReadOnlyMemory<byte> _rest;
+        private List<ArraySegment<byte>>? _buffers;
         private bool _isConnecting;
+
+        public ValueTask Begin(List<ArraySegment<byte>> buffers, CancellationToken cancelled)
+        {
+            _buffers = buffers;
+            return Begin(cancelled);
+        }
 
         public ValueTask Begin(ReadOnlyMemory<byte> buffer, CancellationToken cancelled)
         {
             _rest = buffer;
-            Use(cancelled);
-            return Attempt() is null ? new ValueTask(this, Suspend()) : default;
+            _buffers = null;
+            return Begin(cancelled);
         }
 
         /// <summary>Completes when the attempt to connect has ended.</summary>
         public ValueTask UntilConnected(CancellationToken cancelled)
         {
             _isConnecting = true;
-            return Begin(default, cancelled);
+            return Begin(cancelled);
         }
 
         protected override int? Transfer()
         {
             _isConnecting = _isConnecting && !socket.Poll(0, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError);
             if (_isConnecting) return null;
+            if (_buffers is not null) return TransferAll(_buffers);
             while (!_rest.IsEmpty)
             {
                 _rest = _rest[socket.Send(_rest.Span, SocketFlags.None, out var error)..];
@@ -180,6 +191,31 @@ internal sealed class LoopStream : Stream
                 if (error != SocketError.Success) throw Failure(error);
             }
             _rest = default;
+            return 0;
+        }
+
+        private ValueTask Begin(CancellationToken cancelled)
+        {
+            Use(cancelled);
+            return Attempt() is null ? new ValueTask(this, Suspend()) : default;
+        }
+
+        private int? TransferAll(List<ArraySegment<byte>> buffers)
+        {
+            while (buffers.Count > 0)
+            {
+                // Sending a list pins each buffer, which a span does not need.
+                SocketError error;
+                var sent = buffers is [var only]
+                    ? socket.Send(only.AsSpan(), SocketFlags.None, out error)
+                    : socket.Send(buffers, SocketFlags.None, out error);
+                var whole = 0;
+                for (; whole < buffers.Count && buffers[whole].Count <= sent; whole++) sent -= buffers[whole].Count;
+                buffers.RemoveRange(0, whole);
+                if (sent > 0) buffers[0] = buffers[0][sent..];
+                if (error == SocketError.WouldBlock) return null;
+                if (error != SocketError.Success) throw Failure(error);
+            }
             return 0;
         }
     }

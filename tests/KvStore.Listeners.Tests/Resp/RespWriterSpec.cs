@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Text;
+using KvStore.Commands;
+using KvStore.Commands.Codecs;
 using KvStore.Listeners.Resp;
 
 namespace KvStore.Listeners.Tests.Resp;
@@ -35,6 +37,21 @@ public sealed class RespWriterSpec
         Assert.Equal("%1\r\n$1\r\na\r\n_\r\n", Written(map, RespVersion.Resp3));
         Assert.Equal("$2\r\nhi\r\n", Written(new RespReply.Verbatim("hi")));
         Assert.Equal("=6\r\ntxt:hi\r\n", Written(new RespReply.Verbatim("hi"), RespVersion.Resp3));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(110_000)]
+    public void Packed_strings_have_the_bytes_and_the_size_of_separate_ones(int longest)
+    {
+        using var builder = new PackedStrings.Builder();
+        for (var length = 0; length < 150; length++) Assert.True(builder.TryAdd(new byte[length]));
+        Assert.True(builder.TryAdd(new byte[longest]));
+        var packed = Replies.Of(new Reply.List(builder.Build()));
+        var separate = Replies.Of(new Reply.List([.. builder.Build()]));
+
+        Assert.Equal(Written(separate), Written(packed));
+        Assert.Equal(separate.Size, packed.Size);
     }
 
     private static string Written(RespReply reply, RespVersion version = RespVersion.Resp2)

@@ -23,6 +23,24 @@ public sealed class SocketInputSpec
     }
 
     [Fact]
+    public async Task A_large_request_takes_few_reads_and_leaves_a_small_buffer()
+    {
+        const int RequestBytes = 200_000;
+        var input = new SocketInput(new MemoryStream(new byte[2 * RequestBytes]));
+        var reads = 1;
+        var read = await input.ReadAsync();
+        for (; read.Buffer.Length < RequestBytes; reads++)
+        {
+            input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            read = await input.ReadAsync();
+        }
+        input.AdvanceTo(read.Buffer.End);
+
+        Assert.Equal(5, reads);
+        Assert.Equal(4096, (await input.ReadAsync()).Buffer.Length);
+    }
+
+    [Fact]
     public async Task A_cancellation_ends_one_read_and_loses_no_input()
     {
         var socket = new Pipe();

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using KvStore.Listeners.Resp.Sockets;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Listeners.Tests.Resp;
 
@@ -12,7 +13,7 @@ public sealed class SocketOutputSpec
     {
         var (socket, isClosed) = (new MemoryStream(), false);
         await socket.DisposeAsync();
-        var output = new HttpOutput(new SocketOutput(socket), () => Task.FromResult(isClosed = true));
+        var output = new HttpOutput(new SocketOutput(new StreamSocket(socket)), () => Task.FromResult(isClosed = true));
 
         Assert.True((await output.WriteAsync(new byte[1])).IsCompleted);
         Assert.True(isClosed);
@@ -26,7 +27,7 @@ public sealed class SocketOutputSpec
     {
         var (socket, bytes) = (new Pipe(), new byte[length]);
         new Random(1).NextBytes(bytes);
-        var output = new SocketOutput(socket.Writer.AsStream());
+        var output = new SocketOutput(new StreamSocket(socket.Writer.AsStream()));
         output.Write(bytes);
         Assert.Equal(length, output.UnflushedBytes);
 
@@ -36,5 +37,38 @@ public sealed class SocketOutputSpec
         await socket.Reader.CompleteAsync();
         await flush;
         Assert.Equal(0, output.UnflushedBytes);
+    }
+
+    [Fact]
+    public async Task A_long_value_is_sent_from_its_own_array_between_its_neighbors()
+    {
+        var value = new byte[SocketOutput.MinSharedBytes];
+        using var sent = new MemoryStream();
+        var socket = new StreamSocket(sent);
+        var output = new SocketOutput(socket);
+        output.Write<byte>([1]);
+        output.WriteShared(value);
+        output.WriteShared(new byte[] { 2 });
+        Assert.Equal(value.Length + 2, output.UnflushedBytes);
+
+        await output.FlushAsync();
+
+        Assert.Equal([1, .. value, 2], sent.ToArray());
+        Assert.Equal(3, socket.LastBuffers.Length);
+        Assert.Same(value, socket.LastBuffers[1].Array);
+    }
+
+    private sealed class StreamSocket(Stream stream) : IGatherWriter
+    {
+        public ArraySegment<byte>[] LastBuffers { get; private set; } = [];
+
+        public async ValueTask WriteAsync(List<ArraySegment<byte>> buffers, CancellationToken cancelled)
+        {
+            LastBuffers = [.. buffers];
+            foreach (var buffer in buffers) await stream.WriteAsync(buffer, cancelled);
+            buffers.Clear();
+        }
+
+        public void Dispose() => stream.Dispose();
     }
 }

@@ -74,6 +74,24 @@ public sealed class LoopStreamSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Several_buffers_that_exceed_the_socket_buffers_arrive_whole_and_in_order()
+    {
+        var sent = new byte[32 << 20];
+        new Random(1).NextBytes(sent);
+        List<ArraySegment<byte>> buffers = [.. sent.Chunk(700_001).Select(part => new ArraySegment<byte>(part))];
+        var writing = _stream.WriteAsync(buffers, _tooLong.Token).AsTask();
+        Assert.False(writing.IsCompleted);
+
+        await using var peer = new NetworkStream(_peer);
+        var received = new byte[sent.Length];
+        await peer.ReadExactlyAsync(received, _tooLong.Token);
+        await writing;
+
+        Assert.True(sent.AsSpan().SequenceEqual(received));
+        Assert.Empty(buffers);
+    }
+
+    [Fact]
     public async Task Disposing_fails_the_pending_read_and_write()
     {
         var reading = _stream.ReadAsync(new byte[1], _tooLong.Token).AsTask();

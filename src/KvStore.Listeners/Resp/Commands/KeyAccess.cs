@@ -42,6 +42,14 @@ internal sealed class KeyAccess(KeySpaces spaces)
         return Replies.Of(run);
     }
 
+    /// <summary>Starts a SET without options as a plain write. For any other command, it does nothing and returns false.</summary>
+    public static bool TryStartSet(
+        IKeySpace space, BucketKey key, Invocation invocation, IKeyCaller caller, CancellationToken cancelled)
+    {
+        if (invocation is not { Name: "SET", Arguments: [_, var value] } || space is not EventualKeys eventual) return false;
+        return eventual.TryStartSet(key, value, caller, cancelled);
+    }
+
     /// <summary>The result starts a valid command on one key. For any other, it does nothing and returns false.</summary>
     private Func<RespRequest, IKeyCaller, bool> StarterOf(CommandTableEntry definition) => (request, caller) =>
     {
@@ -49,9 +57,8 @@ internal sealed class KeyAccess(KeySpaces spaces)
         if (!SpaceOf(request).TryGet(out var space, out _) || !Key.TryCreate(arguments[0], out var name, out _))
             return false;
         var (key, invocation) = (new BucketKey(request.Bucket, name), new Invocation(request.Name, arguments));
-        if (request.Name == "SET" && arguments.Count == 2 && space is EventualKeys eventual
-            && eventual.TryStartSet(key, arguments[1], caller, request.Cancelled))
-            return true;
+        var isStarted = TryStartSet(space, key, invocation, caller, request.Cancelled);
+        if (isStarted) return true;
         if (!CommandTable.TryParseAs(definition, invocation, out var command, out _) || command is not KeyCommand one)
             return false;
         space.Start(key, one, invocation, caller, request.Cancelled);

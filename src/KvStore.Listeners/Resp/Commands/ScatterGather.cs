@@ -57,7 +57,8 @@ internal static class ScatterGather
     {
         var (replies, bytes) = (new List<Reply>(), 0L);
         using var parts = command.Parts.GetEnumerator();
-        while (await Window(keys, replies.Count > 0, parts, MaxWindow, _ => 0, ReadPart) is { Length: > 0 } reads)
+        while (await Window(keys, replies.Count > 0, parts, MaxWindow, _ => 0, ReadPart).WaitAsync(request.Cancelled)
+            is { Length: > 0 } reads)
         {
             if (bytes > RespLimits.MaxReplyBytes) return OverBudget;
             foreach (var read in reads)
@@ -96,7 +97,7 @@ internal static class ScatterGather
         var window = Parse(command.Parts.First()).Access == AccessMode.Writes ? WriteWindow : MaxWindow;
         using var parts = command.Parts.Where((_, at) => last.TryGetValue(at, out var kept) && kept == at).GetEnumerator();
         while (await Window(keys, replies.Count + failures.Count > 0, parts, window, ValueBytes, part => Run(keys, request, part))
-            is { Length: > 0 } ends)
+            .WaitAsync(request.Cancelled) is { Length: > 0 } ends)
         {
             // There may be a million, so equal results share one object.
             foreach (var end in ends)
@@ -127,10 +128,16 @@ internal static class ScatterGather
 
     private static long SizeOf(Reply reply) => reply is Reply.Bytes value ? value.Value.Length : 0;
 
-    private static async Task<Outcome<Reply>> Run(KeyAccess keys, RespRequest request, Invocation part) =>
-        keys.Find(request, part.Arguments[0]).TryGet(out var target, out var problem)
-            ? await target.Space.Run(target.Key, Parse(part), part, request.Cancelled)
-            : problem;
+    /// <summary>Starts a part. The task does not end when the client leaves: its window waits for that once.</summary>
+    private static Task<Outcome<Reply>> Run(KeyAccess keys, RespRequest request, Invocation part)
+    {
+        if (!keys.Find(request, part.Arguments[0]).TryGet(out var target, out var problem))
+            return Task.FromResult<Outcome<Reply>>(problem);
+        var caller = new AwaitingCaller();
+        var isStarted = KeyAccess.TryStartSet(target.Space, target.Key, part, caller, request.Cancelled);
+        if (!isStarted) target.Space.Start(target.Key, Parse(part), part, caller, request.Cancelled);
+        return caller.Task;
+    }
 
     /// <summary>Parses one part of a command. The parts of a valid command are always valid.</summary>
     private static KeyCommand Parse(Invocation part) => CommandTable.TryParse(part, out var command, out var wrong)

@@ -12,7 +12,7 @@ namespace KvStore.Listeners.Resp.Sockets;
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and may be canceled at any time.")]
 internal sealed class SocketInput : PipeReader
 {
-    private const int BufferBytes = 4096, MinReadBytes = 1024;
+    private const int BufferBytes = 4096, MaxBufferBytes = 64 * 1024, MinReadBytes = 1024;
 
     private readonly Stream _socket;
     private Segment _head, _tail;
@@ -27,7 +27,17 @@ internal sealed class SocketInput : PipeReader
     public SocketInput(Stream socket)
     {
         _socket = socket;
-        _head = _tail = new Segment();
+        _head = _tail = new Segment(BufferBytes);
+    }
+
+    /// <summary>The buffers grow with an incomplete request, so that a large value takes few system calls.</summary>
+    private int NextBufferBytes
+    {
+        get
+        {
+            var unconsumed = _tail.RunningIndex + _tail.Length - _head.RunningIndex - _consumed;
+            return unconsumed < BufferBytes ? BufferBytes : (int)Math.Min(4 * unconsumed, MaxBufferBytes);
+        }
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -44,7 +54,7 @@ internal sealed class SocketInput : PipeReader
             if (_interrupt.IsCancellationRequested) Interlocked.Exchange(ref _interrupt, new CancellationTokenSource());
             cancellationToken.ThrowIfCancellationRequested();
             if (TryRead(out var result)) return result;
-            if (_tail.Bytes.Length - _tail.Length < MinReadBytes) _tail = _tail.Append();
+            if (_tail.Bytes.Length - _tail.Length < MinReadBytes) _tail = _tail.Append(NextBufferBytes);
             try
             {
                 var count = await _socket.ReadAsync(_tail.Bytes.AsMemory(_tail.Length), _interrupt.Token);
@@ -76,7 +86,13 @@ internal sealed class SocketInput : PipeReader
         var first = isEmpty ? _tail : (Segment)consumed.GetObject()!;
         for (; _head != first; _head = (Segment)_head.Next!) ArrayPool<byte>.Shared.Return(_head.Bytes);
         _consumed = isEmpty ? 0 : consumed.GetInteger();
-        if (isEmpty) _tail.Length = 0;
+        if (!isEmpty) return;
+        _tail.Length = 0;
+
+        // An idle connection keeps only a small buffer.
+        if (_tail.Bytes.Length == BufferBytes) return;
+        ArrayPool<byte>.Shared.Return(_tail.Bytes);
+        _head = _tail = new Segment(BufferBytes);
     }
 
     public override void CancelPendingRead()
@@ -93,9 +109,9 @@ internal sealed class SocketInput : PipeReader
 
     private void Interrupt() => Volatile.Read(ref _interrupt).Cancel();
 
-    private sealed class Segment : ReadOnlySequenceSegment<byte>
+    private sealed class Segment(int capacity) : ReadOnlySequenceSegment<byte>
     {
-        public byte[] Bytes { get; } = ArrayPool<byte>.Shared.Rent(BufferBytes);
+        public byte[] Bytes { get; } = ArrayPool<byte>.Shared.Rent(capacity);
 
         public int Length
         {
@@ -103,9 +119,9 @@ internal sealed class SocketInput : PipeReader
             set => Memory = Bytes.AsMemory(0, value);
         }
 
-        public Segment Append()
+        public Segment Append(int bytes)
         {
-            var next = new Segment { RunningIndex = RunningIndex + Length };
+            var next = new Segment(bytes) { RunningIndex = RunningIndex + Length };
             Next = next;
             return next;
         }

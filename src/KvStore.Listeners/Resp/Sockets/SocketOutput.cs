@@ -1,21 +1,28 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Runtime.InteropServices;
+using KvStore.Transport.Loop;
 
 namespace KvStore.Listeners.Resp.Sockets;
 
 /// <summary>
-/// The output of a connection on the event loop. Unlike .NET's writer for streams, it sends the replies to a typical pipeline in
-/// one system call, and a flush that the socket accepts needs no task or cancellation callback. One writer at a time.
+/// The output of a connection on the event loop. Unlike .NET's writer for streams, it sends all its buffers in one system call,
+/// and a flush that the socket accepts needs no task or cancellation callback. One writer at a time.
 /// <para>Invariant: it holds no buffer after a successful flush.</para>
 /// </summary>
-internal sealed class SocketOutput(Stream socket) : PipeWriter
+internal sealed class SocketOutput(IGatherWriter socket) : PipeWriter
 {
     private const int BufferBytes = 16 * 1024;
 
-    /// <summary>The buffers that precede <see cref="_buffer"/>.</summary>
-    private readonly Queue<ArraySegment<byte>> _filled = new();
+    /// <summary>Copying a shorter value costs less than a further buffer in the system call.</summary>
+    public const int MinSharedBytes = 12 * 1024;
+
+    /// <summary>The bytes that precede the open part of <see cref="_buffer"/>.</summary>
+    private readonly List<ArraySegment<byte>> _parts = [];
+    private readonly List<byte[]> _rented = [];
 
     private byte[] _buffer = [];
+    private int _openFrom;
     private int _used;
     private long _unflushed;
 
@@ -27,19 +34,36 @@ internal sealed class SocketOutput(Stream socket) : PipeWriter
 
     public override Memory<byte> GetMemory(int sizeHint = 0) => Reserve(sizeHint).AsMemory(_used);
 
-    public override void Advance(int bytes) => (_used, _unflushed) = (_used + bytes, _unflushed + bytes);
+    public override void Advance(int bytes)
+    {
+        _used += bytes;
+        _unflushed += bytes;
+    }
+
+    /// <summary>Writes bytes that do not change until they are flushed. A long value is sent from its own array.</summary>
+    public void WriteShared(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.Length < MinSharedBytes || !MemoryMarshal.TryGetArray(bytes, out var value))
+        {
+            this.Write(bytes.Span);
+            return;
+        }
+        EndPart();
+        _parts.Add(value);
+        _unflushed += value.Count;
+    }
 
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
         EndBuffer();
         _unflushed = 0;
-        while (_filled.TryDequeue(out var next))
+        if (_parts.Count > 0)
         {
-            var write = socket.WriteAsync(next, cancellationToken);
-            if (!write.IsCompletedSuccessfully) return FlushAfter(write, next.Array!, cancellationToken);
+            var write = socket.WriteAsync(_parts, cancellationToken);
+            if (!write.IsCompletedSuccessfully) return FlushAfter(write);
             write.GetAwaiter().GetResult();
-            ArrayPool<byte>.Shared.Return(next.Array!);
         }
+        ReturnBuffers();
         return default;
     }
 
@@ -49,15 +73,10 @@ internal sealed class SocketOutput(Stream socket) : PipeWriter
     /// <summary>Closes the socket, and discards what has not been flushed.</summary>
     public override void Complete(Exception? exception = null) => socket.Dispose();
 
-    private async ValueTask<FlushResult> FlushAfter(ValueTask write, byte[] buffer, CancellationToken cancelled)
+    private async ValueTask<FlushResult> FlushAfter(ValueTask write)
     {
         await write;
-        ArrayPool<byte>.Shared.Return(buffer);
-        while (_filled.TryDequeue(out var next))
-        {
-            await socket.WriteAsync(next, cancelled);
-            ArrayPool<byte>.Shared.Return(next.Array!);
-        }
+        ReturnBuffers();
         return default;
     }
 
@@ -65,13 +84,28 @@ internal sealed class SocketOutput(Stream socket) : PipeWriter
     {
         if (_buffer.Length - _used >= Math.Max(1, bytes)) return _buffer;
         EndBuffer();
-        return _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(BufferBytes, bytes));
+        _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(BufferBytes, bytes));
+        _rented.Add(_buffer);
+        return _buffer;
+    }
+
+    private void EndPart()
+    {
+        if (_used > _openFrom) _parts.Add(new ArraySegment<byte>(_buffer, _openFrom, _used - _openFrom));
+        _openFrom = _used;
     }
 
     private void EndBuffer()
     {
-        if (_buffer.Length > 0) _filled.Enqueue(new ArraySegment<byte>(_buffer, 0, _used));
+        EndPart();
         _buffer = [];
+        _openFrom = 0;
         _used = 0;
+    }
+
+    private void ReturnBuffers()
+    {
+        foreach (var buffer in _rented) ArrayPool<byte>.Shared.Return(buffer);
+        _rented.Clear();
     }
 }

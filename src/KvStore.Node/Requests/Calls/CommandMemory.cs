@@ -1,4 +1,5 @@
 using KvStore.Commands;
+using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Node.Memory;
@@ -57,6 +58,7 @@ internal sealed class CommandMemory(LeaderTicket ticket, int replyLimit, int inp
         Reply.Bytes bytes => bytes.Value.Length,
         Reply.Status status => status.Word.Length,
         Reply.Error error => error.Code.Length + error.Text.Length,
+        Reply.List { Items: PackedStrings strings } => (ItemBytes * strings.Count) + strings.ValueBytes,
         Reply.List list => list.Items.Sum(SizeOf),
         Reply.Map map => map.Entries.Sum(static entry => entry.Key.Length + SizeOf(entry.Value)),
         Reply.Marked marked => SizeOf(marked.Plain),
