@@ -31,6 +31,7 @@ public sealed class QuorumWriteBatchSpec : ActorSpec
     private readonly RequestCapacity _slots = new(3);
     private readonly List<Mandate> _mandates = [];
     private readonly RequestContext _context;
+    private IActorRef _aggregate = ActorRefs.Nobody;
 
     public QuorumWriteBatchSpec() : base(TestNodes.ConfigOf(TestNodes.Alone))
     {
@@ -146,6 +147,32 @@ public sealed class QuorumWriteBatchSpec : ActorSpec
         Assert.Null(run.TryTake());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_clients_get_their_replies_at_once_and_the_leader_when_the_local_store_has_ended(bool isStored)
+    {
+        var commands = StartCommand(Hour);
+        var run = ExpectMsg<ReplicaMessages.RunBatches>().Entries[0];
+        var replica = LastSender;
+        var minted = Minted();
+        run.Take().Keys[0].IsChanged = true;
+        commands.OnMinted([minted.Set]);
+        run.Return(commands);
+        Reply(replica, new BatchProtocol.EntryReply(0, minted));
+        Reply(AwaitStores(1), new BatchProtocol.EntryReply(0, Stored(B)));
+        Reply(AwaitStores(1), new BatchProtocol.EntryReply(0, Stored(C)));
+        ExpectMsg<ClientProtocol.CommandDone>();
+
+        // An early notification would arrive before the reply to this message.
+        _aggregate.Tell(new Identify(0), TestActor);
+        ExpectMsg<ActorIdentity>();
+        object end = isStored ? Stored(A) : new ReplicaProtocol.ReplicaRefused(A, Refusal.OutcomeUnknown, default);
+        Reply(replica, new BatchProtocol.EntryReply(0, end));
+
+        Assert.True(ExpectMsg<QuorumBatch.Ended>().IsDone);
+    }
+
     private static ReplicaProtocol.ReplicaStored Stored(NodeId node) => new(node, Durable: true);
 
     private static void Reply(IActorRef to, params BatchProtocol.EntryReply[] replies) =>
@@ -194,7 +221,8 @@ public sealed class QuorumWriteBatchSpec : ActorSpec
     private void Run(QuorumWriteBatch batch)
     {
         var requests = new AggregateRequests();
-        var start = requests.TryAdd(batch, Sys.ActorOf(AggregateActor.Props(requests)));
+        _aggregate = Sys.ActorOf(AggregateActor.Props(requests));
+        var start = requests.TryAdd(batch, _aggregate);
         batch.Self.Tell(start!);
     }
 

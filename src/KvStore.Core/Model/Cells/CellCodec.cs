@@ -18,7 +18,7 @@ internal static class CellCodec
     {
         var bytes = new byte[MaxSize(cells)];
         var writer = new FieldWriter(bytes);
-        Write(ref writer, cells.Length, cells);
+        Write(ref writer, cells);
         return bytes.AsMemory(0, writer.Length);
     }
 
@@ -30,7 +30,7 @@ internal static class CellCodec
         return reader.IsDone ? cells : null;
     }
 
-    internal static long MaxSize(IEnumerable<Cell> cells)
+    internal static long MaxSize(ReadOnlySpan<Cell> cells)
     {
         var (size, last) = ((long)ClockCodec.MaxVarint, CellWrite.None);
         foreach (var cell in cells)
@@ -42,10 +42,10 @@ internal static class CellCodec
         return size;
     }
 
-    internal static void Write(ref FieldWriter writer, long count, IEnumerable<Cell> cells)
+    internal static void Write(ref FieldWriter writer, ReadOnlySpan<Cell> cells)
     {
-        writer.Count(count);
-        if (count == 0) return;
+        writer.Count(cells.Length);
+        if (cells.IsEmpty) return;
         var (writers, last) = (new List<Incarnation>(capacity: 1), CellWrite.None);
         foreach (var cell in cells)
         {
@@ -60,7 +60,7 @@ internal static class CellCodec
                     writer.Count(version.ExpiresAt);
                 }
                 var dot = version.Write.Dot;
-                var by = dot == last.Dot ? 0 : writers.IndexOf(dot.Incarnation) + 2;
+                var by = dot == last.Dot ? 0 : IndexOf(writers, dot.Incarnation) + 2;
                 writer.Count(by * 2 + (version.Earlier is null ? 0 : 1));
                 if (by == 1)
                 {
@@ -117,6 +117,14 @@ internal static class CellCodec
         var earlier = more == 1 && reader.Require(max > 1) ? ReadVersions(ref reader, name, writers, ref last, max - 1) : null;
         reader.Require(earlier is null || write.IsAfter(earlier.Write));
         return new Cell(name, value, write, earlier, expiresAt, touchedAt);
+    }
+
+    /// <summary>Nearly all cells of a page have the writer that came last. Returns -1 for a new one.</summary>
+    private static int IndexOf(List<Incarnation> writers, Incarnation writer)
+    {
+        var index = writers.Count - 1;
+        while (index >= 0 && writers[index] != writer) index--;
+        return index;
     }
 
     /// <summary>The number that precedes a version's expiry: the lowest with which a version cannot begin.</summary>

@@ -78,6 +78,9 @@ internal sealed class CellMap
     /// <summary>Enumerates the cells of a type lazily, in name order.</summary>
     public IEnumerable<Cell> All(ObjectType type) => _roots[(int)type] is CellNode.Leaf leaf ? leaf.Cells : TreeOf(type).From(0);
 
+    /// <summary>Returns all cells of a type, in name order. They are copied unless they share a leaf.</summary>
+    public ReadOnlySpan<Cell> ToSpan(ObjectType type) => _roots[(int)type] is CellNode.Leaf leaf ? leaf.Cells : [.. All(type)];
+
     /// <summary>Opens a large map on the store that holds its pages.</summary>
     public CellMap On(IPageStore store, BucketKey key) =>
         IsLarge ? new CellMap(_roots, Bytes, LatestExpiry, Layout, new PageReader(store, key)) : this;

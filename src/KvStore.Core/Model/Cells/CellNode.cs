@@ -4,7 +4,7 @@ namespace KvStore.Core.Cells;
 internal abstract class CellNode
 {
     /// <summary>A change writes one page of each level, so pages are small.</summary>
-    public const int PageBytes = 2048;
+    public const int PageBytes = 1024;
 
     public static readonly CellNode Empty = new Leaf([]);
 
@@ -29,11 +29,37 @@ internal abstract class CellNode
     {
         public Leaf(Cell[] cells)
         {
-            (Cells, Count) = (cells, cells.Length);
-            foreach (var cell in cells) (Sum, Bytes) = (unchecked(Sum + cell.Hash), Bytes + cell.Bytes);
+            Cells = cells;
+            Count = cells.Length;
+            foreach (var cell in cells)
+            {
+                Sum = unchecked(Sum + cell.Hash);
+                Bytes += cell.Bytes;
+            }
+        }
+
+        private Leaf(Cell[] cells, ulong sum, long bytes)
+        {
+            Cells = cells;
+            Count = cells.Length;
+            Sum = sum;
+            Bytes = bytes;
         }
 
         public Cell[] Cells { get; }
+
+        /// <summary>Returns the leaf with this cell under the name; null removes the cell.</summary>
+        public Leaf With(ReadOnlySpan<byte> name, Cell? cell)
+        {
+            var found = IndexOf(name);
+            var old = found < 0 ? null : Cells[found];
+            ReadOnlySpan<Cell> cells = Cells;
+            var before = cells[..(found < 0 ? ~found : found)];
+            var after = cells[(found < 0 ? ~found : found + 1)..];
+            return new Leaf(
+                cell is null ? [.. before, .. after] : [.. before, cell, .. after],
+                unchecked(Sum - (old?.Hash ?? 0) + (cell?.Hash ?? 0)), Bytes - (old?.Bytes ?? 0) + (cell?.Bytes ?? 0));
+        }
 
         /// <summary>Returns the index of a name, or the bitwise complement of its insertion point.</summary>
         public int IndexOf(ReadOnlySpan<byte> name)
@@ -61,6 +87,16 @@ internal abstract class CellNode
             foreach (var bound in bounds) Bytes += bound.Length;
         }
 
+        private Branch(Branch source, CellNode[] children, long count, ulong sum)
+        {
+            Children = children;
+            Bounds = source.Bounds;
+            Height = source.Height;
+            Bytes = source.Bytes;
+            Count = count;
+            Sum = sum;
+        }
+
         public CellNode[] Children { get; }
 
         /// <summary>
@@ -78,6 +114,19 @@ internal abstract class CellNode
             }
             return from;
         }
+
+        /// <summary>Returns the branch with another child at an index, which is split if it does not fit a page.</summary>
+        public Branch Replace(int index, CellNode child)
+        {
+            if (child.Bytes > PageBytes) return Replace(index, 1, child.Split());
+            var old = Children[index];
+            CellNode[] children = [.. Children];
+            children[index] = child;
+            return new Branch(this, children, Count - old.Count + child.Count, unchecked(Sum - old.Sum + child.Sum));
+        }
+
+        /// <summary>Returns the branch with children that have the same cells.</summary>
+        public Branch WithEqual(CellNode[] children) => new(this, children, Count, Sum);
 
         /// <summary>Returns the branch with a range of its children replaced by those of <paramref name="parts"/>.</summary>
         public Branch Replace(int from, int count, Branch parts) => new(

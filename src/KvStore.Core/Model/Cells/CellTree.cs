@@ -62,21 +62,13 @@ internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
     private CellNode Set(CellNode node, ReadOnlySpan<byte> name, Cell? cell)
     {
         node = Open(node);
-        if (node is Leaf leaf)
-        {
-            var found = leaf.IndexOf(name);
-            var (from, to) = found < 0 ? (~found, ~found) : (found, found + 1);
-            ReadOnlySpan<Cell> cells = leaf.Cells;
-            return cell is null
-                ? new Leaf([.. cells[..from], .. cells[to..]])
-                : new Leaf([.. cells[..from], cell, .. cells[to..]]);
-        }
+        if (node is Leaf leaf) return leaf.With(name, cell);
         var branch = (Branch)node;
         var index = branch.IndexOf(name);
         var child = Set(branch.Children[index], name, cell);
         if (child.Count == 0) return Without(branch, index);
         if (cell is not null || child.Bytes >= PageBytes / 4 || branch.Children.Length == 1)
-            return branch.Replace(index, 1, child.Split());
+            return branch.Replace(index, child);
         var first = Math.Max(0, index - 1);
         var (left, right) = index == 0 ? (child, Open(branch.Children[1])) : (Open(branch.Children[first]), child);
         CellNode both = left is Leaf low

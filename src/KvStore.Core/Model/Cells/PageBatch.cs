@@ -86,10 +86,20 @@ internal sealed class PageBatch
     private CellNode Write(CellNode node)
     {
         if (node is CellNode.Stored || node.Count == 0) return node;
-        if (node is CellNode.Branch branch) node = new CellNode.Branch(Array.ConvertAll(branch.Children, Write), branch.Bounds);
+        if (node is CellNode.Branch branch) node = WriteChildren(branch);
         var page = _free.TryPop(out var free) ? free : _next++;
         _pages.Add((page, PageCodec.Write(node)));
         return new CellNode.Stored(page, node.Height, node.Count, node.Sum);
+    }
+
+    private CellNode.Branch WriteChildren(CellNode.Branch branch)
+    {
+        CellNode[] children = [.. branch.Children];
+        for (var i = 0; i < children.Length; i++)
+        {
+            if (children[i] is not CellNode.Stored) children[i] = Write(children[i]);
+        }
+        return branch.WithEqual(children);
     }
 
     private static void CollectKept(CellNode node, HashSet<long> kept)

@@ -23,7 +23,7 @@ internal static class PageCodec
         }
         else
         {
-            CellCodec.Write(ref writer, node.Count, ((CellNode.Leaf)node).Cells);
+            CellCodec.Write(ref writer, ((CellNode.Leaf)node).Cells);
         }
         var bytes = buffer[..writer.Length];
         ArrayPool<byte>.Shared.Return(buffer);

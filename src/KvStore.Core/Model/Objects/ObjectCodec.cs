@@ -74,7 +74,7 @@ internal static class ObjectCodec
     {
         long size = CellMap.Trees;
         for (var type = ObjectType.Hash; type <= ObjectTypes.Last; type++)
-            size += cells.CountOf(type) == 0 ? 0 : CellCodec.MaxSize(cells.All(type));
+            size += cells.CountOf(type) == 0 ? 0 : CellCodec.MaxSize(cells.ToSpan(type));
         return size;
     }
 
@@ -116,7 +116,7 @@ internal static class ObjectCodec
     private static void WriteInline(ref FieldWriter writer, CellMap cells, ObjectType last)
     {
         for (var type = ObjectType.Hash; type <= last; type++)
-            CellCodec.Write(ref writer, cells.CountOf(type), cells.CountOf(type) == 0 ? [] : cells.All(type));
+            CellCodec.Write(ref writer, cells.ToSpan(type));
     }
 
     private static CellMap ReadInline(ref FieldReader reader, VersionVector clock, ObjectType last)

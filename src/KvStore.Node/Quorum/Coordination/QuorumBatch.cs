@@ -27,7 +27,8 @@ namespace KvStore.Node.Coordination;
 /// replicates the change, and replies to all callers after W acknowledgments.
 /// <para>Where it may, it skips the read and sends a <see cref="ConditionalChange"/>. It reads and runs the commands again only
 /// if that write ends as not done, which means that no node stores it.</para>
-/// <para>It notifies its leader when the outcome is known, and finishes when every primary has the change or a hint.</para>
+/// <para>It notifies its leader when the outcome is known and the local replica has stored the change. It finishes when every
+/// primary has the change or a hint.</para>
 /// </summary>
 internal sealed class QuorumBatch : WriteDriver
 {
@@ -39,12 +40,15 @@ internal sealed class QuorumBatch : WriteDriver
 
     /// <summary>The charges that last until every primary has the change, so that the slowest gathers no backlog.</summary>
     private List<LeaderTicket>? _charges;
+
+    /// <summary>The notification of the leader, while it waits for the local replica.</summary>
+    private Ended? _ended;
     private TimeSpan? _confirmedAt;
     private TimeSpan _sentAt;
     private bool _hasReplied;
     private bool _runsAgain;
     private bool _changesNothing;
-    private bool _isReplicaDone;
+    private bool _isReplicaBusy;
     private bool _hasReadSloppily;
 
     public QuorumBatch(PreferenceList preferenceList, CommandBatch batch, bool reads, Quorum quorum, IActorRef leader)
@@ -85,12 +89,18 @@ internal sealed class QuorumBatch : WriteDriver
         _charges?.ForEach(static charge => charge.Release());
         base.OnEnded();
         // After a failure the callers time out, and the leader continues with the next batch.
-        if (!_hasReplied) _leader.Tell(_batch.HandToLeader(isDone: false, confirmedAt: null));
+        if (!_hasReplied) _ended = _batch.HandToLeader(isDone: false, confirmedAt: null);
+        if (_ended is not null) _leader.Tell(_ended);
     }
 
     public override void OnMessage(object message)
     {
         if (_batch.IsLent && ReturnsBatch(message)) _batch.OnReplicaReplied();
+        if (EndsLocalCall(message))
+        {
+            _isReplicaBusy = false;
+            NotifyLeader();
+        }
         switch (message)
         {
             case Tagged { Tag: >= 0 } tagged:
@@ -109,7 +119,6 @@ internal sealed class QuorumBatch : WriteDriver
                 break;
             case ReplicaProtocol.ReplicaStored when _changesNothing:
                 // The replica's final message for a batch that changes nothing.
-                _isReplicaDone = true;
                 if (_hasReplied) IsFinished = true;
                 break;
             default:
@@ -118,7 +127,11 @@ internal sealed class QuorumBatch : WriteDriver
         }
     }
 
-    protected override object MintOf(RingEpoch epoch, NodeId? fallbackFor) => _batch.Lend(epoch, PreferenceList.Partition);
+    protected override object MintOf(RingEpoch epoch, NodeId? fallbackFor)
+    {
+        _isReplicaBusy = true;
+        return _batch.Lend(epoch, PreferenceList.Partition);
+    }
 
     protected override ReplicaProtocol.StoreReplica StoreOf(RingEpoch epoch, SiblingSet written, NodeId? fallbackFor)
     {
@@ -170,6 +183,13 @@ internal sealed class QuorumBatch : WriteDriver
         _ => false,
     };
 
+    private bool EndsLocalCall(object message) => message switch
+    {
+        ReplicaProtocol.ReplicaStored stored => stored.Node == Node.Self,
+        ReplicaProtocol.ReplicaRefused refused => refused.Node == Node.Self,
+        _ => false,
+    };
+
     /// <summary>
     /// A discarded proposal leaves no hints, but one primary may have it. Reads would spread only some of its keys, such as the
     /// source of a move, and the rest would wait for the next periodic exchange.
@@ -192,7 +212,7 @@ internal sealed class QuorumBatch : WriteDriver
     {
         if (isCurrent) Succeed(confirmedAt: null);
         else Fail(RequestResult.NotDone, CommandFailure.Unreachable);
-        if (_isReplicaDone) IsFinished = true;
+        if (!_isReplicaBusy) IsFinished = true;
     }
 
     private void RunAgain()
@@ -321,7 +341,20 @@ internal sealed class QuorumBatch : WriteDriver
         _hasReplied = true;
         _memory?.Release();
         Owner.OnCommandsReplied(result);
-        Owner.Outbox.Tell(_leader, _batch.HandToLeader(result == RequestResult.Done, confirmedAt), sender: null);
+        var isDone = result == RequestResult.Done;
+
+        // The next batch on these keys could not run before the local store ends. In the leader's queue, its commands are joined
+        // by those that arrive meanwhile. The step of a transaction cannot wait, because the leader sends its reply.
+        var awaitsStore = isDone && _isReplicaBusy && !_changesNothing && _batch.Owned.Part is null;
+        _ended = _batch.HandToLeader(isDone, confirmedAt);
+        if (!awaitsStore) NotifyLeader();
+    }
+
+    private void NotifyLeader()
+    {
+        if (_ended is null) return;
+        Owner.Outbox.Tell(_leader, _ended, sender: null);
+        _ended = null;
     }
 
     /// <summary>To the leader: the outcome is known, and the next batch on these keys may start.</summary>
