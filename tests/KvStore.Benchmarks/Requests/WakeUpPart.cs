@@ -12,6 +12,8 @@ internal static class WakeUpPart
     /// <summary>Not a multiple of three, so that each key is pushed and popped at every node in turn.</summary>
     private const int Keys = 100;
 
+    private const int WarmUpClients = 32;
+
     /// <summary>Lets the BRPOP block. A SET has the same pause, because an idle server replies more slowly.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(8);
 
@@ -22,7 +24,7 @@ internal static class WakeUpPart
     public static void Print(Testbed testbed) => testbed.BesideRedis(Heading, redis =>
     {
         var (plan, own) = (testbed.Plan, testbed.SharedCluster());
-        Run(own, WakeUp, plan.WarmUp / 2);
+        WarmUp(own, plan.WarmUp / 2);
         foreach (var subject in (Subject[])[own, redis])
         {
             var pair = Rounds.Alternate(
@@ -35,12 +37,24 @@ internal static class WakeUpPart
         }
     });
 
-    private static LoadResult Run(Subject subject, Operation operation, int seconds)
+    /// <summary>One client with its pauses would need minutes until the runtime has optimized the code of a wake-up.</summary>
+    private static void WarmUp(Subject subject, int seconds)
+    {
+        var clients = Enumerable.Range(1, WarmUpClients).Select(client => Task.Factory.StartNew(
+            () => Run(subject, WakeUp, seconds, firstKey: client * Keys), CancellationToken.None, TaskCreationOptions.LongRunning,
+            TaskScheduler.Default));
+        Task.WhenAll(clients).GetAwaiter().GetResult();
+    }
+
+    private static LoadResult Run(Subject subject, Operation operation, int seconds, int firstKey = 0)
     {
         using var connections = new Connections(subject, 3);
         var (latencies, clock) = (new LatencyHistogram(), Stopwatch.StartNew());
         for (var i = 0; clock.Elapsed.TotalSeconds < seconds; i++)
-            latencies.Add((long)operation(connections.All[i % 3], connections.All[(i + 1) % 3], i % Keys).TotalNanoseconds);
+        {
+            var latency = operation(connections.All[i % 3], connections.All[(i + 1) % 3], firstKey + (i % Keys));
+            latencies.Add((long)latency.TotalNanoseconds);
+        }
         return new LoadResult(latencies.Count, clock.Elapsed.TotalSeconds, latencies.Percentile(0.99) / 1e6)
         {
             P50 = latencies.Percentile(0.5) / 1e6,
