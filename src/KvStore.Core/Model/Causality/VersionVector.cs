@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Causality;
@@ -37,22 +38,12 @@ public sealed class VersionVector : IEquatable<VersionVector>
     /// <summary>The highest counter known of an incarnation; 0 when none is.</summary>
     public ulong this[Incarnation incarnation]
     {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get
         {
-            if (_entries is null)
-                return _only.Incarnation == incarnation ? _only.Counter : 0;
-            // Binary search: this runs once per sibling, and a state may have as many siblings as clock entries.
-            var (from, to) = (0, _entries.Length);
-            while (from < to)
-            {
-                var middle = (from + to) / 2;
-                var order = _entries[middle].Incarnation.CompareTo(incarnation);
-                if (order == 0)
-                    return _entries[middle].Counter;
-                (from, to) = order < 0 ? (middle + 1, to) : (from, middle);
-            }
-
-            return 0;
+            if (_entries is not null)
+                return Search(_entries, incarnation);
+            return _only.Incarnation == incarnation ? _only.Counter : 0;
         }
     }
 
@@ -149,6 +140,26 @@ public sealed class VersionVector : IEquatable<VersionVector>
         foreach (ref readonly var entry in Entries)
             hash = Mix64.Fold(hash, entry);
         return hash;
+    }
+
+    /// <summary>A binary search: this runs once per sibling, and a state may have as many siblings as clock entries.</summary>
+    private static ulong Search(Dot[] entries, Incarnation incarnation)
+    {
+        var from = 0;
+        var to = entries.Length;
+        while (from < to)
+        {
+            var middle = (from + to) / 2;
+            var order = entries[middle].Incarnation.CompareTo(incarnation);
+            if (order == 0)
+                return entries[middle].Counter;
+            if (order < 0)
+                from = middle + 1;
+            else
+                to = middle;
+        }
+
+        return 0;
     }
 
     private static int CopyRest(ReadOnlySpan<Dot> source, int from, Dot[] target, int at)

@@ -223,9 +223,11 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
     /// <summary>An incomplete replica builds no indexes, because a single pass after its fill is cheaper.</summary>
     private void MaintainDerivedRecords()
     {
-        var isLarge = Replica.Meta is { Role: ReplicaRole.Primary, MustCompare: false } && parts.Driver.Size.IsLarge;
-        if (isLarge && Replica.Meta.IsWhole) parts.Indexes.Build();
-        parts.TreeSaver.Save(Replica.Tree, mayBegin: isLarge && context.Ring.Level >= ClusterVersion.V6);
+        var replica = Replica;
+        var meta = replica.Meta;
+        var isLarge = meta is { Role: ReplicaRole.Primary, MustCompare: false } && parts.Driver.Size.IsLarge;
+        if (isLarge && meta.IsWhole) parts.Indexes.Build();
+        parts.TreeSaver.Save(replica.Tree, mayBegin: isLarge && context.Ring.Level >= ClusterVersion.V6);
     }
 
     /// <summary>The tree is corrected by reading either the deleted keys or the remaining ones, whichever are fewer.</summary>
