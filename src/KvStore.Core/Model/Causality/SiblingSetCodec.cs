@@ -57,7 +57,7 @@ internal static class SiblingSetCodec
         if (!ClockCodec.TryReadVector(ref rest, out _)) return 0;
         if (rest is not [1, var flags, ..] || (flags & ~KnownFlags) != 0) return 0;
         rest = rest[2..];
-        return TryReadFields(flags, ref rest, out var fields) && fields.Length == rest.Length ? fields.Length : 0;
+        return TryReadFields(flags, known: default, ref rest, out var fields) && fields.Length == rest.Length ? fields.Length : 0;
     }
 
     /// <summary>Writes a state; returns its length, at most <see cref="MaxSize"/>.</summary>
@@ -87,15 +87,18 @@ internal static class SiblingSetCodec
             return false;
         var (format, isCanonical) = (rest[0], true);
         rest = rest[1..];
-        if (!ClockCodec.TryReadVector(ref rest, out var context) || !ClockCodec.TryReadVarint(ref rest, out var count)
-            || count > (ulong)(rest.Length / ClockCodec.MinDot))
+        var clock = rest;
+        if (!ClockCodec.TryReadVector(ref rest, out var context))
+            return false;
+        var known = context.Entries is [var entry] ? new KnownDot(entry, clock[1..^rest.Length]) : default;
+        if (!ClockCodec.TryReadVarint(ref rest, out var count) || count > (ulong)(rest.Length / ClockCodec.MinDot))
             return false;
         var siblings = count == 1 && format == Format ? null : new Sibling[(int)count];
         Sibling? last = null;
         for (var i = 0; i < (int)count; i++)
         {
             var flags = rest.IsEmpty ? 0 : rest[0];
-            if (!TryReadSibling(source, ref rest, out var sibling) || !context.Covers(sibling.Dot)
+            if (!TryReadSibling(source, known, ref rest, out var sibling) || !context.Covers(sibling.Dot)
                 || (last is not null && last.Dot >= sibling.Dot))
                 return false;
             isCanonical &= flags == FlagsOf(sibling);
@@ -157,14 +160,15 @@ internal static class SiblingSetCodec
     }
 
     private static bool TryReadSibling(
-        ReadOnlyMemory<byte> source, ref ReadOnlySpan<byte> rest, [NotNullWhen(true)] out Sibling? sibling)
+        ReadOnlyMemory<byte> source, scoped in KnownDot known, ref ReadOnlySpan<byte> rest,
+        [NotNullWhen(true)] out Sibling? sibling)
     {
         sibling = null;
         if (rest.IsEmpty || (rest[0] & ~KnownFlags) != 0)
             return false;
         var flags = rest[0];
         rest = rest[1..];
-        if (!TryReadFields(flags, ref rest, out var fields))
+        if (!TryReadFields(flags, known, ref rest, out var fields))
             return false;
         var value = source.Slice(source.Length - rest.Length, fields.Length);
         rest = rest[fields.Length..];
@@ -178,10 +182,10 @@ internal static class SiblingSetCodec
 
     /// <summary>Reads what lies between a sibling's flags and its value, and checks that the value follows.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool TryReadFields(byte flags, ref ReadOnlySpan<byte> rest, out SiblingFields fields)
+    private static bool TryReadFields(byte flags, scoped in KnownDot known, ref ReadOnlySpan<byte> rest, out SiblingFields fields)
     {
         ulong session = 0, sequence = 0, stamp = 0, expiry = 0, touch = 0, length = 0;
-        var isValid = ClockCodec.TryReadDot(ref rest, out var dot)
+        var isValid = known.TryReadDot(ref rest, out var dot)
             && ReadIf(flags, RequestFlag, ref rest, out session) && ReadIf(flags, RequestFlag, ref rest, out sequence)
             && ReadIf(flags, TimestampFlag, ref rest, out stamp) && ReadIf(flags, ExpiryFlag, ref rest, out expiry)
             && expiry <= long.MaxValue && ReadIf(flags, TouchFlag, ref rest, out touch)
@@ -198,6 +202,21 @@ internal static class SiblingSetCodec
     {
         value = 0;
         return (flags & flag) == 0 || ClockCodec.TryReadVarint(ref rest, out value);
+    }
+
+    /// <summary>The only entry of a clock, with its bytes. It is usually also the dot of the only sibling.</summary>
+    private readonly ref struct KnownDot(Dot entry, ReadOnlySpan<byte> bytes)
+    {
+        private readonly ReadOnlySpan<byte> _bytes = bytes;
+
+        public bool TryReadDot(scoped ref ReadOnlySpan<byte> rest, out Dot dot)
+        {
+            if (_bytes.IsEmpty || !rest.StartsWith(_bytes))
+                return ClockCodec.TryReadDot(ref rest, out dot);
+            dot = entry;
+            rest = rest[_bytes.Length..];
+            return true;
+        }
     }
 
     private readonly record struct SiblingFields(

@@ -53,6 +53,21 @@ internal sealed class PendingKey(BucketKey key)
         }
     }
 
+    /// <summary>Whether this node coordinates one of the calls in flight.</summary>
+    public bool HasCoordinatedCall
+    {
+        get
+        {
+            for (var i = 0; i < InFlight.Count; i++)
+            {
+                if (InFlight[i].Kind == CallKind.Coordinate)
+                    return true;
+            }
+
+            return false;
+        }
+    }
+
     /// <summary>The primaries for which the write in flight is kept as a hint.</summary>
     public IReadOnlyList<NodeId> FallbackFor =>
         IsHinted ? [.. InFlight.Select(call => call.FallbackFor).OfType<NodeId>().Distinct()] : [];

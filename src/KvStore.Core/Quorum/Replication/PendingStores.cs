@@ -329,7 +329,7 @@ internal sealed class PendingStores(ReplicaState state, KeyQueues queues, int sm
         {
             Before = wasDamaged ? null : held,
             Pages = pages,
-            AwaitsLogged = !pending.IsMintReported && pending.InFlight.Exists(call => call.Kind == CallKind.Coordinate),
+            AwaitsLogged = !pending.IsMintReported && pending.HasCoordinatedCall,
         };
     }
 

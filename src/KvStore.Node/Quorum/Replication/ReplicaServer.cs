@@ -45,7 +45,7 @@ internal sealed class ReplicaServer : IHostedPart
         if (hasBlockingCalls) return true;
         return message switch
         {
-            StorageProtocol.Committed or ReplicaProtocol.StoreReplica => false, // the most frequent messages
+            StorageProtocol.Committed or ReplicaProtocol.StoreReplica or MintReplica or Verdict => false, // the most frequent
             RunBatch run => run.Peek().MayRunLong,
             ReplicaProtocol.AskCells or ServeCells => true,
             StorageProtocol.Loaded { Result.Set.Cells.IsLarge: true } => true,
@@ -57,8 +57,8 @@ internal sealed class ReplicaServer : IHostedPart
     {
         switch (message)
         {
-            case ReplicaProtocol.StoreReplica m: Requests.OnStore(m, from); break;
             case StorageProtocol.Committed m when m.WriterId == WriterId: OnCommitted(m.Tag); break;
+            case ReplicaProtocol.StoreReplica m: Requests.OnStore(m, from); break;
             case MintReplica m: Requests.OnMint(m, from); break;
             case Verdict m: Requests.OnVerdict(m); break;
             case RunBatch m: Requests.OnBatch(m, from); break;
