@@ -23,17 +23,41 @@ internal static class EventsPart
             foreach (var worker in nodes.Append(sql)) worker.Read();
             WarmUp(Testbed.ThisBuild, nodes, 3 * plan.WarmUp);
             WarmUp("PostgreSQL", [sql], 3 * plan.WarmUp);
-            var pair = Rounds.Alternate(plan.Rounds, () => Measure(nodes[0]), () => Measure(sql));
+            var before = CountsOf(nodes);
+            var pair = Rounds.Alternate(plan.Rounds, () => Measure(nodes), () => Measure([sql]));
+            var after = CountsOf(nodes);
             Report.ComparisonHead(Heading, Testbed.ThisBuild, "PostgreSQL");
             Report.Compare($"untagged events of {JournalWorker.Actors} actors", Figure.Rate, pair);
+            PrintCosts(pair[0], [.. after.Zip(before, (last, first) => last - first)]);
         }
         finally
         {
             nodes.ForEach(worker => worker.Dispose());
         }
 
-        Sample Measure(WorkerProcess worker) => new Subject("", plan, [], [], [])
-            .Measure(() => new LoadResult((long)worker.Ask($"untagged {plan.Seconds}")[0], Seconds: 1, P99: double.NaN));
+        Sample Measure(List<WorkerProcess> workers) =>
+            new Subject("", plan, [], workers.ConvertAll(worker => worker.ProcessId), []).Measure(() =>
+            {
+                var rate = workers[0].Ask($"untagged {plan.Seconds}")[0];
+                return new LoadResult((long)(rate * plan.Seconds), plan.Seconds, P99: double.NaN);
+            });
+    }
+
+    private static double[] CountsOf(List<WorkerProcess> nodes) =>
+        nodes.Select(node => node.Ask("counts")).Aggregate((sum, next) => [.. sum.Zip(next, (left, right) => left + right)]);
+
+    private static void PrintCosts(Rounds rounds, double[] counts)
+    {
+        var hundreds = rounds.Samples.Sum(sample => sample.Load.Operations) / 100.0;
+        Report.Heading("The cost of 100 events in all three processes");
+        Report.Row(["CPU ms", "context switches", .. WorkerCounts.All.Select(count => count.Title)]);
+        Console.WriteLine($"|---:|---:|{string.Concat(Enumerable.Repeat("---:|", counts.Length))}");
+        Report.Row(
+        [
+            $"{rounds.Median(sample => sample.CpuMicroseconds) / 10:F1}",
+            $"{100 * rounds.Median(sample => sample.PerOperation(Usage.ContextSwitches)):F0}",
+            .. counts.Select(count => $"{count / hundreds:F1}"),
+        ]);
     }
 
     private static void WarmUp(string name, List<WorkerProcess> workers, int maxSeconds) => JitWarmUp.Run(name, maxSeconds, () =>

@@ -33,12 +33,13 @@ internal sealed class JournalWorker(ActorSystem system, string readJournal, Func
             "client" => Alone(config.WithFallback(KvPersistence.DefaultConfig()), KvReadJournal.Identifier),
             _ => Sharded(config.WithFallback(KvPersistence.DefaultConfig()), atLeader: arguments[0] == "leader"),
         };
+        using var counts = new WorkerCounts();
         Console.WriteLine("= 0");
         while (Console.ReadLine()?.Split(' ') is [var step, .. var numbers])
         {
-            var results = worker.Measure(
-                step, Array.ConvertAll(numbers, number => int.Parse(number, CultureInfo.InvariantCulture)));
-            Console.WriteLine($"= {string.Join(' ', results.Result)}");
+            var values = Array.ConvertAll(numbers, number => int.Parse(number, CultureInfo.InvariantCulture));
+            var results = step == "counts" ? counts.Read() : worker.Measure(step, values).Result;
+            Console.WriteLine($"= {string.Join(' ', results)}");
         }
         return 0;
     }

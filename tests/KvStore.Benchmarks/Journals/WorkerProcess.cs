@@ -17,6 +17,8 @@ internal sealed class WorkerProcess(string kind, string settings) : IDisposable
             Environment = { ["DOTNET_TieredPGO"] = "0", ["DOTNET_EnableWriteXorExecute"] = "0" },
         })!;
 
+    public int ProcessId => _process.Id;
+
     public static WorkerProcess On(PostgresServer server)
     {
         var database = $$"""{ connection-string = "{{server.ConnectionString}}", provider-name = "PostgreSQL.15" }""";
