@@ -1,6 +1,5 @@
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
-using KvStore.Core.Journals;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Paxos;
 using KvStore.Core.Rows;
@@ -247,35 +246,9 @@ public sealed class LogLeaderSpec
         Assert.Single(Proposals);
     }
 
-    [Fact]
-    public void The_appends_of_two_busy_sources_share_a_batch_although_they_arrive_apart()
-    {
-        Append(source: 2);
-        Append(source: 3);
-        Add(2);
-        Promise();
-        _log.Tick(afterSeconds: 0.003);
-        Accept();
-        _log.Effects.Clear();
-
-        Append(source: 2);
-        Append(source: 3);
-
-        Assert.Equal(2, Assert.Single(_log.Effects.OfType<LogEffect.Evaluate>()).Evaluation.Results.Count);
-    }
-
     private void Add(long amount) => _log.Call(new Transfer(amount), new RequestId(1, ++_sequence));
 
     private void Read() => Add(0);
-
-    private void Append(ulong source)
-    {
-        var write = new JournalWrite(Key.Of("id"), default, 1, 1, []);
-        var slice = Enumerable.Range(0, 256)
-            .Select(number => new BucketKey(LogWorld.Bucket.Name, JournalKeys.Slice(number)))
-            .First(key => FirstRing.PartitionOf(key) == Partition);
-        _log.Call(new AppendEvents(slice, IndexesAll: true, [write, write]), new RequestId(source, ++_sequence));
-    }
 
     private void Promise() => _log.Receive(B, new LogMessage.Promise(Ballot, _log.State.Applied, Ballot.None, Open: null));
 

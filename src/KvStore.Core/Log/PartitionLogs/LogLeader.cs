@@ -24,7 +24,6 @@ internal sealed class LogLeader(
     private static readonly TimeSpan DiskPause = TimeSpan.FromMilliseconds(20);
 
     private readonly Dictionary<NodeId, LogMessage.Promise> _promises = [];
-    private AppendGathering? _appends;
     private Stage _stage;
     private Ballot _ballot;
     private Ballot _highest;
@@ -108,7 +107,6 @@ internal sealed class LogLeader(
         var isUrgent = accept.Batch.IsVerified || accept.Batch.IsLarge || view.List.HasSites;
         peers.AnnounceAt(isUrgent ? view.Now : view.Now + options.CommitAfter);
         Invariant.Check(member.State.Applied.Slot == accept.Slot);
-        _appends?.OnChosen(view.Now);
         EndBatch(view.Now);
     }
 
@@ -367,8 +365,6 @@ internal sealed class LogLeader(
 
     private void BeginBatch(in LogView view)
     {
-        if (Calls.Waiting[0].Function is AppendEvents) _appends ??= new AppendGathering();
-
         // The other members can choose batches while this one's disk is stalled. Its unstored changes would grow without limit.
         if (member.IsDiskBehind(view))
         {
@@ -376,14 +372,11 @@ internal sealed class LogLeader(
             return;
         }
 
-        // The replies of the awaited sources may depend on this batch's pickup, and they send nothing until they have them.
-        var gatherUntil = _appends?.DelayOf(Calls.Waiting, view.Now);
-        if (gatherUntil is { } until && !outbox.HasMoreToSend)
+        if (AppendGathering.DelayOf(Calls.Waiting, outbox, view.Now) is { } until)
         {
             _retryAt = until;
             return;
         }
-        _appends?.OnBegun(Calls.Waiting, view.Now);
         Evaluate(view);
     }
 

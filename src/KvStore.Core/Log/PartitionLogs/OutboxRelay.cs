@@ -30,6 +30,9 @@ internal sealed class OutboxRelay(LogMember member, LogOptions options, LogOutpu
     /// <summary>The size of the outbox at the last pickup.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The time at which the oldest delivery in flight was sent; null if there is none.</summary>
+    public TimeSpan? DeliveringSince => _sentAt.Count == 0 ? null : _sentAt.Values.Min();
+
     /// <summary>Whether entries wait for the pickup of the next batch.</summary>
     public bool HasMoreToSend => _sentAt.Count < _window
         && _newest.Any(mark => !HasDelivered(mark) && !IsBusy(mark.Destination));
