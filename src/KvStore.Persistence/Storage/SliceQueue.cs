@@ -34,27 +34,35 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice, AppendWav
 
     private async Task SendAll()
     {
-        while (Take() is { Count: > 0 } batch)
-        {
-            var sentAt = journal.Client.Now;
-            Task? nextWave = null;
-            waves.OnSent();
-            try
-            {
-                var request = new AppendEvents(slice, journal.Layout.IndexesAll, batch.ConvertAll(pending => pending.Write));
-                var outcomes = AppendEvents.ReadReply(await journal.Send(request, batch[0].Deadline));
-                nextWave = waves.OnEnded(IsBusy(batch.Count) ? batch.Count : 0, journal.Client.Now - sentAt);
-                for (var i = 0; i < batch.Count; i++) batch[i].Result.SetResult(outcomes[i]);
-            }
-            catch (Exception problem)
-            {
-                foreach (var pending in batch) pending.Result.TrySetException(problem);
-            }
-            await (nextWave ?? waves.OnEnded(expected: 0, TimeSpan.Zero));
-        }
+        AppendWave? wave = null;
+        while (Take() is { Count: > 0 } batch) wave = await Send(batch, wave);
+        waves.Leave(wave);
     }
 
-    /// <summary>An actor that has its slice to itself does not wait for others.</summary>
+    /// <summary>Completes when the next request is due, with its wave.</summary>
+    private async Task<AppendWave?> Send(List<Pending> batch, AppendWave? wave)
+    {
+        var sentAt = journal.Client.Now;
+        (AppendOutcome, long)[] outcomes;
+        try
+        {
+            var request = new AppendEvents(slice, journal.Layout.IndexesAll, batch.ConvertAll(pending => pending.Write));
+            outcomes = AppendEvents.ReadReply(await journal.Send(request, batch[0].Deadline));
+            if (outcomes.Length != batch.Count) throw new InvalidDataException("The reply to an append lacks outcomes.");
+        }
+        catch (Exception problem)
+        {
+            waves.Leave(wave);
+            foreach (var pending in batch) pending.Result.SetException(problem);
+            return null;
+        }
+
+        // The wave must expect the actors' next writes before they can make them.
+        var nextWave = waves.OnReply(wave, batch.Count, IsBusy(batch.Count), journal.Client.Now - sentAt);
+        for (var i = 0; i < batch.Count; i++) batch[i].Result.SetResult(outcomes[i]);
+        return await nextWave;
+    }
+
     private bool IsBusy(int confirmed)
     {
         lock (_waiting) return _waiting.Count + confirmed > 1;
