@@ -2,7 +2,10 @@ using KvStore.Benchmarks.Requests;
 
 namespace KvStore.Benchmarks.Journals;
 
-/// <summary>Compares the appends of embedded nodes with PostgreSQL's, in alternating rounds.</summary>
+/// <summary>
+/// Compares the appends of embedded nodes with PostgreSQL's, in alternating rounds. PostgreSQL serves one process, and also
+/// three that share the actors as the embedded ones do.
+/// </summary>
 internal static class EventsPart
 {
     private const string Heading = "Embedded nodes with the default shard allocation, beside PostgreSQL";
@@ -16,23 +19,28 @@ internal static class EventsPart
         }
         var plan = testbed.Plan;
         using var server = new PostgresServer(5432 + plan.PortOffset);
+        using var sharedServer = new PostgresServer(5433 + plan.PortOffset);
         using var sql = WorkerProcess.On(server);
         var nodes = WorkerProcess.Embedded("balanced", testbed.Folder, plan.PortOffset);
+        var shardedSql = WorkerProcess.ShardedOn(sharedServer, plan.PortOffset + WorkerProcess.Nodes);
         try
         {
-            foreach (var worker in nodes.Append(sql)) worker.Read();
+            foreach (var worker in nodes.Concat(shardedSql).Append(sql)) worker.Read();
             WarmUp(Testbed.ThisBuild, nodes, 3 * plan.WarmUp);
             WarmUp("PostgreSQL", [sql], 3 * plan.WarmUp);
+            WarmUp("PostgreSQL, sharded", shardedSql, 3 * plan.WarmUp);
             var before = CountsOf(nodes);
-            var pair = Rounds.Alternate(plan.Rounds, () => Measure(nodes), () => Measure([sql]));
+            var all = Rounds.Alternate(plan.Rounds, () => Measure(nodes), () => Measure([sql]), () => Measure(shardedSql));
             var after = CountsOf(nodes);
+            var load = $"untagged events of {JournalWorker.Actors} actors";
             Report.ComparisonHead(Heading, Testbed.ThisBuild, "PostgreSQL");
-            Report.Compare($"untagged events of {JournalWorker.Actors} actors", Figure.Rate, pair);
-            PrintCosts(pair[0], [.. after.Zip(before, (last, first) => last - first)]);
+            Report.Compare($"{load}, on PostgreSQL in one process", Figure.Rate, [all[0], all[1]]);
+            Report.Compare($"{load}, on PostgreSQL in three processes", Figure.Rate, [all[0], all[2]]);
+            PrintCosts(all[0], [.. after.Zip(before, (last, first) => last - first)]);
         }
         finally
         {
-            nodes.ForEach(worker => worker.Dispose());
+            foreach (var worker in nodes.Concat(shardedSql)) worker.Dispose();
         }
 
         Sample Measure(List<WorkerProcess> workers) =>
@@ -49,7 +57,7 @@ internal static class EventsPart
     private static void PrintCosts(Rounds rounds, double[] counts)
     {
         var hundreds = rounds.Samples.Sum(sample => sample.Load.Operations) / 100.0;
-        Report.Heading("The cost of 100 events in all three processes");
+        Report.Heading("The cost of 100 events in the three embedding processes");
         Report.Row(["CPU ms", "context switches", .. WorkerCounts.All.Select(count => count.Title)]);
         Console.WriteLine($"|---:|---:|{string.Concat(Enumerable.Repeat("---:|", counts.Length))}");
         Report.Row(

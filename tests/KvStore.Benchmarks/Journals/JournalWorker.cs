@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
 using Akka.Actor;
-using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.Persistence.Query;
+using Akka.Persistence.Sql;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using KvStore.Node;
@@ -19,6 +19,8 @@ internal sealed class JournalWorker(ActorSystem system, string readJournal, Func
     public const string Command = "journal-worker";
     public const int Actors = 100, RecoveredEvents = 100_000;
 
+    private const string SqlReadJournalId = "akka.persistence.query.journal.sql";
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     /// <param name="arguments">The kind of journal, and its settings as HOCON.</param>
@@ -27,11 +29,11 @@ internal sealed class JournalWorker(ActorSystem system, string readJournal, Func
         var config = ConfigurationFactory.ParseString($"akka.loglevel = ERROR\nakka.log-dead-letters = off\n{arguments[1]}");
         var worker = arguments[0] switch
         {
-            "sql" => Alone(
-                config.WithFallback(Akka.Persistence.Sql.SqlPersistence.DefaultConfiguration),
-                "akka.persistence.query.journal.sql"),
+            "sql" => Alone(config.WithFallback(SqlPersistence.DefaultConfiguration), SqlReadJournalId),
+            "sharded-sql" => Sharded(
+                ActorSystem.Create("app", config.WithFallback(SqlPersistence.DefaultConfiguration)), SqlReadJournalId),
             "client" => Alone(config.WithFallback(KvPersistence.DefaultConfig()), KvReadJournal.Identifier),
-            _ => Sharded(config.WithFallback(KvPersistence.DefaultConfig()), atLeader: arguments[0] == "leader"),
+            _ => Embedded(config.WithFallback(KvPersistence.DefaultConfig()), atLeader: arguments[0] == "leader"),
         };
         using var counts = new WorkerCounts();
         Console.WriteLine("= 0");
@@ -51,21 +53,24 @@ internal sealed class JournalWorker(ActorSystem system, string readJournal, Func
         return new JournalWorker(system, readJournal, (id, message) => writers[id].Ask<long>(message, Patience));
     }
 
-    private static JournalWorker Sharded(Config config, bool atLeader)
+    private static JournalWorker Embedded(Config config, bool atLeader)
     {
         var system = ActorSystem.Create("app", config.WithFallback(Kv.DefaultConfig()));
         Kv.Get(system).Started.Wait();
+        return Sharded(system, KvReadJournal.Identifier, atLeader ? KvSharding.AllocationStrategy(system) : null);
+    }
+
+    private static JournalWorker Sharded(ActorSystem system, string readJournal, IShardAllocationStrategy? allocation = null)
+    {
         var (sharding, settings) = (ClusterSharding.Get(system), ClusterShardingSettings.Create(system));
         var region = sharding.Start(
             "writer", PropsOf, settings, KvSharding.Extractor(_ => null, id => id),
-            atLeader ? KvSharding.AllocationStrategy(system) : sharding.DefaultShardAllocationStrategy(settings),
-            PoisonPill.Instance);
+            allocation ?? sharding.DefaultShardAllocationStrategy(settings), PoisonPill.Instance);
         // Shards are allocated only among the regions that have registered.
-        while (region.Ask<CurrentRegions>(GetCurrentRegions.Instance, Patience).Result.Regions.Count
-            < Cluster.Get(system).State.Members.Count)
+        while (region.Ask<CurrentRegions>(GetCurrentRegions.Instance, Patience).Result.Regions.Count < WorkerProcess.Nodes)
             Thread.Sleep(200);
         return new JournalWorker(
-            system, KvReadJournal.Identifier, (id, message) => region.Ask<long>(new ShardingEnvelope(id, message), Patience));
+            system, readJournal, (id, message) => region.Ask<long>(new ShardingEnvelope(id, message), Patience));
     }
 
     private static string IdOf(int number) => $"writer-{number}";
