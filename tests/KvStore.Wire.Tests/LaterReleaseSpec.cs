@@ -37,7 +37,7 @@ public sealed class LaterReleaseSpec
             NodeProtocol.HelloRejected => 2,
             ReportProtocol.Reported { Report.Received: { Bytes: 0, Rate: 0 } } => 2,
             ClientProtocol.Get get => get.KnowsStreams ? 1 : 2,
-            BatchProtocol.ReadKeys reads => reads.Count,
+            BatchProtocol.ReadKeys reads => reads.Entries.Any(entry => entry.AcceptsHeader) ? 0 : 2 * reads.Count,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,
             ReplicaProtocol.ReplicaRead => 2,
             ReplicaProtocol.ListReplica => 2,

@@ -32,7 +32,7 @@ internal sealed class PackedStrings : IReadOnlyList<Reply>
 
     public Reply this[int index] => (_replies ??= Unpack())[index];
 
-    /// <summary>Returns the encoded items at the start of the source, or null unless they are strings within the limits.</summary>
+    /// <summary>Returns the items at the start of the source, or null unless they are strings within the limits.</summary>
     public static PackedStrings? TryRead(ReadOnlyMemory<byte> source, int count)
     {
         if (count is < MinCount or > MaxCount) return null;

@@ -16,7 +16,7 @@ internal static class RespWriter
     /// <summary>A bound on the length of a line with a number.</summary>
     private const int MaxNumber = 24;
 
-    /// <summary>The marker, six digits and two line breaks of a string that is within <see cref="PackedStrings.MaxBytes"/>.</summary>
+    /// <summary>The marker, six digits and line breaks of a string within <see cref="PackedStrings.MaxBytes"/>.</summary>
     private const int MaxPackedFraming = 11;
 
     private static ReadOnlySpan<byte> NewLine => "\r\n"u8;

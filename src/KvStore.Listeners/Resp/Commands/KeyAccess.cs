@@ -42,7 +42,7 @@ internal sealed class KeyAccess(KeySpaces spaces)
         return Replies.Of(run);
     }
 
-    /// <summary>Starts a SET without options as a plain write. For any other command, it does nothing and returns false.</summary>
+    /// <summary>Starts a SET without options as a plain write. Returns false for any other command.</summary>
     public static bool TryStartSet(
         IKeySpace space, BucketKey key, Invocation invocation, IKeyCaller caller, CancellationToken cancelled)
     {
