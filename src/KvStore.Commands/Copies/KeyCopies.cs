@@ -94,7 +94,8 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
 
     /// <summary>
     /// Returns the parts that fetch the next piece of what is missing, so that the limit on bytes is checked before all keys are
-    /// read. The read-ahead leaves a quarter of that limit.
+    /// read. The read-ahead takes at most a third of what is left of that limit, so that it leaves room for other keys, and a
+    /// collection that just fits is not fetched one page at a time.
     /// </summary>
     public List<CopyPart> Fetches()
     {
@@ -103,7 +104,7 @@ internal sealed class KeyCopies(Func<ReadOnlyMemory<byte>, PartitionId> partitio
             var wanted = ByPartition(_wanted).SelectMany(part => part);
             foreach (var piece in wanted.Chunk(BatchLimits.MaxKeys)) _pieces.Enqueue(piece);
         }
-        var ahead = Math.Clamp((CopyLimits.MaxFetchedBytes / 4 * 3) - FetchedBytes, 0, MaxAheadBytes) / _wanted.Count;
+        var ahead = Math.Clamp((CopyLimits.MaxFetchedBytes - FetchedBytes) / 3, 0, MaxAheadBytes) / _wanted.Count;
         return
         [
             .. ByPartition(_pieces.Peek()).Select(

@@ -49,6 +49,25 @@ public sealed class CopyEvaluationSpec
         Assert.Equal((false, 10_000L), (_leaders["long"].Exists, _leaders["other"].Members!.Count));
     }
 
+    [Fact]
+    public void Members_with_a_long_common_prefix_are_fetched_in_little_more_than_their_size()
+    {
+        var bytes = FillWithLongMembers("long", count: 1000);
+        Assert.True(TryCommit(Evaluate(Read("RENAME", "long", "other"))));
+        Assert.InRange(_copies.FetchedBytes, bytes, bytes * 3 / 2);
+    }
+
+    [Fact]
+    public void A_collection_is_read_ahead_until_the_limit_is_reached()
+    {
+        var large = KeyValue.Value(new byte[1 << 20]);
+        for (var i = 1; i <= 30; i++) _leaders[$"{i}"] = large;
+        FillWithLongMembers("long", count: 1000);
+        var script = "for i = 1, 30 do redis.call('STRLEN', i) end return #redis.call('SMEMBERS', 'long')";
+        Assert.True(TryCommit(Evaluate(Read("EVAL", script, "0"))));
+        Assert.InRange(_copies.Rounds, 2, 12);
+    }
+
     [Theory]
     [InlineData("SET a 2", false)]
     [InlineData("SET b 2", false)]
@@ -191,6 +210,14 @@ public sealed class CopyEvaluationSpec
         var name = type switch { ObjectType.List => "RPUSH", ObjectType.Hash => "HSET", _ => "ZADD" };
         var words = Enumerable.Range(0, count).SelectMany(i => Enumerable.Repeat($"{i}", type == ObjectType.List ? 1 : 2));
         _leaders.Run(Read([name, key, .. words]), _at);
+    }
+
+    /// <summary>Adds members in order, which leaves pages half full. Returns their total size.</summary>
+    private long FillWithLongMembers(string key, int count)
+    {
+        var members = Enumerable.Range(0, count).Select(i => $"{new string('p', 330)}{i:D7}").ToList();
+        foreach (var member in members) _leaders.Run(Read("SADD", key, member), _at);
+        return members.Sum(member => member.Length);
     }
 
     private void Begin(Invocation[] commands)

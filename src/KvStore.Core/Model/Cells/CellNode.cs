@@ -6,6 +6,12 @@ internal abstract class CellNode
     /// <summary>A change writes one page of each level, so pages are small.</summary>
     public const int PageBytes = 1024;
 
+    /// <summary>
+    /// A page with no more than this many entries may be twice as large. With only one or two long names in each page, the
+    /// separators in the branches would take as much space as the cells.
+    /// </summary>
+    private const int FewEntries = 16;
+
     public static readonly CellNode Empty = new Leaf([]);
 
     public int Height { get; private init; }
@@ -16,6 +22,11 @@ internal abstract class CellNode
 
     /// <summary>The approximate size of its own page.</summary>
     public long Bytes { get; private init; }
+
+    /// <summary>Whether it is too large for one page, and must be split.</summary>
+    public bool IsOverfull => Bytes > (Entries > FewEntries ? PageBytes : 2 * PageBytes);
+
+    private long Entries => this is Branch branch ? branch.Children.Length : Count;
 
     /// <summary>A reference to a node in a page, which is read on demand.</summary>
     public sealed class Stored : CellNode
@@ -118,7 +129,7 @@ internal abstract class CellNode
         /// <summary>Returns the branch with another child at an index, which is split if it does not fit a page.</summary>
         public Branch Replace(int index, CellNode child)
         {
-            if (child.Bytes > PageBytes) return Replace(index, 1, child.Split());
+            if (child.IsOverfull) return Replace(index, 1, child.Split());
             var old = Children[index];
             CellNode[] children = [.. Children];
             children[index] = child;
@@ -141,10 +152,10 @@ internal abstract class CellNode
     /// </summary>
     public Branch Split() => this switch
     {
-        Leaf { Bytes: > PageBytes, Cells: { Length: >= 2 and var count } cells } => Join(
+        Leaf { IsOverfull: true, Cells: { Length: >= 2 and var count } cells } => Join(
             new Leaf(cells[..(count / 2)]).Split(), Between(cells[count / 2 - 1].Name, cells[count / 2].Name),
             new Leaf(cells[(count / 2)..]).Split()),
-        Branch { Bytes: > PageBytes, Children: { Length: >= 4 and var count } children, Bounds: var bounds } => Join(
+        Branch { IsOverfull: true, Children: { Length: >= 4 and var count } children, Bounds: var bounds } => Join(
             new Branch(children[..(count / 2)], bounds[..(count / 2 - 1)]).Split(),
             bounds[count / 2 - 1],
             new Branch(children[(count / 2)..], bounds[(count / 2)..]).Split()),

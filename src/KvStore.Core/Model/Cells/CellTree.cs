@@ -55,7 +55,7 @@ internal readonly record struct CellTree(CellNode Root, PageReader? Pages)
     /// <summary>The same cells under a root that fits a page.</summary>
     public static CellNode Fit(CellNode root)
     {
-        while (root.Bytes > PageBytes && root.Split() is { Children.Length: > 1 } above) root = above;
+        while (root.IsOverfull && root.Split() is { Children.Length: > 1 } above) root = above;
         return root;
     }
 
