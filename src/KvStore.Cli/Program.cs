@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using KvStore.Cli.Commands;
 using KvStore.Cli.Demo;
+using KvStore.Cli.Help;
 using KvStore.Cli.LocalCluster;
 using KvStore.Cli.Output;
 using KvStore.Cli.ShellCompletion;
@@ -27,9 +28,7 @@ internal static class Program
         try
         {
             var parsed = root.Parse(WithHelp(args));
-            if (parsed.Action is ParseErrorAction && FailureOutput.WantsJson(args))
-                return ending.Say(
-                    ExitCode.Usage, $"{string.Join(' ', parsed.Errors.Select(error => error.Message))} Nothing was done.");
+            if (parsed.Action is ParseErrorAction) return ending.Say(ExitCode.Usage, UsageError.Of(parsed));
             var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false };
             // In the console, Ctrl-C cancels only the running command. The demo handles signals itself, to clean up.
             if (parsed.CommandResult.Command.Name is ConsoleCommand.Name or DemoCommand.Name)

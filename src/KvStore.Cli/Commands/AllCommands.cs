@@ -17,6 +17,7 @@ internal static class AllCommands
             UpCommand.Create(),
             DownCommand.Create(),
             StatusCommand.Create(),
+            LogsCommand.Create(),
             NodeCommand.Create(),
         };
         Command[] others =

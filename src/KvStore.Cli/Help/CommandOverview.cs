@@ -11,7 +11,7 @@ internal static class CommandOverview
     [
         ("Run a cluster or a node", ["demo", "up", "down", "play", "node"]),
         ("Read and write data", ["put", "get", "delete", "increment", "watch", "bucket", "journal"]),
-        ("Monitor", ["status", "stats", "ring", "locate", "explain", "hints", "anti-entropy", "console"]),
+        ("Monitor", ["status", "logs", "stats", "ring", "locate", "explain", "hints", "anti-entropy", "console"]),
         ("Add and remove nodes",
             ["membership", "sites", "join", "leave", "remove", "replace", "plan", "commit", "transfers", "cancel", "clear"]),
         ("Maintain and repair", ["upgrade", "repair", "compact", "recover"]),

@@ -53,6 +53,7 @@ internal static class HelpExamples
         ["up"] = ["up --detach", "up --sites 3 --delay 40ms --port-offset 100 --data other   # a second cluster, in sites"],
         ["down"] = ["down"],
         ["status"] = ["status", "status --node 127.0.0.1:8080 --json"],
+        ["logs"] = ["logs", "logs 2 --lines 100 --follow"],
         ["node"] = ["node --config node.conf", "node --config node.conf --set kv-store.quorum.r=1"],
         ["upgrade"] = ["upgrade --check", "upgrade --check --wait 600 --node 127.0.0.1:8080"],
         ["ring"] = ["ring", "ring --partitions"],

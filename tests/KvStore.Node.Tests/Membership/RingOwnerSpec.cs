@@ -213,6 +213,7 @@ public sealed class RingOwnerSpec
         var answer = await owners[1].Ask(new RingCommands.Commit(AcceptRisk: false));
 
         Assert.Equal(RingCommands.Outcome.Refused, answer.Outcome);
+        Assert.Contains("Run kv plan", answer.Message, StringComparison.Ordinal);
         Assert.Equal(owners.First.Epoch, answer.Epoch);
     }
 

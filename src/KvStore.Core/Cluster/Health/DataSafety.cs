@@ -86,9 +86,10 @@ internal sealed record DataSafety(IReadOnlyList<CopyCount> Copies, IReadOnlyList
     private static string RemedyOfLoss(Ring ring, NodeId node, HashSet<NodeId> down, MissingQuorum? quorum) =>
         ring.IsLost(node) ? "Its copies are being rebuilt: see kv transfers."
         : ring.Voters().Count(voter => !down.Contains(voter)) < ring.Majority
-            ? "Start it. If the unreachable nodes are lost, stop the others and run kv recover."
-        : "Start it, unless its log says that its data is unusable. In that case, or if it is lost, "
-            + $"run kv {(ring.IsChanging ? "remove" : "replace")} {node.Short()}."
+            ? "If it is running, check the network. Otherwise start it. "
+                + "If the unreachable nodes are lost, stop the others and run kv recover."
+        : "If it is running, check the network. Otherwise start it, unless its log says that its data is unusable. "
+            + $"In that case, or if it is lost, run kv {(ring.IsChanging ? "remove" : "replace")} {node.Short()}."
             + (quorum is null ? "" : $" That needs --accept-risk, because {quorum.Description}.");
 }
 

@@ -18,6 +18,9 @@ internal sealed class StagedChanges(Func<NodeId, bool>? isReachable = null)
     /// <summary>The staged changes, in the order in which they were added.</summary>
     public ImmutableArray<RingChange> Changes => [.. _changes];
 
+    /// <summary>Whether changes are staged that have not been planned.</summary>
+    public bool NeedsPlan => _plan is null && _changes.Count > 0;
+
     /// <summary>Returns true if a change is staged. A join also counts as staged once it has become a replacement.</summary>
     public bool Contains(RingChange change) =>
         _changes.Contains(change)

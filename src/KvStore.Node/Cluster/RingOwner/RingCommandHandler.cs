@@ -111,6 +111,9 @@ internal sealed class RingCommandHandler(
             requester.Tell(Refused(
                 "Strong keys are being migrated to the format of this release, and cannot move meanwhile. Nothing was changed. "
                 + "Try again when kv status no longer reports the migration. It needs a majority of each key's primaries."));
+        else if (_staged.NeedsPlan)
+            requester.Tell(Refused(
+                "The staged changes have no plan yet. Nothing was changed. Run kv plan, review the plan, and then commit it."));
         else if (_staged.Commit(ring, commit.AcceptRisk, out var next) is { } refusal) requester.Tell(ReplyOf(refusal));
         else if (ring.IsChanging && !CanEndInterruptedChange(next!)) requester.Tell(ReplyOf(RingRefusal.UpgradeNeeded));
         else Propose(commit, requester, next!);

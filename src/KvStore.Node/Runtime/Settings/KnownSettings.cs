@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
+using KvStore.Core;
 
 namespace KvStore.Node.Settings;
 
@@ -47,35 +48,17 @@ internal static class KnownSettings
     internal static bool IsOfTheRuntime(string path) => !path.StartsWith(Section + ".", StringComparison.Ordinal)
         || OfTheRuntime.Any(free => path == free || path.StartsWith(free + ".", StringComparison.Ordinal));
 
-    private static bool IsSlip(string name) => name != Section && Distance(name, Section) <= 2;
+    private static bool IsSlip(string name) => name != Section && EditDistance.Between(name, Section) <= 2;
 
     /// <summary>Returns a hint that names the setting that was probably intended.</summary>
     private static string Meant(string path)
     {
         const int farthest = 4;
-        var nearest = All.MinBy(known => Distance(known, path))!;
-        if (Distance(nearest, path) <= farthest) return $". Use {nearest}";
+        var nearest = All.MinBy(known => EditDistance.Between(known, path))!;
+        if (EditDistance.Between(nearest, path) <= farthest) return $". Use {nearest}";
         var last = path[path.LastIndexOf('.')..];
         return All.FirstOrDefault(known => known.EndsWith(last, StringComparison.Ordinal)) is { } elsewhere
             ? $". Use {elsewhere}"
             : ". hocon/reference.conf has all settings";
-    }
-
-    /// <summary>Returns the Levenshtein distance between two strings.</summary>
-    private static int Distance(string a, string b)
-    {
-        var row = Enumerable.Range(0, b.Length + 1).ToArray();
-        for (var i = 1; i <= a.Length; i++)
-        {
-            var diagonal = row[0];
-            row[0] = i;
-            for (var j = 1; j <= b.Length; j++)
-            {
-                var above = row[j];
-                row[j] = Math.Min(Math.Min(above, row[j - 1]) + 1, diagonal + (a[i - 1] == b[j - 1] ? 0 : 1));
-                diagonal = above;
-            }
-        }
-        return row[b.Length];
     }
 }
