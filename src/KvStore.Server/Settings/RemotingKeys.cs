@@ -56,23 +56,40 @@ internal sealed class RemotingKeys(Config config, string folder) : IDisposable
     }
 
     /// <summary>Writes the PKCS #12 file, if the transport needs it.</summary>
+    /// <exception cref="IOException">The temporary directory is not writable.</exception>
     public void Write(TlsSettings tls)
     {
         if (_reader.OfTheRuntime($"{Tcp}.transport-class")?.Contains(nameof(SocketTransport), StringComparison.Ordinal) == true)
             return;
         X509Certificate2Collection all = [tls.Certificate, .. tls.Chain, .. tls.Authorities];
-        if (OperatingSystem.IsWindows()) _folder.Create();
-        else Directory.CreateDirectory(_folder.FullName, OwnerOnly);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using var file = new FileStream(PathOfFile, options);
-        file.Write(all.Export(X509ContentType.Pkcs12, _password)!);
+        try
+        {
+            WriteFile(all.Export(X509ContentType.Pkcs12, _password)!);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            throw new IOException(
+                $"The transport in {Tcp}.transport-class needs the node's certificate in a temporary file, but {PathOfFile} "
+                + $"cannot be written ({problem.Message.TrimEnd('.')}). Nothing was started. Set TMPDIR (on Windows, TMP) to a "
+                + "directory that this user can write to.",
+                problem);
+        }
     }
 
     public void Dispose()
     {
         _folder.Refresh();
         if (_folder.Exists) _folder.Delete(recursive: true);
+    }
+
+    private void WriteFile(byte[] content)
+    {
+        if (OperatingSystem.IsWindows()) _folder.Create();
+        else Directory.CreateDirectory(_folder.FullName, OwnerOnly);
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using var file = new FileStream(PathOfFile, options);
+        file.Write(content);
     }
 
     private static string Quoted(string text) => JsonSerializer.Serialize(text);

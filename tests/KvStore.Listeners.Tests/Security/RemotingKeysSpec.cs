@@ -48,6 +48,22 @@ public sealed class RemotingKeysSpec : IDisposable
         Assert.False(Directory.Exists(Path.GetDirectoryName(path)));
     }
 
+    [Fact]
+    public void A_temporary_folder_that_cannot_be_created_is_named_with_the_remedy()
+    {
+        using var keys = new RemotingKeys(Config($"{Files}\n{Tcp}.transport-class = another"), _folder);
+        var temporary = Path.GetDirectoryName(keys.Settings.GetString($"{Tcp}.ssl.certificate.path"))!;
+        // A file in its place stops every user, whereas permissions do not stop root.
+        using var obstacle = File.Create(temporary, bufferSize: 1, FileOptions.DeleteOnClose);
+        var tls = Tls();
+
+        var failure = Assert.Throws<IOException>(() => keys.Write(tls));
+
+        Assert.Contains(temporary, failure.Message, StringComparison.Ordinal);
+        Assert.Contains("Nothing was started", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("TMPDIR", failure.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("", false)]
     [InlineData(Files, true)]
