@@ -26,7 +26,7 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
 
     private int _unreachableTicks;
     private int _unanswered;
-    private bool _hasReply;
+    private string? _loggedAdvice;
     private (IActorRef Member, ClusterId Cluster)? _automatic;
 
     /// <summary>Asks a seed to stage this node's join and to send its current ring.</summary>
@@ -66,14 +66,13 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
     public void OnReceived(NodeProtocol.RingLogEnvelope envelope, IActorRef sender)
     {
         _unanswered = 0;
-        if (rings.Current is not null) return;
-        if (envelope.Message is RingLogMessage.Learned { Ring: var ring })
-            _automatic = ring.IsAutomatic ? (sender, ring.Cluster) : null;
-        if (_hasReply) return;
-        _hasReply = true;
-        if (_automatic is null)
-            log.Info("Node {From} answers. This node joins when kv plan and kv commit are run there", envelope.From);
-        else log.Info("Node {From} answers. This node joins automatically; kv status there explains any wait", envelope.From);
+        // Only a ring tells how this node joins. Other messages may come from a node that is itself waiting.
+        if (rings.Current is not null || envelope.Message is not RingLogMessage.Learned { Ring: var ring }) return;
+        _automatic = ring.IsAutomatic ? (sender, ring.Cluster) : null;
+        var advice = HowToJoin(ring);
+        if (advice == _loggedAdvice) return;
+        _loggedAdvice = advice;
+        log.Info("Node {From} answers. {Advice}", envelope.From, advice);
     }
 
     public void OnSeedReply(NodeProtocol.ChangeAnswered reply)
@@ -82,6 +81,15 @@ internal sealed class RingDiscovery(RingOwnerContext context, RingLog rings, Fun
             return;
         log.Warning("Node {Node} does not let this node join: {Why}", reply.From, RingRefusalMessages.Of(reply.Refusal.Value));
     }
+
+    /// <summary>A new cluster has no mode at first. The members' settings decide it, and this node's may differ.</summary>
+    private string HowToJoin(Ring ring) => ring.Membership switch
+    {
+        MembershipMode.Automatic => "This node joins automatically; kv status there explains any wait",
+        MembershipMode.Unset when context.WantsAutomaticMembership =>
+            "This node joins once the members have turned on automatic membership. If they do not, run kv plan and kv commit",
+        _ => "This node joins when kv plan and kv commit are run there",
+    };
 
     private void RequestRing(IActorRef peer, RingEpoch known) =>
         peer.Tell(new NodeProtocol.RingLogEnvelope(context.Self.Id, new RingLogMessage.Behind(rings.Cluster, known)));
