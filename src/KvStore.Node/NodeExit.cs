@@ -49,11 +49,12 @@ internal sealed class NodeExit(
     public void OnExcluded(Ring ring)
     {
         var restarts = retirement.Retire(ring);
+        node.RejoinsAt = retirement.RejoinsAt;
         if (restarts) Restart($"This node was removed from the ring, {retirement.FateOfData}");
         else
             StopNodeBecause(
                 $"This node was removed from the ring, {retirement.FateOfData}. It stops. "
-                + "To rejoin, it needs an empty data directory and a new id.",
+                + NodeRetirement.HowToRejoin(retirement.RejoinsAt),
                 LogLevel.InfoLevel);
     }
 

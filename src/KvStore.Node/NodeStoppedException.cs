@@ -1,3 +1,5 @@
+using KvStore.Node.Membership;
+
 namespace KvStore.Node;
 
 /// <summary>Thrown when a node stops before it has accepted any request.</summary>
@@ -5,8 +7,13 @@ public sealed class NodeStoppedException : Exception
 {
     /// <param name="isExcluded">Whether the node was removed from the ring. Otherwise the log has the reason.</param>
     public NodeStoppedException(bool isExcluded)
+        : this(isExcluded, rejoinsAt: null)
+    {
+    }
+
+    internal NodeStoppedException(bool isExcluded, DateTimeOffset? rejoinsAt)
         : base(isExcluded
-            ? "This node was removed from the ring. It was not started. To rejoin, it needs an empty data directory and a new id."
+            ? $"This node was removed from the ring. It was not started. {NodeRetirement.HowToRejoin(rejoinsAt)}"
             : "This node stopped during its start. The log says why.") => IsExcluded = isExcluded;
 
     internal NodeStoppedException(string why)

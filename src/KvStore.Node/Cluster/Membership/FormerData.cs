@@ -43,13 +43,17 @@ internal static class FormerData
     }
 
     /// <summary>Whether a start would now set the data aside.</summary>
-    public static bool IsDue(NodeSettings settings, IFileSystem files, DateTimeOffset now)
+    public static bool IsDue(NodeSettings settings, IFileSystem files, DateTimeOffset now) => DueAt(settings, files) <= now;
+
+    /// <summary>Returns the time from which a start sets the data aside, or null if none does.</summary>
+    public static DateTimeOffset? DueAt(NodeSettings settings, IFileSystem files)
     {
-        if (!settings.Cluster.GeneratesId || !IsMarked(settings, files)) return false;
+        if (!settings.Cluster.GeneratesId || !IsMarked(settings, files)) return null;
         using var marker = files.OpenRead(PathOf(settings, Marker));
         Span<byte> text = stackalloc byte[20];
-        return !long.TryParse(text[..marker.Read(0, text)], CultureInfo.InvariantCulture, out var from)
-            || from <= now.ToUnixTimeSeconds();
+        var length = marker.Read(0, text);
+        if (!long.TryParse(text[..length], CultureInfo.InvariantCulture, out var seconds)) return DateTimeOffset.UnixEpoch;
+        return DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, DateTimeOffset.MaxValue.ToUnixTimeSeconds()));
     }
 
     /// <summary>Opens the node's data, or an empty data set in place of one that is marked or too damaged to open.</summary>

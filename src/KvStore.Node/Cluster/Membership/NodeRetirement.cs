@@ -1,3 +1,4 @@
+using System.Globalization;
 using Akka.Event;
 using KvStore.Core.Placement;
 using KvStore.Storage;
@@ -26,6 +27,15 @@ internal sealed class NodeRetirement(ClusterContext node, ILoggingAdapter log)
         ? "and has handed over its data"
         : "and its directory may have writes that the cluster lacks";
 
+    /// <summary>The time from which a start rejoins under a new id, or null if none does. Set by <see cref="Retire"/>.</summary>
+    public DateTimeOffset? RejoinsAt { get; private set; }
+
+    /// <summary>Returns the advice for a removed node that has stopped.</summary>
+    public static string HowToRejoin(DateTimeOffset? rejoinsAt) => rejoinsAt is { UtcDateTime: var time }
+        ? $"If it is started at or after {time.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)} UTC, it sets its "
+            + "data aside and joins under a new id. To keep it out, remove the service or container that restarts it."
+        : "To rejoin, it needs an empty data directory and a new id.";
+
     /// <summary>A reversed join also makes a node leave, but nobody has told it to.</summary>
     public void OnRing(Ring ring)
     {
@@ -44,7 +54,8 @@ internal sealed class NodeRetirement(ClusterContext node, ILoggingAdapter log)
         try
         {
             FormerData.Mark(node.Settings, node.FileSystem, _isLeaving ? now + cluster.RemoveAfter : DateTimeOffset.UnixEpoch);
-            return FormerData.IsDue(node.Settings, node.FileSystem, now);
+            RejoinsAt = FormerData.DueAt(node.Settings, node.FileSystem);
+            return RejoinsAt <= now;
         }
         catch (StorageException failure)
         {
