@@ -97,21 +97,9 @@ internal sealed class MemberEndpoints : IDisposable
         foreach (var endpoint in _endpoints.Values.Append(_entry)) endpoint.Dispose();
     }
 
-    /// <summary>Returns where a member's HTTP port is, for a client that has reached the cluster at another address.</summary>
-    internal static string? PlaceOf(string? advertised, string? remoting, string entry)
-    {
-        if (UriOf(advertised) is not { } http) return null;
-        // Containers advertise the ports of their host, which another container cannot reach. They all use one port inside.
-        return http.IsLoopback && UriOf(entry) is { IsLoopback: false } first && UriOf(remoting) is { IsLoopback: false } host
-            ? $"{host.Host}:{first.Port}"
-            : advertised;
-
-        static Uri? UriOf(string? place) => Uri.TryCreate($"http://{place}", UriKind.Absolute, out var uri) ? uri : null;
-    }
-
     private string? PlaceOf(Member member) =>
         _access.Nodes.FirstOrDefault(node => node.Local?.Id == member.NodeId.ToString())?.Place
-        ?? PlaceOf(member.Http, member.Address, _entry.Place);
+        ?? MemberPlace.Of(member.Http, member.Address, _entry.Place);
 
     private List<NodeId> ForgetFormerMembers()
     {

@@ -26,7 +26,7 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
             var buckets = await endpoint.Get("/v1/buckets?counts=false", cancelled);
             var members = await Task.WhenAll(status.Items("members").Select(member =>
                 member.Text("node_id") == status.Text("node_id") ? Ask(member, endpoint.Place, cancelled)
-                : asksOthers ? Ask(member, PlaceOf(member), cancelled)
+                : asksOthers ? Ask(member, PlaceOf(member, endpoint.Place), cancelled)
                 : Task.FromResult(Heard(member))));
             return new ClusterFacts(
                 status.Number("level"), [.. members.OrderBy(member => member.Address, StringComparer.Ordinal)],
@@ -38,11 +38,10 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
         }
     }
 
-    private async Task<MemberFacts> Ask(JsonElement member, string place, CancellationToken cancelled)
+    private async Task<MemberFacts> Ask(JsonElement member, string? place, CancellationToken cancelled)
     {
         var heard = Heard(member);
-        if (!Uri.TryCreate($"http://{place}", UriKind.Absolute, out _))
-            return Silent("it advertises no HTTP address that other machines can reach.");
+        if (place is null) return Silent("it advertises no HTTP address that other machines can reach.");
         using var endpoint = new NodeHttpClient(place, cluster.Keys);
         try
         {
@@ -98,8 +97,9 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
             cluster.NameOf(member.Text("node_id")), member.Text("node_id"), member.Text("address"),
             Optional(member, "highest_level"));
 
-    private string PlaceOf(JsonElement member) =>
-        cluster.Nodes.FirstOrDefault(node => node.Local?.Id == member.Text("node_id"))?.Place ?? member.Text("http");
+    private string? PlaceOf(JsonElement member, string entry) =>
+        cluster.Nodes.FirstOrDefault(node => node.Local?.Id == member.Text("node_id"))?.Place
+        ?? MemberPlace.Of(member.Text("http"), member.Text("address"), entry);
 
     private static bool HasClusterVersions(JsonElement status) =>
         status.ValueKind == JsonValueKind.Object && Optional(status, "level") is not null && status.Items("members").Any();

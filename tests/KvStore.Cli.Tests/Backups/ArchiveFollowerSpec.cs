@@ -1,3 +1,4 @@
+using KvStore.Cli.Nodes;
 using KvStore.Data.Archives;
 using KvStore.Data.Backups;
 using KvStore.Storage.Vfs;
@@ -220,7 +221,7 @@ public sealed class ArchiveFollowerSpec : IDisposable
     [InlineData("public:443", "n2:4053", "n1:8080", "public:443")]
     public void A_container_reaches_a_node_that_advertises_a_port_of_its_host(
         string advertised, string remoting, string entry, string expected) =>
-        Assert.Equal(expected, MemberEndpoints.PlaceOf(advertised, remoting, entry));
+        Assert.Equal(expected, MemberPlace.Of(advertised, remoting, entry));
 
     /// <summary>The clocks of a process on a node's machine. Only the wall clock has the machine's error.</summary>
     private sealed class MachineTime(TimeProvider right, FollowedCluster.Machine machine) : TimeProvider
