@@ -100,7 +100,7 @@ internal static class ConsoleCommand
         ?? throw new CliException(
             ExitCode.NothingThere,
             $"there is no cluster in {directory.Path}; nothing was done. {Installation.Kv} up starts one, "
-            + $"{Installation.Kv} console HOST:PORT connects to another node.");
+            + $"{Installation.Kv} console HOST:PORT connects to another node, such as 127.0.0.1:9110 in its container.");
 
     private static bool IsPlace(string word)
     {

@@ -42,7 +42,7 @@ internal sealed class ClusterAccess
         var layout = directory.Load() ?? throw new CliException(
             ExitCode.NothingThere,
             $"there is no cluster in {directory.Path}; nothing was done. {Installation.Kv} up starts one, "
-            + "--data DIR selects another local cluster, --node HOST:PORT connects to a remote node.");
+            + "--data DIR selects another local cluster, --node HOST:PORT or KV_NODE connects to a remote node.");
         var nodes = layout.Nodes.Where(node => !node.IsRetired || NodeProcess.IsRunning(node))
             .Select(node => new NodeTarget($"{node.Index}", $"127.0.0.1:{node.HttpPort}", node));
         return new ClusterAccess(directory, layout, [.. nodes], directory.KeysOf(layout));

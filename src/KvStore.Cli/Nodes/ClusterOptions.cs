@@ -7,9 +7,11 @@ namespace KvStore.Cli.Nodes;
 /// <summary>The options shared by all commands that contact a cluster: --node, --data and --json.</summary>
 internal sealed class ClusterOptions
 {
+    private const string NodeVariable = "KV_NODE";
+
     private readonly Option<string?> _node = new("--node")
     {
-        Description = "HOST:PORT of a node's HTTP port, or https://HOST:PORT (default: the cluster on this machine)",
+        Description = $"HOST:PORT of a node's HTTP port, or https://HOST:PORT (default: {NodeVariable}, or the local cluster)",
     };
 
     private readonly Option<string?> _data = DataOption.Create();
@@ -32,12 +34,25 @@ internal sealed class ClusterOptions
 
     public VerbContext Open(ParseResult parsed, CancellationToken cancelled)
     {
-        var named = parsed.GetValue(_node);
-        var directory = ClusterDirectory.At(parsed.GetValue(_data));
+        var data = parsed.GetValue(_data);
+        // --data asks for a local cluster, which the environment must not override.
+        var named = parsed.GetValue(_node) ?? (data is null ? NodeOfEnvironment() : null);
+        var directory = ClusterDirectory.At(data);
         var cluster = named is null
             ? ClusterAccess.Local(directory)
             : ClusterAccess.Named(PlaceOf(named)!, IsTls(named), directory);
         return new VerbContext(cluster, parsed, parsed.GetValue(_json), cancelled);
+    }
+
+    private static string? NodeOfEnvironment()
+    {
+        var text = Environment.GetEnvironmentVariable(NodeVariable);
+        if (string.IsNullOrEmpty(text)) return null;
+        if (PlaceOf(text) is not null) return text;
+        throw new CliException(
+            ExitCode.Usage,
+            $"{NodeVariable} must be HOST:PORT or https://HOST:PORT, with the HTTP port of a node, and '{text}' is neither; "
+            + "nothing was done. Correct it, or unset it.");
     }
 
     private static bool IsTls(string text) => text.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
