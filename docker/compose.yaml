@@ -1,10 +1,10 @@
 # Five nodes on a dedicated network, with mutual TLS between nodes, and TLS and a password on the client ports.
 # Run from this directory, with Docker or Podman:
-#   KV_PASSWORD=... docker compose up --build --detach
+#   KV_PASSWORD=... docker compose up --build --wait
 # See docs/operations/containers.md.
 name: kvstore
 
-x-node: &node
+x-container: &container
   image: kvstore
   # The service "certificates" builds the image. Without this line, Compose first tries to pull it from a public registry.
   pull_policy: never
@@ -13,6 +13,11 @@ x-node: &node
   # A node sizes itself by this limit. Without one, each would take a quarter of the host's memory.
   mem_limit: ${KV_MEMORY:-1g}
   stop_grace_period: 30s
+
+x-node: &node
+  <<: *container
+  # "up --wait" and "condition: service_healthy" wait for this check. Its failures do not count during the start period.
+  healthcheck: { test: [CMD, kv-probe, ready], interval: 5s, timeout: 10s, retries: 6, start_period: 10m }
   depends_on:
     certificates: { condition: service_completed_successfully }
 
@@ -39,46 +44,47 @@ services:
 
   n1:
     <<: *node
-    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n1,
+    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n1, KV_NODE: "https://n1:8080",
       KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6379", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8080" }
     ports: ["127.0.0.1:6379:6379", "127.0.0.1:8080:8080"]
     volumes: [data-n1:/data, "tls-n1:/tls:ro"]
 
   n2:
     <<: *node
-    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n2,
+    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n2, KV_NODE: "https://n2:8080",
       KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6380", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8081" }
     ports: ["127.0.0.1:6380:6379", "127.0.0.1:8081:8080"]
     volumes: [data-n2:/data, "tls-n2:/tls:ro"]
 
   n3:
     <<: *node
-    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n3,
+    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n3, KV_NODE: "https://n3:8080",
       KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6381", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8082" }
     ports: ["127.0.0.1:6381:6379", "127.0.0.1:8082:8080"]
     volumes: [data-n3:/data, "tls-n3:/tls:ro"]
 
   n4:
     <<: *node
-    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n4,
+    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n4, KV_NODE: "https://n4:8080",
       KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6382", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8083" }
     ports: ["127.0.0.1:6382:6379", "127.0.0.1:8083:8080"]
     volumes: [data-n4:/data, "tls-n4:/tls:ro"]
 
   n5:
     <<: *node
-    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n5,
+    environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n5, KV_NODE: "https://n5:8080",
       KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6383", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8084" }
     ports: ["127.0.0.1:6383:6379", "127.0.0.1:8084:8080"]
     volumes: [data-n5:/data, "tls-n5:/tls:ro"]
 
   # The continuous backup, into a volume or to KV_BACKUP=s3://BUCKET/PREFIX. It starts only with --profile backup.
   backup:
-    <<: *node
+    <<: *container
     profiles: [backup]
-    depends_on: [n1]
-    entrypoint: [kv, backup, "${KV_BACKUP:-/backups}", --follow, --keep, 7d, --node, "https://n1:8080"]
-    environment: [KV_PASSWORD, KV_CA=/tls/ca.pem, AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_ENDPOINT_URL_S3]
+    depends_on: { n1: { condition: service_healthy } }
+    entrypoint: [kv, backup, "${KV_BACKUP:-/backups}", --follow, --keep, 7d]
+    environment: ["KV_NODE=https://n1:8080", KV_PASSWORD, KV_CA=/tls/ca.pem,
+      AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_ENDPOINT_URL_S3]
     volumes: [backups:/backups, "tls-n1:/tls:ro"]
 
 volumes: { backups: , authority: , tls-n1: , data-n1: , tls-n2: , data-n2: , tls-n3: , data-n3: , tls-n4: , data-n4: , tls-n5: , data-n5: }

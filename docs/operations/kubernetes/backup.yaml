@@ -11,12 +11,18 @@ spec:
     metadata: { labels: { app: kvstore-backup } }
     spec:
       enableServiceLinks: false
+      automountServiceAccountToken: false
+      # With the container's security context, this meets the Pod Security level "restricted".
+      securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: backup
           image: kvstore
-          # It needs the named node only to start.
-          command: [kv, backup, "s3://my-bucket/kvstore", --follow, --keep, 7d, --node, "https://kvstore-0.kvstore:8080"]
+          securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
+          command: [kv, backup, "s3://my-bucket/kvstore", --follow, --keep, 7d]
           env:
+            - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+            # It needs this node only to start.
+            - { name: KV_NODE, value: "https://kvstore-0.kvstore.$(NAMESPACE).svc:8080" }
             - { name: KV_PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
             - { name: KV_CA, value: /tls/ca.pem }
           # AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for storage other than Amazon's, AWS_ENDPOINT_URL_S3.
@@ -24,5 +30,7 @@ spec:
           resources: { requests: { cpu: 100m, memory: 512Mi }, limits: { memory: 512Mi } }
           volumeMounts:
             - { name: tls, mountPath: /tls, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
       volumes:
+        - { name: tmp, emptyDir: {} }
         - { name: tls, secret: { secretName: kvstore-tls, items: [{ key: ca.pem, path: ca.pem }] } }

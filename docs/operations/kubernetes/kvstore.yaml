@@ -10,7 +10,7 @@ spec:
     - { name: redis, port: 6379 }
     - { name: http, port: 8080 }
 ---
-# The headless Service gives each pod a DNS name, such as kvstore-0.kvstore.
+# The headless Service gives each pod a DNS name, such as kvstore-0.kvstore.default.svc.
 apiVersion: v1
 kind: Service
 metadata: { name: kvstore }
@@ -47,7 +47,9 @@ spec:
     spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
-      securityContext: { fsGroup: 1654 }
+      automountServiceAccountToken: false
+      # With the container's security context, this meets the Pod Security level "restricted".
+      securityContext: { runAsNonRoot: true, fsGroup: 1654, seccompProfile: { type: RuntimeDefault } }
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -56,6 +58,7 @@ spec:
       containers:
         - name: node
           image: kvstore
+          securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
           env:
             # The headless Service resolves to every pod.
             - { name: CLUSTER_SEEDS, value: "kvstore:4053" }
@@ -63,11 +66,15 @@ spec:
             - { name: KV_STORE__CLUSTER__INITIAL_NODES, value: "3" }
             - { name: KV_STORE__CLUSTER__MEMBERSHIP, value: automatic }
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            - { name: AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME, value: $(POD).kvstore }
+            - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+            # Clients are given this name, so it must resolve in their namespaces, and be in the certificate.
+            - { name: AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME, value: $(POD).kvstore.$(NAMESPACE).svc }
             - { name: KV_STORE__LISTENERS__RESP__PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
             - { name: KV_STORE__LISTENERS__HTTP__PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
             - { name: KV_STORE__CLUSTER__SECRET, valueFrom: { secretKeyRef: { name: kvstore, key: secret } } }
             # Used by kv inside the pod.
+            - { name: KV_NODE, value: "https://localhost:8080" }
+            - { name: KV_CONSOLE_PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
             - { name: KV_PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
             - { name: KV_CA, value: /tls/ca.pem }
           ports:
@@ -76,15 +83,18 @@ spec:
             - { name: http, containerPort: 8080 }
           # A node sizes itself by the memory limit. Keep the request equal to it: pods above their request are evicted first.
           resources: { requests: { cpu: 500m, memory: 1Gi }, limits: { memory: 1Gi } }
-          # An httpGet probe has no client certificate, so it fails where one is required.
+          # An httpGet probe starts no process, so it passes on a busy host. It fails where client certificates are required.
           # A new node opens its HTTP port only once it is a member. The startup probe allows a day for that.
-          startupProbe: { exec: { command: [kv-probe, live] }, timeoutSeconds: 4, periodSeconds: 5, failureThreshold: 17280 }
-          readinessProbe: { exec: { command: [kv-probe, ready] }, timeoutSeconds: 4, periodSeconds: 5 }
-          livenessProbe: { exec: { command: [kv-probe, live] }, timeoutSeconds: 4, periodSeconds: 10, failureThreshold: 6 }
+          startupProbe: { httpGet: { path: /health/live, port: http, scheme: HTTPS }, timeoutSeconds: 4, periodSeconds: 5, failureThreshold: 17280 }
+          readinessProbe: { httpGet: { path: /health/ready, port: http, scheme: HTTPS }, timeoutSeconds: 4, periodSeconds: 5, failureThreshold: 3 }
+          # A restart makes an overload worse, so only five minutes without an answer cause one.
+          livenessProbe: { httpGet: { path: /health/live, port: http, scheme: HTTPS }, timeoutSeconds: 8, periodSeconds: 10, failureThreshold: 30 }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tls, mountPath: /tls, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
       volumes:
+        - { name: tmp, emptyDir: {} }
         - { name: tls, secret: { secretName: kvstore-tls, defaultMode: 0440 } }
   volumeClaimTemplates:
     - metadata: { name: data }

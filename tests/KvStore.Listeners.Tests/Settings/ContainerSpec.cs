@@ -31,8 +31,10 @@ public sealed partial class ContainerSpec
     [Fact]
     public void All_pods_have_the_same_settings_and_find_each_other_before_they_are_ready()
     {
-        var file = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "kubernetes", "kvstore.yaml"));
-        var variables = OfPod().Matches(file.Replace("$(POD)", "kvstore-0", StringComparison.Ordinal)).Select(Variable).Concat(
+        var file = Manifest("kvstore.yaml");
+        var expanded = file.Replace("$(POD)", "kvstore-0", StringComparison.Ordinal)
+            .Replace("$(NAMESPACE)", "shop", StringComparison.Ordinal);
+        var variables = OfPod().Matches(expanded).Select(Variable).Concat(
             [new("KV_STORE__LISTENERS__RESP__PASSWORD", "secret"), new("KV_STORE__LISTENERS__HTTP__PASSWORD", "secret")]);
         var cluster = Read(variables).Node.Cluster;
 
@@ -66,24 +68,105 @@ public sealed partial class ContainerSpec
     [Fact]
     public void Kubernetes_restarts_no_pod_on_an_update_and_lets_a_pod_wait_a_day_to_join()
     {
-        var file = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "kubernetes", "kvstore.yaml"));
+        var file = Manifest("kvstore.yaml");
         var probe = StartupProbe().Match(file);
-        int Number(string name) => int.Parse(probe.Groups[name].Value, CultureInfo.InvariantCulture);
 
         Assert.Contains("updateStrategy: { type: OnDelete }", file, StringComparison.Ordinal);
         Assert.True(probe.Success);
-        Assert.True(TimeSpan.FromSeconds(Number("period") * Number("failures")) >= TimeSpan.FromDays(1));
+        Assert.True(TimeToFail(probe) >= TimeSpan.FromDays(1));
     }
 
     [Fact]
     public void Composed_nodes_start_after_a_reboot_and_every_container_limits_its_memory()
     {
         var compose = File.ReadAllText(Path.Combine(Docker, "compose.yaml"));
-        var pod = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "kubernetes", "kvstore.yaml"));
+        var pod = Manifest("kvstore.yaml");
 
         Assert.Contains("\n  restart: unless-stopped", compose, StringComparison.Ordinal);
         Assert.Contains("\n  mem_limit: ", compose, StringComparison.Ordinal);
         Assert.Matches(@"requests: \{.* memory: (\w+) \}, limits: \{ memory: \1 \}", pod);
+    }
+
+    [Theory]
+    [InlineData("kvstore.yaml", "PUBLIC_HOSTNAME, value: $(POD).kvstore.$(NAMESPACE).svc }")]
+    [InlineData("backup.yaml", "https://kvstore-0.kvstore.$(NAMESPACE).svc:8080")]
+    [InlineData("restore.yaml", "https://kvstore-0.kvstore.$(NAMESPACE).svc:8080")]
+    public void Pods_are_addressed_by_names_that_resolve_in_every_namespace(string name, string address)
+    {
+        var file = Manifest(name);
+        var definition = file.IndexOf(
+            "{ name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }", StringComparison.Ordinal);
+
+        // Kubernetes expands only the variables that are defined earlier.
+        Assert.InRange(definition, 0, file.IndexOf(address, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("kvstore.yaml")]
+    [InlineData("backup.yaml")]
+    [InlineData("restore.yaml")]
+    public void Every_pod_meets_the_restricted_level_and_has_a_temporary_folder_beside_its_read_only_root(string name)
+    {
+        var file = Manifest(name);
+        string[] settings =
+        [
+            "runAsNonRoot: true", "allowPrivilegeEscalation: false", "capabilities: { drop: [ALL] }",
+            "seccompProfile: { type: RuntimeDefault }", "automountServiceAccountToken: false", "readOnlyRootFilesystem: true",
+            "{ name: tmp, mountPath: /tmp }", "{ name: tmp, emptyDir: {} }",
+        ];
+
+        Assert.All(settings, setting => Assert.Contains(setting, file, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Probes_start_no_process_and_restart_a_node_only_after_minutes()
+    {
+        var probes = HttpProbe().Matches(Manifest("kvstore.yaml"));
+
+        Assert.Equal(
+            ["startup: live", "readiness: ready", "liveness: live"],
+            probes.Select(probe => $"{probe.Groups["kind"]}: {probe.Groups["check"]}"));
+        Assert.True(TimeToFail(probes[2]) >= TimeSpan.FromMinutes(5));
+    }
+
+    [Fact]
+    public void Compose_waits_until_the_nodes_are_ready_and_does_not_probe_the_backup()
+    {
+        var compose = File.ReadAllText(Path.Combine(Docker, "compose.yaml"));
+
+        Assert.Matches(@"\nx-node: &node\n(  .*\n)*  healthcheck: \{ test: \[CMD, kv-probe, ready\]", compose);
+        Assert.Matches(@"\n  backup:\n    <<: \*container\n(    .*\n)*.*n1: \{ condition: service_healthy \}", compose);
+    }
+
+    [Fact]
+    public void Kv_in_a_container_contacts_the_node_of_that_container()
+    {
+        var compose = File.ReadAllText(Path.Combine(Docker, "compose.yaml"));
+        var sixth = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "containers.md"));
+
+        Assert.Equal(6, Regex.Count(compose + sixth, @"PUBLIC_HOSTNAME: (n\d), KV_NODE: ""https://\1:8080"""));
+        Assert.Contains("name: KV_NODE, value: \"https://localhost:8080\"", Manifest("kvstore.yaml"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("RESP", 6379)]
+    [InlineData("HTTP", 8080)]
+    public void The_sixth_node_of_the_manual_advertises_a_published_port(string listener, int port)
+    {
+        var page = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "containers.md"));
+
+        Assert.Contains($"{listener}__PUBLIC_ADDRESS: \"127.0.0.1:{port + 5}\"", page, StringComparison.Ordinal);
+        Assert.Contains($"\"127.0.0.1:{port + 5}:{port}\"", page, StringComparison.Ordinal);
+    }
+
+    private static string Manifest(string name) =>
+        File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "kubernetes", name));
+
+    private static TimeSpan TimeToFail(Match probe)
+    {
+        var period = int.Parse(probe.Groups["period"].Value, CultureInfo.InvariantCulture);
+        var failures = int.Parse(probe.Groups["failures"].Value, CultureInfo.InvariantCulture);
+        return TimeSpan.FromSeconds(period * failures);
     }
 
     private static (NodeSettings Node, ListenerSettings Listeners) Read(IEnumerable<KeyValuePair<string, string>> environment)
@@ -119,4 +202,8 @@ public sealed partial class ContainerSpec
 
     [GeneratedRegex("startupProbe: .* periodSeconds: (?<period>[0-9]+), failureThreshold: (?<failures>[0-9]+)")]
     private static partial Regex StartupProbe();
+
+    [GeneratedRegex(@"(?<kind>\w+)Probe: \{ httpGet: \{ path: /health/(?<check>\w+), port: http, scheme: HTTPS \}"
+        + ".* periodSeconds: (?<period>[0-9]+), failureThreshold: (?<failures>[0-9]+)")]
+    private static partial Regex HttpProbe();
 }
