@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using KvStore.Cli.Accounts;
 using KvStore.Cli.Certificates;
@@ -46,7 +45,7 @@ internal static class CertCommand
     {
         var hosts = new Option<string[]>("--host")
         {
-            Description = "a host name or IP address of the node. Can be given several times",
+            Description = "a host name, *.DOMAIN or IP address of the node. Can be given several times",
             Required = true,
             AllowMultipleArgumentsPerToken = true,
         };
@@ -54,8 +53,10 @@ internal static class CertCommand
         {
             foreach (var host in result.GetValueOrDefault<string[]>() ?? [])
             {
-                if (!IPAddress.TryParse(host, out _) && Uri.CheckHostName(host) != UriHostNameType.Dns)
-                    result.AddError($"--host must be a host name or an IP address, and '{host}' is neither.");
+                if (!HostNames.IsValid(host))
+                    result.AddError(
+                        $"--host must be a host name or an IP address, and '{host}' is neither. "
+                        + "A wildcard must be the whole first label, as in '*.example.com'.");
             }
         });
         return Leaf(
@@ -94,11 +95,16 @@ internal static class CertCommand
         {
             var files = new CertificateFiles(parsed.GetValue(to)!);
             using var authority = new CertificateFiles(parsed.GetValue(ca) ?? parsed.GetValue(to)!).LoadAuthority();
-            using var certificate = authority.Issue(parsed.GetValue(name)!, hosts is null ? [] : parsed.GetValue(hosts)!);
+            var names = hosts is null ? [] : parsed.GetValue(hosts)!;
+            using var certificate = authority.Issue(parsed.GetValue(name)!, names);
             var written = hosts is null
                 ? files.WriteClient(parsed.GetValue(name)!, certificate, authority)
                 : files.WriteNode(parsed.GetValue(name)!, certificate, authority);
             Say(certificate, written, parsed.GetValue(json));
+            foreach (var host in names.Where(HostNames.IsTooBroad))
+                Console.Error.WriteLine(
+                    $"warning: the certificate has '{host}', but clients that use OpenSSL ignore a wildcard before a single "
+                    + "label. For them, make a certificate that lists each host, or has a longer domain.");
             return ExitCode.Done;
         });
         return command;
