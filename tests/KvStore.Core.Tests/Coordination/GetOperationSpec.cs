@@ -32,6 +32,20 @@ public sealed class GetOperationSpec
         Assert.IsType<GetEffect.Finish>(_effects[^1]);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_read_does_not_keep_a_large_value_for_a_slow_replica(bool isStale)
+    {
+        var large = Old.Update(Old.Context, Sibling.OfValue(Dot(A, 2), new byte[8192]));
+        var get = Started(Quorum.Default);
+        get.OnAnswer(A, Found(large), _effects);
+        get.OnAnswer(B, Found(isStale ? Old : large), _effects);
+        Assert.True(Assert.Single(Replies()).State.StateEquals(large));
+        Assert.Equal(isStale ? [B] : [], _effects.OfType<GetEffect.Repair>().Select(repair => repair.Node));
+        Assert.IsType<GetEffect.Finish>(_effects[^1]);
+    }
+
     [Fact]
     public void Not_found_from_a_fallback_never_outvotes_the_only_live_primary()
     {

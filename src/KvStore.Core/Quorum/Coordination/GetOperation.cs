@@ -26,6 +26,9 @@ namespace KvStore.Core.Coordination;
 /// </summary>
 internal sealed class GetOperation
 {
+    /// <summary>The largest state that is kept after the reply, to repair the replicas that have not answered yet.</summary>
+    private const int MaxKeptBytes = 4 * 1024;
+
     private enum State : byte
     {
         Idle,
@@ -528,17 +531,23 @@ internal sealed class GetOperation
         }
     }
 
-    /// <summary>Runs after the reply: once all queried nodes have responded, repairs the stale primaries and finishes.</summary>
+    /// <summary>
+    /// Runs after the reply: repairs the stale primaries and finishes. With small states, it first waits for all queried nodes.
+    /// </summary>
     private void FinishReadRepair(List<GetEffect> effects)
     {
+        // C is frozen, and A and B answer each read of a large value. The port releases a read's memory with the reply, and
+        // admits the next one. If each read kept its value until C answers, they would fill the heap.
+        var mayWait = _answers.TrueForAll(static known => SiblingSetCodec.MaxSize(known.Answer.Set) <= MaxKeptBytes);
+
         // If two replicas differ, the one that was not asked may be stale too.
-        for (var i = 0; !_readsAll && i < _answers.Count; i++)
+        for (var i = 0; mayWait && !_readsAll && i < _answers.Count; i++)
         {
             if (IsStale(_answers[i]))
                 ReadFromAll(effects);
         }
 
-        if (CountOf(State.Asked) > 0)
+        if (mayWait && CountOf(State.Asked) > 0)
             return;
         RepairStale(effects);
         Finish(effects);
