@@ -4,6 +4,7 @@ using KvStore.Commands;
 using KvStore.Commands.Codecs;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Node.Addresses;
 using KvStore.Node.Calls;
 using KvStore.Node.Links;
 using KvStore.Wire;
@@ -68,7 +69,7 @@ public sealed class CommandsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
     {
         _node.Coordinator.Tell(
             new PeerRequest(RequestOrigin.OfPeer(NodeId.None), RequestOf(new RequestId(1, 1), settled: 0, "INCR", "hits")),
-            LinkAddresses.ForReply(TestActor, default, hasShards: false));
+            new PeerReplyAddress(TestActor, default, LinkAddresses.ForReplies(new(NodeId.None, 1 << 20), hasShards: false)));
         var done = Assert.IsType<ClientProtocol.CommandDone>(ExpectMsg<PeerLinkActor.Answer>(Budget).Message);
         Assert.Equal((RequestResult.NotDone, CommandFailure.Unreachable), (done.Result, done.Failure));
     }

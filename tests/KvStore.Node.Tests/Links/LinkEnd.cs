@@ -40,6 +40,9 @@ internal sealed class LinkEnd
 
     public TimeSpan Now { get; set; }
 
+    /// <summary>The replies that wait in the mailbox of the link's actor.</summary>
+    public IEnumerable<IWireMessage> WaitingReplies => _actor.Entries.Select(one => ((PeerLinkActor.Answer)one.Message).Message);
+
     public void Ask(IWireMessage request) => _messages.Send(request, EncodedMessage.Of(request), Local, Now);
 
     public void LoseConnection() => Link.OnConnectionLost(Now, _messages.Effects);
@@ -47,8 +50,7 @@ internal sealed class LinkEnd
     /// <summary>Performs this end's effects, and passes its frames to the other end.</summary>
     public void SendTo(LinkEnd other)
     {
-        foreach (var answer in _actor.Take().Select(one => (PeerLinkActor.Answer)one.Message))
-            _messages.Answer(answer.To.Request, answer.Message, answer.Encoded);
+        foreach (var answer in _actor.Take().Select(one => (PeerLinkActor.Answer)one.Message)) _messages.Answer(answer);
         foreach (var overload in _messages.Effects.OfType<LinkEffect<LinkRequest>.Overload>().ToList())
             _messages.OnOverload(overload.Request, overload.Item);
         Link.OnFlush(Now, _messages.Effects);
@@ -78,6 +80,8 @@ internal sealed class LinkEnd
 
         /// <summary>The number of actor messages, in which a batch counts once.</summary>
         public int Messages { get; private set; }
+
+        public IReadOnlyList<Envelope> Entries => _entries;
 
         public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems) / "mailbox";
 

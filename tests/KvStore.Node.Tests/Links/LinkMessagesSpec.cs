@@ -143,6 +143,24 @@ public sealed class LinkMessagesSpec
     }
 
     [Fact]
+    public void The_values_that_wait_for_the_actor_of_a_link_stay_within_its_limit()
+    {
+        _far = new(2, new LinkOptions { MaxBytes = 150_000 });
+        var read = new ReadKeys(RingEpoch.First, Second, [new(default, Name)]);
+        var value = new EntryReplies(_far.Id, [new(0, null, new byte[60_000])]);
+        for (var i = 0; i < 6; i++) _near.Ask(read);
+        _near.SendTo(_far);
+        var requesters = Array.ConvertAll(_far.Local.Take(), request => request.Sender);
+
+        foreach (var requester in requesters[..5]) requester.Tell(value);
+        Assert.Equal(120_000, _far.WaitingReplies.Sum(reply => ((EntryReplies)reply).Replies[0].Stored.Length));
+        Assert.Equal(3, Entries(Replies()).Count(entry => Refused(Refusal.Busy).Equals(entry.Message)));
+
+        requesters[5].Tell(value);
+        Assert.Same(value, Assert.Single(_far.WaitingReplies));
+    }
+
+    [Fact]
     public void A_busy_entry_suggests_a_full_disk()
     {
         var replyTo = Deliver(Stores(3)).Sender;

@@ -63,6 +63,9 @@ internal sealed class PeerLink<TAsk>(
     /// <summary>Whether any message is queued. The link keeps no body of a message that it has sent.</summary>
     public bool HasQueued => !_outgoing.IsEmpty;
 
+    /// <inheritdoc cref="LinkOptions.MaxBytes"/>
+    public long MaxBytes => options.MaxBytes;
+
     /// <summary>The number of the peer's requests or entries that await this node's reply.</summary>
     public int Unanswered => _incoming.Unanswered;
 

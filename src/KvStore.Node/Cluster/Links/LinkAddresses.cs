@@ -1,6 +1,6 @@
 using Akka.Actor;
-using KvStore.Core.Links;
 using KvStore.Node.Addresses;
+using KvStore.Wire;
 
 namespace KvStore.Node.Links;
 
@@ -13,8 +13,10 @@ internal static class LinkAddresses
         return link;
     });
 
-    /// <summary>The functions are static, because a closure would cost each request two more objects.</summary>
-    public static PeerReplyAddress ForReply(IActorRef link, LinkRequestId request, bool hasShards) => hasShards
-        ? new(link, request, static (to, reply) => new PeerLinkActor.Answer(to, reply, EncodedMessage.Of(reply, hasShards: true)))
-        : new(link, request, static (to, reply) => new PeerLinkActor.Answer(to, reply, EncodedMessage.Of(reply)));
+    /// <summary>Returns the function with which the reply addresses of a link wrap a reply. They share it.</summary>
+    public static Func<PeerReplyAddress, IWireMessage, object> ForReplies(ReplyBacklog backlog, bool hasShards) => (to, reply) =>
+    {
+        var bytes = backlog.Admit(ref reply);
+        return new PeerLinkActor.Answer(to, reply, EncodedMessage.Of(reply, hasShards), backlog, bytes);
+    };
 }

@@ -25,6 +25,9 @@ internal sealed class LinkMessages(
     private readonly HashSet<byte> _undecodableTypes = [];
     private readonly List<LinkItem> _received = [];
     private readonly RequestOrigin _origin = RequestOrigin.OfPeer(peer.Node);
+    private readonly ReplyBacklog _backlog = new(self, link.MaxBytes);
+    private Func<PeerReplyAddress, IWireMessage, object>? _wrapReply;
+    private bool _hasShards;
 
     public List<LinkEffect<LinkRequest>> Effects { get; } = [];
 
@@ -59,6 +62,12 @@ internal sealed class LinkMessages(
     }
 
     /// <summary>Sends a local actor's reply to the peer.</summary>
+    public void Answer(PeerLinkActor.Answer answer)
+    {
+        if (answer.BacklogBytes > 0) answer.Backlog.Release(answer.BacklogBytes);
+        Answer(answer.To.Request, answer.Message, answer.Encoded);
+    }
+
     public void Answer(LinkRequestId request, IWireMessage reply, EncodedMessage? encoded = null)
     {
         var entries = 0;
@@ -115,9 +124,7 @@ internal sealed class LinkMessages(
 
     private void Deliver(in LinkItem item, LinkRequestId request, TimeSpan now)
     {
-        var replyTo = item.Kind == LinkItemKind.Ask
-            ? LinkAddresses.ForReply(actor, request, dispatcher.Table is { HasShards: true })
-            : null;
+        var replyTo = item.Kind == LinkItemKind.Ask ? ReplyAddressOf(request) : null;
         if (Decode(item) is not { } message)
         {
             if (replyTo is not null) RefuseUndecodable(request, item);
@@ -148,6 +155,15 @@ internal sealed class LinkMessages(
         }
         var needsOrigin = ReferenceEquals(target, dispatcher.Coordinator) || message is ImageProtocol.ImageEnvelope;
         TellInOrder(target, needsOrigin ? new PeerRequest(_origin, message) : message, replyTo);
+    }
+
+    /// <summary>The first requests can arrive before the node has its replica shards.</summary>
+    private PeerReplyAddress ReplyAddressOf(LinkRequestId request)
+    {
+        var hasShards = dispatcher.Table is { HasShards: true };
+        if (_wrapReply is null || hasShards != _hasShards) _wrapReply = LinkAddresses.ForReplies(_backlog, hasShards);
+        _hasShards = hasShards;
+        return new PeerReplyAddress(actor, request, _wrapReply);
     }
 
     /// <summary>A message that reaches a replica through its parent must not overtake those that wait in the outbox.</summary>

@@ -14,13 +14,18 @@ internal static class LinkReplies
     private const int SmallBytes = 256;
 
     /// <summary>Whether the replies are too large to share a message. A large value must not delay or fail the others.</summary>
-    public static bool MustSplit(EntryReplies message)
+    public static bool MustSplit(EntryReplies message) =>
+        message.Replies.Length > 1 && StateBytesOf(message) > MessageBodies.MaxBuffered;
+
+    /// <summary>Returns the size of the states in a replica's reply to reads, and 0 for any other message.</summary>
+    public static long StateBytesOf(object? message)
     {
-        if (message.Replies.Length == 1) return false;
+        if (message is ReplicaProtocol.ReplicaRead read) return SiblingSetCodec.MaxSize(read.Answer.Set);
+        if (message is not EntryReplies entries) return 0;
         var bytes = 0L;
-        foreach (var (_, reply, stored) in message.Replies)
-            bytes += reply is ReplicaProtocol.ReplicaRead read ? SiblingSetCodec.MaxSize(read.Answer.Set) : stored.Length;
-        return bytes > MessageBodies.MaxBuffered;
+        foreach (var (_, reply, stored) in entries.Replies)
+            bytes += reply is ReplicaProtocol.ReplicaRead one ? SiblingSetCodec.MaxSize(one.Answer.Set) : stored.Length;
+        return bytes;
     }
 
     /// <summary>

@@ -111,7 +111,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             switch (entry.Message)
             {
                 case Answer answer:
-                    _messages.Answer(answer.To.Request, answer.Message, answer.Encoded);
+                    _messages.Answer(answer);
                     break;
                 case EncodedMessage encoded:
                     _messages.Send(encoded.Message, encoded, entry.Sender, now ??= Now);
@@ -131,7 +131,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Answer answer:
-                _messages.Answer(answer.To.Request, answer.Message, answer.Encoded);
+                _messages.Answer(answer);
                 break;
             case EncodedMessage encoded:
                 _messages.Send(encoded.Message, encoded, Sender, Now);
@@ -400,8 +400,10 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     /// <summary>Sent by the gossip actor, with the id of the peer's data set.</summary>
     public sealed record DataSetReported(ulong DataSet) : ILocalMessage;
 
-    /// <summary>This node's reply to a request from the peer.</summary>
-    internal sealed record Answer(PeerReplyAddress To, IWireMessage Message, EncodedMessage? Encoded) : ILocalMessage;
+    /// <summary>This node's reply to a request from the peer. It names its backlog, because a restart replaces it.</summary>
+    internal sealed record Answer(
+        PeerReplyAddress To, IWireMessage Message, EncodedMessage? Encoded, ReplyBacklog Backlog, int BacklogBytes)
+        : ILocalMessage;
 
     private sealed class Flush : ILocalMessage
     {

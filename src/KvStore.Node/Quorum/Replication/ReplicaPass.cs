@@ -67,7 +67,7 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
         var bytes = answer is null ? 0 : SiblingSetCodec.MaxSize(answer.Set);
         if (!to.Accepts(bytes)) RefuseRead(to, bytes);
         else if (to.IsEntry) Add(to.ReplyTo, new EntryReply(to.Index, reply), bytes);
-        else _loneReplies.Add((to.ReplyTo, reply));
+        else AddLone(to.ReplyTo, reply, bytes);
     }
 
     /// <summary>Replies to an entry of <see cref="ReadKeys"/> with an encoded state, or its header if that suffices.</summary>
@@ -122,6 +122,14 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
         {
             log.Error(failure, "A replica's reply could not be sent. Its request continues with other replicas, or times out");
         }
+    }
+
+    private void AddLone(IActorRef to, object reply, long bytes)
+    {
+        _loneReplies.Add((to, reply));
+
+        // One pass can answer all the reads that arrived while the node was frozen, each with its own copy of a large value.
+        if (bytes > MaxReplyBytes) Flush();
     }
 
     private void Add(IActorRef to, in EntryReply reply, long bytes)
