@@ -5,7 +5,7 @@ using KvStore.Cli.Output;
 
 namespace KvStore.Cli.Commands;
 
-/// <summary>kv logs: prints the logs of the nodes that kv up started. It reads files, so it also works for stopped nodes.</summary>
+/// <summary>kv logs: prints the log files of the nodes that kv up started, even of stopped ones.</summary>
 internal sealed class LogsCommand
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);

@@ -67,9 +67,10 @@ public sealed class CommandsSpec() : ActorSpec(TestNodes.ConfigOf(TestNodes.Alon
     [Fact]
     public void A_command_from_a_node_that_this_one_does_not_reach_yet_is_to_be_sent_again()
     {
+        var backlog = new ReplyBacklog(NodeId.None, maxBytes: 1 << 20, new LinkCounters());
         _node.Coordinator.Tell(
             new PeerRequest(RequestOrigin.OfPeer(NodeId.None), RequestOf(new RequestId(1, 1), settled: 0, "INCR", "hits")),
-            new PeerReplyAddress(TestActor, default, LinkAddresses.ForReplies(new(NodeId.None, 1 << 20), hasShards: false)));
+            new PeerReplyAddress(TestActor, default, LinkAddresses.ForReplies(backlog, hasShards: false)));
         var done = Assert.IsType<ClientProtocol.CommandDone>(ExpectMsg<PeerLinkActor.Answer>(Budget).Message);
         Assert.Equal((RequestResult.NotDone, CommandFailure.Unreachable), (done.Result, done.Failure));
     }

@@ -155,6 +155,7 @@ public sealed class LinkMessagesSpec
         foreach (var requester in requesters[..5]) requester.Tell(value);
         Assert.Equal(120_000, _far.WaitingReplies.Sum(reply => ((EntryReplies)reply).Replies[0].Stored.Length));
         Assert.Equal(3, Entries(Replies()).Count(entry => Refused(Refusal.Busy).Equals(entry.Message)));
+        Assert.Equal(3, _far.Counters.Refused);
 
         requesters[5].Tell(value);
         Assert.Same(value, Assert.Single(_far.WaitingReplies));

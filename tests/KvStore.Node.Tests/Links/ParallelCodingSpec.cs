@@ -53,7 +53,7 @@ public sealed class ParallelCodingSpec
     public void With_several_shards_senders_encode_even_a_single_entry(bool hasShards)
     {
         LinkAddresses.ForRequests(_link, hasShards).Tell(Reads(0, 1));
-        new PeerReplyAddress(_link, default, LinkAddresses.ForReplies(new ReplyBacklog(NodeId.None, 1 << 20), hasShards))
+        new PeerReplyAddress(_link, default, LinkAddresses.ForReplies(new(NodeId.None, 1 << 20, new LinkCounters()), hasShards))
             .Tell(new ReplicaProtocol.ReplicaStored(new NodeId(1, 1), Durable: true));
         var sent = _link.Take();
         Assert.Equal(hasShards, sent[0].Message is EncodedMessage);

@@ -17,6 +17,15 @@ internal static class LinkAddresses
     public static Func<PeerReplyAddress, IWireMessage, object> ForReplies(ReplyBacklog backlog, bool hasShards) => (to, reply) =>
     {
         var bytes = backlog.Admit(ref reply);
-        return new PeerLinkActor.Answer(to, reply, EncodedMessage.Of(reply, hasShards), backlog, bytes);
+        try
+        {
+            return new PeerLinkActor.Answer(to, reply, EncodedMessage.Of(reply, hasShards), backlog, bytes);
+        }
+        catch
+        {
+            // The link never sees a reply that could not be encoded.
+            backlog.Release(bytes);
+            throw;
+        }
     };
 }

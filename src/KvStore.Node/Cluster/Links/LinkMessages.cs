@@ -25,7 +25,7 @@ internal sealed class LinkMessages(
     private readonly HashSet<byte> _undecodableTypes = [];
     private readonly List<LinkItem> _received = [];
     private readonly RequestOrigin _origin = RequestOrigin.OfPeer(peer.Node);
-    private readonly ReplyBacklog _backlog = new(self, link.MaxBytes);
+    private readonly ReplyBacklog _backlog = new(self, link.MaxBytes, counters);
     private Func<PeerReplyAddress, IWireMessage, object>? _wrapReply;
     private bool _hasShards;
 

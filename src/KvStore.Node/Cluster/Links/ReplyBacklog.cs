@@ -9,7 +9,8 @@ namespace KvStore.Node.Links;
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="maxBytes">The limit of the link's own queue, which would refuse further replies anyway.</param>
-internal sealed class ReplyBacklog(NodeId self, long maxBytes)
+/// <param name="counters">Counts the refusals.</param>
+internal sealed class ReplyBacklog(NodeId self, long maxBytes, LinkCounters counters)
 {
     private long _bytes;
 
@@ -23,6 +24,7 @@ internal sealed class ReplyBacklog(NodeId self, long maxBytes)
         var isAlone = total == bytes;
         if (total <= maxBytes || isAlone) return bytes;
         Release(bytes);
+        counters.OnRefused(reply is BatchProtocol.EntryReplies entries ? entries.Replies.Length : 1);
         reply = LinkReplies.ForFullLink(reply, bytes, self);
         return 0;
     }

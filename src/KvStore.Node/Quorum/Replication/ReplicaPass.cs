@@ -67,14 +67,20 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
         var bytes = answer is null ? 0 : SiblingSetCodec.MaxSize(answer.Set);
         if (!to.Accepts(bytes)) RefuseRead(to, bytes);
         else if (to.IsEntry) Add(to.ReplyTo, new EntryReply(to.Index, reply), bytes);
-        else AddLone(to.ReplyTo, reply, bytes);
+        else
+        {
+            _loneReplies.Add((to.ReplyTo, reply));
+            FlushIfLarge(bytes);
+        }
     }
 
     /// <summary>Replies to an entry of <see cref="ReadKeys"/> with an encoded state, or its header if that suffices.</summary>
     public void ReplyWithState(Requester to, ReadOnlyMemory<byte> stored, bool isChanging)
     {
         var headerLength = to.AcceptsHeader ? StateHeader.LengthIn(stored.Span) : 0;
-        var reply = headerLength > 0 ? new StoredReply(stored[..headerLength], IsHeader: true) : new StoredReply(stored);
+
+        // A slice would keep the whole value in memory, where no limit counts it.
+        var reply = headerLength > 0 ? new StoredReply(stored[..headerLength].ToArray(), IsHeader: true) : new(stored);
         Reply(to, reply, isChanging);
     }
 
@@ -124,10 +130,8 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
         }
     }
 
-    private void AddLone(IActorRef to, object reply, long bytes)
+    private void FlushIfLarge(long bytes)
     {
-        _loneReplies.Add((to, reply));
-
         // One pass can answer all the reads that arrived while the node was frozen, each with its own copy of a large value.
         if (bytes > MaxReplyBytes) Flush();
     }
@@ -142,6 +146,7 @@ internal sealed class ReplicaPass(NodeId self, StorageOutbox storage, NodeClock 
         }
         batch.Replies.Add(reply);
         batch.Bytes += bytes;
+        FlushIfLarge(bytes);
     }
 
     private BatchReplies BatchOf(IActorRef to)
