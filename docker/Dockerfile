@@ -9,6 +9,13 @@ COPY . .
 RUN docker/publish /app ${ACTOR_RUNTIME}
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
+
+# The release workflow adds the labels that depend on the build: source, revision and created.
+LABEL org.opencontainers.image.title="KvStore" \
+      org.opencontainers.image.description="A replicated key-value store for Redis, DynamoDB, HTTP and Akka.NET clients" \
+      org.opencontainers.image.licenses="Apache-2.0" \
+      org.opencontainers.image.version="0.5.0"
+
 COPY --from=build /app /app
 COPY docker/node.conf /etc/kv/node.conf
 COPY docker/entrypoint /usr/local/bin/kv-node
@@ -20,6 +27,9 @@ RUN ln -s /app/KvStore.Cli /usr/local/bin/kv && install -d -o 1654 -g 1654 /data
 USER 1654:1654
 VOLUME /data
 
-# Remoting, Redis, HTTP and the console.
-EXPOSE 4053 6379 8080 9110
+# Remoting, Redis, DynamoDB, HTTP and the console.
+EXPOSE 4053 6379 8000 8080 9110
+
+# Failures do not count during the start period, in which a node may be receiving its data.
+HEALTHCHECK --interval=5s --timeout=10s --retries=6 --start-period=10m CMD ["kv-probe", "container"]
 ENTRYPOINT ["kv-node"]

@@ -9,11 +9,15 @@ computing=(KvStore.Core.Tests KvStore.Storage.Tests KvStore.Commands.Tests KvSto
 waiting=(KvStore.Listeners.Tests KvStore.Cli.Tests KvStore.Client.Tests KvStore.Node.Tests KvStore.Hosting.Tests
   KvStore.DynamoDb.Tests KvStore.Transport.Tests KvStore.Persistence.Tests KvStore.Compatibility.Tests KvStore.Console.Tests)
 # These start node processes, one cluster at a time.
-exclusive=(KvStore.Smoke.Tests KvStore.EndToEnd.Tests KvStore.Packages.Tests)
+exclusive=(KvStore.Smoke.Tests KvStore.EndToEnd.Tests KvStore.Packages.Tests KvStore.Containers.Tests)
 
 # The parts of --release. Each end-to-end test names its part in a trait, which ReleasePartsSpec checks.
 end_to_end_parts=(faults operations programs upgrades)
-all_parts=(components simulations "${end_to_end_parts[@]}" packages planted-bugs)
+self_contained_parts=(components simulations "${end_to_end_parts[@]}" packages planted-bugs)
+all_parts=("${self_contained_parts[@]}" containers)
+
+# The part "containers" deletes volumes and drains nodes, so it uses only an engine and a cluster that these variables name.
+container_variables=(KV_TEST_DOCKER_HOST KV_TEST_KUBECONFIG KV_TEST_KUBE_CONTEXT KV_TEST_LOAD_IMAGE)
 
 # is_in WORD WORDS...
 is_in() { [[ " ${*:2} " == *" $1 "* ]]; }
@@ -29,6 +33,7 @@ has_release_tests() {
       for part in "${end_to_end_parts[@]}"; do ! has_part "$part" || return 0; done
       return 1 ;;
     KvStore.Packages.Tests) has_part packages ;;
+    KvStore.Containers.Tests) has_part containers ;;
     "$simulator") has_part simulations ;;
     *) has_part components && grep -rqF '[Trait("Run", "Release")]' "tests/$1" ;;
   esac
@@ -40,7 +45,7 @@ is_in_mode() {
     long) true ;;
     release) has_release_tests "$1" ;;
     fast) ! is_in "$1" "${exclusive[@]}" ;;
-    usual) ! is_in "$1" KvStore.EndToEnd.Tests KvStore.Packages.Tests ;;
+    usual) ! is_in "$1" KvStore.EndToEnd.Tests KvStore.Packages.Tests KvStore.Containers.Tests ;;
   esac
 }
 
@@ -59,7 +64,20 @@ choose_projects() {
       chosen+=("$project")
     fi
   done
+  if is_chosen KvStore.Containers.Tests; then require_container_targets; fi
   if has_planted_bugs; then chosen+=(planted-bugs); fi
+}
+
+# Refuses a run that names the container tests or only some of their variables. Any other run leaves them out, and sets left_out.
+require_container_targets() {
+  local variable project missing=() others=()
+  for variable in "${container_variables[@]}"; do [[ -n ${!variable:-} ]] || missing+=("$variable"); done
+  [[ ${#missing[@]} -gt 0 ]] || return 0
+  local need="the part containers needs the variables ${missing[*]} (see CONTRIBUTING.md)"
+  if [[ ${#only[@]} -gt 0 || ${#parts[@]} -gt 0 || ${#missing[@]} -lt ${#container_variables[@]} ]]; then refuse "$need"; fi
+  left_out="not run: $need"
+  for project in "${chosen[@]}"; do [[ $project == KvStore.Containers.Tests ]] || others+=("$project"); done
+  chosen=("${others[@]}")
 }
 
 # A run of named projects includes the planted bugs with Core, which has most of them.
@@ -78,6 +96,7 @@ needs_programs() {
   for project in "${chosen[@]}"; do
     case $project in
       KvStore.EndToEnd.Tests | KvStore.Packages.Tests) return 0 ;;
+      KvStore.Containers.Tests) ;; # needs the engine's own programs, and few others
       planted-bugs | "$simulator" | KvStore.Core.Tests | KvStore.Storage.Tests | KvStore.Smoke.Tests) ;;
       *) [[ ! $mode =~ release|long ]] || return 0 ;;
     esac
@@ -88,7 +107,7 @@ needs_programs() {
 # filter_of PROJECT: prints the filter for dotnet test.
 filter_of() {
   case $mode:$1 in
-    long:* | *:KvStore.Packages.Tests) echo 'Run!=Planted' ;;
+    long:* | *:KvStore.Packages.Tests | *:KvStore.Containers.Tests) echo 'Run!=Planted' ;;
     *:KvStore.EndToEnd.Tests) (IFS='|'; echo "Run!=Long${parts[0]:+&(${parts[*]/#/Part=})}") ;;
     release:*) echo 'Run=Release&Run!=Long' ;;
     *) echo 'Run!=Release&Run!=Planted&Run!=Long' ;;

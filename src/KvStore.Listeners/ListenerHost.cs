@@ -98,6 +98,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
             .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None)
             .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None); // the caller reports a failed start
         Configure(builder);
+        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = DrainsWithin);
         builder.Services.AddSingleton(node);
         builder.Services.AddSingleton(services => RespLimits.Of(services.GetRequiredService<KeySpaces>().Gateway));

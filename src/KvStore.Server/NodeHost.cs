@@ -9,6 +9,7 @@ using KvStore.Listeners.Settings;
 using KvStore.Listeners.WebUi.Playing;
 using KvStore.Node;
 using KvStore.Node.Settings;
+using KvStore.Server.Kubernetes;
 using KvStore.Transport;
 using KvStore.Transport.Delays;
 using KvStore.Transport.Loop;
@@ -33,11 +34,12 @@ internal static class NodeHost
     /// <param name="startup">Options that apply only to this start.</param>
     /// <param name="play">The folder of a cluster started by kv up; null for any other node.</param>
     /// <param name="loop">The event loop; null to use the thread pool.</param>
+    /// <param name="kubernetes">The Kubernetes API; null unless the node runs in a StatefulSet.</param>
     /// <param name="stop">Completes when the process is asked to stop.</param>
     /// <param name="created">Called once the actor system has read its files.</param>
     public static async Task<int> Run(
         NodeConfiguration configuration, NodeSettings settings, ListenerSettings listeners, TlsSettings? tls, NodeStartup startup,
-        PlayFolder? play, EventLoop? loop, Task stop, Action created)
+        PlayFolder? play, EventLoop? loop, KubernetesApi? kubernetes, Task stop, Action created)
     {
         if (!IPAddress.IsLoopback(listeners.Http.Endpoint.Address)) play = null;
         if (play is not null && !settings.Storage.InMemory)
@@ -70,7 +72,8 @@ internal static class NodeHost
         if (node.WhyStopping is null) Console.WriteLine(StartBanner.Of(node, address, listeners, tls, configuration.Sources));
 
         // Wait for a stop request, or for the node to stop itself because of a bug.
-        var stopped = await Task.WhenAny(stop, app.WaitForShutdownAsync(), system.WhenTerminated);
+        var mayStop = kubernetes is null ? stop : StopInPod(new PodTermination(kubernetes, node), stop);
+        var stopped = await Task.WhenAny(mayStop, app.WaitForShutdownAsync(), system.WhenTerminated);
         var byItself = stopped == system.WhenTerminated;
         await app.StopAsync();
         await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
@@ -78,6 +81,14 @@ internal static class NodeHost
         if (!byItself || !node.Ring.Contains(node.Settings.Id)) return NodeExitCode.Stopped;
         // The reason is printed again as the last line, where kv and operators look for it.
         throw new NodeStoppedException(await node.Stopped);
+    }
+
+    /// <summary>Completes when a stop has been requested and the cluster can spare the node.</summary>
+    private static async Task StopInPod(PodTermination termination, Task requested)
+    {
+        await termination.CheckSetup();
+        await requested;
+        await termination.WaitUntilStop();
     }
 
     private static async Task<WebApplication> Listen(KvNode node, ListenerHost host)

@@ -7,6 +7,7 @@ using KvStore.Listeners.WebUi.Playing;
 using KvStore.Node;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
+using KvStore.Server.Kubernetes;
 using KvStore.Server.Settings;
 using KvStore.Server.Timing;
 using KvStore.Transport.Loop;
@@ -49,6 +50,9 @@ internal static class Program
                 ? new RemotingKeys(configuration.Settings, FolderOf(arguments.ConfigFile))
                 : null;
             var derived = keys is null ? TicklessScheduler.Settings : keys.Settings.WithFallback(TicklessScheduler.Settings);
+            var kubernetes = KubernetesOf(configuration);
+            if (kubernetes is not null)
+                derived = derived.WithFallback(await PodZone.AsRack(kubernetes, configuration.Settings, Path.GetTempPath()));
             configuration = configuration.With(derived);
             var reader = configuration.NewReader();
             var (node, listeners, process) =
@@ -78,7 +82,7 @@ internal static class Program
             using var loop = process.LoopThreads > 0 ? new EventLoop(process.LoopThreads) : null;
             var running = NodeHost.Run(
                 configuration.With(derived.WithFallback(process.Dispatchers)), node, listeners, tls, startup, play, loop,
-                stop!.Made, created: () => keys?.Dispose());
+                kubernetes, stop!.Made, created: () => keys?.Dispose());
             await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var restarts = running.Exception?.InnerException is null or NodeStoppedException && !stop.Made.IsCompleted
                 && FormerData.IsDue(node, startup.FileSystem, TimeProvider.System.GetUtcNow());
@@ -90,6 +94,15 @@ internal static class Program
             await Console.Error.WriteLineAsync($"KvStore.Server: {message}");
             return code;
         }
+    }
+
+    /// <summary>Returns null unless the settings name the node's StatefulSet.</summary>
+    private static KubernetesApi? KubernetesOf(NodeConfiguration configuration)
+    {
+        var reader = new SettingsReader(configuration.Settings, configuration.Where);
+        var settings = KubernetesSettings.Read(reader, System.Environment.MachineName);
+        reader.ThrowIfAny();
+        return settings is null ? null : new KubernetesApi(KubernetesConnection.InPod(), settings);
     }
 
     /// <summary>Returns the base directory for relative file names.</summary>

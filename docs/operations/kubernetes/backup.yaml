@@ -1,7 +1,11 @@
 # The continuous backup of the cluster in kvstore.yaml. See docs/operations/kubernetes.md.
+# Generated from docker/chart by eng/generate-manifests.
+---
 apiVersion: apps/v1
 kind: Deployment
-metadata: { name: kvstore-backup }
+metadata:
+  name: kvstore-backup
+  labels: { app.kubernetes.io/name: kvstore, app.kubernetes.io/instance: "kvstore" }
 spec:
   # A destination has one writer. The nodes keep their logs while the pod is replaced.
   replicas: 1
@@ -11,26 +15,34 @@ spec:
     metadata: { labels: { app: kvstore-backup } }
     spec:
       enableServiceLinks: false
+      securityContext:
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
       automountServiceAccountToken: false
-      # With the container's security context, this meets the Pod Security level "restricted".
-      securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
-      containers:
-        - name: backup
-          image: kvstore
-          securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
-          command: [kv, backup, "s3://my-bucket/kvstore", --follow, --keep, 7d]
-          env:
-            - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
-            # It needs this node only to start.
-            - { name: KV_NODE, value: "https://kvstore-0.kvstore.$(NAMESPACE).svc:8080" }
-            - { name: KV_PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
-            - { name: KV_CA, value: /tls/ca.pem }
-          # AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for storage other than Amazon's, AWS_ENDPOINT_URL_S3.
-          envFrom: [{ secretRef: { name: kvstore-backup } }]
-          resources: { requests: { cpu: 100m, memory: 512Mi }, limits: { memory: 512Mi } }
-          volumeMounts:
-            - { name: tls, mountPath: /tls, readOnly: true }
-            - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: tmp, emptyDir: {} }
         - { name: tls, secret: { secretName: kvstore-tls, items: [{ key: ca.pem, path: ca.pem }] } }
+      containers:
+        - name: backup
+          command: [kv, backup, "s3://my-bucket/kvstore", --follow, --keep, "7d"]
+          image: kvstore:0.5.0
+          imagePullPolicy: IfNotPresent
+          securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
+          env:
+            - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+            - { name: KV_NODE, value: "https://kvstore-0.kvstore.$(NAMESPACE).svc:8080" }
+            - { name: KV_PASSWORD, valueFrom: { secretKeyRef: { name: kvstore, key: password } } }
+            - { name: KV_CA, value: /tls/ca.pem }
+          envFrom: [{ secretRef: { name: "kvstore-backup" } }]
+          volumeMounts:
+            - { name: tls, mountPath: /tls, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 100m
+              memory: 512Mi

@@ -55,6 +55,9 @@ internal record ClusterContext(
 
     public CurrentWaits Waits { get; } = new();
 
+    /// <summary>Whether the node leaves because its pod was scaled away. Only scaling up would start it again.</summary>
+    public bool IsScaledAway { get; set; }
+
     public SplitWatch Split { get; } = new();
 
     /// <summary>The state that the node reports in reply to a client's ping.</summary>

@@ -8,8 +8,8 @@ namespace KvStore.Node.Membership;
 /// <summary>
 /// Decides whether a node that the cluster has removed or rejected comes back under a new id. Owned by the node supervisor, and
 /// used only on its thread.
-/// <para>Invariant: a node that was told to leave stays out for <c>remove-after</c>, so that a supervisor that restarts every
-/// process does not undo the operator's decision.</para>
+/// <para>Invariant: a node that an operator told to leave stays out for <c>remove-after</c>, so that a supervisor that restarts
+/// every process does not undo that decision.</para>
 /// </summary>
 internal sealed class NodeRetirement(ClusterContext node, ILoggingAdapter log)
 {
@@ -51,9 +51,10 @@ internal sealed class NodeRetirement(ClusterContext node, ILoggingAdapter log)
         var (cluster, now) = (node.Settings.Cluster, node.Disk.ActorSystem.Scheduler.Now);
         var isAutomatic = ring.Membership == MembershipMode.Unset ? cluster.IsMembershipAutomatic : ring.IsAutomatic;
         if (!isAutomatic || !cluster.GeneratesId) return false;
+        var staysOut = _isLeaving && !node.IsScaledAway;
         try
         {
-            FormerData.Mark(node.Settings, node.FileSystem, _isLeaving ? now + cluster.RemoveAfter : DateTimeOffset.UnixEpoch);
+            FormerData.Mark(node.Settings, node.FileSystem, staysOut ? now + cluster.RemoveAfter : DateTimeOffset.UnixEpoch);
             RejoinsAt = FormerData.DueAt(node.Settings, node.FileSystem);
             return RejoinsAt <= now;
         }

@@ -1,0 +1,72 @@
+using System.Net.Http.Headers;
+using System.Net.Http.Json;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+
+namespace KvStore.Server.Kubernetes;
+
+/// <summary>
+/// Reads objects from the Kubernetes API with the pod's service account. The official client library would add several
+/// megabytes to every installation, for four GET requests. Thread-safe.
+/// </summary>
+/// <param name="server">The address of the API server, or null outside Kubernetes.</param>
+/// <param name="account">The folder with the service account's files.</param>
+internal sealed class KubernetesConnection(Uri? server, string account)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Uses the variables and files that Kubernetes gives to every pod.</summary>
+    public static KubernetesConnection InPod()
+    {
+        var host = Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST");
+        var hasPort = ushort.TryParse(Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_PORT"), out var port);
+        var server = string.IsNullOrEmpty(host) || !hasPort ? null : new UriBuilder(Uri.UriSchemeHttps, host, port).Uri;
+        return new KubernetesConnection(server, "/var/run/secrets/kubernetes.io/serviceaccount");
+    }
+
+    /// <summary>Returns an object, and the time of the API server.</summary>
+    /// <param name="path">The object's path. <c>{namespace}</c> stands for the pod's namespace.</param>
+    /// <exception cref="KubernetesException">The request has failed.</exception>
+    public async Task<(T Value, DateTimeOffset Now)> Get<T>(string path)
+    {
+        if (server is null) throw new KubernetesException("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set");
+        try
+        {
+            path = path.Replace("{namespace}", await Read("namespace"), StringComparison.Ordinal);
+            using var client = await NewClient();
+            using var response = await client.GetAsync(new Uri(server, path));
+            if (!response.IsSuccessStatusCode)
+                throw new KubernetesException(
+                    $"GET {path} returned {(int)response.StatusCode} {response.ReasonPhrase}", response.StatusCode);
+            var value = await response.Content.ReadFromJsonAsync<T>() ?? throw new JsonException("The response is null.");
+            return (value, response.Headers.Date ?? TimeProvider.System.GetUtcNow());
+        }
+        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException or JsonException or IOException
+            or UnauthorizedAccessException or CryptographicException)
+        {
+            throw new KubernetesException($"GET {path} failed: {failure.GetBaseException().Message.TrimEnd('.')}");
+        }
+    }
+
+    /// <summary>Reads the files for each request, because Kubernetes rotates them.</summary>
+    private async Task<HttpClient> NewClient()
+    {
+        var token = await Read("token");
+        var trust = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        trust.CustomTrustStore.ImportFromPem(await Read("ca.crt"));
+        // A proxy that is configured for backups must not get these requests.
+        var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = { CertificateChainPolicy = trust } };
+        return new HttpClient(handler)
+        {
+            Timeout = Timeout,
+            DefaultRequestHeaders = { Authorization = new AuthenticationHeaderValue("Bearer", token) },
+        };
+    }
+
+    private async Task<string> Read(string file) => (await File.ReadAllTextAsync(Path.Combine(account, file))).Trim();
+}

@@ -1,0 +1,98 @@
+using Akka.Event;
+using KvStore.Core.Termination;
+using KvStore.Node;
+
+namespace KvStore.Server.Kubernetes;
+
+/// <summary>
+/// Delays the stop of a node in a StatefulSet for as long as the <see cref="TerminationPolicy"/> says. It runs in the node and
+/// not in a <c>preStop</c> hook, because a hook would need an account's password and memory of its own. Not thread-safe.
+/// </summary>
+internal sealed class PodTermination(KubernetesApi api, KvNode node)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly ILoggingAdapter _log = Logging.GetLogger(node.Disk.ActorSystem, typeof(PodTermination));
+    private string? _lastMessage;
+    private TimeSpan? _silentSince;
+
+    private TimeSpan Now => node.Disk.ActorSystem.Scheduler.MonotonicClock;
+
+    /// <summary>Warns at the start about what an operator would otherwise learn only when pods are deleted.</summary>
+    public async Task CheckSetup()
+    {
+        var rack = node.Settings.Cluster.Rack;
+        if (node.Ring.Member(node.Settings.Id) is { } member && member.Rack != rack && api.Settings.ZoneLabel.Length > 0)
+            _log.Warning(
+                "This pod runs in the zone '{Zone}', but its node has joined with the rack '{Rack}', which cannot change. "
+                + "To place its copies by that zone, delete its volume and its pod, one node at a time",
+                rack, member.Rack);
+        try
+        {
+            await api.ReadStatefulSet();
+        }
+        catch (KubernetesException failure)
+        {
+            _log.Warning(
+                "This node cannot read its StatefulSet: {Cause}. Until it can, it does not hand over its data when you scale "
+                + "down, and may stop while another node is down. Check its service account and the network policies",
+                failure.Message);
+        }
+    }
+
+    /// <summary>Completes when the node is to stop, or has stopped by itself because it has left.</summary>
+    public async Task WaitUntilStop()
+    {
+        while (!node.Stopped.IsCompleted)
+        {
+            var step = await Decide();
+            if (step is TerminationStep.Stop stop)
+            {
+                var level = stop.IsForced ? LogLevel.WarningLevel : LogLevel.InfoLevel;
+                LogOnce(level, $"This node stops and remains a member, because {stop.Why}");
+                return;
+            }
+            if (step is TerminationStep.Leave) await Leave(step.Why);
+            else LogOnce(LogLevel.InfoLevel, $"This node keeps running for now, because {step.Why}");
+            await Task.WhenAny(node.Stopped, Task.Delay(Interval));
+        }
+    }
+
+    private async Task<TerminationStep> Decide()
+    {
+        try
+        {
+            var set = await api.ReadStatefulSet();
+            _silentSince = null;
+            return Policy().Decide(set);
+        }
+        catch (KubernetesException failure) when (failure.IsGoneOrDenied)
+        {
+            return new TerminationStep.Stop($"its StatefulSet or its role has been deleted ({failure.Message})");
+        }
+        catch (KubernetesException failure)
+        {
+            if (_silentSince is null) _log.Warning("This node cannot read its StatefulSet: {Cause}", failure.Message);
+            _silentSince ??= Now;
+            return Policy().DecideWithoutApi(Now - _silentSince.Value);
+        }
+    }
+
+    private TerminationPolicy Policy() => node.Termination.PolicyFor(api.Settings.StatefulSet, api.Settings.Ordinal);
+
+    private async Task Leave(string why)
+    {
+        if (await node.Termination.Leave() is { } refusal)
+            LogOnce(
+                LogLevel.WarningLevel,
+                $"This node keeps running, although {why}. It tries again, or you can scale back up. {refusal}");
+        else LogOnce(LogLevel.InfoLevel, $"This node leaves the cluster, because {why}");
+    }
+
+    private void LogOnce(LogLevel level, string message)
+    {
+        if (message == _lastMessage) return;
+        _lastMessage = message;
+        _log.Log(level, cause: null, "{Message}", message);
+    }
+}

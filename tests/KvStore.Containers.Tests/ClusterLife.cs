@@ -1,0 +1,153 @@
+using System.Text.RegularExpressions;
+
+namespace KvStore.Containers;
+
+/// <summary>The steps in the life of one cluster, under load. After each, the cluster must have every acknowledged write.</summary>
+internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespaces, Application application, ManualPage manual)
+{
+    private const string Upgrade = "helm upgrade kvstore $CHART --reuse-values --wait --timeout 15m";
+
+    /// <summary>Lets five pods fit on a machine with two cores.</summary>
+    private const string SmallRequest = "resources: { requests: { cpu: 100m } }";
+
+    private SortedDictionary<string, Member> _members = [];
+
+    public async Task InstallPreviousRelease()
+    {
+        var show = $"git -C '{Programs.Root}' show {Images.PreviousRelease}:docs/operations";
+        var image = $"{await Images.Previous}:{Programs.Version}";
+        await terminal.Run($"{show}/kubernetes/kvstore.yaml | sed 's#image: kvstore#image: {image}#' > kvstore.yaml");
+        var commands = new ManualPage(await terminal.Run($"{show}/kubernetes.md")).Block("kv cert ca").Split('\n');
+
+        await terminal.Run(string.Join('\n', commands[..^1]));
+        await terminal.Run("kubectl wait --for=jsonpath='{.status.readyReplicas}'=3 --timeout=15m statefulset/kvstore");
+        Assert.Contains("KvStore 0.4.0", await terminal.Run("kubectl logs kvstore-0"), StringComparison.Ordinal);
+    }
+
+    public async Task UpgradeToHelm()
+    {
+        const string ids = "for pod in 0 1 2; do kubectl logs kvstore-$pod; done";
+        var before = NodeIdsIn(await terminal.Run(ids));
+        await terminal.Run(manual.Block("kubectl replace -f -"));
+        for (var pod = 0; pod < 3; pod++) await terminal.UntilPrints($"kubectl logs kvstore-{pod}", "reloaded");
+        // From another namespace, only the new certificate is valid, and only the Redis client needs no qualified pod names.
+        await application.Start();
+        await application.MakesProgress("redis");
+
+        await terminal.Write("values.yaml", $"{manual.Block("auth: { existingSecret: kvstore }")}{SmallRequest}");
+        await terminal.Run(manual.Block("--take-ownership"));
+
+        _members = await Settle(nodes: 3);
+        Assert.Equal(before, _members.Values.Select(member => member.Id));
+        Assert.Contains($"KvStore {Programs.Version}", await terminal.Run("kubectl logs kvstore-0"), StringComparison.Ordinal);
+    }
+
+    public async Task StartBackup()
+    {
+        await terminal.Write("claim.yaml", """
+            apiVersion: v1
+            kind: PersistentVolumeClaim
+            metadata: { name: backups }
+            spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 5Gi } } }
+            """);
+        await terminal.Run($"kubectl apply -f claim.yaml && {Upgrade} --set backup.destination=/backups/1,backup.claim=backups");
+    }
+
+    /// <summary>The drained pod cannot be scheduled, and a rolling update ignores it. Only the node's own wait keeps the quorum.</summary>
+    public async Task RestartDuringDrain()
+    {
+        var machines = await terminal.Run("kubectl get nodes --field-selector spec.unschedulable=false --output name | xargs");
+        await terminal.Run($"kubectl cordon {machines}");
+        try
+        {
+            await terminal.Run("""
+                kubectl label pod kvstore-0 drained=$NS
+                kubectl drain $(kubectl get pod kvstore-0 --output jsonpath={.spec.nodeName}) --pod-selector drained=$NS --delete-emptydir-data
+                kubectl rollout restart statefulset/kvstore
+                """);
+            await terminal.UntilPrints("kubectl logs kvstore-2", "keeps running for now, because kvstore-0 is unreachable");
+            await application.MakesProgress("redis", "dotnet");
+        }
+        finally
+        {
+            await terminal.Run($"kubectl uncordon {machines}");
+        }
+        Assert.Equal(_members, await Settle(nodes: 3));
+    }
+
+    public async Task Grow()
+    {
+        const string pods = "kubectl get pod kvstore-0 kvstore-1 kvstore-2 --output jsonpath='{.items[*].metadata.uid}'";
+        var before = await terminal.Run(pods);
+
+        await terminal.Run(manual.Block("--set replicas=5"));
+
+        _members = await Settle(nodes: 5);
+        Assert.Equal(before, await terminal.Run(pods));
+    }
+
+    public async Task WipeVolume()
+    {
+        var wiped = _members["kvstore-1"];
+
+        await terminal.Run(manual.Block("kubectl delete pvc data-kvstore-1"));
+
+        await terminal.Run("kubectl wait --for=create --timeout=5m pod/kvstore-1");
+        _members = await Settle(nodes: 5);
+        Assert.NotEqual(wiped, _members["kvstore-1"]);
+    }
+
+    public async Task Shrink()
+    {
+        await ScaleDown();
+
+        // The node of a kept volume has left, and must not stay out for remove-after.
+        await terminal.Run("kubectl scale statefulset/kvstore --replicas=4");
+        Assert.NotEqual(_members["kvstore-3"], (await Settle(nodes: 4))["kvstore-3"]);
+        await ScaleDown();
+    }
+
+    public async Task RestoreIntoNewRelease()
+    {
+        await application.Stop();
+        // The backup follows the writes with a delay, so a restore of a later key shows that it has caught up.
+        await terminal.Run("kubectl exec kvstore-0 -- kv put last written");
+        await terminal.UntilPrints(
+            "kubectl exec deployment/kvstore-backup -- kv restore /backups/1 --bucket default --key last --as copy --yes "
+            + "&& kubectl exec kvstore-0 -- kv get last --bucket copy",
+            "written");
+        await terminal.Run("helm uninstall kvstore && kubectl wait --for=delete pod --selector app=kvstore --timeout=10m");
+
+        // Every cluster has the host name label, so it stands in for a zone.
+        await terminal.Write("zones.yaml", $"zones: {{ enabled: true, label: kubernetes.io/hostname }}\n{SmallRequest}");
+        await terminal.Run(manual.Block("restore.from=").Replace(
+            "--set restore.from=s3://my-bucket/kvstore,backup.envSecret=kvstore-backup",
+            "--values zones.yaml --set restore.from=/backups/1,backup.claim=backups", StringComparison.Ordinal));
+
+        foreach (var (pod, member) in await namespaces.UntilSafe(nodes: 3, "kvstore-new"))
+            Assert.Equal(await terminal.Run($"kubectl get pod {pod} --output jsonpath={{.spec.nodeName}}"), member.Rack);
+        await application.FindsAllWrites("kvstore-new");
+    }
+
+    private static List<string> NodeIdsIn(string logs) => [.. NodeIdInBanner().Matches(logs).Select(id => id.Groups[1].Value)];
+
+    /// <summary>The members are read as soon as the pods are gone, when only a handover can have removed them.</summary>
+    private async Task ScaleDown()
+    {
+        await terminal.Run("kubectl scale statefulset/kvstore --replicas=3");
+        await terminal.Until("kubectl get pods --selector app=kvstore --output name", pods => pods.Split('\n').Length == 3);
+        Assert.Equal(_members.Take(3), await namespaces.Members());
+        await Settle(nodes: 3);
+    }
+
+    private async Task<SortedDictionary<string, Member>> Settle(int nodes)
+    {
+        var members = await namespaces.UntilSafe(nodes);
+        await application.MakesProgress("redis", "dotnet");
+        await application.FindsAllWrites();
+        return members;
+    }
+
+    [GeneratedRegex("^  node +([0-9a-f]{32}), start", RegexOptions.Multiline)]
+    private static partial Regex NodeIdInBanner();
+}
