@@ -34,8 +34,12 @@ public sealed partial class ContainerSpec
         var file = Manifest("kvstore.yaml");
         var expanded = file.Replace("$(POD)", "kvstore-0", StringComparison.Ordinal)
             .Replace("$(NAMESPACE)", "shop", StringComparison.Ordinal);
+        var initialNodes = InitialNodes().Match(file).Groups[1].Value;
         var variables = OfPod().Matches(expanded).Select(Variable).Concat(
-            [new("KV_STORE__LISTENERS__RESP__PASSWORD", "secret"), new("KV_STORE__LISTENERS__HTTP__PASSWORD", "secret")]);
+        [
+            new("KV_STORE__LISTENERS__RESP__PASSWORD", "secret"), new("KV_STORE__LISTENERS__HTTP__PASSWORD", "secret"),
+            new("KV_STORE__CLUSTER__INITIAL_NODES", initialNodes),
+        ]);
         var cluster = Read(variables).Node.Cluster;
 
         Assert.Equal(("kvstore:4053", true), (Assert.Single(cluster.Seeds), cluster.IsMembershipAutomatic));
@@ -66,12 +70,13 @@ public sealed partial class ContainerSpec
     }
 
     [Fact]
-    public void Kubernetes_restarts_no_pod_on_an_update_and_lets_a_pod_wait_a_day_to_join()
+    public void A_pod_may_take_a_day_to_join_or_to_hand_over_its_data()
     {
         var file = Manifest("kvstore.yaml");
         var probe = StartupProbe().Match(file);
 
-        Assert.Contains("updateStrategy: { type: OnDelete }", file, StringComparison.Ordinal);
+        Assert.Contains("{ name: KV_STORE__KUBERNETES__STATEFUL_SET, value: kvstore }", file, StringComparison.Ordinal);
+        Assert.Contains("\n      terminationGracePeriodSeconds: 86400\n", file, StringComparison.Ordinal);
         Assert.True(probe.Success);
         Assert.True(TimeToFail(probe) >= TimeSpan.FromDays(1));
     }
@@ -84,7 +89,7 @@ public sealed partial class ContainerSpec
 
         Assert.Contains("\n  restart: unless-stopped", compose, StringComparison.Ordinal);
         Assert.Contains("\n  mem_limit: ", compose, StringComparison.Ordinal);
-        Assert.Matches(@"requests: \{.* memory: (\w+) \}, limits: \{ memory: \1 \}", pod);
+        Assert.Matches(@"limits:\s+memory: (\w+)\s+requests:\s+cpu: \w+\s+memory: \1\n", pod);
     }
 
     [Theory]
@@ -111,11 +116,28 @@ public sealed partial class ContainerSpec
         string[] settings =
         [
             "runAsNonRoot: true", "allowPrivilegeEscalation: false", "capabilities: { drop: [ALL] }",
-            "seccompProfile: { type: RuntimeDefault }", "automountServiceAccountToken: false", "readOnlyRootFilesystem: true",
+            "type: RuntimeDefault", "readOnlyRootFilesystem: true",
             "{ name: tmp, mountPath: /tmp }", "{ name: tmp, emptyDir: {} }",
         ];
 
         Assert.All(settings, setting => Assert.Contains(setting, file, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("backup.yaml")]
+    [InlineData("restore.yaml")]
+    public void Only_the_nodes_get_a_token_for_the_Kubernetes_API(string name) =>
+        Assert.Contains("automountServiceAccountToken: false", Manifest(name), StringComparison.Ordinal);
+
+    [Fact]
+    public void The_image_and_the_chart_have_the_version_of_the_release()
+    {
+        var version = typeof(ContainerSpec).Assembly.GetName().Version!.ToString(3);
+        var chart = File.ReadAllText(Path.Combine(Docker, "chart", "Chart.yaml"));
+        var image = File.ReadAllText(Path.Combine(Docker, "Dockerfile"));
+
+        Assert.Contains($"\nversion: {version}\nappVersion: {version}\n", chart, StringComparison.Ordinal);
+        Assert.Contains($"org.opencontainers.image.version=\"{version}\"", image, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -200,10 +222,13 @@ public sealed partial class ContainerSpec
     [GeneratedRegex("(?<name>AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME): (?<value>n[0-9])")]
     private static partial Regex Own();
 
+    [GeneratedRegex("initial-nodes: \"([0-9]+)\"")]
+    private static partial Regex InitialNodes();
+
     [GeneratedRegex("startupProbe: .* periodSeconds: (?<period>[0-9]+), failureThreshold: (?<failures>[0-9]+)")]
     private static partial Regex StartupProbe();
 
-    [GeneratedRegex(@"(?<kind>\w+)Probe: \{ httpGet: \{ path: /health/(?<check>\w+), port: http, scheme: HTTPS \}"
+    [GeneratedRegex(@"(?<kind>\w+)Probe:\s+\{ httpGet: \{ path: /health/(?<check>\w+), port: http, scheme: HTTPS \}"
         + ".* periodSeconds: (?<period>[0-9]+), failureThreshold: (?<failures>[0-9]+)")]
     private static partial Regex HttpProbe();
 }
