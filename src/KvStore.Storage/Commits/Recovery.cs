@@ -337,6 +337,11 @@ internal sealed class Recovery(StoreContext context) : IDisposable
                 segment.Trim();
                 segment.AppendEnd();
             }
+            else if (context.Retention.HasReaders)
+            {
+                // The segment is kept until a backup has read it. Otherwise each restart would keep its preallocated space too.
+                segment.Trim();
+            }
 
             // The process crashed, so even a finished segment may be only in the page cache. Its writes now become visible, and
             // the next segment states that they are durable. A power failure must not take them back.

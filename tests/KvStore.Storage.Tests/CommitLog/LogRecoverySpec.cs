@@ -94,6 +94,31 @@ public sealed class LogRecoverySpec
     }
 
     [Fact]
+    public void Restarts_keep_the_writes_of_an_absent_reader_without_the_preallocated_space()
+    {
+        const int restarts = 5;
+        using (LsmStore store = Open())
+            store.Feed.Register(Reader, isDurable: true);
+        for (int i = 0; i < restarts; i++)
+        {
+            using LsmStore store = Open();
+            store.Put("key"u8, "value"u8).ThrowIfRefused();
+        }
+        using (LsmStore store = Open())
+            store.Flush();
+        var read = new FirstNumbers();
+
+        using LsmStore recovered = Open();
+        recovered.Feed.Read(Reader, new LogRead(After: 0, Through: restarts, MaxBytes: 4096, ImageOffset: 0), read);
+
+        Assert.Equal([1UL, 2, 3, 4, 5], read);
+
+        // Only the segment that the flush has ended keeps its full size.
+        const int segmentBytes = 4608;
+        Assert.InRange(recovered.Feed.Retention.Bytes, segmentBytes, segmentBytes + (restarts * 200));
+    }
+
+    [Fact]
     public void A_new_store_does_not_inherit_the_readers_of_a_deleted_one()
     {
         using (LsmStore deleted = Open())
