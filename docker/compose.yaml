@@ -16,6 +16,8 @@ x-container: &container
 
 x-node: &node
   <<: *container
+  # Opens the console to its published port. Clients outside the container need TLS, and all need the password.
+  command: [--set, petabridge.cmd.host=0.0.0.0]
   # "up --wait" and "condition: service_healthy" wait for this check. Its failures do not count during the start period.
   healthcheck: { test: [CMD, kv-probe, ready], interval: 5s, timeout: 10s, retries: 6, start_period: 10m }
   depends_on:
@@ -45,36 +47,41 @@ services:
   n1:
     <<: *node
     environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n1, KV_NODE: "https://n1:8080",
-      KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6379", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8080" }
-    ports: ["127.0.0.1:6379:6379", "127.0.0.1:8080:8080"]
+      KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6379", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8080",
+      KV_STORE__LISTENERS__REMOTING__PUBLIC_ADDRESS: "127.0.0.1:4053" }
+    ports: ["127.0.0.1:6379:6379", "127.0.0.1:8080:8080", "127.0.0.1:4053:4053", "127.0.0.1:9110:9110"]
     volumes: [data-n1:/data, "tls-n1:/tls:ro"]
 
   n2:
     <<: *node
     environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n2, KV_NODE: "https://n2:8080",
-      KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6380", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8081" }
-    ports: ["127.0.0.1:6380:6379", "127.0.0.1:8081:8080"]
+      KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6380", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8081",
+      KV_STORE__LISTENERS__REMOTING__PUBLIC_ADDRESS: "127.0.0.1:4054" }
+    ports: ["127.0.0.1:6380:6379", "127.0.0.1:8081:8080", "127.0.0.1:4054:4053", "127.0.0.1:9111:9110"]
     volumes: [data-n2:/data, "tls-n2:/tls:ro"]
 
   n3:
     <<: *node
     environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n3, KV_NODE: "https://n3:8080",
-      KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6381", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8082" }
-    ports: ["127.0.0.1:6381:6379", "127.0.0.1:8082:8080"]
+      KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6381", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8082",
+      KV_STORE__LISTENERS__REMOTING__PUBLIC_ADDRESS: "127.0.0.1:4055" }
+    ports: ["127.0.0.1:6381:6379", "127.0.0.1:8082:8080", "127.0.0.1:4055:4053", "127.0.0.1:9112:9110"]
     volumes: [data-n3:/data, "tls-n3:/tls:ro"]
 
   n4:
     <<: *node
     environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n4, KV_NODE: "https://n4:8080",
-      KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6382", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8083" }
-    ports: ["127.0.0.1:6382:6379", "127.0.0.1:8083:8080"]
+      KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6382", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8083",
+      KV_STORE__LISTENERS__REMOTING__PUBLIC_ADDRESS: "127.0.0.1:4056" }
+    ports: ["127.0.0.1:6382:6379", "127.0.0.1:8083:8080", "127.0.0.1:4056:4053", "127.0.0.1:9113:9110"]
     volumes: [data-n4:/data, "tls-n4:/tls:ro"]
 
   n5:
     <<: *node
     environment: { <<: *environment, AKKA__REMOTE__DOT_NETTY__TCP__PUBLIC_HOSTNAME: n5, KV_NODE: "https://n5:8080",
-      KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6383", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8084" }
-    ports: ["127.0.0.1:6383:6379", "127.0.0.1:8084:8080"]
+      KV_STORE__LISTENERS__RESP__PUBLIC_ADDRESS: "127.0.0.1:6383", KV_STORE__LISTENERS__HTTP__PUBLIC_ADDRESS: "127.0.0.1:8084",
+      KV_STORE__LISTENERS__REMOTING__PUBLIC_ADDRESS: "127.0.0.1:4057" }
+    ports: ["127.0.0.1:6383:6379", "127.0.0.1:8084:8080", "127.0.0.1:4057:4053", "127.0.0.1:9114:9110"]
     volumes: [data-n5:/data, "tls-n5:/tls:ro"]
 
   # The continuous backup, into a volume or to KV_BACKUP=s3://BUCKET/PREFIX. It starts only with --profile backup.

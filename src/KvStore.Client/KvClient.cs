@@ -52,6 +52,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     private readonly KvClientOptions _options;
     private readonly ClientTelemetry _telemetry;
     private readonly StrongBox<Ring?> _ring = new();
+    private readonly StrongBox<string?> _whyNoMember = new();
     private readonly ClientLogin _login;
     private readonly Func<string> _notConnected;
     private readonly ulong _seed;
@@ -73,11 +74,11 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         (_system, _ownsSystem, _options, _isShared) = (system, ownsSystem, options, local is not null);
         (_seed, Locks) = (ClientActor.NewSession(system), new LockTaker(this));
         _telemetry = new ClientTelemetry(options.Logger, system.Scheduler);
-        _notConnected = () => NotConnectedYet.Text(contacts, local);
+        _notConnected = () => _whyNoMember.Value ?? NotConnectedYet.Text(contacts, local);
         Timers = SystemRuntime.Of(system).Timers;
         _login = new ClientLogin(options, Timers);
         var changedIn = new LatestChange();
-        _actor = system.ActorOf(ClientActor.Props(options, contacts, local, _ring, _login, changedIn));
+        _actor = system.ActorOf(ClientActor.Props(options, contacts, local, _ring, _login, changedIn, _whyNoMember));
         _stopped = WhenStopped(_actor);
         if (local is null) return;
         _shards = new ClientShards(_actor, _ring, local.Ready, () => CallerContext.Without(() =>
@@ -340,6 +341,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
             await client.DisposeAsync();
             if (problem is KvException) throw new KvConnectException(problem.Message, problem);
             if (problem is not AskTimeoutException) throw;
+            if (client._whyNoMember.Value is { } cause) throw new KvConnectException(cause, problem);
             var last = client._login.LastTrouble ?? SocketTransport.Of(client._system)?.LastTrouble;
             var trouble = last is null ? "" : $" Last: {last}";
             throw new KvConnectException(

@@ -59,6 +59,9 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
 
     private Address Address => ((ExtendedActorSystem)ActorSystem).Provider.DefaultAddress;
 
+    private string? PublicRemotingAddress =>
+        listeners.RemotingPublic is { Host: { } host } outside ? $"{host}:{outside.Port ?? Address.Port}" : null;
+
     /// <summary>Returns the application, which the caller stops before the node.</summary>
     public async Task<WebApplication> Start()
     {
@@ -79,9 +82,11 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         }
         Announce(new Queue<string>(app.Urls));
         if (listeners.OpensResp) _ = app.Services.GetRequiredService<ClientFailover>().Run(app.Lifetime.ApplicationStopping);
-        if (listeners.Console is not null)
-            ConsoleListener.Open(ActorSystem, node, Address, app.Services.GetRequiredService<KeySpaces>());
         var certificates = app.Services.GetService<ListenerTls>();
+        if (listeners.Console is not null)
+            ConsoleListener.Open(
+                ActorSystem, node, Address, app.Services.GetRequiredService<KeySpaces>(), certificates,
+                listeners.ProtectsConsole);
         ActorSystem.ActorOf(SecurityWatchActor.Props(listeners, () => certificates?.Settings), "kv-security");
         return app;
     }
@@ -171,7 +176,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         RingEndpoints.Map(app, node);
         BucketEndpoints.Map(app, node);
         CheckpointEndpoints.Map(app, node.OpenCheckpoints(new GuardedTime(failures)), node.Disk.Pace);
-        StatusEndpoints.Map(app, node, Address);
+        StatusEndpoints.Map(app, node, Address, PublicRemotingAddress);
         ValueEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>());
         WebUiEndpoints.Map(app, node, app.Services.GetRequiredService<KeySpaces>(), Playground);
         return app;

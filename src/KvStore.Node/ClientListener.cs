@@ -51,10 +51,8 @@ internal static class ClientListener
         if (connections is null) return;
         var log = Logging.GetLogger(system, typeof(ClientListener));
         Answer(ClientHandshake.ForRing, connection => Serve(connection, message => message is ClientProtocol.GetRing));
-        Answer(ClientHandshake.For(cluster, node.Settings.Id), connection => Serve(
-            connection,
-            message => message is ClientProtocol.GetRing or ClientProtocol.IClientRequest or ClientProtocol.ChangeBucket
-                or AnnouncementProtocol.Watch));
+        Answer(ClientHandshake.For(cluster, node.Settings.Id), connection => Serve(connection, IsRequest));
+        Answer(ClientHandshake.ForAnyNodeOf(cluster), connection => Serve(connection, IsRequest, tellsId: true));
         Answer(Connector.ForAssociations, connection => new ApplicationClient(connection, admission, service).Run(system));
         SocketTransport.Of(system)?.Tls?.AdmitsApplications = true;
 
@@ -74,9 +72,10 @@ internal static class ClientListener
             connection.End();
         }
 
-        async Task Serve(DirectConnection connection, Func<IWireMessage, bool> accepts)
+        async Task Serve(DirectConnection connection, Func<IWireMessage, bool> accepts, bool tellsId = false)
         {
             if (await admission.LogIn(connection) is not { } session) return;
+            if (tellsId) connection.Send(WireCodec.EncodeNumbered(new ClientConnectionProtocol.ServedBy(node.Settings.Id)));
             await using var revocation =
                 session.Revoked.Register(() => Retire(connection, ClientGuard.Revoked, system.Scheduler));
             connection.Channel.OnDrain = () => Retire(connection, "The node's certificate has been renewed.", system.Scheduler);
@@ -85,6 +84,10 @@ internal static class ClientListener
             await client.Read();
         }
     }
+
+    private static bool IsRequest(IWireMessage message) =>
+        message is ClientProtocol.GetRing or ClientProtocol.IClientRequest or ClientProtocol.ChangeBucket
+            or AnnouncementProtocol.Watch;
 
     private static void ServeOwnClient(ActorSystem system, NodeContext node, ClientQueue queue)
     {

@@ -283,9 +283,13 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
     /// <summary>Describes a failed connection attempt, and logs the failures that an operator should see.</summary>
     private string Explain(Address peer, Exception problem)
     {
-        var reason = problem is OperationCanceledException
-            ? $"no answer within {_settings.ConnectWithin.TotalSeconds} s"
-            : problem.Message;
+        var reason = problem switch
+        {
+            OperationCanceledException => $"no answer within {_settings.ConnectWithin.TotalSeconds} s",
+            SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData } =>
+                $"its host name cannot be resolved ({problem.Message})",
+            _ => problem.Message,
+        };
         if (problem is PeerRefusedException)
             SayOf(peer, reason, $"Closed the connection to {peer}: {reason}. Nothing else is affected.");
         else _refusals.Last = $"{peer} cannot be reached: {reason}."; // Akka.Remote logs this itself.

@@ -38,6 +38,9 @@ internal static class ClientConnectionProtocol
 
     public sealed record LoggedIn(string Account) : IWireMessage;
 
+    /// <summary>The first message after the login on a connection to <see cref="ClientHandshake.ForAnyNodeOf"/>.</summary>
+    public sealed record ServedBy(NodeId Node) : IWireMessage;
+
     /// <summary>The node runs no further request of this connection, and closes it.</summary>
     /// <param name="IsTemporary">Whether a new login may succeed: this one was not checked, or has been revoked.</param>
     /// <param name="Reason">What happened and what to do.</param>

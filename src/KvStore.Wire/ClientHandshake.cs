@@ -9,6 +9,11 @@ internal static class ClientHandshake
     public const string ForRing = "client";
 
     /// <summary>
+    /// Returns the name that every node of one cluster accepts. The node then tells the client its id.
+    /// </summary>
+    public static string ForAnyNodeOf(ClusterId cluster) => $"client-{cluster}";
+
+    /// <summary>
     /// Returns the name of one node of one cluster. Another node that has taken over the address does not accept it.
     /// </summary>
     public static string For(ClusterId cluster, NodeId node) => $"client-{cluster}-{node}";

@@ -29,6 +29,25 @@ public sealed class RequestRunSpec
         Assert.Equal(1, run.Attempts);
     }
 
+    [Fact]
+    public void Attempts_and_hedges_skip_the_nodes_that_are_out_of_reach_at_that_time()
+    {
+        var inReach = Three;
+        var limits = new RunLimits(At(1000), At(100), MaxAttempts: 4, HedgeAfter: At(10));
+        var run = new RequestRun([One, Two, Three], limits, new RetryBudget(0.2), static _ => false, jitter: 0.5)
+        {
+            IsOutOfReach = node => node != inReach,
+        };
+
+        run.Start(TimeSpan.Zero, _effects);
+        run.OnDue(At(10), _effects);
+        Assert.Equal([Three], Asked());
+
+        inReach = Two;
+        run.OnDue(At(100), _effects);
+        Assert.Equal([Two], Asked());
+    }
+
     /// <summary>A new client's connections can all be slow to open. The last one must not decide the request.</summary>
     [Fact]
     public void Attempts_that_never_left_for_a_slow_node_do_not_use_up_the_limit()

@@ -167,6 +167,7 @@ internal static class WireSamples
         ("client-login", new ClientConnectionProtocol.Login(Request, "app", "pw")),
         ("client-logged-in", new ClientConnectionProtocol.LoggedIn("app")),
         ("client-login-refused", new ClientConnectionProtocol.LoginRefused(IsTemporary: true, "no")),
+        ("client-served-by", new ClientConnectionProtocol.ServedBy(A)),
         ("get", new ClientProtocol.Get(Request, Key, Budget)),
         ("get-options", new ClientProtocol.Get(Request, Key, Budget)
         {

@@ -24,8 +24,8 @@ internal static class ConsoleCommand
     {
         var words = new Argument<string[]>("command")
         {
-            Description =
-                "HOST:PORT of the console (default: the first node on this machine), then a command. Without a command: a shell",
+            Description = "HOST:PORT or tls://HOST:PORT of the console (default: the first node on this machine), "
+                + "then a command. Without a command: a shell",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var data = DataOption.Create();

@@ -59,20 +59,8 @@ internal sealed record ClientCredentials
             throw new CliException(
                 ExitCode.Usage,
                 "KV_USER is set, and KV_PASSWORD is not; nothing was done. Set it, or unset KV_USER to log in with KV_CERT.");
-        var handler = new SocketsHttpHandler();
-        try
-        {
-            if (IsTls) Secure(handler.SslOptions);
-        }
-        catch (Exception problem)
-            when (problem is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
-        {
-            handler.Dispose();
-            throw new CliException(
-                ExitCode.Usage,
-                $"a certificate cannot be read ({problem.Message}); nothing was done. See KV_CA, KV_CERT and KV_KEY.");
-        }
-        var client = new HttpClient(handler)
+        var tls = IsTls ? NewTlsOptions() : new SslClientAuthenticationOptions();
+        var client = new HttpClient(new SocketsHttpHandler { SslOptions = tls })
         {
             BaseAddress = new Uri($"{Scheme}://{place}"),
             Timeout = timeout,
@@ -83,6 +71,24 @@ internal sealed record ClientCredentials
             client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue(
                 "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User ?? "default"}:{Password}")));
         return client;
+    }
+
+    /// <exception cref="CliException">A certificate or key file cannot be read.</exception>
+    public SslClientAuthenticationOptions NewTlsOptions()
+    {
+        try
+        {
+            var options = new SslClientAuthenticationOptions();
+            Secure(options);
+            return options;
+        }
+        catch (Exception problem)
+            when (problem is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        {
+            throw new CliException(
+                ExitCode.Usage,
+                $"a certificate cannot be read ({problem.Message}); nothing was done. See KV_CA, KV_CERT and KV_KEY.");
+        }
     }
 
     private void Secure(SslClientAuthenticationOptions options)

@@ -27,7 +27,9 @@ internal static class DataAccess
                     RequestTimeout = timeout,
                     MaxValueBytes = status.Number("max_value") is > 0 and var most ? most : KvClientOptions.Default.MaxValueBytes,
                 };
-                var client = await LogIn(ContactPoints(status), options, UsesTls(status), context);
+                var contacts = await RemotingContacts.Of(
+                    status, endpoint.Place, place => RemotingContacts.Accepts(place, context.Cancelled));
+                var client = await LogIn(contacts, options, UsesTls(status), context);
                 await RequireSameCluster(client, endpoint.Place, status);
                 return client;
             }
@@ -49,7 +51,11 @@ internal static class DataAccess
             }
             catch (KvConnectException problem)
             {
-                throw new CliException(ExitCode.NothingThere, problem.Message);
+                var advice = context.Cluster.Layout is not null
+                    ? ""
+                    : " This command uses the remoting port. If that is published under another number, set the node's "
+                        + "kv-store.listeners.remoting.public-address.";
+                throw new CliException(ExitCode.NothingThere, problem.Message + advice);
             }
         }
     }
@@ -96,14 +102,5 @@ internal static class DataAccess
         }
         return await KvClient.ConnectAsync(
             contacts, options with { User = keys.User, Password = keys.Password }, context.Cancelled);
-    }
-
-    /// <summary>Returns the node's own address, followed by those of the members that it can reach.</summary>
-    private static IEnumerable<string> ContactPoints(JsonElement status)
-    {
-        var own = status.GetProperty("address").GetString()!;
-        var system = own[..(own.IndexOf('@', StringComparison.Ordinal) + 1)];
-        return status.Items("members").Where(member => member.Is("reachable")).Select(member => system + member.Text("address"))
-            .Prepend(own).Distinct();
     }
 }

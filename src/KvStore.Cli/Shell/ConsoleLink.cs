@@ -1,5 +1,8 @@
 using System.Globalization;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using KvStore.Cli.Nodes;
 using Petabridge.Cmd.Protocol;
 
 namespace KvStore.Cli.Shell;
@@ -10,10 +13,14 @@ namespace KvStore.Cli.Shell;
 /// </summary>
 internal sealed class ConsoleLink : IDisposable
 {
+    private const string TlsScheme = "tls://";
+
     private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(5);
 
     private readonly TcpClient _client = new() { NoDelay = true };
+    private readonly SemaphoreSlim _writing = new(1);
     private readonly string _place;
+    private Stream _stream = Stream.Null;
     private byte[] _input = new byte[64 << 10];
     private int _filled;
 
@@ -22,7 +29,7 @@ internal sealed class ConsoleLink : IDisposable
     /// <summary>The node's identity and its available commands.</summary>
     public ConsoleMessage.Welcome Welcome { get; private set; } = null!;
 
-    /// <param name="place">HOST:PORT.</param>
+    /// <param name="place">HOST:PORT, or tls://HOST:PORT.</param>
     /// <param name="user">The account; empty for <c>default</c>.</param>
     public static async Task<ConsoleLink> Open(string place, string user, string password, CancellationToken cancelled)
     {
@@ -31,9 +38,7 @@ internal sealed class ConsoleLink : IDisposable
         limit.CancelAfter(ConnectWithin);
         try
         {
-            var colon = place.LastIndexOf(':');
-            var port = int.Parse(place[(colon + 1)..], CultureInfo.InvariantCulture);
-            await link._client.ConnectAsync(place[..colon].Trim('[', ']'), port, limit.Token);
+            await link.Connect(limit.Token);
             await link.Say(new ConsoleMessage.Hello(ConsoleCodec.Version, password) { User = user });
             link.Welcome = await link.Receive(limit.Token) switch
             {
@@ -54,6 +59,10 @@ internal sealed class ConsoleLink : IDisposable
                     ExitCode.NothingThere,
                     $"the server at {place} is not a console ({problem.Message}); nothing was done. Check the port. A node "
                     + "that was built with the packages of Petabridge.Cmd needs pbm."),
+                AuthenticationException => new CliException(
+                    ExitCode.NothingThere,
+                    $"no TLS connection to {place} ({problem.Message}); nothing was done. Check that the node has TLS and "
+                    + "release 0.5.0 or later, that KV_CA is its ca.pem, and that its certificate names this host."),
                 SocketException socket => new CliException(
                     ExitCode.NothingThere,
                     $"no console answers at {place} ({socket.SocketErrorCode}); nothing was done. "
@@ -103,9 +112,42 @@ internal sealed class ConsoleLink : IDisposable
     /// <summary>Cancels the running command.</summary>
     public Task Cancel() => Say(new ConsoleMessage.Cancel());
 
-    public void Dispose() => _client.Dispose();
+    public void Dispose()
+    {
+        _client.Dispose();
+        _stream.Dispose();
+        _writing.Dispose();
+    }
 
-    private async Task Say(ConsoleMessage message) => await _client.GetStream().WriteAsync(ConsoleCodec.Write(message));
+    private async Task Connect(CancellationToken cancelled)
+    {
+        var isTls = _place.StartsWith(TlsScheme, StringComparison.OrdinalIgnoreCase);
+        var address = isTls ? _place[TlsScheme.Length..] : _place;
+        var colon = address.LastIndexOf(':');
+        var host = address[..colon].Trim('[', ']');
+        await _client.ConnectAsync(host, int.Parse(address[(colon + 1)..], CultureInfo.InvariantCulture), cancelled);
+        _stream = _client.GetStream();
+        if (!isTls) return;
+        var options = ClientCredentials.None.NewTlsOptions();
+        options.TargetHost = host;
+        var secured = new SslStream(_stream);
+        _stream = secured;
+        await secured.AuthenticateAsClientAsync(options, cancelled);
+    }
+
+    /// <summary>A cancellation may be sent while a line is still being written, and TLS allows one write at a time.</summary>
+    private async Task Say(ConsoleMessage message)
+    {
+        await _writing.WaitAsync();
+        try
+        {
+            await _stream.WriteAsync(ConsoleCodec.Write(message));
+        }
+        finally
+        {
+            _writing.Release();
+        }
+    }
 
     private CliException FailureOf(ConsoleMessage.Refused refused) => new(ExitCode.Failed, $"{_place}: {refused.Why}");
 
@@ -127,7 +169,7 @@ internal sealed class ConsoleLink : IDisposable
             }
             if (_filled == _input.Length)
                 Array.Resize(ref _input, Math.Min(2 * _input.Length, ConsoleCodec.MaxFromHost + sizeof(uint)));
-            var bytes = await _client.GetStream().ReadAsync(_input.AsMemory(_filled), cancelled);
+            var bytes = await _stream.ReadAsync(_input.AsMemory(_filled), cancelled);
             if (bytes == 0) throw new IOException("the node has closed it");
             _filled += bytes;
         }

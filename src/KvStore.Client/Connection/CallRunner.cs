@@ -162,7 +162,8 @@ internal sealed class CallRunner(
 
         _calls.Remove(pending.Id);
         if (last?.Answer is ClientProtocol.BucketChanged changed) follower.ChangedIn.Raise(changed.Epoch);
-        pending.Requester.Answer(outcome.Result);
+        var cause = last is null ? follower.WhyUnreachable() : null;
+        pending.Requester.Answer(cause is null ? outcome.Result : NoReply.Because(cause, outcome.Result));
         if (pending.Call is BucketCall) follower.Refresh();
     }
 

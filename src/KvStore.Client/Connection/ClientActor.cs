@@ -27,15 +27,17 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private readonly NodeWatch _nodes;
     private readonly CallRunner _runner;
     private readonly CallIntake _intake;
+    private readonly StrongBox<string?> _whyNoMember;
 
     public ClientActor(
         KvClientOptions options, IReadOnlyList<Address> contacts, InProcessNode? local, StrongBox<Ring?> ring, ClientLogin? login,
-        LatestChange changedIn)
+        LatestChange changedIn, StrongBox<string?> whyNoMember)
     {
         var system = Context.System;
         var slow = new SlowNodes();
         login ??= new ClientLogin(options, SystemRuntime.Of(system).Timers);
         _logger = options.Logger;
+        _whyNoMember = whyNoMember;
         _routes = new ClientRoutes(Context, contacts, local, options.AttemptTimeout, login);
         _timer = new WakeTimer(Timers, system.Scheduler);
         _follower = new RingFollower(options, contacts[0], local, _routes, slow, Timers)
@@ -46,7 +48,9 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         };
         _nodes = new NodeWatch(slow, _follower, Timers, system.Scheduler, _logger);
         _runner = NewRunner(system, options, slow);
-        _intake = new CallIntake(options.MaxInFlight, _follower, _runner, _timer, () => NotConnectedYet.Text(contacts, local));
+        _intake = new CallIntake(
+            options.MaxInFlight, _follower, _runner, _timer,
+            () => _follower.WhyNoMember() ?? NotConnectedYet.Text(contacts, local));
         local?.Ready.PipeTo(Self, success: _ => RingFollower.LookForRing.Instance);
 
         Receive<IQuestion>(OnQuestion);
@@ -54,10 +58,11 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         Receive<NodeRoute.Gathered>(gathered => gathered.Route.Flush());
         Receive<NodeRoute.Changed>(OnRouteChanged);
         Receive<NodeRoute.NotLoggedIn>(OnNotLoggedIn);
+        Receive<ContactConnector.Opened>(OnContactOpened);
         Receive<IWireMessage>(message => OnMessage(message, _routes.AddressOf(Sender)));
         Receive<WakeTimer.Wake>(_ => OnWake());
         Receive<NodeWatch.CheckNodes>(_ => _nodes.Check(_runner.OnSlow));
-        Receive<RingFollower.LookForRing>(_ => _follower.Look());
+        Receive<RingFollower.LookForRing>(_ => OnLookForRing());
         Receive<End>(_ => OnEnd());
     }
 
@@ -69,10 +74,13 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <param name="ring">Receives each new ring, for readers on other threads.</param>
     /// <param name="login">Logs in on each new connection.</param>
     /// <param name="changedIn">Shared by the actors of one client.</param>
+    /// <param name="whyNoMember">Receives <see cref="RingFollower.WhyNoMember"/>, for readers on other threads.</param>
     public static Props Props(
         KvClientOptions options, IReadOnlyList<Address> contacts, InProcessNode? local = null, StrongBox<Ring?>? ring = null,
-        ClientLogin? login = null, LatestChange? changedIn = null) => Akka.Actor.Props
-        .Create<ClientActor>(options, contacts, local, ring ?? new StrongBox<Ring?>(), login, changedIn ?? new LatestChange())
+        ClientLogin? login = null, LatestChange? changedIn = null, StrongBox<string?>? whyNoMember = null) => Akka.Actor.Props
+        .Create<ClientActor>(
+            options, contacts, local, ring ?? new StrongBox<Ring?>(), login, changedIn ?? new LatestChange(),
+            whyNoMember ?? new StrongBox<string?>())
         .WithDeploy(Deploy.Local);
 
     /// <summary>Creates a unique session id from the actor system's UID, the time and a random number.</summary>
@@ -152,8 +160,26 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         var isUnreachable = changed is NodeRoute.Changed.Lost
             or NodeRoute.Changed.Answered { Answer: { DirectConnection: null, Unsupported: false }, Refusal: null };
         if (!isUnreachable) return;
-        if (_follower.HasRing) _routes.OnUnreachable(changed.Route, _follower.Ring.Epoch);
+        _follower.OnUnreachable(changed.Route);
         _runner.OnUnreachable(changed.Route);
+    }
+
+    private void OnLookForRing()
+    {
+        _follower.Look();
+        _whyNoMember.Value = _follower.WhyNoMember();
+    }
+
+    private void OnContactOpened(ContactConnector.Opened opened)
+    {
+        var wasInUse = _follower.UsesContactPoints;
+        if (_routes.Fallback!.OnOpened(opened) is not { } route) return;
+        if (!wasInUse) _logger.UsesContactPoint(route.Address, opened.Contact);
+        if (!_follower.HasRing) return;
+
+        // The requests that were started while no node was in reach need not wait for their timeouts.
+        foreach (var member in _follower.Ring.Members.Where(member => _follower.IsOutOfReach(member.Id)))
+            _runner.OnSlow(member.Id, _timer.Now);
     }
 
     /// <summary>Ends the waits for a ring that no node will send.</summary>

@@ -42,6 +42,22 @@ internal sealed class ClientRoutes(
         }
     }
 
+    /// <summary>Null if the client has no direct connections, or belongs to a node, which reaches all members.</summary>
+    public ContactFallback? Fallback { get; } = local is null ? NewFallback(context, contacts, login) : null;
+
+    /// <summary>Whether the last attempt to connect to each member has failed.</summary>
+    public bool HaveAllFailed => _nodes.Values.All(route => route.Failure is not null);
+
+    /// <summary>Says why the client has no connection to any member. Null if it has one, or knows no reason.</summary>
+    public string? WhyUnreachable()
+    {
+        if (_nodes.Values.Any(route => route.IsConnected || route.UsesRemoting) || local is not null) return null;
+        if (_nodes.Values.FirstOrDefault(route => route.Failure is not null) is not { } failed) return null;
+        var ofContact = Fallback?.Failure is { } failure ? $" {failure}" : "";
+        return $"This client has no connection to any node. It cannot reach the advertised address {failed.Address.Host}:"
+            + $"{failed.Address.Port}: {failed.Failure!.TrimEnd('.')}.{ofContact}";
+    }
+
     /// <summary>Requests the ring from every contact point.</summary>
     public void AskContacts(ClientProtocol.GetRing ask)
     {
@@ -86,7 +102,9 @@ internal sealed class ClientRoutes(
                 ? ToLocalNode(place.Node)
                 : To(place.Address, ClientHandshake.For(ring.Cluster, place.Node), RemotingTo(place.Address, ring.Cluster));
         }
-        return _nodes.ToDictionary(known => known.Key.Node, known => known.Value);
+        var members = _nodes.ToDictionary(known => known.Key.Node, known => known.Value);
+        Fallback?.Follow(ring.Cluster, members);
+        return members;
     }
 
     /// <summary>Returns the node that has sent a message which did not arrive on a direct connection.</summary>
@@ -99,6 +117,16 @@ internal sealed class ClientRoutes(
     public void End()
     {
         foreach (var route in _contacts.Values.Concat(_nodes.Values)) route.End();
+        Fallback?.End();
+    }
+
+    private static ContactFallback? NewFallback(IActorContext context, IReadOnlyList<Address> contacts, ClientLogin login)
+    {
+        var runtime = SystemRuntime.Of(context.System);
+        if (runtime.Connections is not { } connections) return null;
+        var scheduler = context.System.Scheduler;
+        return new ContactFallback(
+            contacts, new ContactConnector(context.Self, connections, login, runtime.Timers, () => scheduler.MonotonicClock));
     }
 
     private static IWireMessage AddressedTo(ClusterId cluster, IWireMessage message) =>

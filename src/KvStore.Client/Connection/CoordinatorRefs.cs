@@ -28,8 +28,12 @@ internal sealed class CoordinatorRefs
     /// <summary>Returns a member's coordinator, or null if its address is invalid.</summary>
     public NodeRoute? Coordinator(NodeId node) => _coordinators.GetValueOrDefault(node);
 
-    /// <summary>Returns a member's coordinator in round-robin order.</summary>
-    public NodeRoute? Any(ulong rotation) => _order.Length == 0 ? null : _coordinators[_order[rotation % (ulong)_order.Length]];
+    /// <summary>Returns a member's coordinator in round-robin order, or null if all members are skipped.</summary>
+    public NodeRoute? Any(ulong rotation, Func<NodeId, bool> skips)
+    {
+        var nodes = Array.FindAll(_order, node => !skips(node));
+        return nodes.Length == 0 ? null : _coordinators[nodes[rotation % (ulong)nodes.Length]];
+    }
 
     public NodeId? NodeAt(Address address) => _nodes.TryGetValue(address, out var node) ? node : null;
 }

@@ -29,7 +29,7 @@ internal sealed class NodeRoute(
     /// <summary>
     /// The send queue's limit in bytes. It exceeds the largest request; a peer that stops reading is disconnected.
     /// </summary>
-    private const int Room = 64 << 20;
+    public const int Room = 64 << 20;
 
     /// <summary>The maximum number of messages that wait for a connection or a pong. Further ones are dropped.</summary>
     private const int MaxWaiting = 4096;
@@ -46,6 +46,7 @@ internal sealed class NodeRoute(
     private DirectConnection? _unflushed;
     private long _gatheredBytes;
     private RemoteClock _nodeClock = new();
+    private Address? _contactPoint;
     private bool _hasEnded;
 
     public Address Address => node;
@@ -55,6 +56,29 @@ internal sealed class NodeRoute(
 
     /// <summary>The reason why the node has refused the last login; null if it has not.</summary>
     public string? Refusal { get; private set; }
+
+    /// <summary>The reason why the last attempt to connect to <see cref="Address"/> has failed; null if it has not.</summary>
+    public string? Failure { get; private set; }
+
+    public bool IsConnected => _connection is not null;
+
+    /// <inheritdoc cref="RouteState.UsesRemoting"/>
+    public bool UsesRemoting => state.UsesRemoting;
+
+    /// <summary>Whether the present or last connection was opened at a contact point, and not at <see cref="Address"/>.</summary>
+    public bool UsesContactPoint => _contactPoint is not null;
+
+    /// <summary>The contact point at which the present connection was opened, if any.</summary>
+    public Address? ContactPoint => IsConnected ? _contactPoint : null;
+
+    /// <summary>Uses a connection on which this route's node has answered at a contact point.</summary>
+    public void Adopt(DirectConnection connection, Address contactPoint)
+    {
+        if (_connection is not null) KeepForLateReplies(_connection);
+        Refusal = null;
+        Use(connection, contactPoint);
+        SendWaiting();
+    }
 
     /// <summary>Closes the route permanently.</summary>
     public void End()
@@ -80,7 +104,17 @@ internal sealed class NodeRoute(
 
     public void On(Changed change)
     {
-        if (change is Changed.Answered answered) Refusal = answered.Refusal;
+        if (change is Changed.Answered answered)
+        {
+            // The route has adopted a connection during this attempt, whose failure must not discard that one.
+            if (IsConnected)
+            {
+                answered.Answer.DirectConnection?.Abandon();
+                return;
+            }
+            Refusal = answered.Refusal;
+            Failure = answered.Answer.DirectConnection is null ? answered.Answer.Reason : null;
+        }
         switch (change)
         {
             case Changed.Answered { Refusal: not null }:
@@ -92,10 +126,7 @@ internal sealed class NodeRoute(
                 state.OnRefused(clock());
                 break;
             case Changed.Answered { Answer.DirectConnection: { } connection }:
-                if (_hasEnded) connection.End();
-                else state.OnConnection();
-                (_connection, _nodeClock) = (connection, new RemoteClock());
-                _ = Read(connection);
+                Use(connection, contactPoint: null);
                 break;
             case Changed.Answered { Answer.Unsupported: true }:
                 state.OnDirectUnsupported(clock());
@@ -114,8 +145,7 @@ internal sealed class NodeRoute(
             default:
                 return;
         }
-        // A message may be queued again, to wait for the node's clock.
-        for (var left = _waiting.Count; left > 0; left--) Say(_waiting.Dequeue());
+        SendWaiting();
     }
 
     public void Send(IWireMessage message)
@@ -126,6 +156,22 @@ internal sealed class NodeRoute(
     public void Send(RevocableRequest request)
     {
         if (!_hasEnded) Say(request);
+    }
+
+    private void Use(DirectConnection connection, Address? contactPoint)
+    {
+        if (_hasEnded) connection.End();
+        else state.OnConnection();
+        _connection = connection;
+        _contactPoint = contactPoint;
+        _nodeClock = new RemoteClock();
+        _ = Read(connection);
+    }
+
+    private void SendWaiting()
+    {
+        // A message may be queued again, to wait for the node's clock.
+        for (var left = _waiting.Count; left > 0; left--) Say(_waiting.Dequeue());
     }
 
     private void Say(object message)

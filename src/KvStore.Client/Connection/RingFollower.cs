@@ -14,7 +14,9 @@ namespace KvStore.Client.Connection;
 /// <summary>
 /// Keeps a client's ring current, and answers the questions for it. It fetches the ring first from the contact points, and then
 /// from the members. Owned by the client's actor; not thread-safe.
-/// <para>Invariant: the ring is replaced only by a newer one of the same cluster.</para>
+/// <para>Invariants:
+/// 1. The ring is replaced only by a newer one of the same cluster.
+/// 2. A contact point that is no member's address does not supply the first ring, because no member may be in reach.</para>
 /// </summary>
 /// <param name="options">The client's options.</param>
 /// <param name="contact">Any contact point. The members have its protocol and system name.</param>
@@ -40,6 +42,9 @@ internal sealed class RingFollower(
     private CoordinatorRefs? _members;
     private ulong _round;
 
+    /// <summary>Whether a contact point has sent a ring, and none of its members has been reached yet.</summary>
+    private bool _seeksMember;
+
     /// <summary>Receives each new ring, for readers on other threads.</summary>
     public required StrongBox<Ring?> Published { private get; init; }
 
@@ -63,6 +68,21 @@ internal sealed class RingFollower(
 
     public NodeId? NodeAt(Address address) => _members?.NodeAt(address);
 
+    /// <inheritdoc cref="ContactFallback.IsOutOfReach"/>
+    public bool IsOutOfReach(NodeId node) => routes.Fallback?.IsOutOfReach(node) == true;
+
+    /// <inheritdoc cref="ContactFallback.IsInUse"/>
+    public bool UsesContactPoints => routes.Fallback is { IsInUse: true };
+
+    /// <inheritdoc cref="ClientRoutes.WhyUnreachable"/>
+    public string? WhyUnreachable() => routes.WhyUnreachable();
+
+    /// <summary>Says why a client that has reached a contact point is not connected; null in any other state.</summary>
+    public string? WhyNoMember() => _seeksMember
+        ? $"{WhyUnreachable() ?? "A contact point has sent the ring, but no address in it answers."} Nothing was sent. "
+            + "Run the client where it reaches the advertised addresses, or give it a contact point of release 0.5.0 or later."
+        : null;
+
     public Quorum QuorumOf(BucketKey key) =>
         Ring.Buckets.Find(key.Bucket)?.Quorum ?? Quorum.OfMajorities(Math.Min(3, Ring.Replicas));
 
@@ -74,8 +94,19 @@ internal sealed class RingFollower(
         if (_askRing.Count == 0) timers.Cancel(AskRing.Instance);
         var ask = new ClientProtocol.GetRing(_members is null || _askRing.Count > 0 ? RingEpoch.None : _members.Ring.Epoch);
         var round = _round++;
-        if (_members?.Any(round) is { } member && round % OfContacts != 0) member.Send(ask);
+        if (AnyMember(round) is { } member && round % OfContacts != 0) member.Send(ask);
         else routes.AskContacts(ask);
+        if (!_seeksMember && !UsesContactPoints) return;
+        routes.Fallback!.ProbeMembers();
+        routes.Fallback.ConnectToContacts();
+    }
+
+    /// <summary>Call it when a connection is lost, or cannot be opened.</summary>
+    public void OnUnreachable(NodeRoute route)
+    {
+        if (HasRing) routes.OnUnreachable(route, Ring.Epoch);
+        var needsContacts = UsesContactPoints || (_seeksMember && routes.HaveAllFailed);
+        if (needsContacts) routes.Fallback!.ConnectToContacts();
     }
 
     /// <summary>Asks a member for a newer ring.</summary>
@@ -85,8 +116,16 @@ internal sealed class RingFollower(
     {
         var isOwnCluster = _binding.Admits(ring.Cluster);
         if (!isOwnCluster) return;
+        var isFirstFromContact = !HasRing && routes.Fallback?.IsContact(sender) == true;
+        var mayBeOutside = isFirstFromContact && ring.Members.All(member => AddressOf(member) != sender);
+        if (mayBeOutside)
+        {
+            SeekMember(ring);
+            return;
+        }
         if (NodeAt(sender) is { } node) slow.OnRing(node, now);
         if (!HasRing || ring.Epoch > Ring.Epoch) Follow(ring);
+        routes.Fallback?.OnRing(sender);
         Source = NodeAt(sender) ?? Source;
         if (ChangedIn.Value <= Ring.Epoch) Answer(_askRing);
     }
@@ -113,8 +152,20 @@ internal sealed class RingFollower(
         _askRing.Clear();
     }
 
+    /// <summary>
+    /// Tries the advertised addresses first, because they save a hop. The contact points follow when those have all failed, or
+    /// at the next <see cref="Look"/>.
+    /// </summary>
+    private void SeekMember(Ring ring)
+    {
+        _seeksMember = true;
+        routes.Follow(ring, AddressOf);
+        routes.Fallback!.ProbeMembers();
+    }
+
     private void Follow(Ring ring)
     {
+        _seeksMember = false;
         if (_members is not null) _logger.RingChanged(ring.Epoch, ring.Members.Length);
         else
         {
@@ -138,7 +189,9 @@ internal sealed class RingFollower(
         if (isUnknown) _logger.UnknownSite(site!, ring.Sites);
     }
 
-    private void AskAnyForRing(RingEpoch known) => _members?.Any(_round++)?.Send(new ClientProtocol.GetRing(known));
+    private void AskAnyForRing(RingEpoch known) => AnyMember(_round++)?.Send(new ClientProtocol.GetRing(known));
+
+    private NodeRoute? AnyMember(ulong rotation) => _members?.Any(rotation, IsOutOfReach);
 
     /// <summary>While no node answers, the oldest requesters have long timed out.</summary>
     private void Await(IQuestion requester, List<IQuestion> requesters)

@@ -43,6 +43,9 @@ internal sealed class RouteState(TimeSpan silence)
     /// <summary>Whether the node is connected, or may be soon.</summary>
     public bool IsActive => _route != Route.None;
 
+    /// <summary>Whether messages go through Akka.Remote, because the node has accepted no direct connection.</summary>
+    public bool UsesRemoting => _route == Route.Remoting;
+
     /// <summary>Whether a replaced connection must be aborted, because its requests could still start at any time.</summary>
     public bool MustAbort { get; private set; }
 

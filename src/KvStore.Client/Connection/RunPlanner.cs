@@ -12,6 +12,7 @@ internal sealed class RunPlanner(
     KvClientOptions options, RingFollower follower, SlowNodes slow, LatencyWindow latencies, Random random)
 {
     private readonly Func<NodeId, bool> _isSlow = slow.Contains;
+    private readonly Func<NodeId, bool> _isOutOfReach = follower.IsOutOfReach;
     private readonly RetryBudget _budget = new(options.RetryShare);
 
     /// <param name="call">The call.</param>
@@ -32,7 +33,7 @@ internal sealed class RunPlanner(
         {
             // A bucket change is not safe to repeat and may take long, so it gets one attempt on one node. A listing may also
             // take long.
-            var all = follower.Ring.Members.Select(member => member.Id).ToArray();
+            var all = MembersInReach();
             var first = call is ListCall list ? list.Rotation % all.Length : Math.Max(0, Array.IndexOf(all, follower.Source));
             List<NodeId> members = call is WatchCall watch
                 ? [watch.NodeAmong(all, follower.Sites.OwnOr(follower.Source, follower.Ring), _isSlow)]
@@ -49,6 +50,18 @@ internal sealed class RunPlanner(
             if (order.Count > 1) hedge += slow.Distances.AllowanceFor(order[1]);
         }
         limits = limits with { AttemptTimeout = options.AttemptTimeout, MaxAttempts = options.MaxAttempts, HedgeAfter = hedge };
-        return new RequestRun(order, limits, _budget, _isSlow, random.NextDouble());
+        if (!follower.UsesContactPoints) return new RequestRun(order, limits, _budget, _isSlow, random.NextDouble());
+
+        // The order lacks a node to which the partition is still moving, and that may be the only node in reach.
+        List<NodeId> complete = [.. order.Union(follower.Ring.Members.Select(member => member.Id))];
+        return new RequestRun(complete, limits, _budget, _isSlow, random.NextDouble()) { IsOutOfReach = _isOutOfReach };
+    }
+
+    /// <summary>Returns all members if none is in reach.</summary>
+    private NodeId[] MembersInReach()
+    {
+        var all = follower.Ring.Members.Select(member => member.Id).ToArray();
+        var inReach = Array.FindAll(all, node => !_isOutOfReach(node));
+        return inReach.Length > 0 ? inReach : all;
     }
 }

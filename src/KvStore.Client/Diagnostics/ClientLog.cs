@@ -1,3 +1,4 @@
+using Akka.Actor;
 using KvStore.Core.Identity;
 using Microsoft.Extensions.Logging;
 
@@ -30,4 +31,9 @@ internal static partial class ClientLog
         "A contact point belongs to cluster {Other}, and is ignored. This client stays with cluster {Own}. "
         + "Correct the contact points, or create a new client if the cluster was replaced")]
     public static partial void OtherCluster(this ILogger logger, ClusterId other, ClusterId own);
+
+    [LoggerMessage(
+        8, LogLevel.Information,
+        "{Advertised} has not answered, so requests go through the contact point {Contact}, which may cost an extra hop")]
+    public static partial void UsesContactPoint(this ILogger logger, Address advertised, Address contact);
 }

@@ -66,6 +66,6 @@ internal sealed record CommandOutcome(WriteStatus Status, string Problem, int At
         ClientProtocol.CommandDone { Failure: CommandFailure.StaleRing } => "The ring has just changed.",
         ClientProtocol.CommandDone => "Too few of the key's primaries acknowledged the change in time.",
         ClientProtocol.Busy => "The nodes have too many requests.",
-        _ => "No node answered in time.",
+        _ => NoReply.Text,
     };
 }

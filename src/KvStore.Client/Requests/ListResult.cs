@@ -13,6 +13,6 @@ internal sealed record ListResult(ListOutcome? Page, string Problem, bool IsLate
         ClientProtocol.KeysListed => new(null, "Too few replicas answered in time.", IsLate: true),
         ClientProtocol.Busy => new(null, "The nodes have too many requests."),
         ClientProtocol.BadRequest bad => new(null, bad.Text),
-        _ => new(null, "No node answered in time.", IsLate: true),
+        _ => new(null, NoReply.Text, IsLate: true),
     };
 }

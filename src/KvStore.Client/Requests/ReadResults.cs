@@ -38,7 +38,7 @@ internal static class ReadResults
             {
                 Status = ReadStatus.Timeout,
                 Attempts = attempts,
-                Problem = "No node answered in time. Try again.",
+                Problem = $"{NoReply.Text} Try again.",
             },
         };
 

@@ -44,6 +44,9 @@ internal sealed class RequestRun(
     /// <summary>Whether a repeat has found no reply. Only the node of the first attempt can then tell the outcome.</summary>
     private bool _isLookedUp;
 
+    /// <summary>Selects the nodes that get no attempt while the order has another. They can change during the run.</summary>
+    public Func<NodeId, bool> IsOutOfReach { private get; init; } = static _ => false;
+
     /// <summary>The number of attempts made.</summary>
     public int Attempts { get; private set; }
 
@@ -146,7 +149,7 @@ internal sealed class RequestRun(
     public void OnSlow(NodeId node, TimeSpan now, List<RunEffect> effects)
     {
         if (IsFinished || _open is not [var attempt] || attempt.Node != node) return;
-        if (order.All(isSlow) || !_schedule.Allows(CountedAttempts, limits.Deadline - now)) return;
+        if (order.All(IsAvoided) || !_schedule.Allows(CountedAttempts, limits.Deadline - now)) return;
         if (attempt.TryWithdraw())
         {
             _open.Clear();
@@ -185,7 +188,7 @@ internal sealed class RequestRun(
     private void Hedge(TimeSpan now, List<RunEffect> effects)
     {
         _hedgeAt = null;
-        var mayHedge = _open.Count == 1 && order.Count > 1 && CountedAttempts < limits.MaxAttempts;
+        var mayHedge = _open.Count == 1 && order.Count(node => !IsOutOfReach(node)) > 1 && CountedAttempts < limits.MaxAttempts;
         if (mayHedge && budget.TrySpend(now)) Ask(now, effects);
     }
 
@@ -212,12 +215,16 @@ internal sealed class RequestRun(
     /// <summary>Returns the next node of the order. A slow node is tried only once, unless all nodes are slow.</summary>
     private NodeId NextNode()
     {
-        if (_position >= order.Count && !order.All(isSlow))
+        var skipsOutOfReach = IsOutOfReach(order[_position % order.Count]) && !order.All(IsOutOfReach);
+        while (skipsOutOfReach && IsOutOfReach(order[_position % order.Count])) _position++;
+        if (_position >= order.Count && !order.All(IsAvoided))
         {
-            while (isSlow(order[_position % order.Count])) _position++;
+            while (IsAvoided(order[_position % order.Count])) _position++;
         }
         return order[_position++ % order.Count];
     }
+
+    private bool IsAvoided(NodeId node) => isSlow(node) || IsOutOfReach(node);
 
     private void FinishWhenSafe(List<RunEffect> effects)
     {

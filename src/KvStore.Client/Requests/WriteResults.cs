@@ -60,6 +60,6 @@ internal static class WriteResults
         ClientProtocol.Busy => "The nodes have too many requests. Try again a little later.",
         ClientProtocol.BadRequest { IsWrongType: true } => "The key holds another type, and an earlier attempt got no reply.",
         ClientProtocol.BadRequest bad => mayBeApplied ? ReplyVerdict.CauseOf(bad) : bad.Text,
-        _ => "No node answered in time.",
+        _ => NoReply.Text,
     };
 }

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
@@ -30,6 +32,7 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
     private readonly string? _refusal;
     private readonly byte[] _input = new byte[ConsoleCodec.MaxFromClient + sizeof(uint)];
     private readonly FrameQueue _outbox;
+    private Stream? _stream;
     private int _filled;
     private Task<(IConsoleSession? Session, string Refusal)>? _login;
     private IConsoleSession? _session;
@@ -44,6 +47,7 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
     {
         (_client, _settings, _palettes, _welcome, _refusal) = (client, settings, palettes, welcome, refusal);
         _outbox = new FrameQueue(settings.Limits.PendingBytes);
+        Receive<Opened>(opened => OnOpened(opened.Stream));
         Receive<Received>(received => OnReceived(received.Bytes));
         Receive<LoginChecked>(done => OnLoginChecked(done.Session, done.Refusal));
         Receive<SessionChanged>(_ => OnSessionChanged());
@@ -62,14 +66,18 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        if (_refusal is not null) Close(_refusal);
-        else Expect("hello", _settings.Limits.Handshake, "The client did not send a hello in time.");
-        ReadNext();
+        Expect("hello", _settings.Limits.Handshake, "The client did not send a hello in time.");
+        if (_settings.Tls is not { } tls) OnOpened(new NetworkStream(_client));
+        else
+            tls.Open(_client).PipeTo(
+                Self, success: stream => new Opened(stream),
+                failure: problem => new Expired($"The TLS handshake failed ({problem.Message})."));
     }
 
     protected override void PostStop()
     {
         _client.Dispose();
+        _stream?.Dispose();
         if (_run is not null) _session?.End(hasFailed: null);
         _session?.Dispose();
         _login?.ContinueWith(
@@ -77,8 +85,19 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
             TaskScheduler.Default);
     }
 
-    private void ReadNext() => _client.ReceiveAsync(_input.AsMemory(_filled), SocketFlags.None).AsTask().PipeTo(
-        Self, success: bytes => new Received(bytes), failure: problem => new Broken(problem.Message));
+    private void OnOpened(Stream stream)
+    {
+        _stream = stream;
+        var refusal = _refusal;
+        if (stream is not SslStream) refusal ??= _settings.Tls?.RefusalOfPlain(((IPEndPoint)_client.RemoteEndPoint!).Address);
+        if (refusal is not null) Close(refusal);
+        ReadNext();
+    }
+
+    private void ReadNext() =>
+        Read().PipeTo(Self, success: bytes => new Received(bytes), failure: problem => new Broken(problem.Message));
+
+    private async Task<int> Read() => await _stream!.ReadAsync(_input.AsMemory(_filled));
 
     private void OnReceived(int bytes)
     {
@@ -265,10 +284,7 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
         WriteWhole(frame).PipeTo(Self, success: () => Written.Instance, failure: problem => new Broken(problem.Message));
     }
 
-    private async Task WriteWhole(byte[] frame)
-    {
-        for (var sent = 0; sent < frame.Length;) sent += await _client.SendAsync(frame.AsMemory(sent), SocketFlags.None);
-    }
+    private async Task WriteWhole(byte[] frame) => await _stream!.WriteAsync(frame);
 
     private void OnWritten()
     {
@@ -302,6 +318,8 @@ internal sealed class ConnectionActor : ReceiveActor, IWithTimers
 
     private static string Cut(string text) =>
         text.Length <= ConsoleCodec.MaxOutput ? text : $"{text[..ConsoleCodec.MaxOutput]}... (cut)";
+
+    private sealed record Opened(Stream Stream) : INoSerializationVerificationNeeded;
 
     private sealed record Received(int Bytes) : INoSerializationVerificationNeeded;
 

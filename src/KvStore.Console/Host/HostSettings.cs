@@ -11,6 +11,9 @@ internal sealed record HostSettings(IPEndPoint Endpoint, bool LogsPalettes, stri
     /// <summary>Checks a client's credentials.</summary>
     public ConsoleLogin Login { get; init; } = PasswordSession.Login(Password);
 
+    /// <summary>Null if the console has no TLS.</summary>
+    public ConsoleTls? Tls { get; init; }
+
     /// <summary>The idle time before TCP keepalive probes; 0 for none. Linux accepts at most 32,767.</summary>
     public int KeepAliveSeconds { get; init; }
 

@@ -32,6 +32,9 @@ public class PetabridgeCmd : IExtension
     /// <summary>Replaces the check of <c>petabridge.cmd.password</c>. Set it before <see cref="Start"/>.</summary>
     internal ConsoleLogin? Login { get; set; }
 
+    /// <summary>Enables TLS. Set it before <see cref="Start"/>.</summary>
+    internal ConsoleTls? Tls { get; set; }
+
     /// <summary>The registered palettes.</summary>
     internal IReadOnlyList<CommandPaletteHandler> Palettes => _palettes;
 
@@ -65,9 +68,8 @@ public class PetabridgeCmd : IExtension
             _isStarted = true;
         }
         var settings = HostSettings.Read(Sys.Settings.Config);
-        Sys.ActorOf(
-            HostActor.Props(settings with { Login = Login ?? settings.Login }, _palettes, bound => _bound.TrySetResult(bound)),
-            HostActor.Name);
+        settings = settings with { Login = Login ?? settings.Login, Tls = Tls };
+        Sys.ActorOf(HostActor.Props(settings, _palettes, bound => _bound.TrySetResult(bound)), HostActor.Name);
     }
 }
 

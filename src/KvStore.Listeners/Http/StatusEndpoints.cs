@@ -17,7 +17,7 @@ namespace KvStore.Listeners.Http;
 /// <summary>HTTP routes for node status and health probes.</summary>
 internal static class StatusEndpoints
 {
-    public static void Map(IEndpointRouteBuilder routes, KvNode node, Address address)
+    public static void Map(IEndpointRouteBuilder routes, KvNode node, Address address, string? publicAddress = null)
     {
         routes.MapRead("/health/live", () => "ok").Needs(RouteRule.Open);
         routes.MapRead("/health/ready", () => Ready(node)).Needs(RouteRule.Open);
@@ -29,7 +29,7 @@ internal static class StatusEndpoints
         KeyEndpoints.Map(routes, node);
         StatsEndpoints.Map(routes, node);
         CompactionEndpoints.Map(routes, node);
-        routes.MapRead("/v1/status", () => Status(node, address)).Needs(RouteRule.Read);
+        routes.MapRead("/v1/status", () => Status(node, address, publicAddress)).Needs(RouteRule.Read);
     }
 
     private static IResult Ready(KvNode node) => Health(node.Readiness.WhyNotReady());
@@ -37,14 +37,16 @@ internal static class StatusEndpoints
     private static IResult Health(string? why) =>
         why is null ? Results.Text("ok") : Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable);
 
-    internal static IResult Status(KvNode node, Address address) => Status(node, address, node.Safety);
+    internal static IResult Status(KvNode node, Address address, string? publicAddress = null) =>
+        Status(node, address, publicAddress, node.Safety);
 
-    private static IResult Status(KvNode node, Address address, DataSafety safety) => Results.Json(new
+    private static IResult Status(KvNode node, Address address, string? publicAddress, DataSafety safety) => Results.Json(new
     {
         schema = 1,
         node_id = node.Settings.Id.ToString(),
         cluster = node.Ring.Cluster.ToString(),
         address = address.ToString(),
+        public_address = publicAddress,
         directory = node.Settings.Storage.InMemory ? null : node.Settings.Storage.Directory,
         runtime = Release.ActorRuntime,
         version = Release.Version,

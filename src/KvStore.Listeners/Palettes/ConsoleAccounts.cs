@@ -1,3 +1,4 @@
+using KvStore.Listeners.Security;
 using KvStore.Node.Accounts;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
@@ -5,23 +6,35 @@ using Petabridge.Cmd.Host;
 namespace KvStore.Listeners.Palettes;
 
 /// <summary>
-/// Connects the console host to the node's accounts. The host of the Petabridge.Cmd packages has no login, so there every client
-/// has all rights.
+/// Connects the console host to the node's accounts and certificate. The host of the Petabridge.Cmd packages has no login and no
+/// TLS, so there every client has all rights.
 /// </summary>
 internal static class ConsoleAccounts
 {
 #if PETABRIDGE_CMD_PACKAGES
-    public static void Install(PetabridgeCmd console, Authenticator accounts, string portPassword)
+    public static bool HasTls => false;
+
+    public static void Install(PetabridgeCmd console, Authenticator accounts, string portPassword, bool admitsAnonymous)
     {
         // There is no login to check.
+    }
+
+    public static void Secure(PetabridgeCmd console, ListenerTls tls, bool isRequired)
+    {
+        // The settings keep this console on loopback.
     }
 
     public static Login LoginOf(Command command) => Login.Node;
 
     public static ErroredCommandResponse Error(string message, bool isUnknown) => new(message);
 #else
-    public static void Install(PetabridgeCmd console, Authenticator accounts, string portPassword) =>
-        console.Login = ConsoleSession.LoginAt(accounts, new LoginPort("console", portPassword));
+    public static bool HasTls => true;
+
+    public static void Install(PetabridgeCmd console, Authenticator accounts, string portPassword, bool admitsAnonymous) =>
+        console.Login = ConsoleSession.LoginAt(accounts, new LoginPort("console", portPassword, admitsAnonymous));
+
+    public static void Secure(PetabridgeCmd console, ListenerTls tls, bool isRequired) =>
+        console.Tls = new ConsoleTls(tls.OptionsWithoutClientCertificate, isRequired);
 
     /// <summary>Returns the login of a command's sender. Only code in this process can send one without a session.</summary>
     public static Login LoginOf(Command command) =>

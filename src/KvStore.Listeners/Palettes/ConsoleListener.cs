@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
 using KvStore.Node;
 using Petabridge.Cmd.Cluster;
@@ -16,8 +17,8 @@ internal static class ConsoleListener
     private const string PasswordPath = "petabridge.cmd.password";
 
     /// <summary>
-    /// Gives the console the Redis port's password unless it has its own. A console host without password support requires none;
-    /// like this one, it listens on loopback.
+    /// Gives the console the Redis port's password unless it has its own. A console host without password support requires none,
+    /// and listens on loopback.
     /// </summary>
     public static Config WithPassword(Config settings, ListenerSettings listeners)
     {
@@ -40,12 +41,20 @@ internal static class ConsoleListener
     /// <summary>
     /// Starts the console. If its port is unavailable, the console host logs that and the node runs without it.
     /// </summary>
-    public static void Open(ActorSystem system, KvNode node, Address address, KeySpaces spaces)
+    /// <param name="system">The node's actor system.</param>
+    /// <param name="node">The node.</param>
+    /// <param name="address">The node's remoting address.</param>
+    /// <param name="spaces">The node's keys.</param>
+    /// <param name="tls">The listeners' certificates; null without TLS.</param>
+    /// <param name="isProtected">Whether every client must log in, and those on other machines must use TLS.</param>
+    public static void Open(
+        ActorSystem system, KvNode node, Address address, KeySpaces spaces, ListenerTls? tls, bool isProtected)
     {
         var console = PetabridgeCmd.Get(system);
         console.RegisterCommandPalette(new KvPalette(node, address));
         console.RegisterCommandPalette(new JournalPalette(spaces));
-        ConsoleAccounts.Install(console, node.Accounts, PasswordIn(system.Settings.Config));
+        ConsoleAccounts.Install(console, node.Accounts, PasswordIn(system.Settings.Config), admitsAnonymous: !isProtected);
+        if (tls is not null) ConsoleAccounts.Secure(console, tls, isRequired: isProtected);
         console.Start();
     }
 

@@ -58,6 +58,10 @@ internal sealed class ListenerTls : IDisposable
         });
     }
 
+    /// <summary>Returns the handshake's options for a port whose clients log in only with passwords.</summary>
+    public SslServerAuthenticationOptions OptionsWithoutClientCertificate() =>
+        new() { ServerCertificateContext = _state.Keys.Presented, EnabledSslProtocols = SystemTls.Versions };
+
     public void Dispose()
     {
         _accounts.Changed -= OnAccountsChanged;

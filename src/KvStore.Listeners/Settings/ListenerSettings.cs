@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
+using KvStore.Listeners.Palettes;
 using KvStore.Node.Settings;
 using KvStore.Transport;
 
@@ -26,6 +27,12 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
 
     /// <summary>The DynamoDB listener; null if it is disabled.</summary>
     public DynamoDbListenerSettings? DynamoDb { get; init; }
+
+    /// <summary>The remoting port's external address.</summary>
+    public PublicAddress RemotingPublic { get; init; } = PublicAddress.None;
+
+    /// <summary>Whether console clients on other machines need TLS and a password.</summary>
+    public bool ProtectsConsole { get; init; }
 
     /// <summary>The idle time before TCP keepalive probes; zero for none.</summary>
     public TimeSpan KeepAlive { get; init; } = TcpKeepAlive.Default;
@@ -73,20 +80,36 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
         }
         // The console's endpoint is in the section that every console host reads.
         var console = reader.Flag($"{Section}.console.enabled") ? Endpoint(reader, ConsoleHost) : null;
-        if (console is not null && !IPAddress.IsLoopback(console.Address))
-        {
-            if (isInsecure) exposed.Add($"{ConsoleHost} ({console}): no TLS. The console does not support it");
-            else
-                reader.Mistake($"{ConsoleHost}.host",
-                    $"{console.Address} is not loopback, and the console has no TLS. "
-                    + "Use 127.0.0.1 or ::1, and connect with ssh or from inside the container. "
-                    + $"If a firewall or a private network keeps others out, you can set {Escape} = on");
-        }
+        var isConsoleOutside = console is not null && !IPAddress.IsLoopback(console.Address);
+        if (isConsoleOutside && isInsecure) exposed.Add($"{ConsoleHost} ({console}): no TLS is required");
+        else if (isConsoleOutside) CheckConsole(reader, console!.Address, resp.Password);
         List<(string, IPEndPoint)> ports = [.. listeners.Select(listener => ($"{listener.Section}.port", listener.Endpoint))];
         if (resp.Cluster is { } cluster) ports.Add(($"{respListener}.cluster.port", cluster));
         CheckPorts(reader, ports);
         var keepAlive = reader.Duration(TcpKeepAlive.Setting, TimeSpan.Zero, TcpKeepAlive.Max);
-        return new ListenerSettings(resp, http, console) { DynamoDb = dynamoDb, Exposed = exposed, KeepAlive = keepAlive };
+        return new ListenerSettings(resp, http, console)
+        {
+            DynamoDb = dynamoDb,
+            Exposed = exposed,
+            KeepAlive = keepAlive,
+            RemotingPublic = Public(reader, $"{Section}.remoting"),
+            ProtectsConsole = isConsoleOutside && !isInsecure,
+        };
+    }
+
+    /// <summary>Rejects a console outside loopback that lacks TLS or a password. It checks no client certificates.</summary>
+    private static void CheckConsole(SettingsReader reader, IPAddress address, string redisPassword)
+    {
+        var hasPassword = redisPassword.Length > 0 || reader.Text($"{ConsoleHost}.password").Length > 0;
+        var needsLogin = hasPassword || NodeSettings.ReadDefaultAccount(reader) == DefaultAccountMode.Off;
+        var missing = !ConsoleAccounts.HasTls ? "no TLS in a build with the packages of Petabridge.Cmd"
+            : !TlsSettings.IsWanted(reader) ? "no TLS (kv-store.tls.certificate, key and ca)"
+            : !needsLogin ? $"no password ({ConsoleHost}.password, or kv-store.accounts.default = off)"
+            : null;
+        if (missing is null) return;
+        reader.Mistake($"{ConsoleHost}.host",
+            $"{address} is not loopback, and the console has {missing}. Change that, or use 127.0.0.1 or ::1. "
+            + $"If a firewall or a private network keeps others out, you can set {Escape} = on");
     }
 
     /// <summary>

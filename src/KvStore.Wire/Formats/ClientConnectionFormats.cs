@@ -56,5 +56,9 @@ internal static class ClientConnectionFormats
                 writer.Text(message.Reason);
             },
             static (ref WireReader reader) => new(reader.Flag(), reader.Text())),
+        new MessageFormat<ClientConnectionProtocol.ServedBy>(
+            185,
+            static (writer, message) => writer.Node(message.Node),
+            static (ref WireReader reader) => new(reader.Node())),
     ];
 }

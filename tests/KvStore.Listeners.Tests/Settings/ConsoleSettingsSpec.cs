@@ -23,7 +23,23 @@ public sealed class ConsoleSettingsSpec
             "petabridge.cmd.host: 0.0.0.0 is not loopback, and the console has no TLS", refused.Message,
             StringComparison.Ordinal);
         var allowed = TestListeners.Read(With("petabridge.cmd.host = \"0.0.0.0\", kv-store.listeners.insecure = on"));
-        Assert.Equal("petabridge.cmd (0.0.0.0:9110): no TLS. The console does not support it", Assert.Single(allowed.Exposed));
+        Assert.Equal("petabridge.cmd (0.0.0.0:9110): no TLS is required", Assert.Single(allowed.Exposed));
+        Assert.False(allowed.ProtectsConsole);
+    }
+
+    [Fact]
+    public void A_non_loopback_address_with_TLS_also_needs_a_password_even_if_other_ports_check_certificates()
+    {
+        const string secured = """
+            petabridge.cmd.host = "0.0.0.0"
+            kv-store.tls { certificate = node.pem, key = node.key, ca = ca.pem, client-certificates = required }
+
+            """;
+
+        var refused = Assert.Throws<SettingsException>(() => TestListeners.Read(With(secured)));
+
+        Assert.Contains("the console has no password", refused.Message, StringComparison.Ordinal);
+        Assert.True(TestListeners.Read(With(secured + "petabridge.cmd.password = x")).ProtectsConsole);
     }
 
     [Theory]

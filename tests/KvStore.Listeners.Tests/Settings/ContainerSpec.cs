@@ -29,6 +29,18 @@ public sealed partial class ContainerSpec
     }
 
     [Fact]
+    public void Composed_nodes_publish_their_remoting_port_and_a_protected_console_on_loopback_only()
+    {
+        var compose = File.ReadAllText(Path.Combine(Docker, "compose.yaml"));
+        var variables = Common().Matches(compose).Select(Variable).Append(Variable(Own().Match(compose)));
+        var console = Regex.Match(compose, @"command: \[--set, (\S+)\]").Groups[1].Value;
+
+        Assert.True(Read(variables, console).Listeners.ProtectsConsole);
+        Assert.Equal(5, Regex.Count(compose, @"ports: \[(""127\.0\.0\.1:\d+:\d+""(, )?){4}\]"));
+        Assert.Equal(5, Regex.Count(compose, @"REMOTING__PUBLIC_ADDRESS: ""(127\.0\.0\.1:\d+)"".*\n +ports: .*""\1:4053"""));
+    }
+
+    [Fact]
     public void All_pods_have_the_same_settings_and_find_each_other_before_they_are_ready()
     {
         var file = Manifest("kvstore.yaml");
@@ -173,6 +185,7 @@ public sealed partial class ContainerSpec
     [Theory]
     [InlineData("RESP", 6379)]
     [InlineData("HTTP", 8080)]
+    [InlineData("REMOTING", 4053)]
     public void The_sixth_node_of_the_manual_advertises_a_published_port(string listener, int port)
     {
         var page = File.ReadAllText(Path.Combine(RepositoryRoot(), "docs", "operations", "containers.md"));
@@ -191,10 +204,11 @@ public sealed partial class ContainerSpec
         return TimeSpan.FromSeconds(period * failures);
     }
 
-    private static (NodeSettings Node, ListenerSettings Listeners) Read(IEnumerable<KeyValuePair<string, string>> environment)
+    private static (NodeSettings Node, ListenerSettings Listeners) Read(
+        IEnumerable<KeyValuePair<string, string>> environment, params string[] given)
     {
         var reader = NodeConfiguration.Load(
-            Path.Combine(Docker, "node.conf"), environment, ["akka.remote.dot-netty.tcp.enable-ssl=on"]).NewReader();
+            Path.Combine(Docker, "node.conf"), environment, ["akka.remote.dot-netty.tcp.enable-ssl=on", .. given]).NewReader();
         var settings = (NodeSettings.Read(reader), ListenerSettings.Read(reader));
         reader.ThrowIfAny();
         return settings;

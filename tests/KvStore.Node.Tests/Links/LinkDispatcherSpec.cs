@@ -33,7 +33,7 @@ public sealed class LinkDispatcherSpec() : ActorSpec(TestNodes.ConfigOf(""))
         typeof(LeaderProtocol.TermPromised), typeof(ClientConnectionProtocol.Ping), typeof(ClientConnectionProtocol.Pong),
         typeof(ClientConnectionProtocol.Timed), typeof(ClientConnectionProtocol.Expired),
         typeof(ClientConnectionProtocol.Login), typeof(ClientConnectionProtocol.LoggedIn),
-        typeof(ClientConnectionProtocol.LoginRefused),
+        typeof(ClientConnectionProtocol.LoginRefused), typeof(ClientConnectionProtocol.ServedBy),
         typeof(LogProtocol.KeyInspected), typeof(LogProtocol.RegistersExported), typeof(LogProtocol.OldestReservation),
         typeof(AnnouncementProtocol.Watch), typeof(AnnouncementProtocol.Watched),
         typeof(FormationProtocol.Query), typeof(FormationProtocol.Answer), typeof(FormationProtocol.Admit),
