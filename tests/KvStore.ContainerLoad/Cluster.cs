@@ -23,6 +23,6 @@ internal sealed record Cluster(string Host, string AuthorityFile, string Passwor
         return await ConnectionMultiplexer.ConnectAsync(options);
     }
 
-    public Task<KvClient> ConnectDotnet() =>
-        KvClient.ConnectAsync([$"{Host}:4053"], new KvClientOptions { AuthorityFile = AuthorityFile, PasswordFile = PasswordFile });
+    public Task<KvClient> ConnectDotnet() => KvClient.ConnectAsync(
+        [$"{Host}:4053"], new KvClientOptions { AuthorityFile = AuthorityFile, PasswordFile = PasswordFile });
 }

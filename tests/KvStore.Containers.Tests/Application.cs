@@ -62,9 +62,12 @@ internal sealed class Application(Terminal terminal, Namespaces namespaces)
     private async Task<string> Connect(string release)
     {
         await terminal.Run($"""
-            kubectl exec {release}-0 -- cat /tls/ca.pem | {Kubectl} exec -i load -- sh -c 'cat > /tmp/ca && mv /tmp/ca /tmp/{release}.pem'
-            kubectl exec {release}-0 -- printenv KV_PASSWORD | {Kubectl} exec -i load -- sh -c 'cat > /tmp/pw && mv /tmp/pw /tmp/{release}.pw'
+            kubectl exec {release}-0 -- cat /tls/ca.pem | {CopyTo($"/tmp/{release}.pem")}
+            kubectl exec {release}-0 -- printenv KV_PASSWORD | {CopyTo($"/tmp/{release}.pw")}
             """);
         return $"{release}-clients.{namespaces.OfNodes}.svc /tmp/{release}.pem /tmp/{release}.pw";
+
+        // The running writer must never read half a file.
+        string CopyTo(string file) => $"{Kubectl} exec -i load -- sh -c 'cat > /tmp/new && mv /tmp/new {file}'";
     }
 }

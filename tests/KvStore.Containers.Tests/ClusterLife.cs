@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace KvStore.Containers;
 
-/// <summary>The steps in the life of one cluster, under load. After each, the cluster must have every acknowledged write.</summary>
+/// <summary>The steps in the life of one cluster, under load. After each, it must have every acknowledged write.</summary>
 internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespaces, Application application, ManualPage manual)
 {
     private const string Upgrade = "helm upgrade kvstore $CHART --reuse-values --wait --timeout 15m";
@@ -53,7 +53,7 @@ internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespac
         await terminal.Run($"kubectl apply -f claim.yaml && {Upgrade} --set backup.destination=/backups/1,backup.claim=backups");
     }
 
-    /// <summary>The drained pod cannot be scheduled, and a rolling update ignores it. Only the node's own wait keeps the quorum.</summary>
+    /// <summary>A rolling update ignores the drained pod, so only the next node's own wait keeps the quorum.</summary>
     public async Task RestartDuringDrain()
     {
         var machines = await terminal.Run("kubectl get nodes --field-selector spec.unschedulable=false --output name | xargs");
@@ -62,7 +62,8 @@ internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespac
         {
             await terminal.Run("""
                 kubectl label pod kvstore-0 drained=$NS
-                kubectl drain $(kubectl get pod kvstore-0 --output jsonpath={.spec.nodeName}) --pod-selector drained=$NS --delete-emptydir-data
+                machine=$(kubectl get pod kvstore-0 --output jsonpath={.spec.nodeName})
+                kubectl drain $machine --pod-selector drained=$NS --delete-emptydir-data
                 kubectl rollout restart statefulset/kvstore
                 """);
             await terminal.UntilPrints("kubectl logs kvstore-2", "keeps running for now, because kvstore-0 is unreachable");

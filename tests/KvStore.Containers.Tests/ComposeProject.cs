@@ -14,12 +14,12 @@ internal sealed class ComposeProject(Terminal terminal) : IAsyncDisposable
         terminal.Variables["COMPOSE_PROJECT_NAME"] = _name;
         terminal.Variables["KV_PASSWORD"] = "secret";
         return terminal.Run($"""
-            (cd '{Programs.Root}' && git ls-files -z --cached --others --exclude-standard | tar --null -T - --ignore-failed-read -c) |
-              tar -x
+            git -C '{Programs.Root}' ls-files -z --cached --others --exclude-standard |
+              tar -C '{Programs.Root}' --null -T - --ignore-failed-read -c | tar -x
             """);
     }
 
-    /// <summary>Runs commands in the folder of the Compose file. The manual's volume names become those of this project.</summary>
+    /// <summary>Runs commands beside the Compose file. The manual's volume names become those of this project.</summary>
     public Task<string> Run(string commands) =>
         terminal.Run($"cd docker\n{commands.Replace("kvstore_", $"{_name}_", StringComparison.Ordinal)}");
 

@@ -57,7 +57,8 @@ public sealed class ComposeSpec
     private static async Task BackUpAndRestore(Terminal terminal, ComposeProject compose)
     {
         await compose.Run("docker compose --profile backup up --wait");
-        await terminal.UntilPrints("cd docker && docker compose exec backup kv restore /backups --dry-run --bucket default --as copy", "copy");
+        await terminal.UntilPrints(
+            "cd docker && docker compose exec backup kv restore /backups --dry-run --bucket default --as copy", "copy");
 
         await compose.Run(Manual.Block("docker volume rm kvstore_data-n1"));
 
@@ -85,7 +86,8 @@ public sealed class ComposeSpec
 
     private static async Task<string> GetWithClusterClient(string authority)
     {
-        var tls = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp {{ enable-ssl = on, ssl.pem.ca = \"{authority}\" }}");
+        var tls = ConfigurationFactory.ParseString(
+            $"akka.remote.dot-netty.tcp {{ enable-ssl = on, ssl.pem.ca = \"{authority}\" }}");
         using var system = ActorSystem.Create("app", tls.WithFallback(KvClient.Configuration));
         var contact = ActorPath.Parse("akka.ssl.tcp://kv@127.0.0.1:4053/system/receptionist");
         var cluster = system.ActorOf(ClusterClient.Props(ClusterClientSettings.Create(system).WithInitialContacts([contact])));

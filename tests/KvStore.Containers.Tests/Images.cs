@@ -1,6 +1,6 @@
 namespace KvStore.Containers;
 
-/// <summary>The images of the tests. Each is built once, and named after its content, so that no cluster has a stale copy.</summary>
+/// <summary>The images of the tests. Each is built once, and named after its content, so no cluster has a stale copy.</summary>
 internal static class Images
 {
     /// <summary>The commit of release 0.4.0.</summary>

@@ -22,7 +22,8 @@ public sealed class KubernetesSpec
         await application.Start();
         await application.MakesProgress("redis", "dotnet");
 
-        const string secrets = "kubectl get secret kvstore kvstore-tls kvstore-ca --output jsonpath='{.items[*].data}' | sha256sum";
+        const string secrets =
+            "kubectl get secret kvstore kvstore-tls kvstore-ca --output jsonpath='{.items[*].data}' | sha256sum";
         var generated = await terminal.Run(secrets);
         await terminal.Run("helm upgrade kvstore $CHART --set service.dynamodb=true --wait --timeout 15m");
         Assert.Equal(generated, await terminal.Run(secrets));
@@ -54,7 +55,8 @@ public sealed class KubernetesSpec
         await namespaces.UntilSafe(nodes: 3);
         await terminal.Run("kubectl exec kvstore-0 -- kv put fruit apple");
         Assert.Equal("apple", await terminal.Run("kubectl exec kvstore-2 -- kv get fruit"));
-        Assert.DoesNotContain("cannot read its StatefulSet", await terminal.Run("kubectl logs kvstore-0"), StringComparison.Ordinal);
+        var log = await terminal.Run("kubectl logs kvstore-0");
+        Assert.DoesNotContain("cannot read its StatefulSet", log, StringComparison.Ordinal);
     }
 
     [Fact]

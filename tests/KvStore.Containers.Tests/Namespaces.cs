@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace KvStore.Containers;
 
-/// <summary>Two new namespaces in the given cluster: one for the nodes, which kubectl then uses, and one for an application.</summary>
+/// <summary>Two new namespaces: one for the nodes, which kubectl then uses, and one for an application.</summary>
 internal sealed class Namespaces(Terminal terminal) : IAsyncDisposable
 {
     private const string Restricted = "pod-security.kubernetes.io/enforce=restricted";
@@ -59,7 +59,8 @@ internal sealed class Namespaces(Terminal terminal) : IAsyncDisposable
     {
         using var status = JsonDocument.Parse(json);
         var members = new SortedDictionary<string, Member>(StringComparer.Ordinal);
-        foreach (var member in status.RootElement.GetProperty("nodes")[0].GetProperty("status").GetProperty("members").EnumerateArray())
+        var node = status.RootElement.GetProperty("nodes")[0].GetProperty("status");
+        foreach (var member in node.GetProperty("members").EnumerateArray())
         {
             var pod = member.GetProperty("address").GetString()!.Split('.')[0];
             members[pod] = new Member(member.GetProperty("node_id").GetString()!, member.GetProperty("rack").GetString()!);

@@ -81,7 +81,8 @@ public sealed class ChartSpec : IDisposable
         await Run($"{render} | sed '1,/^spec:/d' > '{rules}'");
 
         Assert.Matches("SUCCESS: [1-9][0-9]+ rules found", await Run($"promtool check rules '{rules}'"));
-        Assert.DoesNotMatch(@"\b(kv_[a-z_]+\b|expr: up)(?!\{namespace=""shop"",job=""kvstore"")", await File.ReadAllTextAsync(rules));
+        Assert.DoesNotMatch(
+            @"\b(kv_[a-z_]+\b|expr: up)(?!\{namespace=""shop"",job=""kvstore"")", await File.ReadAllTextAsync(rules));
     }
 
     private static async Task<string> Run(string line) => (await Shell.Run(FreshUser.Repository, line)).Output;

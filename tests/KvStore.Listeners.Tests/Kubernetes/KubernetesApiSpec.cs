@@ -22,8 +22,10 @@ public sealed class KubernetesApiSpec
         server.Objects["/api/v1/namespaces/shop/pods?labelSelector=app=kv"] = """
             { "items": [
               { "metadata": { "name": "kv-0" } },
-              { "metadata": { "name": "kv-4", "deletionTimestamp": "2030-01-02T12:00:00Z", "deletionGracePeriodSeconds": 86400 } },
-              { "metadata": { "name": "debug", "deletionTimestamp": "2030-01-01T12:00:30Z", "deletionGracePeriodSeconds": 30 } } ] }
+              { "metadata": { "name": "kv-4", "deletionTimestamp": "2030-01-02T12:00:00Z",
+                "deletionGracePeriodSeconds": 86400 } },
+              { "metadata": { "name": "debug", "deletionTimestamp": "2030-01-01T12:00:30Z",
+                "deletionGracePeriodSeconds": 30 } } ] }
             """;
 
         var state = await (await server.Start()).ReadStatefulSet();
@@ -71,7 +73,8 @@ public sealed class KubernetesApiSpec
     public async Task The_zone_is_required_once_and_then_survives_an_outage_of_the_API()
     {
         await using var server = new FakeApiServer();
-        server.Objects["/api/v1/namespaces/shop/pods/kv-1"] = """{ "metadata": { "name": "kv-1" }, "spec": { "nodeName": "m" } }""";
+        server.Objects["/api/v1/namespaces/shop/pods/kv-1"] =
+            """{ "metadata": { "name": "kv-1" }, "spec": { "nodeName": "m" } }""";
         server.Objects["/api/v1/nodes/m"] = """{ "metadata": { "name": "m" } }""";
         var api = await server.Start();
 

@@ -4,6 +4,7 @@ using KvStore.Core.Replication;
 using KvStore.Listeners.Resp;
 using KvStore.Listeners.Settings;
 using KvStore.Node.Settings;
+using KvStore.Server.Kubernetes;
 using KvStore.Server.Settings;
 using KvStore.Storage;
 using KvStore.Wire;
@@ -22,6 +23,7 @@ public sealed class ReferenceSpec
         NodeSettings.Read(_reader);
         ListenerSettings.Read(_reader);
         ProcessSettings.Read(_reader);
+        KubernetesSettings.Read(_reader, hostName: "");
         TlsSettings.Read(_reader, "");
     }
 
