@@ -4,6 +4,7 @@ using KvStore.Core.Health;
 using KvStore.Listeners.DynamoDb;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Http.Accounts;
+using KvStore.Listeners.Http.Metrics;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Palettes;
 using KvStore.Listeners.Resp;
@@ -108,12 +109,14 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         builder.Services.AddSingleton(node);
         builder.Services.AddSingleton(services => RespLimits.Of(services.GetRequiredService<KeySpaces>().Gateway));
         builder.Services.AddSingleton<ListenerMetrics>();
+        var scraper = new MetricsScraper(ListenerRuntime.Machine.Time);
+        builder.Services.AddSingleton(scraper);
         // The operator's OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence.
         builder.Services.AddOpenTelemetry()
             .ConfigureResource(resource =>
                 resource.AddService("kvstore", serviceVersion: Release.Version, serviceInstanceId: node.Settings.Id.ToString())
                     .AddEnvironmentVariableDetector())
-            .WithMetrics(metrics => metrics.AddMeter("KvStore.*").AddRuntimeInstrumentation().AddPrometheusExporter()
+            .WithMetrics(metrics => metrics.AddMeter("KvStore.*").AddRuntimeInstrumentation().AddReader(scraper.Reader)
                 // Meters are process-wide, and a client's labels name buckets that the scraping account may not see.
                 .AddView(instrument => instrument.Meter.Name == "KvStore.Client" ? MetricStreamConfiguration.Drop : null));
         var runtime = ListenerRuntime.Of(Failures);
@@ -166,7 +169,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         app.Use(next => context => OutcomeMiddleware.Count(node.Requests.Ports, context, next));
         HttpMiddleware.Use(app, listeners.Http, node.Accounts, Address.Host);
         app.Use(next => context => AdmissionMiddleware.Check(node.Admission, context, next));
-        app.MapPrometheusScrapingEndpoint("/metrics").Needs(RouteRule.Read);
+        MetricsEndpoint.Map(app, app.Services.GetRequiredService<MetricsScraper>());
         AccountEndpoints.Map(app, node);
         RestoreEndpoints.Map(app, app.Services.GetRequiredService<KeySpaces>(), node.OpenTableRestore());
         TableEndpoints.Map(
