@@ -39,13 +39,13 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
         builder
             .AddSettings("kv-store", NodeOptionSettings.Of(options, builder.Current()))
             .AddHocon(Kv.DefaultConfig(), HoconAddMode.Append)
-            .AddHocon(ConfigurationFiles.Reference.GetConfig("petabridge").MoveTo("petabridge"), HoconAddMode.Append)
+            .AddHocon(ConsoleListener.Defaults, HoconAddMode.Append)
             .AddSetup(new KvClientSetup(options.Client) { LoggerFactoryOf = LoggerFactoryOf })
             .WithHealthCheck(
                 new AkkaHealthCheckRegistration("kvstore-node", this, HealthStatus.Unhealthy, ["akka", "kvstore", "ready"]))
             .StartActors((ActorSystem system, IActorRegistry _) => Start(system));
         return builder.Current().GetBoolean("kv-store.listeners.console.enabled")
-            ? builder.AddSettings("petabridge.cmd", [("port", options.ConsolePort), ("password", options.Password)])
+            ? builder.AddSettings(ConsoleListener.Section, [("port", options.ConsolePort), ("password", options.Password)])
             : builder;
     }
 

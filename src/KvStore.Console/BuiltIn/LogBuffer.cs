@@ -9,7 +9,7 @@ namespace Petabridge.Cmd.BuiltIn;
 /// </summary>
 internal sealed class LogBuffer : ReceiveActor
 {
-    public const string Name = "petabridge.cmd-log-memorizer";
+    public const string Name = "kv-console-log";
     public const int MaxEntries = 500;
     private const int MaxLength = 4_096;
     private readonly Queue<Entry> _entries = [];

@@ -8,7 +8,7 @@ using Petabridge.Cmd.Protocol;
 namespace Petabridge.Cmd.Host;
 
 /// <summary>
-/// The actor <c>/user/petabridge.cmd</c>, which listens on the console port and starts a <see cref="ConnectionActor"/> for each
+/// The actor <c>/user/kv-console</c>, which listens on the console port and starts a <see cref="ConnectionActor"/> for each
 /// client.
 /// <para>Invariants:
 /// 1. The number of clients served never exceeds the configured limit.
@@ -16,7 +16,9 @@ namespace Petabridge.Cmd.Host;
 /// </summary>
 internal sealed class HostActor : ReceiveActor, IWithTimers
 {
-    public const string Name = "petabridge.cmd";
+    /// <summary>The Petabridge.Cmd host, which may run in the same actor system, takes the name petabridge.cmd.</summary>
+    public const string Name = "kv-console";
+
     private const int Backlog = 16, KeepAliveProbes = 3;
     private static readonly TimeSpan AcceptsAgainAfter = TimeSpan.FromSeconds(1);
 
@@ -62,17 +64,18 @@ internal sealed class HostActor : ReceiveActor, IWithTimers
             listener.Dispose();
             _log.Error(
                 "petabridge.cmd host could not be bound to [{0}] ({1}). This node works without a console. "
-                + "Set petabridge.cmd.port to a free port and restart the node.",
-                _settings.Endpoint, problem.Message);
+                + "Set {2}.port to a free port and restart the node.",
+                _settings.Endpoint, problem.Message, ConsoleSection.Name);
             _bound(null);
             Context.Stop(Self);
             return;
         }
         _listener = listener;
         var endpoint = (IPEndPoint)listener.LocalEndPoint!;
-        _log.Info("petabridge.cmd host bound to [{0}]", endpoint);
+        _log.Info("{0} host bound to [{1}]", ConsoleSection.Name, endpoint);
         if (_settings.LogsPalettes)
-            _log.Info("petabridge.cmd palettes: {0}", string.Join(", ", _palettes.Select(one => one.Palette.ModuleName)));
+            _log.Info(
+                "{0} palettes: {1}", ConsoleSection.Name, string.Join(", ", _palettes.Select(one => one.Palette.ModuleName)));
         _bound(endpoint);
         AcceptNext();
     }

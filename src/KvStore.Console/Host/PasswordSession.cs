@@ -10,7 +10,7 @@ internal sealed class PasswordSession : IConsoleSession
         user.Length > 0 ? (null, "This console has no accounts. Nothing was done. Log in without a user name.")
         : CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(password), Encoding.UTF8.GetBytes(expected))
             ? (new PasswordSession(), "")
-            : (null, "The password is wrong. Nothing was done. Use the one in petabridge.cmd.password."));
+            : (null, $"The password is wrong. Nothing was done. Use the one in {ConsoleSection.Name}.password."));
 
     public void Watch(Action changed)
     {

@@ -9,7 +9,7 @@ namespace Petabridge.Cmd.Remote;
 /// </summary>
 internal sealed class AssociationWatcher : ReceiveActor
 {
-    public const string Name = "petabridge.cmd-lines";
+    public const string Name = "kv-console-associations";
     private const int MaxLines = 1_000;
     private readonly OrderedDictionary<(Address Other, bool IsInbound), string> _last = [];
 

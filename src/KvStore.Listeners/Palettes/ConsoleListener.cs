@@ -4,6 +4,7 @@ using KvStore.Listeners.Keys;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
 using KvStore.Node;
+using KvStore.Node.Settings;
 using Petabridge.Cmd.Cluster;
 using Petabridge.Cmd.Cluster.Sharding;
 using Petabridge.Cmd.Host;
@@ -14,7 +15,11 @@ namespace KvStore.Listeners.Palettes;
 /// <summary>Sets up a node's operator console, with the cluster palettes and the node's own.</summary>
 internal static class ConsoleListener
 {
-    private const string PasswordPath = "petabridge.cmd.password";
+    /// <summary>The path of the console's settings.</summary>
+    public static string Section => ConsoleSection.Name;
+
+    /// <summary>The defaults of <see cref="Section"/>, for an application that embeds a node.</summary>
+    public static Config Defaults => ConsoleSection.DefaultsFrom(ConfigurationFiles.Reference);
 
     /// <summary>
     /// Gives the console the Redis port's password unless it has its own. A console host without password support requires none,
@@ -22,8 +27,8 @@ internal static class ConsoleListener
     /// </summary>
     public static Config WithPassword(Config settings, ListenerSettings listeners)
     {
-        return PasswordIn(settings).Length == 0 && listeners.Resp.Password.Length > 0
-            ? ConfigurationFactory.ParseString($"{PasswordPath} = {Quoted(listeners.Resp.Password)}").WithFallback(settings)
+        return ConsoleSection.PasswordIn(settings).Length == 0 && listeners.Resp.Password.Length > 0
+            ? ConfigurationFactory.ParseString($"{Section}.password = {Quoted(listeners.Resp.Password)}").WithFallback(settings)
             : settings;
     }
 
@@ -53,13 +58,11 @@ internal static class ConsoleListener
         var console = PetabridgeCmd.Get(system);
         console.RegisterCommandPalette(new KvPalette(node, address));
         console.RegisterCommandPalette(new JournalPalette(spaces));
-        ConsoleAccounts.Install(console, node.Accounts, PasswordIn(system.Settings.Config), admitsAnonymous: !isProtected);
+        var password = ConsoleSection.PasswordIn(system.Settings.Config);
+        ConsoleAccounts.Install(console, node.Accounts, password, admitsAnonymous: !isProtected);
         if (tls is not null) ConsoleAccounts.Secure(console, tls, isRequired: isProtected);
         console.Start();
     }
-
-    private static string PasswordIn(Config settings) =>
-        settings.HasPath(PasswordPath) ? settings.GetString(PasswordPath) ?? "" : "";
 
     private static string Quoted(string text) =>
         $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";

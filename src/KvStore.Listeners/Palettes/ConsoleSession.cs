@@ -29,7 +29,8 @@ internal sealed class ConsoleSession(AuditLog audit, Caller caller, Login login)
         if (result.Login is { } accepted) return (new ConsoleSession(accounts.Audit, client, accepted), "");
         return (null, user.Length > 0 || result.IsTemporary
             ? result.Message
-            : "The password is wrong. Nothing was done. Use the one in petabridge.cmd.password, or name an account in KV_USER.");
+            : $"The password is wrong. Nothing was done. Use the one in {ConsoleSection.Name}.password, "
+                + "or name an account in KV_USER.");
     };
 
     public void Watch(Action changed) => (_watch, _revoked) = (login.WatchRights(changed), login.Revoked.Register(changed));

@@ -17,7 +17,7 @@ namespace KvStore.Listeners.Settings;
 /// <param name="Console">The console's endpoint; null if the console is disabled.</param>
 internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerSettings Http, IPEndPoint? Console)
 {
-    private const string Section = "kv-store.listeners", ConsoleHost = "petabridge.cmd", Escape = $"{Section}.insecure";
+    private const string Section = "kv-store.listeners", Escape = $"{Section}.insecure";
 
     /// <summary>Whether the Redis ports are opened. Only an embedded node can do without them.</summary>
     public bool OpensResp { get; init; } = true;
@@ -78,10 +78,9 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
                     $"{endpoint.Address} is not loopback, and this port has {missing}. Set that, or use 127.0.0.1 or ::1. "
                     + $"If a firewall or a private network keeps others out, you can set {Escape} = on");
         }
-        // The console's endpoint is in the section that every console host reads.
-        var console = reader.Flag($"{Section}.console.enabled") ? Endpoint(reader, ConsoleHost) : null;
+        var console = reader.Flag($"{Section}.console.enabled") ? Endpoint(reader, ConsoleListener.Section) : null;
         var isConsoleOutside = console is not null && !IPAddress.IsLoopback(console.Address);
-        if (isConsoleOutside && isInsecure) exposed.Add($"{ConsoleHost} ({console}): no TLS is required");
+        if (isConsoleOutside && isInsecure) exposed.Add($"{ConsoleListener.Section} ({console}): no TLS is required");
         else if (isConsoleOutside) CheckConsole(reader, console!.Address, resp.Password);
         List<(string, IPEndPoint)> ports = [.. listeners.Select(listener => ($"{listener.Section}.port", listener.Endpoint))];
         if (resp.Cluster is { } cluster) ports.Add(($"{respListener}.cluster.port", cluster));
@@ -100,14 +99,14 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
     /// <summary>Rejects a console outside loopback that lacks TLS or a password. It checks no client certificates.</summary>
     private static void CheckConsole(SettingsReader reader, IPAddress address, string redisPassword)
     {
-        var hasPassword = redisPassword.Length > 0 || reader.Text($"{ConsoleHost}.password").Length > 0;
+        var hasPassword = redisPassword.Length > 0 || reader.Text($"{ConsoleListener.Section}.password").Length > 0;
         var needsLogin = hasPassword || NodeSettings.ReadDefaultAccount(reader) == DefaultAccountMode.Off;
         var missing = !ConsoleAccounts.HasTls ? "no TLS in a build with the packages of Petabridge.Cmd"
             : !TlsSettings.IsWanted(reader) ? "no TLS (kv-store.tls.certificate, key and ca)"
-            : !needsLogin ? $"no password ({ConsoleHost}.password, or kv-store.accounts.default = off)"
+            : !needsLogin ? $"no password ({ConsoleListener.Section}.password, or kv-store.accounts.default = off)"
             : null;
         if (missing is null) return;
-        reader.Mistake($"{ConsoleHost}.host",
+        reader.Mistake($"{ConsoleListener.Section}.host",
             $"{address} is not loopback, and the console has {missing}. Change that, or use 127.0.0.1 or ::1. "
             + $"If a firewall or a private network keeps others out, you can set {Escape} = on");
     }

@@ -84,7 +84,7 @@ public sealed class HostSpec() : ActorSpec(ConfigurationFactory.ParseString(Sett
         using var second = await ConsoleClient.Welcomed(endpoint);
         var (one, other) = ((await first.Run("test who")).Lines, (await second.Run("test who")).Lines);
         Assert.NotEqual(one, other);
-        Assert.StartsWith("/user/petabridge.cmd/", one, StringComparison.Ordinal);
+        Assert.StartsWith("/user/kv-console/", one, StringComparison.Ordinal);
 
         Watch(await Sys.ActorSelection(one).ResolveOne(HangGuard.Timeout));
         first.Dispose();
