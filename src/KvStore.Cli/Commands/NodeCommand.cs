@@ -34,8 +34,7 @@ internal static class NodeCommand
             string[] file = parsed.GetValue(config) is { } given ? ["--config", given.FullName] : [];
             string[] flag = parsed.GetValue(init) ? ["--init"] : [];
             var settings = (parsed.GetValue(set) ?? []).SelectMany(setting => (string[])["--set", setting]);
-            using var process = Process.Start(
-                new ProcessStartInfo(ServerProgram.Host, [ServerProgram.Path, .. file, .. settings, .. flag]))!;
+            using var process = Process.Start(DotnetProgram.StartInfo([ServerProgram.Path, .. file, .. settings, .. flag]))!;
             // The node shares the terminal and receives Ctrl-C directly, but SIGTERM must be forwarded. Windows has no SIGTERM.
             await using var handOn = cancelled.Register(() =>
             {

@@ -17,11 +17,11 @@ internal static partial class ProcessControl
     /// <param name="arguments">The assembly and its arguments.</param>
     /// <param name="log">The file to which its output is appended, except on Windows; null for none.</param>
     /// <param name="network">The file of the emulated network between sites; null for none.</param>
-    public static Process StartDetached(IEnumerable<string> arguments, string? log, string? network = null)
+    public static Process StartDetached(IReadOnlyList<string> arguments, string? log, string? network = null)
     {
         // sh and setsid both exec, so the process id is the program's.
         var script = $"exec {(Platform.UsesLinuxCalls ? "setsid " : "")}\"$@\" >>\"$0\" 2>&1 </dev/null";
-        var start = new ProcessStartInfo("/bin/sh", ["-c", script, log ?? "/dev/null", ServerProgram.Host, .. arguments])
+        var start = new ProcessStartInfo("/bin/sh", ["-c", script, log ?? "/dev/null", .. DotnetProgram.CommandLine(arguments)])
         {
             // The web UI's playground runs this program.
             Environment = { ["KV_UP_PROGRAM"] = typeof(ProcessControl).Assembly.Location },
@@ -84,15 +84,14 @@ internal static partial class ProcessControl
     /// Uses the Windows shell, which gives the process its own console. A direct start would pass on this process's pipes, and
     /// their reader would wait until the node ends. The shell passes on only this process's own environment.
     /// </summary>
-    private static Process StartHidden(IEnumerable<string> arguments, IDictionary<string, string?> environment)
+    private static Process StartHidden(IReadOnlyList<string> arguments, IDictionary<string, string?> environment)
     {
         foreach (var (name, value) in environment)
             if (Environment.GetEnvironmentVariable(name) != value) Environment.SetEnvironmentVariable(name, value);
-        return Process.Start(new ProcessStartInfo(ServerProgram.Host, arguments)
-        {
-            UseShellExecute = true,
-            WindowStyle = ProcessWindowStyle.Hidden,
-        })!;
+        var start = DotnetProgram.StartInfo(arguments);
+        start.UseShellExecute = true;
+        start.WindowStyle = ProcessWindowStyle.Hidden;
+        return Process.Start(start)!;
     }
 
     private static void With(int pid, Action<Process> act)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using KvStore.Transport.Processes;
 
 namespace KvStore.Cli.LocalCluster;
 
@@ -25,8 +26,10 @@ internal sealed record RecoveryProgram(string Place, string[] Settings)
             ServerProgram.Path, .. Settings, "--recover", .. lost.SelectMany(id => (string[])["--lost", id]),
             .. confirmation,
         ];
-        using var process = Process.Start(
-            new ProcessStartInfo(ServerProgram.Host, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        var start = DotnetProgram.StartInfo(arguments);
+        start.RedirectStandardOutput = true;
+        start.RedirectStandardError = true;
+        using var process = Process.Start(start)!;
         var (output, errors) =
             (process.StandardOutput.ReadToEndAsync(cancelled), process.StandardError.ReadToEndAsync(cancelled));
         await process.WaitForExitAsync(cancelled);

@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace KvStore.Cli.LocalCluster;
 
 /// <summary>
@@ -11,20 +9,6 @@ internal static class ServerProgram
 
     // Resolved on use, because an exception from a static initializer would not be shown as an error message.
     public static string Path => Find();
-
-    /// <summary>
-    /// The dotnet host that runs this command. It may not be on the PATH, because an installed tool locates it itself.
-    /// </summary>
-    public static string Host { get; } = FindHost();
-
-    private static string FindHost()
-    {
-        var name = OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet";
-        // DOTNET/shared/Microsoft.NETCore.App/VERSION/
-        var beside = System.IO.Path.GetFullPath(
-            System.IO.Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", name));
-        return File.Exists(beside) ? beside : name;
-    }
 
     private static string Find()
     {
@@ -38,6 +22,6 @@ internal static class ServerProgram
         return candidates.FirstOrDefault(File.Exists)
             ?? throw new CliException(ExitCode.Failed,
                 $"{Name}.dll is neither at {string.Join(" nor at ", candidates)}; nothing was started. "
-                + "In a checkout, ./kv builds it. Otherwise install KvStore.Tool again.");
+                + "In a checkout, ./kv builds it. Otherwise install KvStore again.");
     }
 }

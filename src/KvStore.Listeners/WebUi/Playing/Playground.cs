@@ -5,6 +5,7 @@ using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Listeners.Http;
 using KvStore.Node;
+using KvStore.Transport.Processes;
 using Microsoft.AspNetCore.Http;
 
 namespace KvStore.Listeners.WebUi.Playing;
@@ -159,17 +160,11 @@ internal sealed class Playground(KvNode node, PlayFolder folder, bool hasTls, st
 
     private async Task<IResult> RunKv(string action, string target)
     {
-        var start = new ProcessStartInfo(
-            Environment.ProcessPath!, [folder.Kv, "play", action, target, "--data", folder.Location, "--json"])
-        {
-            RedirectStandardOutput = true,
-            Environment =
-            {
-                // kv refuses a user without a password.
-                ["KV_USER"] = _credentials!.Password.IsEmpty ? "" : _credentials.User,
-                ["KV_PASSWORD"] = Encoding.UTF8.GetString(_credentials.Password.Span),
-            },
-        };
+        var start = DotnetProgram.StartInfo([folder.Kv, "play", action, target, "--data", folder.Location, "--json"]);
+        start.RedirectStandardOutput = true;
+        // kv refuses a user without a password.
+        start.Environment["KV_USER"] = _credentials!.Password.IsEmpty ? "" : _credentials.User;
+        start.Environment["KV_PASSWORD"] = Encoding.UTF8.GetString(_credentials.Password.Span);
         // Requests run on the socket event threads, which a fork would block.
 #pragma warning disable RS0030 // Starting a process blocks.
         using var kv = await Task.Run(() => Process.Start(start)!);
