@@ -1,4 +1,5 @@
-# Publishes the packages, the container images and the Helm chart of a tag such as v0.4.0. See "Releases" in CONTRIBUTING.md.
+# Publishes the packages, the server archives, the container images and the Helm chart of a tag such as v0.4.0.
+# See "Releases" in CONTRIBUTING.md.
 name: Release
 
 on:
@@ -64,8 +65,39 @@ jobs:
           docker tag kvstore "$image"
           docker push "$image"
 
+  # Each archive is built on its own architecture, so that it can be run before it is published.
+  archives:
+    needs: check
+    strategy:
+      matrix:
+        include:
+          - { runtime: linux-x64, runner: ubuntu-24.04 }
+          - { runtime: linux-arm64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: eng/archive ${{ matrix.runtime }}
+      - name: Run the unpacked archive
+        working-directory: ${{ runner.temp }}
+        run: |
+          mkdir unpacked cluster
+          tar -xzf "$GITHUB_WORKSPACE"/artifacts/archives/*.tar.gz -C unpacked --strip-components 1
+          cd cluster
+          "$GITHUB_WORKSPACE/eng/check-tool" ../unpacked/kv
+      - uses: actions/upload-artifact@v4
+        with:
+          name: archive-${{ matrix.runtime }}
+          path: artifacts/archives
+          retention-days: 7
+
   publish:
-    needs: image
+    needs: [image, archives]
     runs-on: ubuntu-24.04
     environment: release
     permissions:
@@ -83,6 +115,11 @@ jobs:
           version: v4.2.0
       - name: Build the packages
         run: ./kv pack
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: archive-*
+          merge-multiple: true
+          path: artifacts/archives
       - name: Push the packages
         env:
           NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
@@ -109,4 +146,4 @@ jobs:
         run: |
           eng/release-notes "${GITHUB_REF_NAME#v}" > artifacts/notes.md
           cat artifacts/addresses.md >> artifacts/notes.md
-          gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file artifacts/notes.md artifacts/packages/*.nupkg
+          gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file artifacts/notes.md artifacts/packages/*.nupkg artifacts/archives/*

@@ -16,7 +16,7 @@ public sealed partial class CommandDocumentSpec
     private static readonly string[] OfKeys = ["--bucket", "--hex", "--n", "--strict", "--timeout"];
 
     /// <summary>The commands of a checkout, which are separate programs with their own options.</summary>
-    private static readonly string[] Scripts = ["test", "bench", "sim", "pack"];
+    private static readonly string[] Scripts = ["install", "test", "bench", "sim", "pack"];
 
     [Fact]
     public void The_manual_lists_every_command_with_its_options()

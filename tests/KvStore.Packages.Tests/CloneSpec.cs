@@ -10,7 +10,7 @@ public sealed class CloneSpec
         var folder = freshUser.NewFolder("clone");
         await freshUser.Does(folder, $"git clone --quiet 'file://{FreshUser.Repository}' kvstore");
         var checkout = Path.Combine(folder, "kvstore");
-        var (demo, progress) = await Shell.Run(checkout, Readme.FirstCommand, freshUser.SetUp);
+        var (demo, progress) = await Shell.Run(checkout, "./kv demo", freshUser.SetUp);
         Assert.Contains("Hints delivered:", demo, StringComparison.Ordinal);
         await freshUser.Does(checkout, $"./kv up --nodes 1 --detach --port-offset {Readme.PortOffset + 200}");
         Assert.Equal("1 nodes stopped", await freshUser.Does(checkout, "./kv down"));

@@ -10,6 +10,7 @@ internal static class ScriptVerbs
 {
     public static IEnumerable<Command> Create() =>
     [
+        ScriptOnly("install", "Install kv and the NuGet packages on this machine."),
         ScriptOnly("test", "Run the test suite."),
         ScriptOnly("bench", "Run a benchmark."),
         ScriptOnly("sim", "Run simulated clusters with faults."),

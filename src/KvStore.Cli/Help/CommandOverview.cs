@@ -19,7 +19,7 @@ internal static class CommandOverview
         ("Control access", ["account", "cert", "audit"]),
         ("Inspect files", ["verify", "dump", "sst", "log", "manifest"]),
         ("Set up the shell", ["completion"]),
-        ("Develop KvStore", ["test", "sim", "bench", "pack"]),
+        ("Develop KvStore", ["install", "test", "sim", "bench", "pack"]),
     ];
 
     public static void Write(TextWriter output, Command root, int width)

@@ -109,10 +109,11 @@ internal static class HelpExamples
         ["cert unrevoke"] = ["cert unrevoke tls/app.pem"],
         ["cert revoked"] = ["cert revoked"],
         ["completion"] = ["completion bash > ~/.local/share/bash-completion/completions/kv", "completion zsh > ~/.zfunc/_kv"],
+        ["install"] = ["install", "install --prefix ~/tools"],
         ["test"] = ["test --release", "test KvStore.Core.Tests"],
         ["bench"] = ["bench engine"],
         ["sim"] = ["sim --count 10"],
-        ["pack"] = ["pack", "pack ~/packages"],
+        ["pack"] = ["pack", "pack --quick ~/packages"],
     };
 
     /// <summary>The number of commands that have examples.</summary>
