@@ -11,6 +11,7 @@ using KvStore.Listeners;
 using KvStore.Listeners.Palettes;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
+using KvStore.Listeners.WebUi.History;
 using KvStore.Node;
 using KvStore.Node.Settings;
 using KvStore.Persistence.Storage;
@@ -83,7 +84,12 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
         try
         {
             var node = await Kv.Get(system).Started;
-            if (listeners is { OpensHttp: false, OpensResp: false, DynamoDb: null, Console: null }) return node;
+            if (listeners is { OpensHttp: false, OpensResp: false, DynamoDb: null, Console: null })
+            {
+                // The web UI of another node shows this node's history too.
+                system.ActorOf(HistoryActor.Props(node), HistoryActor.Name);
+                return node;
+            }
             var app = await new ListenerHost(node, listeners, tls) { Configure = builder => Configure(builder, system) }.Start();
             var closing = new Lazy<Task<Done>>(() => Close(app));
             _ = Task.WhenAny(node.Stopped, system.WhenTerminated).ContinueWith(_ => closing.Value, TaskScheduler.Default);

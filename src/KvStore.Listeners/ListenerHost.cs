@@ -15,6 +15,7 @@ using KvStore.Listeners.Runtime;
 using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
 using KvStore.Listeners.WebUi;
+using KvStore.Listeners.WebUi.History;
 using KvStore.Listeners.WebUi.Playing;
 using KvStore.Node;
 using KvStore.Node.Actors;
@@ -89,6 +90,9 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
                 ActorSystem, node, Address, app.Services.GetRequiredService<KeySpaces>(), certificates,
                 listeners.ProtectsConsole);
         ActorSystem.ActorOf(SecurityWatchActor.Props(listeners, () => certificates?.Settings), "kv-security");
+        node.Activity.ReadSlowLog = app.Services.GetRequiredService<RespConnections>().Statistics.SlowLog.Newest;
+        var view = app.Services.GetRequiredService<ClusterView>();
+        ActorSystem.ActorOf(HistoryActor.Props(node, view.RecordEvents), HistoryActor.Name);
         return app;
     }
 
@@ -107,6 +111,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         builder.Services.AddSingleton<IHostLifetime, NoSignals>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = DrainsWithin);
         builder.Services.AddSingleton(node);
+        builder.Services.AddSingleton(new ClusterView(node, Playground));
         builder.Services.AddSingleton(services => RespLimits.Of(services.GetRequiredService<KeySpaces>().Gateway));
         builder.Services.AddSingleton<ListenerMetrics>();
         var scraper = new MetricsScraper(ListenerRuntime.Machine.Time);

@@ -13,7 +13,7 @@ namespace KvStore.Node;
 internal static class NodeReports
 {
     public static async Task<Reported> Gather(
-        NodeContext node, NodeSupervisorActor.Started parts, IActorRef gossip, TimeSpan running)
+        NodeContext node, NodeSupervisorActor.Started parts, IActorRef gossip, TimeSpan running, AskReport ask)
     {
         var timeout = node.Settings.Timeouts.Request;
         var heartbeats = await gossip.Ask<ImmutableArray<HeartbeatStatus>>(GossipActor.GetHeartbeats.Instance, timeout);
@@ -25,13 +25,19 @@ internal static class NodeReports
             [.. hints.ByPrimary.Select(primary => new HintsFor(primary.Primary, primary.Hints))], hints.Delivered, compared.Done,
             compared.KeysReceived);
         var move = node.Moves.Measure();
-        return new Reported(new Report(
+        var report = new Report(
             node.Start.Number, (long)running.TotalMilliseconds, ring.Epoch, status.Staged.Length, RequestCounters.Times.Read(),
             DiskOf(node), healing, [.. ring.Members.Select(member => member.Id).Where(member => !node.IsReachable(member))],
             heartbeats)
         {
             Received = new ReceivedImages(move.BytesReceived, move.ReceiveRate),
-        });
+            Process = NodeActivity.MeasureProcess(),
+        };
+        return new Reported(report)
+        {
+            History = ask.HistoryAfter is { } after ? node.Activity.History.After(after) : [],
+            SlowLog = ask.SlowCommands > 0 ? node.Activity.ReadSlowLog(ask.SlowCommands) : null,
+        };
     }
 
     private static DiskFigures DiskOf(NodeContext node)

@@ -49,6 +49,21 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetim
         await courses.Single(known => known.Method.Name == course)();
     }
 
+    [Fact]
+    public async Task The_web_UI_of_each_release_shows_the_nodes_of_the_other()
+    {
+        await Up(await NodeBuild.LastRelease());
+        await Install(1, NodeBuild.Today);
+        await Install(2, NodeBuild.Today);
+        await _group.UntilConnected();
+        var ended = await Programs.Run(
+            "node", [Programs.NodeScript("page-upgrade.mjs"), SiteOf(1), $"{_group[2].Ports.Resp}", SiteOf(3)],
+            timeout: TimeSpan.FromMinutes(5));
+        Assert.True(ended.ExitCode == 0, $"{ended.Output}\n{ended.Errors}");
+
+        string SiteOf(int node) => $"http://127.0.0.1:{_group[node].Ports.Http}";
+    }
+
     [Theory]
     [Trait("Run", "Long")]
     [InlineData(ClusterVersion.First)]

@@ -24,6 +24,9 @@ public sealed class LaterReleaseSpec
     public void Fields_at_the_end_of_a_message_that_this_release_does_not_know_are_skipped(string name)
     {
         var message = WireSamples.All.Single(sample => sample.Name == name).Message;
+        // Every report of this release and of later ones has the figures of the process.
+        if (message is ReportProtocol.Reported { Report: { Process: null } report })
+            message = new ReportProtocol.Reported(report with { Process = new(1, 1, 1) });
         // A release that appends a field also writes the empty fields before it, which this release omits.
         var omitted = new byte[message switch
         {
@@ -35,7 +38,7 @@ public sealed class LaterReleaseSpec
             LogProtocol.FindOldestReservation { Absent.IsEmpty: true } or LogProtocol.OldestReservation { Silence.Ticks: 0 } => 1,
             NodeProtocol.Hello or NodeProtocol.Welcome or NodeProtocol.Apply or NodeProtocol.StageChange => 1,
             NodeProtocol.HelloRejected => 2,
-            ReportProtocol.Reported { Report.Received: { Bytes: 0, Rate: 0 } } => 2,
+            ReportProtocol.AskReport { HistoryAfter: null, SlowCommands: 0 } => 2,
             ClientProtocol.Get get => get.KnowsStreams ? 1 : 2,
             BatchProtocol.ReadKeys reads => reads.Entries.Any(entry => entry.AcceptsHeader) ? 0 : 2 * reads.Count,
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,

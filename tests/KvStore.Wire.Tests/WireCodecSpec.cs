@@ -58,9 +58,11 @@ public sealed class WireCodecSpec
         var between = Sample(name) is ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: false } ? 1 : 0;
         // Release 0.4.0 ends a batch of reads after their limits, each of which has one byte here.
         var afterLimits = bytes.Length + ((message as BatchProtocol.ReadKeys)?.Count ?? 0);
+        // A report may end after its two numbers of received images, each of which has one byte here.
+        var afterImages = bytes.Length + (Sample(name) is ReportProtocol.Reported { Report.Process: not null } ? 2 : 0);
         for (var length = bytes.Length + 1 + between; length < whole.Length; length++)
         {
-            if (length == afterLimits) continue;
+            if (length == afterLimits || length == afterImages) continue;
             Assert.Throws<WireFormatException>(() => WireCodec.Decode(WireCodec.ManifestOf(message), whole.AsMemory(0, length)));
         }
         var ends = EndsInEarlierReleases(message);
@@ -188,7 +190,9 @@ public sealed class WireCodecSpec
     private static IWireMessage WithoutTermFields(IWireMessage message) => message switch
     {
         LeaderProtocol.TermPromised promised => promised with { Latest = default },
-        ReportProtocol.Reported { Report: { } report } => new ReportProtocol.Reported(report with { Received = default }),
+        ReportProtocol.AskReport ask => new ReportProtocol.AskReport(ask.From),
+        ReportProtocol.Reported { Report: { } report } =>
+            new ReportProtocol.Reported(report with { Received = default, Process = null }),
         LogProtocol.FindOldestReservation find => find with { Absent = [] },
         LogProtocol.OldestReservation oldest => oldest with { Silence = TimeSpan.Zero },
         BatchProtocol.ReadKeys reads =>

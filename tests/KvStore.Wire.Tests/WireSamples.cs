@@ -145,6 +145,16 @@ internal static class WireSamples
             {
                 Received = new(1L << 33, 50_000_000),
             })),
+        ("ask-report-history", new ReportProtocol.AskReport(A) { HistoryAfter = 1_700_000_000_000, SlowCommands = 128 }),
+        ("reported-activity",
+            new ReportProtocol.Reported(new(3, 60, Epoch, 0, new(0, []), new(5, 6, 7, 8, false, 0, 0), new([], 0, 0, 0), [], [])
+            {
+                Process = new(9000, 4, 1L << 28),
+            })
+            {
+                History = [new(1_700_000_010_000, 10_002, new(1, [0, 300]), new(250, 4, 1L << 27))],
+                SlowLog = new(10_000, [new(1_700_000_003_000, 12_345, ["GET"u8.ToArray(), "k"u8.ToArray()], "host:1", "shop")]),
+            }),
         ("commit-reap", new ReplicaProtocol.CommitReap(Epoch, Partition, [new KeyHash(Key, 1)])),
         ("ask-seen", new ReplicaProtocol.AskSeen(Epoch, Partition)),
         ("seen-is",

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using KvStore.Core.Accounts;
 using KvStore.Core.Buckets;
 using KvStore.Core.Coordination;
@@ -6,9 +5,11 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Listeners.Http;
 using KvStore.Listeners.Runtime;
+using KvStore.Listeners.WebUi.History;
 using KvStore.Listeners.WebUi.Playing;
 using KvStore.Node;
 using KvStore.Node.Accounts;
+using KvStore.Node.Clocks;
 using KvStore.Node.Health;
 using Microsoft.AspNetCore.Http;
 using static KvStore.Wire.ReportProtocol;
@@ -18,26 +19,30 @@ namespace KvStore.Listeners.WebUi;
 /// <summary>This node's view of the whole cluster in one response, which the web UI polls every second. Thread-safe.</summary>
 internal sealed class ClusterView
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
-
     private readonly KvNode _node;
     private readonly Playground? _playground;
     private readonly ReportCache _reports;
     private readonly SiteView _sites;
+    private readonly NodeClock _clock;
+    private readonly ClusterHistory _history;
 
     public ClusterView(KvNode node, Playground? playground)
     {
         (_node, _playground, _sites) = (node, playground, new SiteView(node));
         _reports = new ReportCache(Ask, ListenerRuntime.Machine.Time);
+        _clock = NodeClock.Get(node.Disk.ActorSystem);
+        _history = new ClusterHistory($"{node.Settings.Id}.{node.Disk.Data.StartNumber}", () => _clock.Now);
     }
 
     /// <param name="login">The web UI's login. A change of its rights is a new epoch, so the buckets are sent again.</param>
     /// <param name="epoch">The cluster and epoch of the ring that the web UI has. An unchanged ring is not sent again.</param>
     /// <param name="focus">The node whose heartbeats are shown. Those of all members would grow quadratically.</param>
-    public async Task<IResult> Show(Login login, string? epoch, string? focus)
+    /// <param name="historyCursor">The cursor of the history that the web UI has. Only later changes are sent.</param>
+    public async Task<IResult> Show(Login login, string? epoch, string? focus, string? historyCursor)
     {
         var looked = NodeId.TryParse(focus ?? "", out var id) ? id : _node.Settings.Id;
         await _reports.Refresh(_node.Ring.Members.Select(member => member.Id), looked);
+        RecordEvents();
         var ring = _node.Ring;
         var (rights, safety) = (login.Rights, _node.Safety);
         var playground = rights.Allows(Access.Of(Role.Admin)) ? _playground : null;
@@ -45,19 +50,42 @@ internal sealed class ClusterView
         {
             self = _node.Settings.Id,
             version = Release.Version,
-            account = new { name = login.Account, role = rights.Role.Name() },
+            now = _clock.Now,
+            account = new
+            {
+                name = login.Account,
+                role = rights.Role.Name(),
+                mayReadSlowLog = SlowLogView.Rule.Refusal(login, namedAccount: null) is null,
+            },
             ring = epoch == $"{ring.Cluster}/{ring.Epoch}" ? null : Shown(ring, rights),
             nodes = ring.Members.Select(member => Shown(member.Id, member.Id == looked)),
             remainingSeconds = _node.Moves.Measure().RemainingSeconds,
             safety = new { level = safety.Label, safety.Summary, safety.Problems },
-            backups = _node.Backups.Select(backup => new { stalled = backup.IsStalled, backup.Summary, backup.Remedy }),
+            backups = _node.Backups.Select(Shown),
+            history = _history.ChangesSince(historyCursor),
             sites = _sites.Show(ring),
             network = playground?.ShowNetwork(),
             playground = playground?.Show(member => _node.IsReachable(member) && !_reports.Of(member).IsSilent),
         });
     }
 
-    public async Task<IResult> OwnReport() => WebUiResponses.Of(await ReportOf(_node.Supervisor));
+    public async Task<IResult> OwnReport() =>
+        WebUiResponses.Of((await MemberReports.Ask(_node, _node.Settings.Id, new AskReport(_node.Settings.Id)))?.Report);
+
+    /// <summary>Adds to the history what has changed in the ring and among its members. It sends no message.</summary>
+    public void RecordEvents() => _history.Observe(() => ClusterCondition.Of(_node));
+
+    private static object Shown(BackupStatus backup) => new
+    {
+        backup.Name,
+        from = backup.RestorableFrom?.ToUnixTimeMilliseconds(),
+        through = backup.RestorableThrough?.ToUnixTimeMilliseconds(),
+        backup.AgeSeconds,
+        stalled = backup.IsStalled,
+        lost = backup.IsLost,
+        backup.Summary,
+        backup.Remedy,
+    };
 
     private object Shown(NodeId member, bool withHeartbeats)
     {
@@ -111,20 +139,11 @@ internal sealed class ClusterView
 
     private async Task<object?> Ask(NodeId member)
     {
-        try
-        {
-            if (member == _node.Settings.Id) return await ReportOf(_node.Supervisor);
-            if (!_node.IsReachable(member))
-                return _playground is null ? null : await _playground.ReportAcrossNetworkPartition(member);
-            return _node.DescriptionOf(member) is null ? null : await ReportOf(_node.ReplicasOf(member));
-        }
-        catch (AskTimeoutException silence)
-        {
-            throw new TimeoutException(silence.Message, silence);
-        }
+        if (!_node.IsReachable(member))
+            return _playground is null ? null : await _playground.ReportAcrossNetworkPartition(member);
+        var ask = new AskReport(_node.Settings.Id) { HistoryAfter = _history.LastSampleOf(member) };
+        if (await MemberReports.Ask(_node, member, ask) is not { } reported) return null;
+        _history.Add(member, reported.History);
+        return reported.Report;
     }
-
-    /// <summary>Requests a report. Returns null for any other reply, such as that of an overloaded link.</summary>
-    private async Task<Report?> ReportOf(IActorRef asked) =>
-        asked.IsNobody() ? null : (await asked.Ask<object>(new AskReport(_node.Settings.Id), Timeout) as Reported)?.Report;
 }

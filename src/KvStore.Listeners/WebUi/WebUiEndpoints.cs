@@ -6,6 +6,7 @@ using KvStore.Node;
 using KvStore.Node.Accounts;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace KvStore.Listeners.WebUi;
 
@@ -26,12 +27,14 @@ internal static class WebUiEndpoints
     public static void Map(WebApplication app, KvNode node, KeySpaces spaces, Playground? playground)
     {
         app.Use(next => context => Meet(context, next));
-        var view = new ClusterView(node, playground);
+        var view = app.Services.GetRequiredService<ClusterView>();
         app.MapRead("/login", RouteRule.Read, LogIn);
         app.MapRead($"{Root}/{{file?}}", RouteRule.Read, request => WebUiFiles.Find(request.RouteValues["file"] as string));
         app.MapRead(
             $"{Root}/api/cluster", RouteRule.Read,
-            request => view.Show(RequestAccess.Of(request).Login, request.Query["epoch"], request.Query["focus"]));
+            request => view.Show(
+                RequestAccess.Of(request).Login, request.Query["epoch"], request.Query["focus"], request.Query["history"]));
+        app.MapRead($"{Root}/api/slow-log", SlowLogView.Rule, request => SlowLogView.Show(node, request.Query["node"]));
         app.MapRead($"{Root}/api/report", RouteRule.Read, _ => view.OwnReport());
         app.MapRead($"{Root}/api/keys", RouteRule.Read.As("SCAN"), request => KeySearch.Find(spaces, request));
         app.MapRead(

@@ -11,25 +11,60 @@ internal static class ReportFormats
 
     public static readonly MessageFormat[] All =
     [
-        new MessageFormat<AskReport>(
-            180, static (writer, message) => writer.Node(message.From), static (ref WireReader reader) => new(reader.Node())),
-        new MessageFormat<Reported>(
-            181,
-            static (writer, message) =>
-            {
-                writer.Flag(message.Report is not null);
-                if (message.Report is not null) Write(writer, message.Report);
-            },
-            static (ref WireReader reader) => new(reader.Flag() ? Read(ref reader) : null)),
+        new MessageFormat<AskReport>(180, WriteAsk, ReadAsk),
+        new MessageFormat<Reported>(181, WriteReported, ReadReported),
     ];
+
+    private static void WriteAsk(WireWriter writer, AskReport ask)
+    {
+        writer.Node(ask.From);
+        if (ask is { HistoryAfter: null, SlowCommands: 0 }) return;
+        WriteOptional(writer, ask.HistoryAfter);
+        writer.Count(ask.SlowCommands);
+    }
+
+    private static AskReport ReadAsk(ref WireReader reader)
+    {
+        var ask = new AskReport(reader.Node());
+        if (!reader.HasMore) return ask;
+        return ask with { HistoryAfter = ReadOptional(ref reader), SlowCommands = reader.Count(MaxSlowCommands) };
+    }
+
+    private static void WriteReported(WireWriter writer, Reported reported)
+    {
+        writer.Flag(reported.Report is not null);
+        if (reported.Report is not { } report) return;
+        Write(writer, report);
+        if (report.Process is null) return;
+        WriteProcess(writer, report.Process);
+        writer.List(reported.History, WriteSample);
+        writer.Flag(reported.SlowLog is not null);
+        if (reported.SlowLog is not { } log) return;
+        WriteOptional(writer, log.SlowerThan);
+        writer.List(log.Commands, WriteCommand);
+    }
+
+    private static Reported ReadReported(ref WireReader reader)
+    {
+        if (!reader.Flag()) return new Reported(null);
+        var report = Read(ref reader);
+        if (!reader.HasMore) return new Reported(report);
+        return new Reported(report with { Process = ReadProcess(ref reader) })
+        {
+            History = reader.List(MaxSamples, 1, ReadSample),
+            SlowLog = reader.Flag()
+                ? new SlowLogExcerpt(ReadOptional(ref reader), reader.List(MaxSlowCommands, 1, ReadCommand))
+                : null,
+        };
+    }
 
     private static void Write(WireWriter writer, Report report)
     {
         var (disk, healing) = (report.Disk, report.Healing);
         Sums(writer, report.Start, report.Milliseconds);
         writer.Epoch(report.Epoch);
-        Sums(writer, report.Staged, report.Requests.Failed);
-        writer.List(report.Requests.Times, static (writer, count) => Sums(writer, count));
+        Sums(writer, report.Staged);
+        WriteRequests(writer, report.Requests);
         Sums(writer, disk.Keys, disk.Bytes, disk.Free, disk.Total);
         writer.Flag(disk.IsFull);
         Sums(writer, disk.Damaged, disk.Incomplete);
@@ -46,12 +81,12 @@ internal static class ReportFormats
             writer.Number(heard.Count);
             Sums(writer, heard.Suspicion);
         });
-        if (report.Received != default) Sums(writer, report.Received.Bytes, report.Received.Rate);
+        if (report.Received != default || report.Process is not null) Sums(writer, report.Received.Bytes, report.Received.Rate);
     }
 
     private static Report Read(ref WireReader reader) => new(
         (uint)reader.Number(uint.MaxValue), Sum(ref reader), reader.Epoch(), reader.Count(int.MaxValue),
-        new RequestFigures(Sum(ref reader), reader.List(MaxTimes, 1, Sum)),
+        ReadRequests(ref reader),
         new DiskFigures(
             Sum(ref reader), Sum(ref reader), Sum(ref reader), Sum(ref reader), reader.Flag(), Sum(ref reader), Sum(ref reader)),
         new HealingFigures(
@@ -64,6 +99,51 @@ internal static class ReportFormats
     {
         Received = reader.HasMore ? new ReceivedImages(Sum(ref reader), Sum(ref reader)) : default,
     };
+
+    private static void WriteRequests(WireWriter writer, RequestFigures requests)
+    {
+        Sums(writer, requests.Failed);
+        writer.List(requests.Times, static (writer, count) => Sums(writer, count));
+    }
+
+    private static RequestFigures ReadRequests(ref WireReader reader) => new(Sum(ref reader), reader.List(MaxTimes, 1, Sum));
+
+    private static void WriteProcess(WireWriter writer, ProcessFigures process) =>
+        Sums(writer, process.CpuMilliseconds, process.Processors, process.MemoryBytes);
+
+    private static ProcessFigures ReadProcess(ref WireReader reader) =>
+        new(Sum(ref reader), reader.Count(int.MaxValue), Sum(ref reader));
+
+    private static void WriteSample(WireWriter writer, HistorySample sample)
+    {
+        Sums(writer, sample.At, sample.Milliseconds);
+        WriteRequests(writer, sample.Requests);
+        WriteProcess(writer, sample.Process);
+    }
+
+    private static HistorySample ReadSample(ref WireReader reader) =>
+        new(Sum(ref reader), Sum(ref reader), ReadRequests(ref reader), ReadProcess(ref reader));
+
+    private static void WriteCommand(WireWriter writer, SlowCommand command)
+    {
+        Sums(writer, command.At, command.Microseconds);
+        writer.List(command.Words, static (writer, word) => writer.Bytes(word.Span));
+        writer.Text(command.Client);
+        writer.Text(command.ClientName);
+    }
+
+    private static SlowCommand ReadCommand(ref WireReader reader) => new(
+        Sum(ref reader), Sum(ref reader),
+        reader.List(MaxWords, 1, static (ref WireReader reader) => (ReadOnlyMemory<byte>)reader.CopyOfBytes(MaxWordBytes)),
+        reader.Text(), reader.Text());
+
+    private static void WriteOptional(WireWriter writer, long? number)
+    {
+        writer.Flag(number is not null);
+        if (number is { } present) Sums(writer, present);
+    }
+
+    private static long? ReadOptional(ref WireReader reader) => reader.Flag() ? Sum(ref reader) : null;
 
     private static void Sums(WireWriter writer, params ReadOnlySpan<long> sums)
     {

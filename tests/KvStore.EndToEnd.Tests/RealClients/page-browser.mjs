@@ -71,6 +71,17 @@ export async function isAccessible(always = false) {
   await page.setViewportSize(DESK);
 }
 
+/** Checks that nothing on a phone needs scrolling sideways, and that stored values have most of its width. */
+export async function fitsPhone() {
+  await page.setViewportSize(PHONE);
+  const misfits = await page.evaluate(() => [
+    ...[...document.querySelectorAll('html, .scroll')].filter(box => box.scrollWidth > box.clientWidth),
+    ...[...document.querySelectorAll('pre')].filter(value => value.clientWidth < 0.7 * innerWidth),
+  ].map(element => element.ariaLabel ?? element.tagName));
+  assert.deepEqual(misfits, []);
+  await page.setViewportSize(DESK);
+}
+
 /** @param {() => Promise<unknown>} body */
 export async function inTheDark(body) {
   await page.emulateMedia({ colorScheme: 'dark' });

@@ -1,6 +1,6 @@
 // Tests the web UI's Journals view on the journal that JournalToolsSpec writes. Usage: node page-journals.mjs SITE
 import assert from 'node:assert/strict';
-import { card, end, isAccessible, page, press, sees, step, type, view } from './page-browser.mjs';
+import { card, end, fitsPhone, isAccessible, page, press, sees, step, type, view } from './page-browser.mjs';
 
 const MARKUP = '<img src=x onerror=window.ran=1>', ID = `${MARKUP}/?#&`;
 
@@ -17,6 +17,7 @@ await step('a journal lists its ids and tags in pages', async () => {
   await view('Journals');
   await open('browsed');
   await sees(ID, card('Persistence ids'));
+  await fitsPhone();
   const tags = card('Tags').getByRole('link');
   await tags.nth(19).waitFor();
   const first = await tags.allInnerTexts();
@@ -38,11 +39,13 @@ await step('events and snapshots show JSON exactly, and markup and control chara
   for (const shown of ['</pre><script>window.ran=1</script>‹1B›‹U+202E›', '0x ff 00']) await sees(shown, card('Events'));
   await isInert();
   await isAccessible(true);
+  await fitsPhone();
   await press('Next');
   await card('Events').getByRole('row', { name: /^25 / }).waitFor();
   await press('Previous');
   await open(MARKUP);
   await sees(ID, card('Events'));
+  await fitsPhone();
   await isInert();
 });
 

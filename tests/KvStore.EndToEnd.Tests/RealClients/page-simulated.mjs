@@ -1,17 +1,25 @@
 // Tests the web UI with simulated responses: a cluster too large to start, and failures that are hard to cause.
 import assert from 'node:assert/strict';
-import { card, context, dialog, isLong, page, picture, press, sees, step, told, view } from './page-browser.mjs';
+import { readFileSync } from 'node:fs';
+import { card, context, dialog, fitsPhone, isLong, page, picture, press, sees, step, told, view } from './page-browser.mjs';
 
 const NODES = 100, PARTITIONS = 4096;
 let isChanging = true;
 const ids = Array.from({ length: NODES }, (_, place) => ((place + 1) * 0x28f_5c27).toString(16).padStart(8, '0').repeat(4));
 const owners = Array.from({ length: PARTITIONS }, (_, partition) => [0, 1, 2].map(copy => (partition + copy) % NODES));
 
+const START = Date.UTC(2025, 0, 1), VERSION = readFileSync(new URL('../../Directory.Build.props', import.meta.url), 'utf8').match(/<Version>(.*)</)?.[1] ?? '';
+/** An hour of history, with a gap in the middle. @type {Point[]} */
+const points = Array.from({ length: 360 }, (_, place) => ({
+  at: START - 10_000 * place, nodes: NODES, rate: 5000, failed: 0, median: 1200, slow: 1400, cpu: 0.2, highestCpu: 0.5, memory: 3e8, highestMemory: 4e8,
+})).filter((_, place) => place < 170 || place > 190);
+
 /** The hardest case: every response has a new ring. @param {number} beat @param {string} focus @returns {Snapshot} */
 const snapshot = (beat, focus) => ({
-  self: ids[0], version: '0.0.0', account: { name: 'default', role: 'admin' }, playground: null,
+  self: ids[0], version: VERSION, account: { name: 'default', role: 'admin', mayReadSlowLog: true }, playground: null,
+  now: START + 1000 * beat, history: { cursor: '', isWhole: true, points, events: [] },
   safety: { level: 'safe', summary: 'The data is safe.', problems: [] },
-  backups: [{ stalled: false, summary: 'Backup a is restorable through 2025-01-01 00:00:00 UTC, 3 s ago.', remedy: '' }],
+  backups: [{ name: 'nightly', from: START - 86_400_000, through: START, ageSeconds: 3, stalled: false, lost: false, summary: '', remedy: '' }],
   ring: {
     cluster: ids[7], epoch: `1.${beat}`, replicas: 3, changing: isChanging, quorum: { n: 3, r: 2, w: 2 }, databases: [], owners, moved: 37,
     buckets: [{ name: 'default', strong: false, spare: 1 }, { name: 'strict', strong: false, spare: 0 }],
@@ -22,6 +30,7 @@ const snapshot = (beat, focus) => ({
     start: 1, milliseconds: 1000 * beat, epoch: `1.${beat}`, staged: 0, unreachable: [],
     requests: { failed: 0, times: Array.from({ length: 48 }, (_, step) => step === 20 ? 50 * beat : 0) },
     disk: { keys: 1e6, bytes: 1e9, free: 5e10, total: 1e11, isFull: false, damaged: 0, incomplete: 0 },
+    process: { cpuMilliseconds: 1000 * beat, processors: 4, memoryBytes: 2 ** 28 },
     healing: { hints: [], delivered: 0, compared: 0, repaired: 0 },
     heartbeats: id === focus ? ids.map(node => ({ node, count: beat, suspicion: 10 })) : [],
   } })),
@@ -44,7 +53,12 @@ export async function simulatedClusters(site) {
   await step('a hundred nodes and 4,096 partitions are drawn with few elements', async () => {
     await sees('5,000 answered');
     await sees('1.2 ms median');
-    await sees('Backup a is restorable through');
+    await sees('25 % busiest node');
+    await sees('256 MiB largest node');
+    await sees('60 min ago', card('CPU'));
+    assert.equal(await card('CPU').locator('.line').count(), 4, 'two series, each interrupted by the gap');
+    await page.getByRole('row', { name: 'nightly up to date 2024-12-31 00:00:00 UTC 2025-01-01 00:00:00 UTC 3 s' }).waitFor();
+    await fitsPhone();
     await cost('an update of the overview', () => page.waitForResponse(/cluster/));
     assert.equal(await page.getByRole('link', { name: 'Playground' }).count(), 0);
     await view('Ring');
@@ -108,6 +122,18 @@ export async function simulatedClusters(site) {
     const said = await card('Verdict').innerText();
     for (const words of ['are unreachable', 'No copy of 41 of 4,096', 'not answering', 'has a full disk', 'less than 10 %', 'damaged data', 'Run kv repair',
       'cannot reach all', 'may fail already: strict.']) assert.ok(said.includes(words), words);
+  });
+
+  await step('a late poll leaves the page as it is, and a node that stays silent greys it', async () => {
+    const held = new Promise(hold => page.route('**/page/api/cluster?*', hold, { times: 1 }));
+    await page.clock.runFor(1000);
+    const route = await held;
+    await page.clock.runFor(4000);
+    assert.equal(await page.locator('.stale, .lost').count(), 0);
+    await page.clock.runFor(1000);
+    await sees('does not answer');
+    await route.fallback();
+    await page.locator('.stale').waitFor({ state: 'detached' });
   });
 
   await step('failed and slow requests are a sentence each after some seconds', async () => {

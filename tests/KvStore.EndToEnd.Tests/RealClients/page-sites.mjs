@@ -1,6 +1,6 @@
 // Tests the web UI of node 1 after kv up --sites 3 --delay 20ms,80ms,80ms. Usage: node page-sites.mjs URL
 import assert from 'node:assert/strict';
-import { card, end, isAccessible, page, picture, press, sees, step, told, view } from './page-browser.mjs';
+import { card, DESK, end, isAccessible, page, picture, press, sees, step, told, view } from './page-browser.mjs';
 
 const origin = process.argv[2];
 
@@ -14,7 +14,7 @@ await step('the overview groups the nodes by site, and says what losing each wou
   await sees('preferred', card('Site a'));
   await sees(/round trip \d+ ms/, card('Site c'));
   await isAccessible(true);
-  await picture('sites');
+  await picture('sites', { ...DESK, height: 590 });
 });
 
 await step('the preferred site follows the ring', async () => {

@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { setTimeout } from 'node:timers/promises';
 import { card, context, dialog, end, inTheDark, isAccessible, isLong, page, PHONE, picture, press, sees, step, told, type, view } from './page-browser.mjs';
 import { storedValues } from './page-keys.mjs';
+import { monitoring } from './page-monitoring.mjs';
 import { simulatedClusters } from './page-simulated.mjs';
 import { storedTables } from './page-tables.mjs';
 
@@ -49,11 +51,12 @@ await step('a browser is redirected to the web UI, which reports a healthy clust
   await sees('All is well', card('Verdict'));
   for (const name of ['ada', 'alan', 'barbara', 'edsger', 'grace', 'leslie']) await put(`user:${name}`, name);
   await card('Requests per second').locator('.line').first().waitFor({ state: 'attached' });
-  // The manual's charts show half a minute of nodes that have warmed up.
-  for (const seconds of process.env.KV_REWRITE ? [5, 30] : []) {
-    await page.reload();
-    for (let until = Date.now() + 1000 * seconds, turn = 0; Date.now() < until; turn++) {
+  if (process.env.KV_REWRITE) {
+    // The manual's charts show two minutes of nodes that have warmed up.
+    await press('Last 2 minutes');
+    for (let until = Date.now() + 130_000, turn = 0; Date.now() < until; turn++) {
       await (await fetch(`http://127.0.0.1:${node(1 + turn % 3).HttpPort}/v1/keys/user:ada`)).text();
+      await setTimeout(5);
     }
   }
   await picture('overview');
@@ -131,6 +134,7 @@ await step('writes on both sides of a split become siblings, which one click mer
   assert.deepEqual((await (await fetch(`${site}/v1/keys/cart`)).text()).split('\n').sort(), ['milk', 'tea']);
 });
 
+await monitoring(site, [1, 2, 3].map(number => node(number).RespPort));
 await storedValues(site);
 await storedTables(site);
 

@@ -30,7 +30,7 @@ public sealed partial class EveryRightSpec
         "GET /v1/checkpoints", "POST /v1/checkpoints/{id}/renew", "GET /v1/checkpoints/{id}/files/{name}",
         "GET /v1/checkpoints/{id}/checksums/{name}", "GET /v1/restore", "GET /v1/restore/journal ?bucket=own",
         "POST /v1/restore/accounts/plan", "GET /v1/accounts", "GET /v1/accounts/{account}", "GET /v1/revoked-certificates",
-        "GET /v1/audit", "GET /v1/restore/occupied ?bucket=own",
+        "GET /v1/audit", "GET /v1/restore/occupied ?bucket=own", "GET /page/api/slow-log",
         "GET /v1/log", "POST /v1/log/seal ?stamp=1", "GET /v1/log/readers/{name} ?after=0",
         "POST /v1/log/readers/{name}/release ?through=0",
     ];

@@ -150,6 +150,23 @@ public sealed partial class EveryRightSpec
             (400, 403), (await http.Status("PUT /v1/tables/own", "{}"), await http.Status("PUT /v1/tables/other", "{}")));
     }
 
+    [Theory]
+    [InlineData("~* &* +@all", true)]
+    [InlineData("~own* +slowlog|get", true)]
+    [InlineData("~own* +@all", false)]
+    [InlineData("~* &* +@all -slowlog", false)]
+    [InlineData("~* &* +@read +slowlog|len", false)]
+    public async Task The_web_UI_shows_the_slow_log_to_the_accounts_that_may_run_SLOWLOG_GET(string rules, bool isAllowed)
+    {
+        SetRules(rules);
+        using var redis = Fixture.Redis(Ruled);
+        Assert.Equal(isAllowed, !redis.Run(["SLOWLOG", "GET"]).StartsWith("-NOPERM", StringComparison.Ordinal));
+        using var http = new HttpCaller(Fixture, Ruled);
+        Assert.Equal(isAllowed ? 200 : 403, await http.Status("GET /page/api/slow-log"));
+        var account = (await http.Json("GET /page/api/cluster")).GetProperty("account");
+        Assert.Equal(isAllowed, account.GetProperty("mayReadSlowLog").GetBoolean());
+    }
+
     private static async Task<bool> IsDeniedOnWire(WireConnection connection, IWireMessage request) =>
         await connection.Ask(request) is BadRequest bad && bad.Text.StartsWith("NOPERM ", StringComparison.Ordinal);
 

@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Wire;
 
 namespace KvStore.Listeners.Resp.Monitoring;
 
@@ -53,6 +54,15 @@ internal sealed class SlowLog
         return [.. entries.Select(entry => entry.ToReply())];
     }
 
+    /// <summary>Returns the newest entries for the web UI.</summary>
+    public ReportProtocol.SlowLogExcerpt Newest(int count)
+    {
+        Entry[] entries;
+        lock (_lock) entries = [.. _entries.Reverse().Take(count)];
+        var threshold = SlowerThan;
+        return new(threshold < 0 ? null : threshold, [.. entries.Select(entry => entry.ToReported())]);
+    }
+
     public void Clear()
     {
         lock (_lock) _entries.Clear();
@@ -94,5 +104,12 @@ internal sealed class SlowLog
             new RespReply.Array(Words.ConvertAll(word => new RespReply.Bulk(word))), RespReply.OfText(Peer),
             RespReply.OfText(Name),
         ]);
+
+        public ReportProtocol.SlowCommand ToReported() =>
+            new(At.ToUnixTimeMilliseconds(), Microseconds, [.. Words.Select(WithinReportLimit)], Peer, Name);
+
+        /// <summary>Only arguments are abbreviated. A peer could not decode an unknown command's long name.</summary>
+        private static ReadOnlyMemory<byte> WithinReportLimit(byte[] word) =>
+            word.AsMemory(0, Math.Min(word.Length, ReportProtocol.MaxWordBytes));
     }
 }

@@ -1,7 +1,7 @@
 // The account that the browser is logged in with. The views offer only what its role allows; the node checks every request.
 
 /** @type {Account} */
-export const account = { name: '', role: 'read' };
+export const account = { name: '', role: 'read', mayReadSlowLog: false };
 
 export const mayWrite = () => account.role !== 'read';
 

@@ -5,7 +5,7 @@ import { act, ask } from './actions.js';
 import { bucketPath, change, get, messageOf } from './api.js';
 import { h, redraw } from './dom.js';
 import { addressOf } from './keys.js';
-import { button, callout, card, heading, input, quiet, row, select, table } from './parts.js';
+import { button, callout, card, heading, input, quiet, records, row, select } from './parts.js';
 import { TABLE_BUCKET } from './tables.js';
 import { count, duration, number, size } from './words.js';
 
@@ -45,13 +45,13 @@ export const buckets = {
     heading('Buckets', 'A bucket is a key space with its own policy and quorums: N copies, of which a read needs R and a write needs W.'),
     card('All buckets',
       problem && callout('bad', problem),
-      table('Buckets and their settings', isAdmin() ? [...COLUMNS, '>Change'] : COLUMNS, all.map(bucket => [
+      records('Buckets and their settings', isAdmin() ? [...COLUMNS, '>Change'] : COLUMNS, all.map(bucket => [
         h('a', { href: addressOf({ bucket: bucket.name, hex: '' }) }, bucket.name), bucket.policy, bucket.n, bucket.r, bucket.w,
         duration((bucket.ttl_seconds ?? 0) * 1e6), ...[bucket.keys, bucket.events].map(amount => amount === null ? '–' : number(amount)),
         bucket.bytes === null ? '–' : size(bucket.bytes), bucket.max_bytes ? `${size(bucket.max_bytes)}, ${bucket.when_full}` : '–',
         bucket.split_brain_protection ? 'yes' : 'no',
         ...isAdmin() ? [changesOf(bucket, cluster)] : [],
-      ])),
+      ]), ['Bucket', 'Change']),
       row(isAdmin() && button('New bucket', () => act(() => create(cluster)), { class: 'primary' }),
         button('Count again', load), quiet('Counts and sizes are estimates.'))),
   ],

@@ -14,15 +14,16 @@ export const focus = { id: '' };
 
 /** @param {Cluster | null} last @returns {Promise<Cluster>} */
 export async function readCluster(last) {
+  const query = { epoch: last ? `${last.ring.cluster}/${last.ring.epoch}` : '', focus: focus.id, history: last?.history.cursor };
   /** @type {Snapshot} */
-  const snapshot = await get('/page/api/cluster', { epoch: last ? `${last.ring.cluster}/${last.ring.epoch}` : '', focus: focus.id }, { seconds: 10 });
+  const snapshot = await get('/page/api/cluster', query, { seconds: 10 });
   Object.assign(account, snapshot.account);
   const ring = /** @type {Ring} */ (snapshot.ring ?? last?.ring);
   const shares = ring.members.map(() => 0);
   for (const owners of ring.owners) for (const place of owners) shares[place]++;
   const hints = snapshot.nodes.flatMap(node => node.report?.healing.hints ?? []);
   const own = snapshot.playground?.find(node => node.id === snapshot.self);
-  const { version, safety, backups, sites, network, playground, remainingSeconds } = snapshot;
+  const { version, now, history, safety, backups, sites, network, playground, remainingSeconds } = snapshot;
   const ownSite = ring.members.find(member => member.id === snapshot.self)?.rack;
   const isCut = (/** @type {string} */ site) => site !== ownSite && !!network?.cutOff.some(cut => cut === site || cut === ownSite);
   const members = ring.members.map((member, place) => {
@@ -40,7 +41,7 @@ export async function readCluster(last) {
   }).sort((a, b) => a.rack.localeCompare(b.rack) || (a.play?.number ?? Infinity) - (b.play?.number ?? Infinity) || a.place - b.place);
   const self = members.find(member => member.id === snapshot.self);
   if (!self) throw new Error('This node has left the ring.');
-  return { self, ring, members, version, safety, backups, sites, network, playground, remainingSeconds };
+  return { self, ring, members, version, now, history, safety, backups, sites, network, playground, remainingSeconds };
 }
 
 /** @param {Cluster} cluster @param {string} id A node id or a prefix of one. */

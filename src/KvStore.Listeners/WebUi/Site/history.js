@@ -1,72 +1,83 @@
-// Traffic and events since the UI was opened. Nodes report cumulative counters, so rates and events are derived from the
-// difference between two reports.
+// The data of the charts. The node keeps the last hour, with a point for every ten seconds. While the UI is open, it also derives
+// a point for every second from the difference between two reports, because nodes report cumulative counters.
 
-import { h } from './dom.js';
-import { card, quiet } from './parts.js';
-import { capital, count, sum, timeOfDay } from './words.js';
+import { sum } from './words.js';
 
-export const CHART_SECONDS = 120;
-const MAX_EVENTS = 8;
+export const HOUR = 3_600_000, LIVE = 120_000, INTERVAL = 10_000;
 
-/** The per-second rates of each node. @type {Map<string, NodeReport['requests']>} */
+/** The current per-second rates of each node. `cpu` is null for release 0.4.0. @type {Map<string, NodeReport['requests'] & { cpu: number | null }>} */
 const rates = new Map();
-/** The last timely report of each node, so that a late report loses no event. @type {Map<string, NodeReport>} */
+/** The last timely report of each node. @type {Map<string, NodeReport>} */
 const baselines = new Map();
-/** @type {{ at: number, tone: Tone, text: string }[]} */
-const events = [];
-/** Cluster-wide traffic samples, oldest first. @type {(Traffic & { at: number })[]} */
+/** The node's points, by their time. @type {Map<number, Point>} */
+const stored = new Map();
+/** The points of the last two minutes in which the UI was open, oldest first. @type {Point[]} */
 export const samples = [];
 
-/** @param {Cluster} before @param {Cluster} now */
-export function record(before, now) {
-  for (const member of now.members) {
-    const was = before.members.find(other => other.id === member.id);
-    const name = capital(member.name);
-    if (!was) note('note', `${name} has entered the ring.`);
-    else if (was.state !== member.state) note(member.state === 'up' ? 'good' : 'warn', `${name} is ${member.state}.`);
-    if (member.slow && member.slow !== was?.slow) note('warn', `${name} is slow: ${member.slow}.`);
-    else if (was?.slow && !member.slow && member.state === 'up') note('good', `${name} is no longer slow.`);
-    if (was?.owed === 0 && member.owed > 0) note('note', `Other nodes keep hints for ${member.name}.`);
-    const [last, next] = [baselines.get(member.id) ?? was?.report, member.silent ? null : member.report];
-    if (last && next?.start === last.start) compare(member, last, next);
-    else rates.delete(member.id);
-    const baseline = next ?? last;
-    if (baseline) baselines.set(member.id, baseline);
-  }
-  for (const gone of before.members.filter(was => !now.members.some(member => member.id === was.id))) note('note', `${capital(gone.name)} has left the ring.`);
-  if (before.ring.changing && !now.ring.changing) note('good', 'The ring change has finished.');
-  samples.push({ ...trafficOf(now.members), at: Date.now() });
-  while (samples[0].at < Date.now() - CHART_SECONDS * 1000) samples.shift();
+/** @param {Cluster} cluster */
+export function record({ members, history, now }) {
+  if (history.isWhole) stored.clear();
+  for (const point of history.points) stored.set(point.at, point);
+  for (const at of stored.keys()) if (at <= now - HOUR) stored.delete(at);
+
+  for (const member of members) measure(member);
+  if (rates.size > 0) samples.push({ ...loadOf(members), at: now });
+  while (samples.length > 0 && Math.abs(now - samples[0].at) > LIVE) samples.shift();
 }
 
-/** @param {Member[]} members @returns {Traffic} */
-export function trafficOf(members) {
+/** Returns the points of a period that ends now, oldest first. @param {number} now @param {number} period */
+export function pointsOf(now, period) {
+  const points = [...stored.values()].sort((a, b) => a.at - b.at);
+  // The nodes' samples arrive one after the other, so the newest point would dip until all have arrived.
+  const isIncomplete = points.length > 1 && points[points.length - 1].nodes < points[points.length - 2].nodes;
+  if (isIncomplete) points.pop();
+  const live = period <= LIVE || points.length < 2 ? samples : [];
+  const earlier = points.filter(point => point.at < (live.at(0)?.at ?? Infinity));
+  return [...earlier, ...live].filter(point => point.at > now - period);
+}
+
+/** Returns the current figures of some nodes together. @param {Member[]} members @returns {Load} */
+export function loadOf(members) {
   const known = members.flatMap(member => rates.get(member.id) ?? []);
   const times = (known[0]?.times ?? []).map((_, step) => sum(known.map(node => node.times[step] ?? 0)));
-  return { rate: sum(times), failed: sum(known.map(node => node.failed)), median: percentile(times, 0.5), slow: percentile(times, 0.99) };
+  const cpus = known.flatMap(node => node.cpu ?? []);
+  const memories = members.flatMap(member => member.report?.process?.memoryBytes ?? []);
+  return {
+    nodes: known.length,
+    rate: sum(times),
+    failed: sum(known.map(node => node.failed)),
+    median: percentile(times, 0.5),
+    slow: percentile(times, 0.99),
+    cpu: average(cpus),
+    highestCpu: Math.max(0, ...cpus),
+    memory: average(memories),
+    highestMemory: Math.max(0, ...memories),
+  };
 }
 
-export const eventsCard = () => card('What happened', events.length === 0 ? quiet('Nothing since this page was opened.') :
-  h('ol.events', {}, events.map(event => h(`li.${event.tone}`, {}, h('time', {}, timeOfDay(event.at)), event.text))));
-
-/** @param {Member} member @param {NodeReport} last @param {NodeReport} next */
-function compare(member, last, next) {
+/** @param {Member} member */
+function measure(member) {
+  const last = baselines.get(member.id);
+  const next = member.silent ? null : member.report;
+  if (next) baselines.set(member.id, next);
+  // The counters begin again at each start of the node.
+  if (!next || next.start !== last?.start) {
+    rates.delete(member.id);
+    return;
+  }
   const seconds = (next.milliseconds - last.milliseconds) / 1000;
   if (seconds <= 0) return;
   rates.set(member.id, {
     failed: (next.requests.failed - last.requests.failed) / seconds,
     times: next.requests.times.map((answered, step) => (answered - last.requests.times[step]) / seconds),
+    cpu: next.process && last.process
+      ? Math.min(1, (next.process.cpuMilliseconds - last.process.cpuMilliseconds) / 1000 / seconds / next.process.processors)
+      : null,
   });
-  const [delivered, repaired] = [next.healing.delivered - last.healing.delivered, next.healing.repaired - last.healing.repaired];
-  if (delivered > 0) note('good', `${capital(member.name)} has handed over ${count(delivered, 'hint')}.`);
-  if (repaired > 0) note('good', `${capital(member.name)} has compared its copies and fetched ${count(repaired, 'key')}.`);
 }
 
-/** @param {Tone} tone @param {string} text */
-function note(tone, text) {
-  events.unshift({ at: Date.now(), tone, text });
-  events.splice(MAX_EVENTS);
-}
+/** @param {number[]} values */
+const average = values => sum(values) / (values.length || 1);
 
 /**
  * Returns a percentile of a histogram whose bucket i starts at 2^(i/2) microseconds, or 0 if it is empty.

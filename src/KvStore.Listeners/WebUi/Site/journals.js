@@ -3,7 +3,7 @@
 import { get, messageOf } from './api.js';
 import { h, redraw } from './dom.js';
 import { Pager } from './pager.js';
-import { badge, button, callout, card, form, heading, input, quiet, row, table } from './parts.js';
+import { badge, button, callout, card, form, heading, input, quiet, records, row, table } from './parts.js';
 import { block, fromBase64, fromText, inline } from './stored.js';
 import { number, size } from './words.js';
 
@@ -64,10 +64,10 @@ function allJournals() {
   /** @type {Pager<Journal>} */
   const list = pager('/v1/journals');
   return () => card('All journals', list.render(
-    all => grid('Journals and their sizes', ['Bucket', 'State', '>Slices', '>Events', '>Snapshots', '>Data'], all.map(one => [
+    all => records('Journals and their sizes', ['Bucket', 'State', '>Slices', '>Events', '>Snapshots', '>Data'], all.map(one => [
       link('bucket', one.bucket), badge(one.state === 'open' ? 'good' : 'note', one.state), one.slices,
       ...[one.events, one.snapshots].map(value => value === null ? '–' : number(value)), one.bytes === null ? '–' : size(one.bytes),
-    ])),
+    ]), ['Bucket']),
     quiet('There is no journal that this account may read. An application creates one when it first uses Akka.Persistence.'),
     'A count is missing if it takes more than two seconds.'));
 }
@@ -137,13 +137,13 @@ async function follow() {
 /** @param {string} label @param {Entry[]} all */
 function entries(label, all) {
   const isIndex = all[0].offset !== null;
-  return h('div.attributes', {}, grid(label, [...isIndex ? ['Offset', 'Id'] : [], 'Number', 'Details', 'Payload'], all.map(one => [
+  return h('div.attributes.items', {}, records(label, [...isIndex ? ['Offset', 'Id'] : [], 'Number', 'Details', 'Payload'], all.map(one => [
     ...isIndex ? [one.offset, link('id', one.id)] : [], one.sequence,
     h('div.stack.tight', {},
       `${one.time.slice(0, 23).replace('T', ' ')} UTC`, one.manifest && text(one.manifest), one.tags.length > 0 && row(one.tags.map(tag => link('tag', tag))),
       h('small', {}, `serializer ${one.serializer ?? 'unknown'} · ${size(one.bytes)}${one.cut ? ', cut' : ''}`)),
     block(one.shown ??= bytesOf(one), 'Payload'),
-  ])));
+  ]), ['Details', 'Payload']));
 }
 
 /** @param {Entry} entry */

@@ -6,6 +6,7 @@ import { LoginError } from './api.js';
 import { buckets } from './buckets.js';
 import { readCluster } from './cluster.js';
 import { h, mount, redraw } from './dom.js';
+import { recordEvents } from './events.js';
 import { record } from './history.js';
 import { journals } from './journals.js';
 import { keys } from './keys.js';
@@ -15,33 +16,52 @@ import { badge, button, heading, pageOf, row } from './parts.js';
 import { playground } from './playground.js';
 import { problemsOf, verdictOf } from './problems.js';
 import { ring } from './ring.js';
+import { slowLog } from './slow-log.js';
 import { tables } from './tables.js';
 import { capital, timeOfDay } from './words.js';
 
 const BEAT = 1000;
-const views = new Map(Object.entries({ overview, ring, keys, buckets, tables, journals, operations, playground }));
+/** A busy node answers a poll late, and a connection can break once. Neither means that the node is lost. */
+const BEATS_UNTIL_LOST = 5;
+const views = new Map(Object.entries({ overview, ring, keys, buckets, tables, journals, 'slow-log': slowLog, operations, playground }));
 
 /** @type {Cluster | null} */
 let cluster = null;
 let view = overview;
-let [heardAt, isLost, isAsking, isLoggedOut] = [0, false, false, false];
+let heardAt = 0;
+let beatsWithoutAnswer = 0;
+let isAsking = false;
+let isLoggedOut = false;
 
 async function beat() {
   // A hidden tab sends no requests. Rejected credentials are not sent again, because each attempt is a failed login.
   if (document.hidden || isLoggedOut) return redraw();
-  if (isAsking) {
-    isLost = true;
-    return redraw();
-  }
-  isAsking = true;
-  const [last, next] = [cluster, await readCluster(cluster).catch(problem => void (isLoggedOut = problem instanceof LoginError))];
-  [isAsking, isLost] = [false, !next];
+  beatsWithoutAnswer++;
+  if (isAsking) return redraw();
+  const last = cluster;
+  const next = await poll();
   redraw();
   if (!next) return;
-  [cluster, heardAt] = [next, Date.now()];
-  if (!last) return enter();
-  record(last, next);
-  view.refresh?.(next);
+  cluster = next;
+  heardAt = Date.now();
+  beatsWithoutAnswer = 0;
+  record(next);
+  recordEvents(last, next);
+  if (last) view.refresh?.(next);
+  else enter();
+}
+
+/** Returns null if the node does not answer, or rejects the login. */
+async function poll() {
+  isAsking = true;
+  try {
+    return await readCluster(cluster);
+  } catch (problem) {
+    isLoggedOut = problem instanceof LoginError;
+    return null;
+  } finally {
+    isAsking = false;
+  }
 }
 
 function enter() {
@@ -55,6 +75,7 @@ function enter() {
 }
 
 function render() {
+  const isLost = isLoggedOut || beatsWithoutAnswer > BEATS_UNTIL_LOST;
   /** @type {{ tone: Tone, text: string }} */
   const verdict = isLost ? { tone: 'bad', text: isLoggedOut ? 'Logged out' : 'No contact' }
     : cluster ? verdictOf(problemsOf(cluster)) : { tone: 'note', text: 'Connecting' };
@@ -79,7 +100,11 @@ function render() {
 }
 
 /** @param {View} other */
-const isOffered = other => other === playground ? cluster?.playground : other !== operations || isAdmin();
+function isOffered(other) {
+  if (other === playground) return cluster?.playground;
+  if (other === slowLog) return account.mayReadSlowLog;
+  return other !== operations || isAdmin();
+}
 
 function loggedOut() {
   return h('div.callout.bad.lost', { role: 'alert' },

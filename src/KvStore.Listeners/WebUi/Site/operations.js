@@ -112,7 +112,7 @@ function shownPlan(plan) {
   return [
     changes(plan.changes),
     h('p', {}, `${number(plan.moves.length)} of ${count(cluster.ring.owners.length, 'partition')} change primaries. `
-      + `About ${size(Math.round(gained.length * bytesOfCopy))} are copied. Requests are still served.`),
+      + `Up to about ${size(Math.round(gained.length * bytesOfCopy))} are copied. Requests are still served.`),
     table('Partitions of each node', ['Node', '>Now', '>Gets', '>Gives', '>After'],
       [...new Set([...cluster.members.map(member => member.id), ...gained])].map(id => {
         const [now, gets, gives] = [memberOf(cluster, id)?.share ?? 0, ...[gained, lost].map(ids => ids.filter(other => other === id).length)];

@@ -69,14 +69,26 @@ export function form(submit, attributes, ...content) {
 /** Uses only the start of the first cell, so that expanding a long text keeps its row. @param {Child} cell */
 const rowKey = cell => textOf(cell).slice(0, 256);
 
-/** @param {string} label @param {string[]} columns A leading > right-aligns the column. @param {Child[][]} rows */
-export function table(label, columns, rows) {
+/**
+ * @param {string} label @param {string[]} columns A leading > right-aligns the column. @param {Child[][]} rows
+ * @param {string[]} [wide] See `records`.
+ */
+export function table(label, columns, rows, wide = []) {
   const sides = columns.map(column => column.startsWith('>') && 'right');
+  const titles = columns.map(column => column.replace('>', ''));
+  const cell = (/** @type {number} */ place) => ({ class: sides[place], 'data-title': titles[place], 'data-wide': wide.includes(titles[place]) });
   return h('div.scroll', { tabindex: 0, role: 'group', 'aria-label': label }, h('table', {},
-    h('thead', {}, h('tr', {}, columns.map((column, place) => h('th', { scope: 'col', class: sides[place] }, column.replace('>', ''))))),
+    h('thead', {}, h('tr', {}, titles.map((title, place) => h('th', { scope: 'col', class: sides[place] }, title)))),
     h('tbody', {}, rows.map(([first, ...cells]) =>
-      h('tr', { key: rowKey(first) }, h('th', { scope: 'row' }, first), cells.map((cell, place) => h('td', { class: sides[place + 1] }, cell)))))));
+      h('tr', { key: rowKey(first) }, h('th', { scope: 'row', ...cell(0) }, first), cells.map((content, place) => h('td', cell(place + 1), content)))))));
 }
+
+/**
+ * A table that is too wide for a phone. There, each row becomes a block of labelled values.
+ * @param {string} label @param {string[]} columns @param {Child[][]} rows
+ * @param {string[]} [wide] The titles of the columns that get the full width of that block.
+ */
+export const records = (label, columns, rows, wide) => h('div.records', {}, table(label, columns, rows, wide));
 
 /** @param {Member} member */
 export const pageOf = member => member.http && h('a', { href: `${location.protocol}//${member.http}/page/` }, `Web UI of ${member.name}`);

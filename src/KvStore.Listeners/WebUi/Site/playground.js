@@ -4,7 +4,7 @@ import { act } from './actions.js';
 import { change, send } from './api.js';
 import { CopyWatch } from './copies.js';
 import { h } from './dom.js';
-import { eventsCard } from './history.js';
+import { eventsCard } from './events.js';
 import { addressOf } from './keys.js';
 import { badge, button, callout, card, checkbox, form, heading, input, nodeName, nodeState, quiet, row, select, table } from './parts.js';
 import { ringPicture } from './ring-picture.js';
@@ -31,7 +31,7 @@ export const playground = {
       card('The cluster', ringPicture(cluster, { key: copies.found })),
       card('Break something', processes(cluster), slowDown(cluster), split(cluster), h('h2', {}, 'Write and read'), requests(cluster)),
       copies.render(cluster),
-      eventsCard()),
+      eventsCard(cluster)),
   ],
 };
 

@@ -63,7 +63,8 @@ function details(cluster, member) {
       row(nodeState(member), member === cluster.self ? quiet('It serves this page.') : pageOf(member)),
       facts([
         ['Share', `${count(member.share, 'partition')}, ${percent(member.share / cluster.ring.owners.length)}`],
-        ['Holds', report ? `${count(report.disk.keys, 'key, item or event', 'keys, items and events')}, ${size(report.disk.bytes)}` : '–'],
+        ['Holds', report ? count(report.disk.keys, 'key, item or event', 'keys, items and events') : '–'],
+        ['Storage', report ? `${size(report.disk.bytes)}, with write buffers` : '–'],
         ['Heartbeat', heard.get(member.id)?.count ?? '–'],
         ['Address', member.address],
         [cluster.sites ? 'Site' : 'Rack', member.rack || 'none'],

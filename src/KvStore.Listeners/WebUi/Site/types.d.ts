@@ -30,6 +30,8 @@ interface NodeReport {
   healing: { hints: { node: string; count: number }[]; delivered: number; compared: number; repaired: number };
   /** The images of the running ring change. `rate` is in bytes per second. */
   received: { bytes: number; rate: number };
+  /** Absent if the node runs release 0.4.0. */
+  process?: { cpuMilliseconds: number; processors: number; memoryBytes: number } | null;
   unreachable: string[];
   heartbeats: { node: string; count: number; suspicion: number }[];
 }
@@ -55,13 +57,32 @@ interface PlayNode { id: string; number: number; process: 'running' | 'frozen' |
 interface PlayNetwork { sites: string[]; cutOff: string[]; jitterMs: number; paths: { name: string; ms: number }[] }
 /** The first site is preferred. `roundTrip` is in microseconds, and 0 if unknown. */
 interface Sites { ordered: { name: string; harmless: boolean; ifLost: string; roundTrip: number }[]; warnings: string[] }
-interface Account { name: string; role: 'read' | 'write' | 'admin' }
+interface Account { name: string; role: 'read' | 'write' | 'admin'; mayReadSlowLog: boolean }
 interface Safety { level: string; summary: string; problems: { kind: string; node: string; what: string; remedy: string }[] }
-interface Backup { stalled: boolean; summary: string; remedy: string }
+interface Backup {
+  name: string; from: number | null; through: number | null; ageSeconds: number; stalled: boolean; lost: boolean; summary: string; remedy: string;
+}
+/** The figures of `nodes` nodes together: requests per second, latencies in microseconds, CPU from 0 to 1, and memory in bytes. */
+interface Load {
+  nodes: number; rate: number; failed: number; median: number; slow: number; cpu: number; highestCpu: number; memory: number; highestMemory: number;
+}
+interface Point extends Load { at: number }
+/** `node` is null if the event concerns the whole ring, or the node that serves the UI. */
+interface ClusterEvent {
+  at: number;
+  kind: 'started' | 'entered' | 'left' | 'unreachable' | 'reachable' | 'slow' | 'recovered' | 'changing' | 'changed';
+  node: string | null;
+  reason: string;
+}
+/** What has changed since the cursor of the request. See ClusterHistory.cs. */
+interface HistoryUpdate { cursor: string; isWhole: boolean; points: Point[]; events: ClusterEvent[] }
 interface Snapshot {
   self: string;
   remainingSeconds?: number | null;
   version: string;
+  /** The node's clock, in milliseconds since 1970. All times of the history are by this clock. */
+  now: number;
+  history: HistoryUpdate;
   account: Account;
   ring: Ring | null;
   nodes: Contact[];
@@ -125,8 +146,6 @@ type TableItem = Record<string, Record<string, unknown>>;
 // The model that the web UI derives from the responses.
 
 type NodeState = 'up' | 'not answering' | 'unreachable' | 'stopped' | 'frozen' | 'split off' | 'cut off';
-/** Requests per second, and latencies in microseconds. */
-interface Traffic { rate: number; failed: number; median: number; slow: number }
 interface Member extends RingMember, Contact {
   place: number;
   label: string;

@@ -45,9 +45,9 @@ export function names(members) {
   return `${labels.length === 1 ? 'node' : 'nodes'} ${listing.format(labels.length > 5 ? [...labels.slice(0, 4), `${labels.length - 4} more`] : labels)}`;
 }
 
-/** @param {string} text */
-export function instant(text) {
-  const date = new Date(text);
+/** @param {string | number} time A date as text, or Unix time in milliseconds. */
+export function instant(time) {
+  const date = new Date(time);
   return date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString('en-GB') : date.toLocaleString('en-GB');
 }
 
