@@ -18,6 +18,8 @@ internal sealed class HostedJournal(AkkaConfigurationBuilder builder, KvStorePer
 {
     private const string DefaultPlugin = "akka.persistence.journal.plugin", InMemoryPlugin = "akka.persistence.journal.inmem";
 
+    private const string Dispatcher = "akka.persistence.dispatchers.kvstore";
+
     /// <summary>Marks the journals that this class has added. It is not a setting for users.</summary>
     private const string Added = "hosted";
 
@@ -50,6 +52,7 @@ internal sealed class HostedJournal(AkkaConfigurationBuilder builder, KvStorePer
             throw new ArgumentException(
                 $"The PluginIdentifier '{options.PluginIdentifier}' is invalid, or belongs to another plugin. "
                 + "Choose another, of letters, digits, hyphens and underscores.");
+        builder.AddHocon(KvPersistence.DefaultConfig().GetConfig(Dispatcher).MoveTo(Dispatcher), HoconAddMode.Append);
         AddPlugin(_id, KvPersistence.JournalId, ("bucket", options.DefaultBucket));
         AddPlugin(options.SnapshotPluginId, KvPersistence.SnapshotStoreId, ("write-plugin", _id));
         AddPlugin(options.QueryPluginId, KvReadJournal.Identifier, ("write-plugin", _id));

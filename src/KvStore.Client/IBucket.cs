@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace KvStore.Client;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace KvStore.Client;
 /// oversized value <see cref="ArgumentException"/>. Cancellation ends the wait, but a change may still be applied. Thread-safe.
 /// </summary>
 /// <typeparam name="T">The type of the values.</typeparam>
+[SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in a required parameter.")]
 public interface IBucket<T>
 {
     /// <summary>The bucket's name.</summary>
@@ -18,17 +21,59 @@ public interface IBucket<T>
     /// <summary>Like <see cref="GetAsync"/>, and also tells whether the key has a value.</summary>
     Task<(bool Found, T? Value)> TryGetAsync(string key, CancellationToken cancellationToken = default);
 
-    /// <summary>Replaces a key's value.</summary>
+    /// <summary>
+    /// Reads several keys in parallel, and returns those that have a value. The result is not a snapshot: another client can
+    /// write between the reads. If one read fails, the call throws.
+    /// </summary>
+    /// <param name="keys">At most <see cref="KvClient.MaxBatch"/> keys. A duplicate is read once.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    async Task<IReadOnlyDictionary<string, T>> GetManyAsync(
+        IEnumerable<string> keys, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        var values = new Dictionary<string, T>();
+        foreach (var key in keys.Distinct())
+        {
+            var (found, value) = await TryGetAsync(key, cancellationToken);
+            if (found) values[key] = value!;
+        }
+        return values;
+    }
+
+    /// <summary>
+    /// Replaces a key's value and its expiry. The key then has <see cref="BucketOptions{T}.TimeToLive"/>, or else the bucket's
+    /// time to live, or else no expiry.
+    /// </summary>
     Task SetAsync(string key, T value, CancellationToken cancellationToken = default);
+
+    /// <summary>Replaces a key's value, and sets or keeps its expiry.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="expiry">A <see cref="TimeSpan"/>, a <see cref="DateTimeOffset"/> or <see cref="KeyExpiry.Keep"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    Task SetAsync(string key, T value, KeyExpiry expiry, CancellationToken cancellationToken = default) =>
+        throw NotImplementedMember.Of(this, "SetAsync with an expiry");
 
     /// <summary>Deletes a key. Returns whether it existed.</summary>
     Task<bool> DeleteAsync(string key, CancellationToken cancellationToken = default);
 
-    /// <summary>Replaces a key's value with a function of it, atomically. Returns the new value.</summary>
+    /// <summary>
+    /// Replaces a key's value with a function of it, atomically. Returns the new value. It also replaces the key's expiry, as
+    /// <see cref="SetAsync(string, T, CancellationToken)"/> does. To keep the expiry, pass <see cref="KeyExpiry.Keep"/>.
+    /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="update">Receives the result of <see cref="GetAsync"/>. It runs again if the key changes.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<T> UpdateAsync(string key, Func<T?, T> update, CancellationToken cancellationToken = default);
+
+    /// <summary>Replaces a key's value with a function of it, and sets or keeps its expiry, atomically.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="update">Receives the result of <see cref="GetAsync"/>. It runs again if the key changes.</param>
+    /// <param name="expiry">A <see cref="TimeSpan"/>, a <see cref="DateTimeOffset"/> or <see cref="KeyExpiry.Keep"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The new value.</returns>
+    Task<T> UpdateAsync(string key, Func<T?, T> update, KeyExpiry expiry, CancellationToken cancellationToken = default) =>
+        throw NotImplementedMember.Of(this, "UpdateAsync with an expiry");
 
     /// <summary>
     /// Reads and writes up to 4,096 keys atomically. It is faster if they share a hash tag, as <c>{bank}anna</c> and
@@ -49,9 +94,9 @@ public interface IBucket<T>
     /// A program that reads the key after each event misses no lasting change. While no node answers, the watch waits.
     /// </summary>
     IAsyncEnumerable<KeyChange> WatchAsync(string key, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(WatchAsync)}.");
+        throw NotImplementedMember.Of(this);
 
     /// <summary>Like <see cref="WatchAsync"/>, for all keys that begin with a prefix.</summary>
     IAsyncEnumerable<KeyChange> WatchPrefixAsync(string prefix = "", CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(WatchPrefixAsync)}.");
+        throw NotImplementedMember.Of(this);
 }

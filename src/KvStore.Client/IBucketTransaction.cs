@@ -13,6 +13,9 @@ public interface IBucketTransaction<T>
     /// <summary>Writes a value when the transaction commits.</summary>
     void Put(string key, T value);
 
+    /// <summary>Writes a value when the transaction commits, and sets or keeps the key's expiry.</summary>
+    void Put(string key, T value, KeyExpiry expiry) => throw NotImplementedMember.Of(this, "Put with an expiry");
+
     /// <summary>Deletes a key when the transaction commits.</summary>
     void Delete(string key);
 }

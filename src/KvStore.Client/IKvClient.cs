@@ -3,9 +3,11 @@ using KvStore.Core.Buckets;
 namespace KvStore.Client;
 
 /// <summary>
-/// The typed API of <see cref="KvClient"/>, for dependency injection and mocks. Every failure is a <see cref="KvException"/>.
+/// What an application does with the data in a <see cref="KvClient"/>, for dependency injection and mocks. Typed buckets and
+/// locks throw <see cref="KvException"/> when a request fails, and the other members return the failure as a result. A class that
+/// implements this interface may leave out those other members, which then throw <see cref="NotSupportedException"/>.
 /// </summary>
-public interface IKvClient
+public partial interface IKvClient
 {
     /// <summary>Returns a typed handle to a bucket of any policy. No request is sent until it is used.</summary>
     /// <param name="name">The bucket's name. Every cluster has the bucket "default".</param>

@@ -22,7 +22,7 @@ public sealed partial class KvClient
         IEnumerable<Key> keys, GetOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(keys);
-        return Each(keys.Distinct(), key => key, key => GetAsync(key, options, cancellationToken));
+        return Each(keys.Distinct(), nameof(keys), key => key, key => GetAsync(key, options, cancellationToken));
     }
 
     /// <summary>
@@ -40,25 +40,35 @@ public sealed partial class KvClient
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(values);
-        var checkedValues = values.Select(entry => KeyValuePair.Create(entry.Key, Checked(entry.Value))).ToList();
+        var checkedValues = values
+            .Select(entry => KeyValuePair.Create(entry.Key, Checked(entry.Value, nameof(values))))
+            .ToList();
         if (checkedValues.DistinctBy(entry => entry.Key).Count() < checkedValues.Count)
             throw new ArgumentException("The batch contains the same key twice. Nothing was written.", nameof(values));
         return Each(
-            checkedValues, entry => entry.Key, entry => OverwriteAsync(entry.Key, entry.Value, options, cancellationToken));
+            checkedValues, nameof(values), entry => entry.Key,
+            entry => OverwriteAsync(entry.Key, entry.Value, options, cancellationToken));
+    }
+
+    internal static void CheckBatchSize(int keys, string parameter)
+    {
+        if (keys > MaxBatch)
+            throw new ArgumentException(
+                $"A batch has at most {MaxBatch} keys; this one has {keys}. Nothing was sent.", parameter);
     }
 
     private static Task<IReadOnlyDictionary<Key, TResult>> Each<TItem, TResult>(
-        IEnumerable<TItem> items, Func<TItem, Key> keyOf, Func<TItem, Task<TResult>> request)
+        IEnumerable<TItem> items, string parameter, Func<TItem, Key> keyOf, Func<TItem, Task<TResult>> request)
     {
         return CallerContext.Without(Done);
 
         async Task<IReadOnlyDictionary<Key, TResult>> Done()
         {
             var all = items.ToList();
-            if (all.Count > MaxBatch)
-                throw new ArgumentException($"A batch has at most {MaxBatch} keys; this one has {all.Count}. Nothing was sent.");
+            CheckBatchSize(all.Count, parameter);
             if (all.Exists(item => keyOf(item).IsNone))
-                throw new ArgumentException($"A key has 1 to {Key.MaxLength} bytes; one of these has none. Nothing was sent.");
+                throw new ArgumentException(
+                    $"A key has 1 to {Key.MaxLength} bytes; one of these has none. Nothing was sent.", parameter);
             var results = await Task.WhenAll(all.Select(request));
             return all.Zip(results).ToDictionary(pair => keyOf(pair.First), pair => pair.Second);
         }

@@ -112,6 +112,8 @@ public sealed partial class KvClient
     /// <param name="name">The bucket's name.</param>
     public StrongBucket Strong(BucketName name) => new(this, name);
 
+    IStrongBucket IKvClient.Strong(BucketName name) => Strong(name);
+
     internal Task<StrongResult> Do(BucketName bucket, Key key, RegisterCommand command, CancellationToken cancelled) =>
         Ask<StrongResult>(new StrongCall(NameOf(key, bucket), command, TimeoutOf(null)), cancelled);
 

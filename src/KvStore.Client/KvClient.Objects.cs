@@ -7,6 +7,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Objects;
 using KvStore.Core.StrongCalls;
 using KvStore.Transport;
+using static KvStore.Client.Requests.CheckedArguments;
 
 namespace KvStore.Client;
 
@@ -24,7 +25,7 @@ public sealed partial class KvClient
     public KvHash Hash(Key key, BucketName? bucket = null) => new(this, NameOf(key, bucket));
 
     /// <inheritdoc cref="Hash(Key, BucketName?)"/>
-    public KvHash Hash(string key, BucketName? bucket = null) => Hash(Key.Of(key), bucket);
+    public KvHash Hash(string key, BucketName? bucket = null) => Hash(KeyOf(key), bucket);
 
     /// <summary>Returns a handle to the list at a key, in any kind of bucket. No request is sent until it is used.</summary>
     /// <param name="key">1 to 2,048 bytes.</param>
@@ -32,7 +33,7 @@ public sealed partial class KvClient
     public KvList List(Key key, BucketName? bucket = null) => new(this, NameOf(key, bucket));
 
     /// <inheritdoc cref="List(Key, BucketName?)"/>
-    public KvList List(string key, BucketName? bucket = null) => List(Key.Of(key), bucket);
+    public KvList List(string key, BucketName? bucket = null) => List(KeyOf(key), bucket);
 
     /// <summary>Returns a handle to the set at a key, in any kind of bucket. No request is sent until it is used.</summary>
     /// <param name="key">1 to 2,048 bytes.</param>
@@ -40,7 +41,7 @@ public sealed partial class KvClient
     public KvSet Set(Key key, BucketName? bucket = null) => new(this, NameOf(key, bucket));
 
     /// <inheritdoc cref="Set(Key, BucketName?)"/>
-    public KvSet Set(string key, BucketName? bucket = null) => Set(Key.Of(key), bucket);
+    public KvSet Set(string key, BucketName? bucket = null) => Set(KeyOf(key), bucket);
 
     /// <summary>
     /// Returns a handle to the sorted set at a key, in any kind of bucket. No request is sent until it is used.
@@ -50,7 +51,7 @@ public sealed partial class KvClient
     public KvSortedSet SortedSet(Key key, BucketName? bucket = null) => new(this, NameOf(key, bucket));
 
     /// <inheritdoc cref="SortedSet(Key, BucketName?)"/>
-    public KvSortedSet SortedSet(string key, BucketName? bucket = null) => SortedSet(Key.Of(key), bucket);
+    public KvSortedSet SortedSet(string key, BucketName? bucket = null) => SortedSet(KeyOf(key), bucket);
 
     /// <summary>Returns the type, size and expiry of a key, or null if it does not exist.</summary>
     /// <param name="key">1 to 2,048 bytes.</param>
@@ -63,7 +64,23 @@ public sealed partial class KvClient
     /// <inheritdoc cref="DescribeAsync(Key, BucketName?, CancellationToken)"/>
     public Task<ObjectResult<KeyDescription?>> DescribeAsync(
         string key, BucketName? bucket = null, CancellationToken cancellationToken = default) =>
-        DescribeAsync(Key.Of(key), bucket, cancellationToken);
+        DescribeAsync(KeyOf(key), bucket, cancellationToken);
+
+    IKvHash IKvClient.Hash(Key key, BucketName? bucket) => Hash(key, bucket);
+
+    IKvHash IKvClient.Hash(string key, BucketName? bucket) => Hash(key, bucket);
+
+    IKvList IKvClient.List(Key key, BucketName? bucket) => List(key, bucket);
+
+    IKvList IKvClient.List(string key, BucketName? bucket) => List(key, bucket);
+
+    IKvSet IKvClient.Set(Key key, BucketName? bucket) => Set(key, bucket);
+
+    IKvSet IKvClient.Set(string key, BucketName? bucket) => Set(key, bucket);
+
+    IKvSortedSet IKvClient.SortedSet(Key key, BucketName? bucket) => SortedSet(key, bucket);
+
+    IKvSortedSet IKvClient.SortedSet(string key, BucketName? bucket) => SortedSet(key, bucket);
 
     /// <summary>Reads one page of an object's items. The page is null if the key does not exist.</summary>
     internal Task<ObjectResult<MemberPage?>> ReadMembers(

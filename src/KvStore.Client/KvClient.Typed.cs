@@ -8,6 +8,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Transport;
 using KvStore.Wire;
+using static KvStore.Client.Requests.CheckedArguments;
 
 namespace KvStore.Client;
 
@@ -22,7 +23,7 @@ public sealed partial class KvClient : IKvClient
 
     /// <inheritdoc cref="IKvClient.Bucket"/>
     public Bucket<T> Bucket<T>(string name = "default", BucketOptions<T>? options = null) =>
-        new(this, BucketName.Create(name), options ?? new BucketOptions<T>());
+        new(this, BucketOf(name), options ?? new BucketOptions<T>());
 
     IBucket<T> IKvClient.Bucket<T>(string name, BucketOptions<T>? options) => Bucket(name, options);
 
@@ -30,7 +31,7 @@ public sealed partial class KvClient : IKvClient
     public Task EnsureBucketAsync(
         string name, BucketPolicy policy = BucketPolicy.Siblings, CancellationToken cancellationToken = default)
     {
-        var bucket = BucketName.Create(name);
+        var bucket = BucketOf(name);
         return CallerContext.Without(async () =>
         {
             // The known ring may still list a bucket that has been dropped.
@@ -52,7 +53,7 @@ public sealed partial class KvClient : IKvClient
         if (duration < TimeSpan.FromSeconds(1) || duration > TimeSpan.FromDays(1))
             throw new ArgumentException("A lock's Duration must be 1 second to 1 day. Nothing was sent.", nameof(options));
         var owner = $"{Environment.MachineName}/{Environment.ProcessId}/{NextRandom():x16}";
-        var terms = new LockTerms(NameOf(Key.Of(name), BucketName.Create(bucket)), owner, duration, duration / 5);
+        var terms = new LockTerms(NameOf(KeyOf(name), BucketOf(bucket, nameof(options))), owner, duration, duration / 5);
         return CallerContext.Without(async () =>
         {
             for (var began = Now; ; await Pause(LockPollInterval, cancellationToken))

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
 using Akka.Actor;
 using KvStore.Client.Connection;
 using KvStore.Client.Requests;
@@ -9,6 +8,7 @@ using KvStore.Commands.Codecs;
 using KvStore.Commands.Strings;
 using KvStore.Core.Identity;
 using KvStore.Transport;
+using static KvStore.Client.Requests.CheckedArguments;
 
 namespace KvStore.Client;
 
@@ -58,7 +58,7 @@ public sealed partial class KvClient
     /// <inheritdoc cref="IncrementAsync(Key, long, PutOptions?, CancellationToken)"/>
     public Task<IncrementResult> IncrementAsync(
         string key, long amount = 1, PutOptions? options = null, CancellationToken cancellationToken = default) =>
-        IncrementAsync(Key.Of(key), amount, options, cancellationToken);
+        IncrementAsync(KeyOf(key), amount, options, cancellationToken);
 
     /// <summary>Writes a value if the key has none. Otherwise returns <see cref="WriteStatus.Mismatch"/>.</summary>
     /// <param name="key">1 to 2,048 bytes.</param>
@@ -75,7 +75,7 @@ public sealed partial class KvClient
     /// <inheritdoc cref="PutIfAbsentAsync(Key, ReadOnlyMemory{byte}, PutOptions?, CancellationToken)"/>
     public Task<WriteResult> PutIfAbsentAsync(
         string key, string value, PutOptions? options = null, CancellationToken cancellationToken = default) =>
-        PutIfAbsentAsync(Key.Of(key), Encoding.UTF8.GetBytes(value), options, cancellationToken);
+        PutIfAbsentAsync(KeyOf(key), BytesOf(value), options, cancellationToken);
 
     /// <summary>
     /// Writes a value if the key is unchanged since it was read. Otherwise returns <see cref="WriteStatus.Mismatch"/>.
@@ -97,7 +97,7 @@ public sealed partial class KvClient
     public Task<WriteResult> PutIfUnchangedAsync(
         string key, string value, CausalToken context, PutOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        PutIfUnchangedAsync(Key.Of(key), Encoding.UTF8.GetBytes(value), context, options, cancellationToken);
+        PutIfUnchangedAsync(KeyOf(key), BytesOf(value), context, options, cancellationToken);
 
     /// <summary>
     /// Deletes a key if it is unchanged since it was read. Otherwise returns <see cref="WriteStatus.Mismatch"/>.
@@ -116,7 +116,7 @@ public sealed partial class KvClient
     /// <inheritdoc cref="DeleteIfUnchangedAsync(Key, CausalToken, PutOptions?, CancellationToken)"/>
     public Task<WriteResult> DeleteIfUnchangedAsync(
         string key, CausalToken context, PutOptions? options = null, CancellationToken cancellationToken = default) =>
-        DeleteIfUnchangedAsync(Key.Of(key), context, options, cancellationToken);
+        DeleteIfUnchangedAsync(KeyOf(key), context, options, cancellationToken);
 
     private (BucketKey Name, TimeSpan Timeout) TermsOf(Key key, PutOptions? options) =>
         options is null or { Quorum: null, Session: null }

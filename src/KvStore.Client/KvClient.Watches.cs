@@ -30,9 +30,14 @@ public sealed partial class KvClient
     /// <param name="cancellationToken">Ends the watch.</param>
     /// <exception cref="KvException">The bucket does not exist, or the node refuses the watch.</exception>
     public IAsyncEnumerable<KeyChange> WatchPrefixAsync(
-        ReadOnlyMemory<byte> prefix, BucketName? bucket = null, CancellationToken cancellationToken = default) =>
-        new ContextFreeEnumerable<KeyChange>(
+        ReadOnlyMemory<byte> prefix, BucketName? bucket = null, CancellationToken cancellationToken = default)
+    {
+        if (prefix.Length > Key.MaxLength)
+            throw new ArgumentException(
+                $"A prefix has at most {Key.MaxLength} bytes; this one has {prefix.Length}.", nameof(prefix));
+        return new ContextFreeEnumerable<KeyChange>(
             Watch(Interest.InPrefix(bucket ?? _options.Bucket, prefix.ToArray()), cancellationToken));
+    }
 
     private static KeyChange ChangeOf(Announcement change) => new(
         change.Kind switch

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Cluster.Tools.PublishSubscribe;
@@ -14,6 +13,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Transport;
 using KvStore.Wire;
+using static KvStore.Client.Requests.CheckedArguments;
 
 namespace KvStore.Client;
 
@@ -21,8 +21,8 @@ namespace KvStore.Client;
 /// A client of a KvStore cluster. It connects through any node, learns the ring, and sends each request directly to a primary of
 /// the key. It follows ring changes and retries on another node when one does not reply. A retried write keeps its request id, so
 /// that it is applied once. The client is thread-safe, and one instance can serve a whole program.
-/// <para>The members of <see cref="IKvClient"/> throw when a request fails. The others report cluster failures as results, and
-/// throw only for a caller error, or if no cluster was found.</para>
+/// <para>Typed buckets and locks throw when a request fails. The other members report cluster failures as results, and throw only
+/// for a caller error, or if no cluster was found.</para>
 /// <example><code>
 /// await using var client = await KvClient.ConnectAsync(["127.0.0.1:4053"]);
 /// var written = await client.OverwriteAsync("fruit", "apple");
@@ -73,7 +73,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     {
         (_system, _ownsSystem, _options, _isShared) = (system, ownsSystem, options, local is not null);
         (_seed, Locks) = (ClientActor.NewSession(system), new LockTaker(this));
-        _telemetry = new ClientTelemetry(options.Logger, system.Scheduler);
+        _telemetry = new ClientTelemetry(options.Logger, system.Scheduler, contacts[0]);
         _notConnected = () => _whyNoMember.Value ?? NotConnectedYet.Text(contacts, local);
         Timers = SystemRuntime.Of(system).Timers;
         _login = new ClientLogin(options, Timers);
@@ -194,7 +194,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     /// <summary>Reads a key given as a string.</summary>
     /// <inheritdoc cref="GetAsync(Key, GetOptions?, CancellationToken)"/>
     public Task<ReadResult> GetAsync(string key, GetOptions? options = null, CancellationToken cancellationToken = default) =>
-        GetAsync(Key.Of(key), options, cancellationToken);
+        GetAsync(KeyOf(key), options, cancellationToken);
 
     /// <summary>
     /// Writes a value based on an earlier read, superseding exactly the versions that the context covers. Without a context it
@@ -215,7 +215,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     /// <inheritdoc cref="PutAsync(Key, ReadOnlyMemory{byte}, CausalToken, PutOptions?, CancellationToken)"/>
     public Task<WriteResult> PutAsync(string key, string value, CausalToken context = default, PutOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        PutAsync(Key.Of(key), Encoding.UTF8.GetBytes(value), context, options, cancellationToken);
+        PutAsync(KeyOf(key), BytesOf(value), context, options, cancellationToken);
 
     /// <summary>
     /// Writes a value that supersedes exactly the versions that the coordinating replica holds at that time. Concurrent writes at
@@ -234,7 +234,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     /// <inheritdoc cref="OverwriteAsync(Key, ReadOnlyMemory{byte}, PutOptions?, CancellationToken)"/>
     public Task<WriteResult> OverwriteAsync(
         string key, string value, PutOptions? options = null, CancellationToken cancellationToken = default) =>
-        OverwriteAsync(Key.Of(key), Encoding.UTF8.GetBytes(value), options, cancellationToken);
+        OverwriteAsync(KeyOf(key), BytesOf(value), options, cancellationToken);
 
     /// <summary>
     /// Deletes the versions that the context covers. Without a context, deletes whatever the coordinating replica holds at that
@@ -252,7 +252,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     /// <inheritdoc cref="DeleteAsync(Key, CausalToken, PutOptions?, CancellationToken)"/>
     public Task<WriteResult> DeleteAsync(string key, CausalToken context = default, PutOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        DeleteAsync(Key.Of(key), context, options, cancellationToken);
+        DeleteAsync(KeyOf(key), context, options, cancellationToken);
 
     /// <summary>
     /// Closes the client, and terminates its actor system if it created one. Pending requests end immediately, with an unknown
@@ -368,7 +368,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         _telemetry.IsEnabled ? Observed<T>(call, cancelled) : Ask<T>(call, call.Timeout, cancelled);
 
     private Task<T> Observed<T>(ClientCall call, CancellationToken cancelled) =>
-        CallerContext.Without(() => _telemetry.Observe(call, () => Ask<T>(call, call.Timeout, cancelled)));
+        CallerContext.Without(() => _telemetry.Observe(call, observed => Ask<T>(observed, observed.Timeout, cancelled)));
 
     private Task<T> Ask<T>(object message, TimeSpan maxWait, CancellationToken cancelled)
     {
@@ -409,19 +409,23 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         ? throw new ArgumentException($"A key has 1 to {Key.MaxLength} bytes; this one has none.", nameof(key))
         : new BucketKey(bucket ?? _options.Bucket, key);
 
-    internal ReadOnlyMemory<byte> Checked(ReadOnlyMemory<byte> value) => value.Length <= _options.MaxValueBytes
-        ? value
-        : throw new ArgumentException(
+    /// <param name="value">The value.</param>
+    /// <param name="parameter">The parameter of the public method that the value comes from.</param>
+    internal ReadOnlyMemory<byte> Checked(ReadOnlyMemory<byte> value, string parameter = "value")
+    {
+        if (value.Length <= _options.MaxValueBytes) return value;
+        throw new ArgumentException(
             $"The value has {value.Length} bytes; at most {_options.MaxValueBytes} are sent (KvClientOptions.MaxValueBytes). "
             + "Nothing was written.",
-            nameof(value));
+            parameter);
+    }
 
-    private TimeSpan TimeoutOf(TimeSpan? asked)
+    private TimeSpan TimeoutOf(TimeSpan? asked, string parameter = "options")
     {
         var timeout = asked ?? _options.RequestTimeout;
         return timeout > TimeSpan.Zero && timeout <= TimeSpan.FromMinutes(1)
             ? timeout
             : throw new ArgumentException(
-                $"A request's timeout must be above zero and at most a minute; this one is {timeout}.", nameof(asked));
+                $"A request's timeout must be above zero and at most a minute; this one is {timeout}.", parameter);
     }
 }

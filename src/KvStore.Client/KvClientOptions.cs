@@ -110,8 +110,13 @@ public sealed record KvClientOptions
     internal bool HasPassword => (Password ?? PasswordFile) is not null || PasswordProvider is not null;
 
     /// <exception cref="ArgumentException">A value is out of range; the message names it and the allowed range.</exception>
-    internal KvClientOptions Checked()
+    internal KvClientOptions Checked(string parameter = "options") =>
+        FindMistake() is { } mistake ? throw new ArgumentException(mistake, parameter) : this;
+
+    /// <summary>Returns the first rule that the options break, or null.</summary>
+    internal string? FindMistake()
     {
+        string? mistake = null;
         Require(
             RequestTimeout > TimeSpan.Zero && RequestTimeout <= TimeSpan.FromMinutes(1),
             "RequestTimeout must be above zero and at most a minute.");
@@ -132,7 +137,12 @@ public sealed record KvClientOptions
         Require(
             KeyFile is not null == (CertificateFile is not null && AuthorityFile is not null),
             "A PEM certificate needs CertificateFile, KeyFile and AuthorityFile. A PKCS #12 file needs only CertificateFile.");
-        return this;
+        return mistake;
+
+        void Require(bool holds, string rule)
+        {
+            if (!holds) mistake ??= rule;
+        }
     }
 
     internal static bool IsCredential(string? text) =>
@@ -144,10 +154,5 @@ public sealed record KvClientOptions
         builder.AppendJoin(", ", GetType().GetProperties(BindingFlags.Public | BindingFlags.Instance).Select(option =>
             $"{option.Name} = {(option.Name == nameof(Password) && Password is not null ? "***" : option.GetValue(this))}"));
         return true;
-    }
-
-    private static void Require(bool holds, string rule)
-    {
-        if (!holds) throw new ArgumentException(rule);
     }
 }

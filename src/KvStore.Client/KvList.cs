@@ -9,7 +9,7 @@ namespace KvStore.Client;
 /// A sequence of elements under one key. Index 0 is the first and -1 the last. Created by
 /// <see cref="KvClient.List(string, BucketName?)"/>.
 /// </summary>
-public sealed class KvList : KvObject
+public sealed class KvList : KvObject, IKvList
 {
     internal KvList(KvClient client, BucketKey name) : base(client, name, ObjectType.List)
     {
@@ -17,15 +17,15 @@ public sealed class KvList : KvObject
 
     /// <summary>Adds an element at the start. Returns the new length.</summary>
     public Task<ObjectResult<long>> PushFirstAsync(KvValue element, CancellationToken cancellationToken = default) =>
-        Call("LPUSH", [element], ObjectCalls.Number, cancellationToken);
+        Call("LPUSH", [Item(element)], ObjectCalls.Number, cancellationToken);
 
     /// <summary>Adds an element at the end. Returns the new length.</summary>
     public Task<ObjectResult<long>> PushLastAsync(KvValue element, CancellationToken cancellationToken = default) =>
-        Call("RPUSH", [element], ObjectCalls.Number, cancellationToken);
+        Call("RPUSH", [Item(element)], ObjectCalls.Number, cancellationToken);
 
     /// <summary>Appends elements atomically, in the order given. Returns the new length.</summary>
     public Task<ObjectResult<long>> PushManyAsync(IEnumerable<KvValue> elements, CancellationToken cancellationToken = default) =>
-        elements.ToArray() is { Length: > 0 } all
+        Items(elements) is { Length: > 0 } all
             ? Call("RPUSH", all, ObjectCalls.Number, cancellationToken)
             : CountAsync(cancellationToken);
 
@@ -43,7 +43,7 @@ public sealed class KvList : KvObject
 
     /// <summary>Replaces an element and returns true. The call is not done if the element does not exist.</summary>
     public Task<ObjectResult<bool>> SetAsync(long index, KvValue element, CancellationToken cancellationToken = default) =>
-        Call("LSET", [ArgumentParser.OfInteger(index), element], _ => true, cancellationToken);
+        Call("LSET", [ArgumentParser.OfInteger(index), Item(element)], _ => true, cancellationToken);
 
     /// <summary>Reads an inclusive range of indexes atomically.</summary>
     public Task<ObjectResult<IReadOnlyList<KvValue>>> RangeAsync(
@@ -59,7 +59,7 @@ public sealed class KvList : KvObject
     /// end if it is negative. Returns the number removed.
     /// </summary>
     public Task<ObjectResult<long>> RemoveAsync(KvValue element, long count = 0, CancellationToken cancellationToken = default) =>
-        Call("LREM", [ArgumentParser.OfInteger(count), element], ObjectCalls.Number, cancellationToken);
+        Call("LREM", [ArgumentParser.OfInteger(count), Item(element)], ObjectCalls.Number, cancellationToken);
 
     /// <summary>
     /// Enumerates all elements in order, page by page. An element that exists throughout is returned exactly once.

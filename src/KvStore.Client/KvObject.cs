@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Client.Requests;
 using KvStore.Commands;
 using KvStore.Commands.Calls;
@@ -12,7 +13,7 @@ namespace KvStore.Client;
 /// <para>Cancellation ends the wait, but a change may still be applied. An oversized argument throws
 /// <see cref="ArgumentException"/>, and nothing is sent.</para>
 /// </summary>
-public abstract class KvObject
+public abstract class KvObject : IKvObject
 {
     private readonly KvClient _client;
     private readonly BucketKey _name;
@@ -52,20 +53,32 @@ public abstract class KvObject
     private protected static KvValue? ValueOrNull(Reply answer) =>
         ObjectCalls.IsNothing(answer) ? default(KvValue?) : new KvValue(ObjectCalls.Bytes(answer));
 
+    /// <summary>Checks the size of an argument.</summary>
+    private protected KvValue Item(KvValue item, [CallerArgumentExpression(nameof(item))] string parameter = "") =>
+        _client.Checked(item.Bytes, parameter);
+
+    /// <summary>Checks the size of each item of an argument.</summary>
+    private protected KvValue[] Items(
+        IEnumerable<KvValue> items, [CallerArgumentExpression(nameof(items))] string parameter = "")
+    {
+        ArgumentNullException.ThrowIfNull(items, parameter);
+        return [.. items.Select(item => Item(item, parameter))];
+    }
+
     private protected Task<ObjectResult<T>> Call<T>(Invocation invocation, Func<Reply, T> read, CancellationToken cancelled) =>
         _client.Invoke(_name, invocation, read, cancelled);
 
     private protected Task<ObjectResult<T>> Call<T>(
         string command, KvValue[] arguments, Func<Reply, T> read, CancellationToken cancelled) =>
-        Call(ObjectCalls.Of(command, Key, arguments.Select(argument => _client.Checked(argument.Bytes))), read, cancelled);
+        Call(ObjectCalls.Of(command, Key, arguments.Select(argument => argument.Bytes)), read, cancelled);
 
     /// <summary>
     /// Runs a command on many items. An empty collection succeeds without a request, because a command needs at least one.
     /// </summary>
     private protected Task<ObjectResult<T>> CallMany<T>(
-        string command, IEnumerable<KvValue> items, Func<Reply, T> read, T ofNone, CancellationToken cancelled) =>
-        items.ToArray() is { Length: > 0 } all
-            ? Call(command, all, read, cancelled)
+        string command, KvValue[] items, Func<Reply, T> read, T ofNone, CancellationToken cancelled) =>
+        items.Length > 0
+            ? Call(command, items, read, cancelled)
             : Task.FromResult(new ObjectResult<T> { Status = ObjectStatus.Done, Value = ofNone });
 
     private protected IAsyncEnumerable<T> All<T>(Func<Member, T> itemOf, CancellationToken cancelled) =>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Commands;
 using KvStore.Commands.Calls;
 using KvStore.Core.Identity;
@@ -9,7 +10,7 @@ namespace KvStore.Client;
 /// A set of scored members under one key. Rank 0 has the lowest score and -1 the highest. Created by
 /// <see cref="KvClient.SortedSet(string, BucketName?)"/>.
 /// </summary>
-public sealed class KvSortedSet : KvObject
+public sealed class KvSortedSet : KvObject, IKvSortedSet
 {
     internal KvSortedSet(KvClient client, BucketKey name) : base(client, name, ObjectType.SortedSet)
     {
@@ -17,30 +18,33 @@ public sealed class KvSortedSet : KvObject
 
     /// <summary>Adds a member or updates its score. Returns whether it is new.</summary>
     public Task<ObjectResult<bool>> AddAsync(KvValue member, double score, CancellationToken cancellationToken = default) =>
-        Call("ZADD", [Word(score), member], IsAny, cancellationToken);
+        Call("ZADD", [Word(score), Item(member)], IsAny, cancellationToken);
 
     /// <summary>Adds members or updates their scores, atomically. Returns the number added.</summary>
     public Task<ObjectResult<long>> AddManyAsync(
-        IEnumerable<(KvValue Member, double Score)> members, CancellationToken cancellationToken = default) =>
-        CallMany(
-            "ZADD", members.SelectMany(pair => new[] { Word(pair.Score), pair.Member }), ObjectCalls.Number, ofNone: 0,
-            cancellationToken);
+        IEnumerable<(KvValue Member, double Score)> members, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(members);
+        var items = members.SelectMany(pair => new[] { Word(pair.Score, nameof(members)), pair.Member });
+        return CallMany("ZADD", Items(items, nameof(members)), ObjectCalls.Number, ofNone: 0, cancellationToken);
+    }
 
     /// <summary>Adds to a member's score, and returns the new score. A missing member counts as 0.</summary>
     public Task<ObjectResult<double>> IncrementAsync(
         KvValue member, double amount = 1, CancellationToken cancellationToken = default) =>
-        Call("ZINCRBY", [Word(amount), member], ObjectCalls.Fraction, cancellationToken);
+        Call("ZINCRBY", [Word(amount), Item(member)], ObjectCalls.Fraction, cancellationToken);
 
     /// <summary>Returns a member's score, or null if it does not exist.</summary>
     public Task<ObjectResult<double?>> ScoreAsync(KvValue member, CancellationToken cancellationToken = default) =>
         Call<double?>(
-            "ZSCORE", [member], answer => ObjectCalls.IsNothing(answer) ? null : ObjectCalls.Fraction(answer), cancellationToken);
+            "ZSCORE", [Item(member)], answer => ObjectCalls.IsNothing(answer) ? null : ObjectCalls.Fraction(answer),
+            cancellationToken);
 
     /// <summary>Returns the number of members before this one, or null if it does not exist.</summary>
     public Task<ObjectResult<long?>> RankAsync(
         KvValue member, bool descending = false, CancellationToken cancellationToken = default) =>
         Call<long?>(
-            descending ? "ZREVRANK" : "ZRANK", [member],
+            descending ? "ZREVRANK" : "ZRANK", [Item(member)],
             answer => ObjectCalls.IsNothing(answer) ? null : ObjectCalls.Number(answer), cancellationToken);
 
     /// <summary>Reads an inclusive range of ranks atomically.</summary>
@@ -57,12 +61,12 @@ public sealed class KvSortedSet : KvObject
 
     /// <summary>Removes a member. Returns whether it existed.</summary>
     public Task<ObjectResult<bool>> RemoveAsync(KvValue member, CancellationToken cancellationToken = default) =>
-        Call("ZREM", [member], IsAny, cancellationToken);
+        Call("ZREM", [Item(member)], IsAny, cancellationToken);
 
     /// <summary>Removes members atomically. Returns the number removed.</summary>
     public Task<ObjectResult<long>> RemoveManyAsync(
         IEnumerable<KvValue> members, CancellationToken cancellationToken = default) =>
-        CallMany("ZREM", members, ObjectCalls.Number, ofNone: 0, cancellationToken);
+        CallMany("ZREM", Items(members), ObjectCalls.Number, ofNone: 0, cancellationToken);
 
     /// <summary>Removes the members in an inclusive range of scores. Returns the number removed.</summary>
     public Task<ObjectResult<long>> RemoveByScoreAsync(double min, double max, CancellationToken cancellationToken = default) =>
@@ -81,9 +85,9 @@ public sealed class KvSortedSet : KvObject
     public IAsyncEnumerable<(KvValue Member, double Score)> ReadAllAsync(CancellationToken cancellationToken = default) =>
         All(Pair, cancellationToken);
 
-    private static KvValue Word(double score) =>
+    private static KvValue Word(double score, [CallerArgumentExpression(nameof(score))] string parameter = "") =>
         double.IsNaN(score)
-            ? throw new ArgumentException("A score cannot be NaN. Nothing was sent.", nameof(score))
+            ? throw new ArgumentException("A score cannot be NaN. Nothing was sent.", parameter)
             : ObjectCalls.Word(score);
 
     private static (KvValue Member, double Score) Pair(Member member) => (member.Name, member.Score);

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Serialization;
 using KvStore.Client.Json;
+using KvStore.Client.Requests;
 using KvStore.Commands;
 
 namespace KvStore.Client;
@@ -20,7 +21,7 @@ public readonly struct KvValue(ReadOnlyMemory<byte> bytes) : IEquatable<KvValue>
     public string Text => Encoding.UTF8.GetString(bytes.Span);
 
     /// <summary>Encodes a string as UTF-8.</summary>
-    public static implicit operator KvValue(string text) => new(Encoding.UTF8.GetBytes(text));
+    public static implicit operator KvValue(string text) => new(CheckedArguments.BytesOf(text));
 
     /// <summary>Wraps the bytes without copying them.</summary>
     public static implicit operator KvValue(byte[] bytes) => new(bytes ?? throw new ArgumentNullException(nameof(bytes)));

@@ -41,4 +41,13 @@ public sealed class ObjectResult<T>
 
     /// <summary>Returns the value for an enumeration, or throws <c>KvReadException</c>.</summary>
     internal T Read() => IsDone ? Value : throw new KvReadException(Problem) { Status = Status };
+
+    /// <summary>Returns the value for an API without results, or throws <c>KvException</c>.</summary>
+    internal T ValueOrThrow() => Status switch
+    {
+        ObjectStatus.Done => Value,
+        ObjectStatus.Unknown => throw ResultExtensions.Failure(WriteStatus.Unknown, Problem),
+        ObjectStatus.WrongType => throw ResultExtensions.Failure(WriteStatus.WrongType, Problem),
+        _ => throw ResultExtensions.Failure(WriteStatus.NotDone, Problem),
+    };
 }

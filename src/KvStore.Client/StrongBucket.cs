@@ -1,6 +1,6 @@
-using System.Text;
 using KvStore.Core.Identity;
 using KvStore.Core.StrongCalls;
+using static KvStore.Client.Requests.CheckedArguments;
 
 namespace KvStore.Client;
 
@@ -15,7 +15,7 @@ namespace KvStore.Client;
 ///     Console.WriteLine((await locks.CompareAndSetAsync("door", door.Version, "anna")).Status);
 /// </code></example>
 /// </summary>
-public sealed class StrongBucket
+public sealed class StrongBucket : IStrongBucket
 {
     private readonly KvClient _client;
 
@@ -33,7 +33,7 @@ public sealed class StrongBucket
     /// <summary>Reads a key given as a string.</summary>
     /// <inheritdoc cref="GetAsync(Key, CancellationToken)"/>
     public Task<StrongResult> GetAsync(string key, CancellationToken cancellationToken = default) =>
-        GetAsync(Key.Of(key), cancellationToken);
+        GetAsync(KeyOf(key), cancellationToken);
 
     /// <summary>Writes a value unconditionally.</summary>
     /// <param name="key">1 to 2,048 bytes.</param>
@@ -46,7 +46,7 @@ public sealed class StrongBucket
     /// <summary>Writes a string value under a string key, both encoded as UTF-8.</summary>
     /// <inheritdoc cref="PutAsync(Key, ReadOnlyMemory{byte}, CancellationToken)"/>
     public Task<StrongResult> PutAsync(string key, string value, CancellationToken cancellationToken = default) =>
-        PutAsync(Key.Of(key), Encoding.UTF8.GetBytes(value), cancellationToken);
+        PutAsync(KeyOf(key), BytesOf(value), cancellationToken);
 
     /// <summary>
     /// Writes a value with the given conditions and expiry. To take a lock, write a key with
@@ -93,7 +93,7 @@ public sealed class StrongBucket
     /// <inheritdoc cref="CompareAndSetAsync(Key, ulong, ReadOnlyMemory{byte}, CancellationToken)"/>
     public Task<StrongResult> CompareAndSetAsync(
         string key, ulong expectedVersion, string value, CancellationToken cancellationToken = default) =>
-        CompareAndSetAsync(Key.Of(key), expectedVersion, Encoding.UTF8.GetBytes(value), cancellationToken);
+        CompareAndSetAsync(KeyOf(key), expectedVersion, BytesOf(value), cancellationToken);
 
     /// <summary>Deletes a key. Its version keeps increasing.</summary>
     /// <param name="key">1 to 2,048 bytes.</param>
@@ -110,7 +110,7 @@ public sealed class StrongBucket
     /// <inheritdoc cref="DeleteAsync(Key, ulong?, CancellationToken)"/>
     public Task<StrongResult> DeleteAsync(
         string key, ulong? expectedVersion = null, CancellationToken cancellationToken = default) =>
-        DeleteAsync(Key.Of(key), expectedVersion, cancellationToken);
+        DeleteAsync(KeyOf(key), expectedVersion, cancellationToken);
 
     private static RegisterCommand.CompareAndSet Swap(ulong version, ReadOnlyMemory<byte>? value) =>
         new(new RegisterExpectation.HasVersion(version), value);

@@ -5,6 +5,7 @@ using Akka.Persistence.Journal;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Persistence.Storage;
+using KvStore.Persistence.Tracing;
 using KvStore.Transport;
 
 namespace KvStore.Persistence;
@@ -47,6 +48,12 @@ internal sealed class KvJournal : AsyncWriteJournal
         return await _store.FindProblem(cancellationToken) is { } problem
             ? new PersistenceHealthCheckResult(PersistenceHealthStatus.Unhealthy, problem, null, breaker.Data)
             : breaker;
+    }
+
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        using var trace = TracingMailbox.EnterTraceOf(message);
+        return base.AroundReceive(receive, message);
     }
 
     protected override async Task<IImmutableList<Exception?>?> WriteMessagesAsync(

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
@@ -6,6 +7,7 @@ using KvStore.Client;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Persistence.Storage;
+using KvStore.Persistence.Tracing;
 using KvStore.Transport;
 
 namespace KvStore.Persistence;
@@ -19,6 +21,12 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
     private readonly JournalStore _store = JournalStore.Of(Context.System, config.GetString("write-plugin"));
     private readonly ConcurrentDictionary<string, Task> _lastOperations = [];
     private readonly ConcurrentDictionary<SnapshotMetadata, bool> _failedSaves = [];
+
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        using var trace = TracingMailbox.EnterTraceOf(message);
+        return base.AroundReceive(receive, message);
+    }
 
     protected override Task<SelectedSnapshot?> LoadAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>

@@ -71,6 +71,17 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     }
 
     [Fact]
+    public async Task An_update_keeps_the_expiry_and_a_batch_omits_missing_keys()
+    {
+        await using var client = await Connect();
+        var attempts = client.Bucket<int>();
+        await attempts.SetAsync("anna", 1, TimeSpan.FromMinutes(10));       // or a DateTimeOffset
+        await attempts.UpdateAsync("anna", n => n + 1, KeyExpiry.Keep);     // still expires ten minutes after the first write
+        Assert.NotNull((await client.DescribeAsync("anna")).Value!.ExpiresAt);
+        Assert.Equal([2], (await attempts.GetManyAsync(["anna", "ben"])).Values);
+    }
+
+    [Fact]
     public async Task A_transaction_transfers_an_amount()
     {
         await using var client = await Connect();
@@ -168,7 +179,10 @@ public sealed partial class DotnetDocumentSpec(SmallCluster cluster) : IClassFix
     [Fact]
     public void The_tested_examples_match_the_manual()
     {
-        var here = File.ReadAllLines(Here()).Select(line => line.Trim()).ToHashSet();
+        var hosting = Path.Combine(Path.GetDirectoryName(Here())!, "..", "KvStore.Hosting.Tests");
+        string[] specs =
+            [Here(), Path.Combine(hosting, "ClientServicesSpec.cs"), Path.Combine(hosting, "DistributedCacheSpec.cs")];
+        var here = specs.SelectMany(File.ReadAllLines).Select(line => line.Trim()).ToHashSet();
         var page = File.ReadAllText(Path.Combine(Path.GetDirectoryName(Here())!, "..", "..", "docs", "clients", "dotnet.md"));
         var shown = Program().Matches(page).SelectMany(program => program.Groups[1].Value.Split('\n'))
             .Select(line => Addresses().Replace(line.Trim(), "nodes"))

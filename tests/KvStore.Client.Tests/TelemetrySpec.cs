@@ -50,16 +50,27 @@ public sealed class TelemetrySpec(SmallCluster cluster) : SharedNodesSpec(cluste
         await Client.OverwriteAsync("traced", "v");
         await Client.DeleteAsync("traced");
         await strong.UpdateAsync("traced", n => n + 1);
+        await Client.IncrementAsync("traced");
+        await Client.Hash("traced-hash").SetAsync("field", "v");
         await Assert.ThrowsAsync<KvException>(() => Client.Bucket<int>("untraced").SetAsync("traced", 1));
 
         Assert.Same(parent, Activity.Current);
         Assert.Equal(
-            ["put default", "delete default", $"get {strong.Name}", $"KV.EXEC {strong.Name}", "SET untraced"],
+            [
+                "put default", "delete default", $"get {strong.Name}", $"transaction {strong.Name}", "increment default",
+                "hset default", "put untraced",
+            ],
             spans.Select(span => span.DisplayName));
         Assert.All(spans, span => Assert.Equal((ActivityKind.Client, parent.SpanId), (span.Kind, span.ParentSpanId)));
-        Assert.Equal("db.system.name=kvstore db.namespace=default db.operation.name=put", Text(spans.First().TagObjects));
+        Assert.All(spans, span => Assert.Equal(span.DisplayName, Tags(span, "db.operation.name", "db.namespace", ' ')));
+        Assert.All(spans, span => Assert.Equal("kvstore", span.GetTagItem("db.system.name")));
+        Assert.All(spans, span => Assert.Contains(Tags(span, "server.address", "server.port", ':'), Cluster.Nodes.ContactPoints));
         Assert.Same(spans.Last(), Assert.Single(spans, span => span.Status == ActivityStatusCode.Error));
         Assert.Equal("NotDone", spans.Last().GetTagItem("error.type"));
+        Assert.Equal("NotDone", spans.Last().GetTagItem("db.response.status_code"));
+
+        static string Tags(Activity span, string first, string second, char separator) =>
+            $"{span.GetTagItem(first)}{separator}{span.GetTagItem(second)}";
     }
 
     [Fact]

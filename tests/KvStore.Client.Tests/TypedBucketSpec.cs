@@ -42,6 +42,30 @@ public sealed class TypedBucketSpec(SmallCluster cluster) : SharedNodesSpec(clus
         Assert.Equal(Options.MaxValueBytes, (await bytes.GetAsync("plain"))!.Length);
     }
 
+    [Theory]
+    [MemberData(nameof(Policies))]
+    public async Task A_batch_read_returns_the_keys_that_have_a_value_or_throws(BucketPolicy policy)
+    {
+        var numbers = await BucketOf<int>(policy);
+        await numbers.SetAsync("batch-zero", 0);
+        await numbers.SetAsync("batch-one", 1);
+        await Client.Bucket<string>(numbers.Name).SetAsync("batch-text", "no number");
+
+        var found = await numbers.GetManyAsync(["batch-zero", "batch-none", "batch-one", "batch-one"]);
+
+        Assert.Equal(new Dictionary<string, int> { ["batch-zero"] = 0, ["batch-one"] = 1 }, found);
+        Assert.Empty(await numbers.GetManyAsync([]));
+        await Assert.ThrowsAsync<KvException>(() => numbers.GetManyAsync(["batch-one", "batch-text"]));
+    }
+
+    [Fact]
+    public async Task A_client_connects_with_a_connection_string_whatever_its_cluster_name()
+    {
+        await using var other = await KvClient.ConnectAsync($"{Cluster.ContactPoint(0)};ClusterName=other", Options);
+        await other.Bucket<string>().SetAsync("connected", "yes");
+        Assert.Equal("yes", await Client.Bucket<string>().GetAsync("connected"));
+    }
+
     [Fact]
     public async Task A_serializer_decides_the_stored_bytes()
     {

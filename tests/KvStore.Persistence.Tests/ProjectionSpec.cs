@@ -192,7 +192,7 @@ public sealed class ProjectionSpec(SharedCluster shared) : PluginSpec(shared.Nod
         await Write("a", 1, 1);
         var projection = Projection(Count);
         await CatchUp(projection);
-        Assert.Contains($"write_events {bucket}/AppendEvents", spans);
+        Assert.Contains($"write_events {bucket}/write_events", spans);
         Assert.Contains($"project {bucket}/", spans);
 
         spans.Clear();

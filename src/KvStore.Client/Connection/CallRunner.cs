@@ -51,6 +51,7 @@ internal sealed class CallRunner(
         var now = timer.Now;
         if (from is { } node) nodes.OnReply(node, verdict, now);
         if (!_calls.TryGetValue(verdict.Request, out var pending)) return;
+        pending.Call.Server?.Value = sender;
         if (DisagreesOnBucket(pending, verdict))
         {
             verdict = verdict with { IsFinal = false };
@@ -134,6 +135,7 @@ internal sealed class CallRunner(
         var members = follower.Members;
         var revocable = new RevocableRequest(request, members.HasDeadlines ? send.StartBy : null);
         if (members.HasDeadlines || request is ClientProtocol.RunCommand) pending.Run.SetWithdraw(revocable.TryWithdraw);
+        pending.Call.Server?.Value = members.Coordinator(send.Node)?.Address;
         members.Coordinator(send.Node)?.Send(revocable);
         // A watch's wait for a change does not mean that the node is slow.
         if (pending.Call is WatchCall)

@@ -36,19 +36,21 @@ internal static class ContactPoint
 
     /// <summary>Parses all contact points. The exception lists every error.</summary>
     /// <exception cref="ArgumentException">The list is empty, or a contact point is invalid.</exception>
-    public static List<Address> ParseAll(IEnumerable<string> texts, string clusterName, string protocol)
+    public static List<Address> ParseAll(IEnumerable<string> contactPoints, string clusterName, string protocol)
     {
         var (addresses, mistakes) = (new List<Address>(), new List<string>());
-        foreach (var text in texts)
+        foreach (var text in contactPoints)
         {
+            ArgumentNullException.ThrowIfNull(text, nameof(contactPoints));
             if (TryParse(text, clusterName, protocol, out var address, out var error)) addresses.Add(address);
             else mistakes.Add(error);
         }
         if (mistakes.Count == 0 && addresses.Count == 0)
             mistakes.Add("No address was given. Specify the HOST:PORT of at least one node.");
-        if (mistakes.Count > 0) throw new ArgumentException(string.Join(' ', mistakes), nameof(texts));
+        if (mistakes.Count > 0) throw new ArgumentException(string.Join(' ', mistakes), nameof(contactPoints));
         if (addresses.Select(address => address.System).Distinct().Count() > 1)
-            throw new ArgumentException("The addresses have different cluster names. Give those of one cluster.", nameof(texts));
+            throw new ArgumentException(
+                "The addresses have different cluster names. Give those of one cluster.", nameof(contactPoints));
         return addresses;
     }
 }

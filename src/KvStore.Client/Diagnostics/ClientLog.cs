@@ -36,4 +36,7 @@ internal static partial class ClientLog
         8, LogLevel.Information,
         "{Advertised} has not answered, so requests go through the contact point {Contact}, which may cost an extra hop")]
     public static partial void UsesContactPoint(this ILogger logger, Address advertised, Address contact);
+
+    [LoggerMessage(9, LogLevel.Warning, "{Problem}")]
+    public static partial void ClusterReplaced(this ILogger logger, string problem);
 }

@@ -1,7 +1,10 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using KvStore.Client.Requests;
+using KvStore.Commands.Strings;
+using KvStore.Commands.Transactions;
 using KvStore.Core.StrongCalls;
 using Microsoft.Extensions.Logging;
 
@@ -11,11 +14,10 @@ namespace KvStore.Client.Diagnostics;
 /// Reports a client's requests as traces, metrics and log entries, following OpenTelemetry's conventions for database clients.
 /// Keys and values are never reported. Thread-safe.
 /// </summary>
-internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock)
+internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock, Address contact)
 {
     public const string Name = "KvStore.Client";
 
-    private static readonly ActivitySource Source = new(Name);
     private static readonly AsyncLocal<bool> Polling = new();
 
     private static readonly Histogram<double> Duration = new Meter(Name).CreateHistogram(
@@ -28,47 +30,62 @@ internal sealed class ClientTelemetry(ILogger logger, ITimeProvider clock)
     /// <summary>Suppresses spans until the async method that sets it returns.</summary>
     public static bool IsPolling { get => Polling.Value; set => Polling.Value = value; }
 
-    public bool IsEnabled => Duration.Enabled || Source.HasListeners() || logger.IsEnabled(LogLevel.Warning);
+    public bool IsEnabled => Duration.Enabled || RequestSpans.HasListeners || logger.IsEnabled(LogLevel.Warning);
 
-    public async Task<T> Observe<T>(ClientCall call, Func<Task<T>> run)
+    public async Task<T> Observe<T>(ClientCall call, Func<ClientCall, Task<T>> run)
     {
         var (operation, bucket) = Describe(call);
         var tags = new TagList
         {
             { "db.system.name", "kvstore" }, { "db.namespace", bucket }, { "db.operation.name", operation },
         };
-        var span = (call as CommandCall)?.SpanName ?? operation;
-        using var activity = Source.HasListeners() && !IsPolling && !JournalOperations.IsPoll(span)
-            ? Source.StartActivity($"{span} {bucket}", ActivityKind.Client, parentContext: default, tags)
-            : null;
-        var (began, error) = (clock.HighResMonotonicClock, default(string));
+        var spans = StartSpans(call, operation, bucket);
+        if (spans is not null) call = call with { Server = new StrongBox<Address?>() };
+        var began = clock.HighResMonotonicClock;
         try
         {
-            var result = await run();
+            var result = await run(call);
             var (status, problem) = OutcomeOf(result);
             if (status is WriteStatus.Done or WriteStatus.Mismatch) return result;
-            error = status.ToString();
-            activity?.SetStatus(ActivityStatusCode.Error, problem);
+            tags.Add("error.type", status.ToString());
+            spans?.Fail(status, problem);
             logger.RequestFailed(operation, bucket, status, problem);
             return result;
         }
         catch (Exception problem)
         {
-            error = problem.GetType().FullName;
-            activity?.SetStatus(ActivityStatusCode.Error, problem.Message);
+            tags.Add("error.type", problem.GetType().FullName);
+            spans?.Fail(problem.GetType().FullName, problem.Message);
             throw;
         }
         finally
         {
-            if (error is not null)
-            {
-                tags.Add("error.type", error);
-                activity?.SetTag("error.type", error);
-            }
             Duration.Record((clock.HighResMonotonicClock - began).TotalSeconds, tags);
+            spans?.End(call.Server?.Value);
         }
     }
 
+    /// <summary>An operation has one name in traces, whether the client sends it as a command or not.</summary>
+    private static string SpanNameOf(string operation) => operation switch
+    {
+        "SET" => "put",
+        "DEL" => "delete",
+        "INCRBY" => "increment",
+        "PEXPIRE" => "expire",
+        "KV.MEMBERS" => "read_members",
+        Transaction.Name => "transaction",
+        WriteIf.Name => "compare_and_set",
+        _ => operation.ToLowerInvariant(),
+    };
+
+    private RequestSpans? StartSpans(ClientCall call, string operation, string bucket)
+    {
+        if (!RequestSpans.HasListeners || IsPolling) return null;
+        var name = (call as CommandCall)?.SpanName ?? SpanNameOf(operation);
+        return JournalOperations.IsPoll(name) ? null : new RequestSpans(name, bucket, contact);
+    }
+
+    /// <summary>Returns the operation as metrics and the log name it. Dashboards depend on these names.</summary>
     private static (string Operation, string Bucket) Describe(ClientCall call) => call switch
     {
         ListCall list => ("list", list.Bucket.Value),

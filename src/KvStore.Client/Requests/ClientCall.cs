@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
 using KvStore.Core.Buckets;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
@@ -10,6 +12,9 @@ namespace KvStore.Client.Requests;
 /// <summary>An application's call, before it is assigned a request id.</summary>
 internal abstract record ClientCall(TimeSpan Timeout) : ILocalMessage
 {
+    /// <summary>Receives the node that has replied, or else the last one tried; null unless the call is traced.</summary>
+    public StrongBox<Address?>? Server { get; init; }
+
     /// <param name="id">The request id, which is the same for every attempt.</param>
     /// <param name="budget">The time allowed for this attempt.</param>
     /// <param name="isRepeat">Whether an earlier attempt may have been applied.</param>
@@ -82,10 +87,10 @@ internal sealed record CommandCall(BucketKey Key, ReadOnlyMemory<byte> Invocatio
     /// <summary>Whether the reply has an encoding of its own, and is returned in <see cref="CommandOutcome.Raw"/>.</summary>
     public bool IsRaw { get; init; }
 
-    /// <summary>The name in traces and metrics.</summary>
+    /// <summary>The name in metrics and in the log.</summary>
     public string Name { get; init; } = "command";
 
-    /// <summary>A clearer name for the span. Metrics keep <see cref="Name"/>, on which dashboards depend.</summary>
+    /// <summary>The name in traces; null derives it from <see cref="Name"/>.</summary>
     public string? SpanName { get; init; }
 
     public override ClientProtocol.RunCommand RequestOf(RequestId id, TimeSpan budget, bool isRepeat) =>

@@ -3,6 +3,7 @@ using KvStore.Commands.Calls;
 using KvStore.Commands.Transactions;
 using KvStore.Core.Identity;
 using KvStore.Transport;
+using static KvStore.Client.Requests.CheckedArguments;
 
 namespace KvStore.Client.Typed;
 
@@ -12,23 +13,35 @@ namespace KvStore.Client.Typed;
 internal sealed class BucketTransaction<T>(TypedKeys<T> keys, bool repairs, CancellationToken cancelled) : IBucketTransaction<T>
 {
     private readonly Dictionary<Key, Task<(T? Value, WatchedKey State)>> _reads = [];
-    private readonly Dictionary<Key, ReadOnlyMemory<byte>?> _writes = [];
+    private readonly Dictionary<Key, TypedWrite> _writes = [];
     private bool _hasEnded;
 
     public Task<T?> GetAsync(string key) => CallerContext.Without(async () =>
     {
         var name = NameOf(key);
-        if (_writes.TryGetValue(name, out var written)) return written is { } bytes ? keys.Deserialize(name, bytes) : default;
+        if (_writes.TryGetValue(name, out var written))
+            return written.Value is { } bytes ? keys.Deserialize(name, bytes) : default;
         if (!_reads.TryGetValue(name, out var read)) _reads[name] = read = keys.Read(name, repairs, cancelled);
         return (await read).Value;
     });
 
-    public void Put(string key, T value) => _writes[NameOf(key)] = keys.Serialize(value);
+    public void Put(string key, T value) => Put(key, value, expiry: default);
 
-    public void Delete(string key) => _writes[NameOf(key)] = null;
+    public void Put(string key, T value, KeyExpiry expiry) => PutSerialized(key, keys.Serialize(value), expiry);
+
+    public void PutSerialized(string key, ReadOnlyMemory<byte> value, KeyExpiry expiry)
+    {
+        KeyExpiry.Check(expiry);
+        var name = NameOf(key);
+        // Only a key's last write is sent, so it inherits the expiry that an earlier one would have left.
+        if (expiry.IsKept && _writes.TryGetValue(name, out var earlier)) expiry = earlier.Expiry;
+        _writes[name] = new TypedWrite(value, expiry);
+    }
+
+    public void Delete(string key) => _writes[NameOf(key)] = new TypedWrite(Value: null);
 
     /// <summary>Returns false if a key that the body has read has changed, in which case nothing was written.</summary>
-    public async Task<bool> Run(Func<IBucketTransaction<T>, Task> body)
+    public async Task<bool> Run(Func<BucketTransaction<T>, Task> body)
     {
         try
         {
@@ -50,7 +63,7 @@ internal sealed class BucketTransaction<T>(TypedKeys<T> keys, bool repairs, Canc
 
     private Key NameOf(string key) => _hasEnded
         ? throw new InvalidOperationException("The transaction has ended. Nothing was done. Use it only within its body.")
-        : Key.Of(key);
+        : KeyOf(key);
 
     private async Task<bool> Commit()
     {
@@ -58,7 +71,7 @@ internal sealed class BucketTransaction<T>(TypedKeys<T> keys, bool repairs, Canc
         if (all.Length == 0) return true;
         var bucket = await keys.Definition(cancelled);
         var watched = Array.ConvertAll(await Task.WhenAll(_reads.Values), read => read.State);
-        var command = Transaction.Of(watched, _writes.Select(write => keys.Write(write.Key, write.Value)));
+        var command = Transaction.Of(watched, _writes.SelectMany(write => keys.CommandsOf(write.Key, write.Value)));
         var reply = Array.TrueForAll(all, key => bucket.KeepsTogether(all[0], key))
             ? await keys.Run(all[0], command, cancelled)
             : await keys.RunSpanning(all[0], command, cancelled);

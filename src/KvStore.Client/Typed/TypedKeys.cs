@@ -55,7 +55,8 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
             new WatchedKey(key.Memory, ObjectView.StampOf(state), values.Count > 0) { SeesHiddenValues = true });
     }
 
-    public ReadOnlyMemory<byte> Serialize(T value) => client.Checked(_serializer.Serialize(value));
+    public ReadOnlyMemory<byte> Serialize(T value, string parameter = "value") =>
+        client.Checked(_serializer.Serialize(value), parameter);
 
     public T Deserialize(Key key, ReadOnlyMemory<byte> bytes)
     {
@@ -75,25 +76,17 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
         }
     }
 
-    /// <summary>Returns the command that stores a value, or deletes the key if it is null.</summary>
-    public Invocation Write(Key key, ReadOnlyMemory<byte>? value) =>
-        value is not { } bytes ? ObjectCalls.Of("DEL", key)
-        : options.TimeToLive is not { } life ? ObjectCalls.Of("SET", key, bytes)
-        : ObjectCalls.Of(
-            "SET", key, bytes, ObjectCalls.Word("PX"), ArgumentParser.OfInteger((long)Math.Ceiling(life.TotalMilliseconds)));
+    public Invocation[] CommandsOf(Key key, TypedWrite write) => write.CommandsFor(key, options.TimeToLive);
 
-    public async Task<Reply> Run(Key key, Invocation command, CancellationToken cancelled)
+    /// <summary>Runs a write, and returns its reply.</summary>
+    public Task<Reply> Write(Key key, TypedWrite write, CancellationToken cancelled)
     {
-        var result = await client.Invoke(new BucketKey(bucket, key), command, cancelled);
-        return result.IsDone ? result.Value : throw ResultExtensions.Failure(
-            result.Status switch
-            {
-                ObjectStatus.Unknown => WriteStatus.Unknown,
-                ObjectStatus.WrongType => WriteStatus.WrongType,
-                _ => WriteStatus.NotDone,
-            },
-            result.Problem);
+        var commands = CommandsOf(key, write);
+        return Run(key, commands is [var only] ? only : Transaction.Of([], commands), cancelled);
     }
+
+    public async Task<Reply> Run(Key key, Invocation command, CancellationToken cancelled) =>
+        (await client.Invoke(new BucketKey(bucket, key), command, cancelled)).ValueOrThrow();
 
     /// <summary>Runs a transaction whose keys are not colocated.</summary>
     public async Task<Reply> RunSpanning(Key first, Invocation transaction, CancellationToken cancelled)
@@ -142,7 +135,7 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
 
     private sealed class PlainSerializer : IValueSerializer<string>, IValueSerializer<byte[]>
     {
-        public ReadOnlyMemory<byte> Serialize(string value) => Encoding.UTF8.GetBytes(value);
+        public ReadOnlyMemory<byte> Serialize(string value) => CheckedArguments.BytesOf(value);
 
         public ReadOnlyMemory<byte> Serialize(byte[] value) => value ?? throw new ArgumentNullException(nameof(value));
 

@@ -1,4 +1,5 @@
 using KvStore.Client;
+using KvStore.Client.Requests;
 using KvStore.Client.Typed;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
@@ -31,7 +32,7 @@ internal sealed class ProjectionStore(KvClient client, BucketName bucket, KvProj
     public async Task<T?> Get<T>(string key, IValueSerializer<T>? serializer, CancellationToken cancelled) =>
         await client.FindBucket(bucket, cancelled) is null
             ? default
-            : (await KeysOf(serializer).Read(Key.Of(key), repairs: false, cancelled)).Value;
+            : (await KeysOf(serializer).Read(CheckedArguments.KeyOf(key), repairs: false, cancelled)).Value;
 
     public async Task<ProjectionPosition> Position(CancellationToken cancelled) =>
         await Get<ProjectionPosition>(PositionKey, serializer: null, cancelled) ?? _initial;

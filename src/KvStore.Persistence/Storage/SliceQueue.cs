@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using KvStore.Client.Diagnostics;
 using KvStore.Core.Identity;
 using KvStore.Core.Journals;
 using KvStore.Core.SortedRows;
@@ -23,7 +25,8 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice, AppendWav
         lock (_waiting)
         {
             var store = journal.Store;
-            _waiting.Enqueue(new Pending(write with { WriteId = store.NextId() }, store.Client.Now + store.Timeout, result));
+            var deadline = store.Client.Now + store.Timeout;
+            _waiting.Enqueue(new Pending(write with { WriteId = store.NextId() }, deadline, CallerTraces.Current, result));
             waves.OnQueued();
             if (_isSending) return result.Task;
             _isSending = true;
@@ -31,6 +34,10 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice, AppendWav
         _ = SendAll();
         return result.Task;
     }
+
+    private static ActivityContext[] TracesOf(List<Pending> batch) => batch.Exists(pending => pending.Traces.Count > 0)
+        ? [.. batch.SelectMany(pending => pending.Traces).Distinct()]
+        : [];
 
     private async Task SendAll()
     {
@@ -42,6 +49,8 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice, AppendWav
     /// <summary>Completes when the next request is due, with its wave.</summary>
     private async Task<AppendWave?> Send(List<Pending> batch, AppendWave? wave)
     {
+        // Otherwise every request would be in the trace of the write that has started this loop.
+        CallerTraces.Current = TracesOf(batch);
         var sentAt = journal.Client.Now;
         (AppendOutcome, long)[] outcomes;
         try
@@ -83,5 +92,7 @@ internal sealed class SliceQueue(OpenJournal journal, BucketKey slice, AppendWav
         return batch;
     }
 
-    private sealed record Pending(JournalWrite Write, TimeSpan Deadline, TaskCompletionSource<(AppendOutcome, long)> Result);
+    private sealed record Pending(
+        JournalWrite Write, TimeSpan Deadline, IReadOnlyList<ActivityContext> Traces,
+        TaskCompletionSource<(AppendOutcome, long)> Result);
 }

@@ -31,7 +31,13 @@ public readonly record struct Key : IComparable<Key>
 
     /// <summary>Returns the key that consists of the text's UTF-8 bytes.</summary>
     /// <exception cref="ArgumentException">Empty or too long.</exception>
-    public static Key Of(string text) => Create(Encoding.UTF8.GetBytes(text));
+    public static Key Of(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        return TryCreate(Encoding.UTF8.GetBytes(text), out var key, out var error)
+            ? key
+            : throw new ArgumentException(error, nameof(text));
+    }
 
     /// <exception cref="ArgumentException">Empty or too long; the message says which.</exception>
     public static Key Create(ReadOnlyMemory<byte> bytes) =>

@@ -1,0 +1,148 @@
+using System.Buffers;
+using KvStore.Client.Requests;
+using KvStore.Commands;
+using KvStore.Commands.Calls;
+using KvStore.Core.Buckets;
+using KvStore.Core.Identity;
+using KvStore.Hosting;
+using KvStore.Transport;
+using Microsoft.Extensions.Caching.Distributed;
+
+namespace KvStore.Client.Hosting.Caching;
+
+/// <summary>
+/// A distributed cache in one bucket. Each entry is a key whose value begins with a <see cref="CacheHeader"/>. A failed request
+/// throws <see cref="KvException"/>. Thread-safe.
+/// <para>Invariants: (1) no entry is returned after its absolute expiry; (2) a refresh never shortens a key's life, and never
+/// writes its value, so it cannot undo a concurrent write or removal.</para>
+/// </summary>
+internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions settings, TimeProvider time)
+    : IBufferDistributedCache
+{
+    private readonly BucketName _bucket =
+        CheckedArguments.BucketOf(settings.Bucket, $"{nameof(KvStoreCacheOptions)}.{nameof(settings.Bucket)}");
+
+    private readonly string _prefix = settings.KeyPrefix;
+
+    private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
+
+    public Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
+        CallerContext.Without(async () => (await Read(NameOf(key), token))?.ToArray());
+
+    public bool TryGet(string key, IBufferWriter<byte> destination) =>
+        TryGetAsync(key, destination).AsTask().GetAwaiter().GetResult();
+
+    public ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        return new ValueTask<bool>(CallerContext.Without(async () =>
+        {
+            if (await Read(NameOf(key), token) is not { } value) return false;
+            destination.Write(value.Span);
+            return true;
+        }));
+    }
+
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
+        SetAsync(key, value, options).GetAwaiter().GetResult();
+
+    public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        return SetAsync(key, new ReadOnlySequence<byte>(value), options, token).AsTask();
+    }
+
+    public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) =>
+        SetAsync(key, value, options).AsTask().GetAwaiter().GetResult();
+
+    public ValueTask SetAsync(
+        string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        var name = NameOf(key);
+        var now = Now;
+        var header = CacheHeader.Of(options, now);
+        var entry = EntryOf(header, value);
+        var command = header.TimeToLive(now) is { } life
+            ? ObjectCalls.Of("SET", name.Key, entry, ObjectCalls.Word("PX"), ArgumentParser.OfInteger(life))
+            : ObjectCalls.Of("SET", name.Key, entry);
+        return new ValueTask(CallerContext.Without(async () =>
+        {
+            if (!await HasBucket(token)) await client.EnsureBucket(_bucket, BucketPolicy.LastWriterWins, token);
+            (await client.Invoke(name, command, token)).ValueOrThrow();
+        }));
+    }
+
+    public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
+
+    public Task RefreshAsync(string key, CancellationToken token = default) => CallerContext.Without(async () =>
+    {
+        var name = NameOf(key);
+        var readHeader = ObjectCalls.Of(
+            "GETRANGE", name.Key, ArgumentParser.OfInteger(0), ArgumentParser.OfInteger(CacheHeader.Length - 1));
+        var start = await Fetch(name, readHeader, token);
+        if (CacheHeader.Read(start.Span) is not { Sliding: > 0 } header) return;
+        var life = header.TimeToLive(Now);
+        if (life > 0) (await Extend(name, life.Value, token)).ValueOrThrow();
+    });
+
+    public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
+
+    public Task RemoveAsync(string key, CancellationToken token = default) => CallerContext.Without(async () =>
+    {
+        var name = NameOf(key);
+        if (await HasBucket(token)) (await client.Invoke(name, ObjectCalls.Of("DEL", name.Key), token)).ValueOrThrow();
+    });
+
+    private BucketKey NameOf(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return new BucketKey(_bucket, CheckedArguments.KeyOf(_prefix + key, nameof(key)));
+    }
+
+    /// <summary>Copies the value, whose buffer the caller may reuse while a canceled request still waits to be sent.</summary>
+    private ReadOnlyMemory<byte> EntryOf(CacheHeader header, ReadOnlySequence<byte> value)
+    {
+        var limit = client.MaxValueBytes - CacheHeader.Length;
+        if (value.Length > limit)
+            throw new ArgumentException(
+                $"The value has {value.Length} bytes, and a cache entry has at most {limit}. Nothing was written. "
+                + "Cache less, or raise KvClientOptions.MaxValueBytes and the nodes' limit.",
+                nameof(value));
+        var entry = new byte[CacheHeader.Length + value.Length];
+        header.Write(entry);
+        value.CopyTo(entry.AsSpan(CacheHeader.Length));
+        return entry;
+    }
+
+    private async Task<bool> HasBucket(CancellationToken cancelled) => await client.FindBucket(_bucket, cancelled) is not null;
+
+    /// <summary>Returns an entry's value, or null for a miss, and renews its sliding expiry.</summary>
+    private async Task<ReadOnlyMemory<byte>?> Read(BucketKey name, CancellationToken cancelled)
+    {
+        var entry = await Fetch(name, ObjectCalls.Of("GET", name.Key), cancelled);
+        if (CacheHeader.Read(entry.Span) is not { } header) return null;
+        var life = header.TimeToLive(Now);
+        // The refresh of an earlier entry may have extended this one's key beyond its absolute expiry.
+        if (life <= 0) return null;
+        // The value is valid even if this fails, and the client logs the failure.
+        if (header.Sliding > 0) await Extend(name, life!.Value, cancelled);
+        return entry[CacheHeader.Length..];
+    }
+
+    /// <summary>Returns no bytes if the bucket or key is missing, or if the key holds a collection.</summary>
+    private async Task<ReadOnlyMemory<byte>> Fetch(BucketKey name, Invocation read, CancellationToken cancelled)
+    {
+        if (!await HasBucket(cancelled)) return default;
+        var result = await client.Invoke(name, read, cancelled);
+        if (result.Status == ObjectStatus.WrongType) return default;
+        var reply = result.ValueOrThrow();
+        return ObjectCalls.IsNothing(reply) ? default : ObjectCalls.Bytes(reply);
+    }
+
+    /// <summary>With GT, PEXPIRE only postpones an expiry.</summary>
+    private Task<ObjectResult<Reply>> Extend(BucketKey name, long milliseconds, CancellationToken cancelled) => client.Invoke(
+        name, ObjectCalls.Of("PEXPIRE", name.Key, ArgumentParser.OfInteger(milliseconds), ObjectCalls.Word("GT")), cancelled);
+}
