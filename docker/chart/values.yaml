@@ -43,6 +43,9 @@ tls:
   existingSecret: ""
   # Further DNS names for the certificate, such as that of a load balancer.
   extraNames: []
+  # Admits only clients with a certificate at the Redis, HTTP and DynamoDB ports. The probes, the backup and kv in the pods then
+  # present the nodes' own certificate.
+  requireClientCertificates: false
   # Lets cert-manager issue and renew the certificate.
   certManager:
     enabled: false
@@ -67,6 +70,9 @@ backup:
   # A Secret with AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, for storage other than Amazon's, AWS_ENDPOINT_URL_S3.
   # The restore uses it too.
   envSecret: ""
+  # An account with the role admin, and a Secret with its "password". Set both before you disable the account "default".
+  user: default
+  passwordSecret: ""
   # A PersistentVolumeClaim to mount at /backups. The restore mounts it too.
   claim: ""
   # A service account of your own, for example one with an IAM role. The restore uses it too.
@@ -75,7 +81,7 @@ backup:
     requests: { cpu: 100m, memory: 512Mi }
     limits: { memory: 512Mi }
 
-# A Job that restores a backup into the new cluster. Only helm install creates it.
+# A Job that restores a backup into the new cluster. Only helm install runs it, and waits for it.
 restore:
   # The destination of an earlier backup. Empty: no restore.
   from: ""
@@ -88,6 +94,11 @@ restore:
 # The resources of Prometheus Operator.
 monitoring:
   serviceMonitor: false
+  # An account with the role read, and a Secret with its "password". Set both before you disable the account "default".
+  user: default
+  passwordSecret: ""
+  # With tls.requireClientCertificates: a Secret with a client certificate for Prometheus, in tls.crt and tls.key.
+  certificateSecret: ""
   # The alerts of docs/operations/prometheus/alerts.yml, limited to this release.
   prometheusRule: false
   # The labels by which your Prometheus selects them.
@@ -105,9 +116,6 @@ extraEnv: []
 
 # How long a deleted pod may keep running, while it hands over its data or waits for another node to return.
 terminationGracePeriodSeconds: 86400
-
-# Set this if the nodes require client certificates, which the usual HTTP probes cannot present.
-execProbes: false
 
 # With the containers' own settings, this meets the Pod Security level "restricted".
 podSecurityContext:

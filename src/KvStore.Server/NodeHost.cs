@@ -35,12 +35,13 @@ internal static class NodeHost
     /// <param name="play">The folder of a cluster started by kv up; null for any other node.</param>
     /// <param name="loop">The event loop; null to use the thread pool.</param>
     /// <param name="kubernetes">The Kubernetes API; null unless the node runs in a StatefulSet.</param>
-    /// <param name="stop">Completes when the process is asked to stop.</param>
+    /// <param name="signals">Tells when the process is asked to stop.</param>
     /// <param name="created">Called once the actor system has read its files.</param>
     public static async Task<int> Run(
         NodeConfiguration configuration, NodeSettings settings, ListenerSettings listeners, TlsSettings? tls, NodeStartup startup,
-        PlayFolder? play, EventLoop? loop, KubernetesApi? kubernetes, Task stop, Action created)
+        PlayFolder? play, EventLoop? loop, KubernetesApi? kubernetes, StopRequest signals, Action created)
     {
+        var stop = signals.Made;
         if (!IPAddress.IsLoopback(listeners.Http.Endpoint.Address)) play = null;
         if (play is not null && !settings.Storage.InMemory)
             startup = startup with { FileSystem = new SlowDisk(play, settings.Id, TimeProvider.System).NewFileSystem() };
@@ -72,7 +73,7 @@ internal static class NodeHost
         if (node.WhyStopping is null) Console.WriteLine(StartBanner.Of(node, address, listeners, tls, configuration.Sources));
 
         // Wait for a stop request, or for the node to stop itself because of a bug.
-        var mayStop = kubernetes is null ? stop : StopInPod(new PodTermination(kubernetes, node), stop);
+        var mayStop = kubernetes is null ? stop : new PodTermination(kubernetes, node, signals).Run();
         var stopped = await Task.WhenAny(mayStop, app.WaitForShutdownAsync(), system.WhenTerminated);
         var byItself = stopped == system.WhenTerminated;
         await app.StopAsync();
@@ -81,14 +82,6 @@ internal static class NodeHost
         if (!byItself || !node.Ring.Contains(node.Settings.Id)) return NodeExitCode.Stopped;
         // The reason is printed again as the last line, where kv and operators look for it.
         throw new NodeStoppedException(await node.Stopped);
-    }
-
-    /// <summary>Completes when a stop has been requested and the cluster can spare the node.</summary>
-    private static async Task StopInPod(PodTermination termination, Task requested)
-    {
-        await termination.CheckSetup();
-        await requested;
-        await termination.WaitUntilStop();
     }
 
     private static async Task<WebApplication> Listen(KvNode node, ListenerHost host)

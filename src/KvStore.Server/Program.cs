@@ -82,9 +82,9 @@ internal static class Program
             using var loop = process.LoopThreads > 0 ? new EventLoop(process.LoopThreads) : null;
             var running = NodeHost.Run(
                 configuration.With(derived.WithFallback(process.Dispatchers)), node, listeners, tls, startup, play, loop,
-                kubernetes, stop!.Made, created: () => keys?.Dispose());
+                kubernetes, stop!, created: () => keys?.Dispose());
             await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var restarts = running.Exception?.InnerException is null or NodeStoppedException && !stop.Made.IsCompleted
+            var restarts = running.Exception?.InnerException is null or NodeStoppedException && !stop!.Made.IsCompleted
                 && FormerData.IsDue(node, startup.FileSystem, TimeProvider.System.GetUtcNow());
             return restarts ? null : await running;
         }

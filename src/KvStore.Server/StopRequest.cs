@@ -16,6 +16,7 @@ internal sealed class StopRequest : IDisposable
 {
     private readonly TaskCompletionSource _made = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<PosixSignalRegistration> _signals = [];
+    private volatile bool _isInterrupt;
 
     /// <param name="hasTerminal">Whether SIGHUP means that the process has lost its terminal.</param>
     public StopRequest(bool hasTerminal)
@@ -31,6 +32,9 @@ internal sealed class StopRequest : IDisposable
     /// <summary>Completes when a stop is requested.</summary>
     public Task Made => _made.Task;
 
+    /// <summary>Whether SIGINT was among the signals. It comes from a person, who does not want the node to wait.</summary>
+    public bool IsInterrupt => _isInterrupt;
+
     public void Make() => _made.TrySetResult();
 
     public void Dispose() => _signals.ForEach(signal => signal.Dispose());
@@ -41,6 +45,7 @@ internal sealed class StopRequest : IDisposable
     private void Hear(PosixSignalContext signal)
     {
         signal.Cancel = true;
+        if (signal.Signal == PosixSignal.SIGINT) _isInterrupt = true;
         Make();
     }
 

@@ -5,8 +5,6 @@ namespace KvStore.Containers;
 /// <summary>The steps in the life of one cluster, under load. After each, it must have every acknowledged write.</summary>
 internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespaces, Application application, ManualPage manual)
 {
-    private const string Upgrade = "helm upgrade kvstore $CHART --reuse-values --wait --timeout 15m";
-
     /// <summary>Lets five pods fit on a machine with two cores.</summary>
     private const string SmallRequest = "resources: { requests: { cpu: 100m } }";
 
@@ -34,7 +32,7 @@ internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespac
         await application.Start();
         await application.MakesProgress("redis");
 
-        await terminal.Write("values.yaml", $"{manual.Block("auth: { existingSecret: kvstore }")}{SmallRequest}");
+        await terminal.Write("values.yaml", $"{manual.Block("tls: { existingSecret: kvstore-tls }")}{SmallRequest}\n");
         await terminal.Run(manual.Block("--take-ownership"));
 
         _members = await Settle(nodes: 3);
@@ -44,13 +42,9 @@ internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespac
 
     public async Task StartBackup()
     {
-        await terminal.Write("claim.yaml", """
-            apiVersion: v1
-            kind: PersistentVolumeClaim
-            metadata: { name: backups }
-            spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 5Gi } } }
-            """);
-        await terminal.Run($"kubectl apply -f claim.yaml && {Upgrade} --set backup.destination=/backups/1,backup.claim=backups");
+        await namespaces.CreateBackupClaim();
+        await terminal.Run("echo 'backup: { destination: /backups/1, claim: backups }' >> values.yaml");
+        await Upgrade();
     }
 
     /// <summary>A rolling update ignores the drained pod, so only the next node's own wait keeps the quorum.</summary>
@@ -81,7 +75,8 @@ internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespac
         const string pods = "kubectl get pod kvstore-0 kvstore-1 kvstore-2 --output jsonpath='{.items[*].metadata.uid}'";
         var before = await terminal.Run(pods);
 
-        await terminal.Run(manual.Block("--set replicas=5"));
+        await terminal.Run("sed -i 's/^replicas: 3/replicas: 5/' values.yaml");
+        await Upgrade();
 
         _members = await Settle(nodes: 5);
         Assert.Equal(before, await terminal.Run(pods));
@@ -119,16 +114,33 @@ internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespac
             "written");
         await terminal.Run("helm uninstall kvstore && kubectl wait --for=delete pod --selector app=kvstore --timeout=10m");
 
+        var values = manual.Block("restore: { from:")
+            .Replace("s3://my-bucket/kvstore-new", "/backups/2", StringComparison.Ordinal)
+            .Replace("s3://my-bucket/kvstore", "/backups/1", StringComparison.Ordinal)
+            .Replace("envSecret: kvstore-backup", "claim: backups", StringComparison.Ordinal);
         // Every cluster has the host name label, so it stands in for a zone.
-        await terminal.Write("zones.yaml", $"zones: {{ enabled: true, label: kubernetes.io/hostname }}\n{SmallRequest}");
-        await terminal.Run(manual.Block("restore.from=").Replace(
-            "--set restore.from=s3://my-bucket/kvstore,backup.envSecret=kvstore-backup",
-            "--values zones.yaml --set restore.from=/backups/1,backup.claim=backups", StringComparison.Ordinal));
+        await terminal.Write("restore.yaml", $"{values}zones: {{ enabled: true, label: kubernetes.io/hostname }}\n{SmallRequest}");
+        await terminal.Run(manual.Block("--values restore.yaml"));
 
         foreach (var (pod, member) in await namespaces.UntilSafe(nodes: 3, "kvstore-new"))
             Assert.Equal(await terminal.Run($"kubectl get pod {pod} --output jsonpath={{.spec.nodeName}}"), member.Rack);
         await application.FindsAllWrites("kvstore-new");
     }
+
+    /// <summary>A repeated restore would fill the emptied bucket again.</summary>
+    public async Task RollBackWithoutRestoring()
+    {
+        await terminal.Run("""
+            kubectl delete job kvstore-new-restore
+            kubectl exec kvstore-new-0 -- kv bucket empty default --yes
+            helm upgrade kvstore-new $CHART --values restore.yaml --wait
+            helm rollback kvstore-new 1 --wait
+            """);
+
+        Assert.Empty(await terminal.Run("kubectl get jobs --output name"));
+    }
+
+    private Task<string> Upgrade() => terminal.Run(manual.Block("helm upgrade kvstore"));
 
     private static List<string> NodeIdsIn(string logs) => [.. NodeIdInBanner().Matches(logs).Select(id => id.Groups[1].Value)];
 

@@ -32,12 +32,34 @@ public sealed class KubernetesSpec
         Assert.Contains("cannot shrink to 2", tooFew.Errors, StringComparison.Ordinal);
 
         await terminal.Run("helm uninstall kvstore && kubectl wait --for=delete pod --selector app=kvstore --timeout=10m");
+        var smaller = await terminal.Try("helm install kvstore $CHART --set replicas=2");
+        Assert.Contains("data-kvstore-2 exists", smaller.Errors, StringComparison.Ordinal);
         await terminal.Run("helm install kvstore $CHART --wait --timeout 15m");
         Assert.Equal(generated, await terminal.Run(secrets));
         Assert.Equal(members, await namespaces.UntilSafe(nodes: 3));
         await application.MakesProgress("redis", "dotnet");
         await application.Stop();
         await application.FindsAllWrites();
+    }
+
+    [Fact]
+    public async Task The_backup_works_with_client_certificates_and_without_the_default_account()
+    {
+        using var terminal = new Terminal("accounts");
+        await using var namespaces = new Namespaces(terminal);
+        await namespaces.Create();
+        await namespaces.CreateBackupClaim();
+
+        await terminal.Run("""
+            helm install kvstore $CHART --set replicas=1,tls.requireClientCertificates=true --wait --timeout 15m
+            echo 'correct horse' | kubectl exec -i kvstore-0 -- kv account create ops --role admin --password-stdin
+            kubectl exec kvstore-0 -- env KV_USER=ops KV_PASSWORD='correct horse' kv account disable default
+            kubectl create secret generic ops --from-literal=password='correct horse'
+            helm upgrade kvstore $CHART --reuse-values --wait \
+              --set backup.destination=/backups/1,backup.claim=backups,backup.user=ops,backup.passwordSecret=ops
+            """);
+
+        await terminal.UntilPrints("kubectl logs deployment/kvstore-backup", "can be restored");
     }
 
     [Fact]
@@ -57,6 +79,12 @@ public sealed class KubernetesSpec
         Assert.Equal("apple", await terminal.Run("kubectl exec kvstore-2 -- kv get fruit"));
         var log = await terminal.Run("kubectl logs kvstore-0");
         Assert.DoesNotContain("cannot read its StatefulSet", log, StringComparison.Ordinal);
+
+        // Without its rights, a node cannot tell what the deletion means, and waits until it is interrupted.
+        await terminal.Run("kubectl delete rolebinding kvstore && kubectl delete pod kvstore-0 --wait=false");
+        await terminal.UntilPrints("kubectl logs kvstore-0", "cannot tell a restart from scaling down");
+        await terminal.Try("kubectl exec kvstore-0 -- sh -c 'kill -INT 1'");
+        await terminal.UntilPrints("kubectl logs kvstore-0", ", start 2");
     }
 
     [Fact]
@@ -77,5 +105,6 @@ public sealed class KubernetesSpec
         await life.WipeVolume();
         await life.Shrink();
         await life.RestoreIntoNewRelease();
+        await life.RollBackWithoutRestoring();
     }
 }

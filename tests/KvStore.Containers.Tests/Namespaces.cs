@@ -28,6 +28,17 @@ internal sealed class Namespaces(Terminal terminal) : IAsyncDisposable
 
     public Task EnforceRestricted() => terminal.Run($"kubectl label namespace $NS {Restricted}");
 
+    public async Task CreateBackupClaim()
+    {
+        await terminal.Write("claim.yaml", """
+            apiVersion: v1
+            kind: PersistentVolumeClaim
+            metadata: { name: backups }
+            spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 5Gi } } }
+            """);
+        await terminal.Run("kubectl apply -f claim.yaml");
+    }
+
     /// <summary>Waits until a release has this many nodes and its data is safe, and returns them by their pods' names.</summary>
     public async Task<SortedDictionary<string, Member>> UntilSafe(int nodes, string release = "kvstore")
     {

@@ -35,6 +35,8 @@ public sealed class ChartSpec : IDisposable
 
     [Theory]
     [InlineData("replica=5", "'replica' not allowed")]
+    [InlineData("backup.user=ops", "needs backup.passwordSecret")]
+    [InlineData("tls.requireClientCertificates=true,monitoring.serviceMonitor=true", "needs monitoring.certificateSecret")]
     [InlineData("zones.sites={a,b,c}", "needs zones.enabled")]
     [InlineData("zones.enabled=true,zones.sites={a,b,c,d}", "each site needs a node")]
     [InlineData("tls.certManager.enabled=true,tls.existingSecret=mine", "exclude each other")]
@@ -49,8 +51,8 @@ public sealed class ChartSpec : IDisposable
     {
         const string restore = $"{Template} --set restore.from=s3://b/p";
 
-        Assert.Contains("kind: Job", await Run(restore), StringComparison.Ordinal);
-        Assert.DoesNotContain("kind: Job", await Run($"{restore} --is-upgrade"), StringComparison.Ordinal);
+        Assert.Contains("{ helm.sh/hook: post-install,", await Run(restore), StringComparison.Ordinal);
+        Assert.DoesNotContain("kind: Job", await Run($"{restore} --no-hooks"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -40,6 +40,25 @@
 { secretKeyRef: { name: {{ include "kvstore.authSecret" . }}, key: password } }
 {{- end }}
 
+{{- define "kvstore.tlsVolume" -}}
+- name: tls
+  secret:
+    secretName: {{ include "kvstore.tlsSecret" . }}
+    defaultMode: 0440
+    {{- if .Values.tls.certManager.enabled }}
+    items: [{ key: tls.crt, path: node.pem }, { key: tls.key, path: node.key }, { key: ca.crt, path: ca.pem }]
+    {{- end }}
+{{- end }}
+
+{{/* What kv needs for TLS. */}}
+{{- define "kvstore.tlsVariables" -}}
+- { name: KV_CA, value: /tls/ca.pem }
+{{- if .Values.tls.requireClientCertificates }}
+- { name: KV_CERT, value: /tls/node.pem }
+- { name: KV_KEY, value: /tls/node.key }
+{{- end }}
+{{- end }}
+
 {{/* The fields that all pods have. */}}
 {{- define "kvstore.pod" -}}
 enableServiceLinks: false
@@ -69,21 +88,30 @@ serviceAccountName: {{ . | quote }}
 {{- end }}
 volumes:
   - { name: tmp, emptyDir: {} }
+  {{- if .Values.tls.requireClientCertificates }}
+  {{- include "kvstore.tlsVolume" . | nindent 2 }}
+  {{- else }}
   - { name: tls, secret: { secretName: {{ include "kvstore.tlsSecret" . }}, items: [{ key: {{ include "kvstore.caKey" . }}, path: ca.pem }] } }
+  {{- end }}
   {{- with .Values.backup.claim }}
   - { name: backups, persistentVolumeClaim: { claimName: {{ . | quote }} } }
   {{- end }}
 {{- end }}
 
-{{/* The fields of their containers. */}}
+{{/* The fields of their containers. Its argument has the root context's fields, and "account". */}}
 {{- define "kvstore.toolContainer" -}}
 {{- $name := include "kvstore.name" . -}}
 {{ include "kvstore.container" . }}
 env:
   - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
   - { name: KV_NODE, value: "https://{{ $name }}-0.{{ $name }}.$(NAMESPACE).svc:8080" }
+  {{- if .account.passwordSecret }}
+  - { name: KV_USER, value: {{ .account.user | quote }} }
+  - { name: KV_PASSWORD, valueFrom: { secretKeyRef: { name: {{ .account.passwordSecret | quote }}, key: password } } }
+  {{- else }}
   - { name: KV_PASSWORD, valueFrom: {{ include "kvstore.password" . }} }
-  - { name: KV_CA, value: /tls/ca.pem }
+  {{- end }}
+  {{- include "kvstore.tlsVariables" . | nindent 2 }}
 {{- with .Values.backup.envSecret }}
 envFrom: [{ secretRef: { name: {{ . | quote }} } }]
 {{- end }}
@@ -95,9 +123,10 @@ volumeMounts:
   {{- end }}
 {{- end }}
 
-{{/* The handler of a probe. Its argument is a list of the root context and the check's name. */}}
+{{/* The handler of a probe. httpGet cannot present a certificate, but starts no process, so it passes on a busy machine.
+     Its argument is a list of the root context and the check's name. */}}
 {{- define "kvstore.probe" -}}
-{{- if (first .).Values.execProbes -}}
+{{- if (first .).Values.tls.requireClientCertificates -}}
 exec: { command: [kv-probe, {{ last . }}] }, timeoutSeconds: 20
 {{- else -}}
 httpGet: { path: /health/{{ last . }}, port: http, scheme: HTTPS }, timeoutSeconds: 5

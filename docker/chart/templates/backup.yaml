@@ -1,4 +1,5 @@
 {{- if .Values.backup.destination }}
+{{- $container := dict "Values" .Values "Release" .Release "Chart" .Chart "account" .Values.backup }}
 {{- $name := printf "%s-backup" (include "kvstore.name" .) -}}
 apiVersion: apps/v1
 kind: Deployment
@@ -17,7 +18,7 @@ spec:
       containers:
         - name: backup
           command: [kv, backup, {{ .Values.backup.destination | quote }}, --follow, --keep, {{ .Values.backup.keep | quote }}]
-          {{- include "kvstore.toolContainer" . | nindent 10 }}
+          {{- include "kvstore.toolContainer" $container | nindent 10 }}
           resources:
             {{- toYaml .Values.backup.resources | nindent 12 }}
 {{- end }}

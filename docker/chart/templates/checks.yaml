@@ -2,11 +2,25 @@
 {{- $name := include "kvstore.name" . }}
 {{- $replicas := int .Values.replicas }}
 
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-  {{- $fewest := min 3 (int .spec.replicas) }}
-  {{- if and (gt $replicas 0) (lt $replicas $fewest) }}
-    {{- fail (printf "replicas: this cluster keeps %d copies of each key, so it cannot shrink to %d. Nothing was changed. Restore a backup into a smaller release instead" $fewest $replicas) }}
+{{- $running := int (dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name)) }}
+{{- $fewest := min 3 $running }}
+{{- if and (gt $replicas 0) (lt $replicas $fewest) }}
+  {{- fail (printf "replicas: this cluster keeps %d copies of each key, so it cannot shrink to %d. Nothing was changed. Restore a backup into a smaller release instead" $fewest $replicas) }}
+{{- end }}
+
+{{- /* A stopped cluster that starts with fewer pods would lack members that have never handed over their data. */}}
+{{- $nextClaim := printf "data-%s-%d" $name $replicas }}
+{{- if and (eq $running 0) (gt $replicas 0) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $nextClaim) }}
+  {{- fail (printf "replicas: the volume %s exists, so this cluster may have more than %d nodes. Nothing was changed. Start it with its former number of replicas, and scale down afterwards. If that node had already left, delete its claim" $nextClaim $replicas) }}
+{{- end }}
+
+{{- range $key, $account := dict "backup" .Values.backup "monitoring" .Values.monitoring }}
+  {{- if and (ne $account.user "default") (not $account.passwordSecret) }}
+    {{- fail (printf "%s.user needs %s.passwordSecret. Nothing was changed" $key $key) }}
   {{- end }}
+{{- end }}
+{{- if and .Values.tls.requireClientCertificates .Values.monitoring.serviceMonitor (not .Values.monitoring.certificateSecret) }}
+  {{- fail "With tls.requireClientCertificates, Prometheus needs monitoring.certificateSecret. Nothing was changed" }}
 {{- end }}
 
 {{- if and .Values.zones.sites (not .Values.zones.enabled) }}

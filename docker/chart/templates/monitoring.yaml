@@ -7,7 +7,7 @@ kind: Secret
 metadata:
   name: {{ $name }}-monitoring
   labels: {{ include "kvstore.labels" . }}
-data: { username: {{ b64enc "default" }} }
+data: { username: {{ b64enc .Values.monitoring.user }} }
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -24,9 +24,13 @@ spec:
       tlsConfig:
         ca: { secret: { name: {{ include "kvstore.tlsSecret" . }}, key: {{ include "kvstore.caKey" . }} } }
         serverName: {{ $name }}-clients
+        {{- with .Values.monitoring.certificateSecret }}
+        cert: { secret: { name: {{ . | quote }}, key: tls.crt } }
+        keySecret: { name: {{ . | quote }}, key: tls.key }
+        {{- end }}
       basicAuth:
         username: { name: {{ $name }}-monitoring, key: username }
-        password: { name: {{ include "kvstore.authSecret" . }}, key: password }
+        password: { name: {{ .Values.monitoring.passwordSecret | default (include "kvstore.authSecret" .) }}, key: password }
       # A pod's IP address changes at each restart, and its name does not.
       relabelings: [{ action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance }]
 {{- end }}

@@ -99,11 +99,14 @@ spec:
             - { name: KV_STORE__LISTENERS__DYNAMODB__ENABLED, value: "on" }
             - { name: KV_STORE__LISTENERS__DYNAMODB__HOST, value: 0.0.0.0 }
             {{- end }}
+            {{- if .Values.tls.requireClientCertificates }}
+            - { name: KV_STORE__TLS__CLIENT_CERTIFICATES, value: required }
+            {{- end }}
             # Used by kv inside the pod.
             - { name: KV_NODE, value: "https://localhost:8080" }
             - { name: KV_CONSOLE_PASSWORD, valueFrom: {{ $password }} }
             - { name: KV_PASSWORD, valueFrom: {{ $password }} }
-            - { name: KV_CA, value: /tls/ca.pem }
+            {{- include "kvstore.tlsVariables" . | nindent 12 }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -130,13 +133,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: tmp, emptyDir: {} }
-        - name: tls
-          secret:
-            secretName: {{ include "kvstore.tlsSecret" . }}
-            defaultMode: 0440
-            {{- if .Values.tls.certManager.enabled }}
-            items: [{ key: tls.crt, path: node.pem }, { key: tls.key, path: node.key }, { key: ca.crt, path: ca.pem }]
-            {{- end }}
+        {{- include "kvstore.tlsVolume" . | nindent 8 }}
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

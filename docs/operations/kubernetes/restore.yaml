@@ -6,8 +6,9 @@ kind: Job
 metadata:
   name: kvstore-restore
   labels: { app.kubernetes.io/name: kvstore, app.kubernetes.io/instance: "kvstore" }
-  # An upgrade of the release would otherwise delete a running restore.
-  annotations: { helm.sh/resource-policy: keep }
+  # An upgrade or a rollback must not repeat the restore, which would bring deleted keys back. Each installation replaces the Job
+  # of an earlier one, whose success would otherwise be taken for its own.
+  annotations: { helm.sh/hook: post-install, helm.sh/hook-delete-policy: before-hook-creation }
 spec:
   # A refused restore needs a decision, so it is not repeated.
   backoffLimit: 0

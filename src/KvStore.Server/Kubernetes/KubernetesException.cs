@@ -7,6 +7,9 @@ namespace KvStore.Server.Kubernetes;
 /// <param name="status">The status of the response, or null if there was none.</param>
 internal sealed class KubernetesException(string message, HttpStatusCode? status = null) : Exception(message)
 {
-    /// <summary>Whether the object or the right to read it is gone, as after <c>helm uninstall</c>.</summary>
-    public bool IsGoneOrDenied => status is HttpStatusCode.NotFound or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
+    /// <summary>
+    /// Whether the object or the service account is gone, as after <c>helm uninstall</c>. A missing right does not count, because
+    /// it may be a mistake in a cluster that goes on running.
+    /// </summary>
+    public bool IsUninstalled => status is HttpStatusCode.NotFound or HttpStatusCode.Unauthorized;
 }

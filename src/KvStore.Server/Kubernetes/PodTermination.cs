@@ -8,7 +8,10 @@ namespace KvStore.Server.Kubernetes;
 /// Delays the stop of a node in a StatefulSet for as long as the <see cref="TerminationPolicy"/> says. It runs in the node and
 /// not in a <c>preStop</c> hook, because a hook would need an account's password and memory of its own. Not thread-safe.
 /// </summary>
-internal sealed class PodTermination(KubernetesApi api, KvNode node)
+/// <param name="api">The Kubernetes API.</param>
+/// <param name="node">The node.</param>
+/// <param name="stop">The signals of the process.</param>
+internal sealed class PodTermination(KubernetesApi api, KvNode node, StopRequest stop)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -18,8 +21,16 @@ internal sealed class PodTermination(KubernetesApi api, KvNode node)
 
     private TimeSpan Now => node.Disk.ActorSystem.Scheduler.MonotonicClock;
 
+    /// <summary>Completes when a stop has been requested and the node is to stop, or has left and stopped by itself.</summary>
+    public async Task Run()
+    {
+        await CheckSetup();
+        await stop.Made;
+        await WaitUntilStop();
+    }
+
     /// <summary>Warns at the start about what an operator would otherwise learn only when pods are deleted.</summary>
-    public async Task CheckSetup()
+    private async Task CheckSetup()
     {
         var rack = node.Settings.Cluster.Rack;
         if (node.Ring.Member(node.Settings.Id) is { } member && member.Rack != rack && api.Settings.ZoneLabel.Length > 0)
@@ -35,21 +46,20 @@ internal sealed class PodTermination(KubernetesApi api, KvNode node)
         {
             _log.Warning(
                 "This node cannot read its StatefulSet: {Cause}. Until it can, it does not hand over its data when you scale "
-                + "down, and may stop while another node is down. Check its service account and the network policies",
+                + "down, and each restart waits for minutes. Check its service account and the network policies",
                 failure.Message);
         }
     }
 
-    /// <summary>Completes when the node is to stop, or has stopped by itself because it has left.</summary>
-    public async Task WaitUntilStop()
+    private async Task WaitUntilStop()
     {
         while (!node.Stopped.IsCompleted)
         {
             var step = await Decide();
-            if (step is TerminationStep.Stop stop)
+            if (step is TerminationStep.Stop { IsForced: var isForced })
             {
-                var level = stop.IsForced ? LogLevel.WarningLevel : LogLevel.InfoLevel;
-                LogOnce(level, $"This node stops and remains a member, because {stop.Why}");
+                var level = isForced ? LogLevel.WarningLevel : LogLevel.InfoLevel;
+                LogOnce(level, $"This node stops and remains a member, because {step.Why}");
                 return;
             }
             if (step is TerminationStep.Leave) await Leave(step.Why);
@@ -60,15 +70,16 @@ internal sealed class PodTermination(KubernetesApi api, KvNode node)
 
     private async Task<TerminationStep> Decide()
     {
+        if (stop.IsInterrupt) return new TerminationStep.Stop("it has received SIGINT", IsForced: true);
         try
         {
             var set = await api.ReadStatefulSet();
             _silentSince = null;
             return Policy().Decide(set);
         }
-        catch (KubernetesException failure) when (failure.IsGoneOrDenied)
+        catch (KubernetesException failure) when (failure.IsUninstalled)
         {
-            return new TerminationStep.Stop($"its StatefulSet or its role has been deleted ({failure.Message})");
+            return new TerminationStep.Stop($"its StatefulSet or its service account has been deleted ({failure.Message})");
         }
         catch (KubernetesException failure)
         {

@@ -151,6 +151,19 @@ public sealed class RestorableTimesSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_node_that_restarts_and_then_refuses_the_password_is_reported_once_for_each_cause()
+    {
+        await _cluster.Round("a", rounds: 2);
+        Nodes[0].IsAway = true;
+        await _cluster.Round("b", rounds: 2);
+        Nodes[0].BeforeCall = () => throw new NodeUnavailableException("It does not accept the password.");
+        await _cluster.Round("c", rounds: 2);
+
+        Assert.Single(_cluster.Messages, message => message.EndsWith("It is switched off.", StringComparison.Ordinal));
+        Assert.Single(_cluster.Messages, message => message.EndsWith("accept the password.", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_new_node_gets_its_base_at_once_although_the_bases_of_another_keep_failing()
     {
         var calls = 0;

@@ -173,14 +173,15 @@ public sealed class TerminationPolicySpec
     }
 
     [Fact]
-    public void Without_the_API_a_signal_counts_as_a_restart_after_a_while()
+    public void Without_the_API_a_signal_counts_as_a_restart_after_a_wait_that_differs_for_each_pod()
     {
         Start(5);
-        var limit = TerminationPolicy.MaxWaitForApi;
-        Assert.IsType<TerminationStep.Wait>(PolicyOf(4).DecideWithoutApi(limit - TimeSpan.FromSeconds(1)));
-        Assert.IsType<TerminationStep.Stop>(PolicyOf(4).DecideWithoutApi(limit));
-        _descriptions[Id(0)] = null;
-        Assert.IsType<TerminationStep.Wait>(PolicyOf(4).DecideWithoutApi(limit));
+        var silence = TimeSpan.FromSeconds(390);
+        Assert.IsType<TerminationStep.Wait>(PolicyOf(3).DecideWithoutApi(silence - TimeSpan.FromSeconds(1)));
+        Assert.IsType<TerminationStep.Stop>(PolicyOf(3).DecideWithoutApi(silence));
+        Assert.IsType<TerminationStep.Wait>(PolicyOf(4).DecideWithoutApi(silence + TimeSpan.FromSeconds(29)));
+        _descriptions[Id(3)] = null;
+        Assert.IsType<TerminationStep.Wait>(PolicyOf(4).DecideWithoutApi(Day));
     }
 
     [Theory]

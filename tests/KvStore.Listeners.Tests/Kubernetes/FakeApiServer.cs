@@ -65,9 +65,12 @@ internal sealed class FakeApiServer : IAsyncDisposable
         context.Response.GetTypedHeaders().Date = Now;
         var json = Objects.GetValueOrDefault(Uri.UnescapeDataString($"{context.Request.Path}{context.Request.QueryString}"));
         context.Response.ContentType = "application/json";
-        context.Response.StatusCode = context.Request.Headers.Authorization != "Bearer valid" ? StatusCodes.Status401Unauthorized
-            : json is null ? StatusCodes.Status404NotFound
-            : StatusCodes.Status200OK;
+        context.Response.StatusCode = $"{context.Request.Headers.Authorization}" switch
+        {
+            "Bearer valid" => json is null ? StatusCodes.Status404NotFound : StatusCodes.Status200OK,
+            "Bearer powerless" => StatusCodes.Status403Forbidden,
+            _ => StatusCodes.Status401Unauthorized,
+        };
         return context.Response.WriteAsync(json ?? "{}");
     }
 }

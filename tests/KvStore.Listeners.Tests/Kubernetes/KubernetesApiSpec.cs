@@ -51,20 +51,23 @@ public sealed class KubernetesApiSpec
     {
         await using var server = new FakeApiServer();
         var api = await server.Start();
-        Assert.True((await Failure()).IsGoneOrDenied);
+        Assert.True((await Failure()).IsUninstalled);
 
         server.Objects[StatefulSet] = "<html>";
-        Assert.False((await Failure()).IsGoneOrDenied);
+        Assert.False((await Failure()).IsUninstalled);
+
+        await File.WriteAllTextAsync(Path.Combine(server.Folder, "token"), "powerless");
+        Assert.False((await Failure()).IsUninstalled);
 
         await File.WriteAllTextAsync(Path.Combine(server.Folder, "token"), "expired");
-        Assert.True((await Failure()).IsGoneOrDenied);
+        Assert.True((await Failure()).IsUninstalled);
 
         using var other = FakeApiServer.NewCertificate();
         await File.WriteAllTextAsync(Path.Combine(server.Folder, "ca.crt"), other.ExportCertificatePem());
         Assert.Contains("certificate", (await Failure()).Message, StringComparison.Ordinal);
 
         await server.Stop();
-        Assert.False((await Failure()).IsGoneOrDenied);
+        Assert.False((await Failure()).IsUninstalled);
 
         Task<KubernetesException> Failure() => Assert.ThrowsAsync<KubernetesException>(api.ReadStatefulSet);
     }

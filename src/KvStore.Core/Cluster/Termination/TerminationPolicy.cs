@@ -29,7 +29,10 @@ internal sealed record TerminationPolicy(
     /// <summary>The part of the grace period that is kept for a clean stop.</summary>
     public static readonly TimeSpan TimeToStop = TimeSpan.FromSeconds(30);
 
-    public static readonly TimeSpan MaxWaitForApi = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan WaitForApi = TimeSpan.FromMinutes(5);
+
+    /// <summary>Enough for a node to stop, and for the others to notice.</summary>
+    private static readonly TimeSpan WaitForApiPerOrdinal = TimeSpan.FromSeconds(30);
 
     /// <summary>Whether this node is cut off, or cannot serve for another reason, so that no client would miss it.</summary>
     public bool IsOutOfService { get; init; }
@@ -54,10 +57,15 @@ internal sealed record TerminationPolicy(
         return isTooEarly ? new Wait("Services may still send it new connections") : step;
     }
 
-    /// <summary>Decides while the API does not answer. The signal then counts as a restart.</summary>
-    /// <param name="silence">How long the API has not answered.</param>
-    public TerminationStep DecideWithoutApi(TimeSpan silence) =>
-        silence < MaxWaitForApi ? new Wait("the Kubernetes API does not answer") : StopIfSpared();
+    /// <summary>Decides while the StatefulSet cannot be read. The signal then counts as a restart.</summary>
+    /// <param name="silence">How long that has lasted.</param>
+    public TerminationStep DecideWithoutApi(TimeSpan silence)
+    {
+        // Two pods are deleted together, and neither can see that of the other. With equal waits, both would find the cluster
+        // healthy at the same moment, and stop.
+        var wait = WaitForApi + (Ordinal * WaitForApiPerOrdinal);
+        return silence < wait ? new Wait("it cannot tell a restart from scaling down") : StopIfSpared();
+    }
 
     private TerminationStep DecideToLeave(StatefulSetState set)
     {
