@@ -119,7 +119,8 @@ internal sealed partial class ClusterLife(Terminal terminal, Namespaces namespac
             .Replace("s3://my-bucket/kvstore", "/backups/1", StringComparison.Ordinal)
             .Replace("envSecret: kvstore-backup", "claim: backups", StringComparison.Ordinal);
         // Every cluster has the host name label, so it stands in for a zone.
-        await terminal.Write("restore.yaml", $"{values}zones: {{ enabled: true, label: kubernetes.io/hostname }}\n{SmallRequest}");
+        const string zones = "zones: { enabled: true, label: kubernetes.io/hostname }";
+        await terminal.Write("restore.yaml", $"{values}{zones}\n{SmallRequest}");
         await terminal.Run(manual.Block("--values restore.yaml"));
 
         foreach (var (pod, member) in await namespaces.UntilSafe(nodes: 3, "kvstore-new"))
