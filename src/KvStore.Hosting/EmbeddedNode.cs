@@ -13,8 +13,10 @@ using KvStore.Listeners.Security;
 using KvStore.Listeners.Settings;
 using KvStore.Listeners.WebUi.History;
 using KvStore.Node;
+using KvStore.Node.Embedding;
 using KvStore.Node.Settings;
 using KvStore.Persistence.Storage;
+using KvStore.Transport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -37,17 +39,22 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
     public AkkaConfigurationBuilder AddTo(AkkaConfigurationBuilder builder)
     {
         if (options.StoreOnly) builder.AddSetup(new StoreOnlySetup());
+        HostLogger.AddTo(builder);
+        var settings = NodeOptionSettings.Of(options, builder.Current()).ToList();
         builder
-            .AddSettings("kv-store", NodeOptionSettings.Of(options, builder.Current()))
+            .AddSettings("kv-store", settings)
             .AddHocon(Kv.DefaultConfig(), HoconAddMode.Append)
             .AddHocon(ConsoleListener.Defaults, HoconAddMode.Append)
             .AddSetup(new KvClientSetup(options.Client) { LoggerFactoryOf = LoggerFactoryOf })
             .WithHealthCheck(
                 new AkkaHealthCheckRegistration("kvstore-node", this, HealthStatus.Unhealthy, ["akka", "kvstore", "ready"]))
-            .StartActors((ActorSystem system, IActorRegistry _) => Start(system));
-        return builder.Current().GetBoolean("kv-store.listeners.console.enabled")
-            ? builder.AddSettings(ConsoleListener.Section, [("port", options.ConsolePort), ("password", options.Password)])
-            : builder;
+            .StartActors((ActorSystem system, IActorRegistry _) => NamingOptions(system, Start(system)));
+        if (builder.Current().GetBoolean("kv-store.listeners.console.enabled"))
+            builder.AddSettings(ConsoleListener.Section, [("port", options.ConsolePort), ("password", options.Password)]);
+        var given = settings.Where(setting => setting.Value is not null)
+            .Select(setting => $"kv-store.{setting.Path}").ToHashSet();
+        if (options.ConsolePort is not null) given.Add($"{ConsoleListener.Section}.port");
+        return builder.AddSetup(new SettingNames(new NodeOptionNames(given, builder.Current()).OptionOf));
     }
 
     public Task<HealthCheckResult> CheckHealthAsync(
@@ -78,11 +85,25 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
     private static ILoggerFactory? LoggerFactoryOf(ActorSystem system) =>
         DependencyResolver.For(system).Resolver.GetService<ILoggerFactory>();
 
+    /// <summary>Awaits a step of the start. If it fails, the message names options instead of HOCON paths.</summary>
+    private static async Task NamingOptions(ActorSystem system, Task step)
+    {
+        try
+        {
+            await step;
+        }
+        catch (Exception problem) when (HostedStartErrors.Reword(system, problem) is { } reworded)
+        {
+            throw reworded;
+        }
+    }
+
     private static async Task<KvNode> Open(ActorSystem system, ListenerSettings listeners, TlsSettings? tls)
     {
         var shutdown = CoordinatedShutdown.Get(system);
         try
         {
+            await NamingOptions(system, Kv.Get(system).Started);
             var node = await Kv.Get(system).Started;
             if (listeners is { OpensHttp: false, OpensResp: false, DynamoDb: null, Console: null })
             {

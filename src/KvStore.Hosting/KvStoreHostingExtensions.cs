@@ -12,7 +12,8 @@ public static class KvStoreHostingExtensions
 {
     /// <summary>
     /// Runs a node in the actor system, with the health check <c>kvstore-node</c>. The nodes find each other in the application's
-    /// Akka.NET cluster. The host does not wait for that, and requests do.
+    /// Akka.NET cluster. The host does not wait for that, and requests do. The actor system logs to the host's
+    /// <c>ILogger</c>, unless the application configures Akka.NET's loggers.
     /// </summary>
     /// <param name="builder">The builder, which also needs remoting and clustering.</param>
     /// <param name="options">The node's options; null for the defaults.</param>

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Akka.Actor;
 using Akka.Remote;
 
 namespace KvStore.Transport;
@@ -16,7 +17,7 @@ internal static class ListeningPort
 
     /// <summary>Binds the port to reserve it. Connections are refused until <see cref="Open"/>.</summary>
     /// <exception cref="RemoteTransportException">The port cannot be bound; the message says why and what to do.</exception>
-    public static Socket Keep(IPEndPoint endpoint)
+    public static Socket Keep(IPEndPoint endpoint, ActorSystem? system = null)
     {
         var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
@@ -31,12 +32,12 @@ internal static class ListeningPort
         catch (SocketException problem)
         {
             socket.Dispose();
-            throw new RemoteTransportException($"{WhyNot(endpoint, problem)} Nothing was started.", problem);
+            throw CannotListen(endpoint, problem, system);
         }
     }
 
     /// <exception cref="RemoteTransportException">Another process listens on the port despite the reservation.</exception>
-    public static void Open(Socket port, int backlog)
+    public static void Open(Socket port, int backlog, ActorSystem? system = null)
     {
         var endpoint = (IPEndPoint)port.LocalEndPoint!;
         try
@@ -46,7 +47,7 @@ internal static class ListeningPort
         catch (SocketException problem)
         {
             port.Dispose();
-            throw new RemoteTransportException($"{WhyNot(endpoint, problem)} Nothing was started.", problem);
+            throw CannotListen(endpoint, problem, system);
         }
     }
 
@@ -78,6 +79,13 @@ internal static class ListeningPort
                 return;
             }
         }
+    }
+
+    /// <summary>If there is an actor system, the message names the options of its host.</summary>
+    private static RemoteTransportException CannotListen(IPEndPoint endpoint, SocketException problem, ActorSystem? system)
+    {
+        var message = $"{WhyNot(endpoint, problem)} Nothing was started.";
+        return new RemoteTransportException(system is null ? message : SettingNames.Reword(system, message), problem);
     }
 
     private static string WhyNot(IPEndPoint endpoint, SocketException problem) => problem.SocketErrorCode switch

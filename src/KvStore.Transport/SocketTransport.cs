@@ -153,7 +153,7 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
         var address = (await HostAddresses.Resolve(_settings.Hostname, _settings, _stopping.Token).ConfigureAwait(false))[0];
-        _port = ListeningPort.Keep(new IPEndPoint(address, _settings.Port));
+        _port = ListeningPort.Keep(new IPEndPoint(address, _settings.Port), System);
         if (_settings.ListensAtOnce) OpenPort();
         var port = _settings.PublicPort ?? ((IPEndPoint)_port.LocalEndPoint!).Port;
         return (HostAddresses.AddressOf(SchemeIdentifier, System.Name, _settings.PublicHostname, port), _above);
@@ -194,7 +194,7 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
     private void OpenPort()
     {
         if (_port is not { } port || Interlocked.Exchange(ref _isPortOpen, 1) == 1) return;
-        ListeningPort.Open(port, _settings.Backlog);
+        ListeningPort.Open(port, _settings.Backlog, System);
         _ = Serve(port);
     }
 

@@ -20,5 +20,7 @@ public sealed class CapturedLog
 
     public bool Has(string text) => _lines.Any(line => line.Contains(text, StringComparison.Ordinal));
 
+    public int Count(string text) => _lines.Count(line => line.Contains(text, StringComparison.Ordinal));
+
     public override string ToString() => string.Join('\n', _lines);
 }

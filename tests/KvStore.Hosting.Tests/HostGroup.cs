@@ -26,6 +26,11 @@ public sealed class HostGroup : IAsyncDisposable
     /// <summary>The argument of AddKvStoreClient.</summary>
     public string[] ContactPoints { get; init; } = [];
 
+    /// <summary>Runs before WithKvStore.</summary>
+    public Action<AkkaConfigurationBuilder> Logging { get; init; } =
+        akka => akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory());
+
+    /// <summary>Runs after WithKvStore.</summary>
     public Action<AkkaConfigurationBuilder, TestHost> Application { get; set; } = (_, _) => { };
 
     public TestHost this[int index] => _hosts[index];

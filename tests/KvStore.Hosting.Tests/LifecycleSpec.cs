@@ -80,6 +80,16 @@ public sealed class LifecycleSpec
     }
 
     [Fact]
+    [Trait("Run", "Release")]
+    public async Task A_host_that_waits_for_more_nodes_names_the_option()
+    {
+        await using var group = new HostGroup(1);
+        group[0].Options = new KvStoreOptions { InMemory = true };
+        await group[0].Start();
+        await group.UntilLogged("waits to form a KvStore cluster of 3 nodes (KvStoreOptions.InitialNodes)");
+    }
+
+    [Fact]
     public async Task A_host_that_waits_for_its_cluster_stops_without_an_error()
     {
         await using var group = new HostGroup(1);

@@ -5,6 +5,7 @@ using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using KvStore.Client;
+using KvStore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -16,14 +17,19 @@ public sealed class OptionsSpec
     private static readonly Dictionary<string, Action<KvStoreOptions, int>> InvalidNodes = new()
     {
         ["InitialNodes must be at least 1"] = (options, _) => options.InitialNodes = 0,
-        ["kv-store.limits.memory-bytes"] = (options, _) => options.MemoryBytes = 1000,
-        ["kv-store.storage.directory"] = (options, _) => options.DataDirectory = "",
-        ["kv-store.listeners.http.port"] = (options, _) => options.HttpPort = 70_000,
+        ["KvStoreOptions.MemoryBytes: 1000 is out of range"] = (options, _) => options.MemoryBytes = 1000,
+        ["KvStoreOptions.DataDirectory: "] = (options, _) => options.DataDirectory = "",
+        ["KvStoreOptions.HttpPort: 70000"] = (options, _) => options.HttpPort = 70_000,
         ["The HTTP port cannot listen"] = (options, taken) => options.HttpPort = taken,
         ["The Redis port cannot listen"] = (options, taken) => options.RedisPort = taken,
         ["is not loopback"] = (options, taken) => (options.HttpPort, options.ListenAddress) = (taken, "0.0.0.0"),
         ["is not an IP address"] = (options, taken) => (options.HttpPort, options.ListenAddress) = (taken, "no address"),
-        ["kv-store.tls.key: is not set"] = (options, _) => options.Tls = new() { Certificate = $"{options.DataDirectory}.pem" },
+        ["KvStoreOptions.Tls.Key: is not set"] =
+            (options, _) => options.Tls = new() { Certificate = $"{options.DataDirectory}.pem" },
+        ["set another port in KvStoreOptions.RedisPort."] = (options, taken) => options.RedisPort = taken,
+        ["you can set KvStoreOptions.Insecure = true"] =
+            (options, taken) => (options.HttpPort, options.ListenAddress) = (taken, "0.0.0.0"),
+        ["KvStoreOptions.ConsolePort: 70000"] = (options, _) => options.ConsolePort = 70_000,
     };
 
     private static readonly Dictionary<string, Action<AkkaConfigurationBuilder>> InvalidPlugins = new()
@@ -77,13 +83,34 @@ public sealed class OptionsSpec
     }
 
     [Fact]
-    public async Task A_data_directory_that_is_in_use_fails_the_start()
+    public async Task A_data_directory_that_is_in_use_fails_the_start_and_names_the_option()
     {
         await using var first = new HostGroup(1);
         await using var second = new HostGroup(1);
         await first.Start();
         second[0].Options!.DataDirectory = first[0].Options!.DataDirectory;
-        await FailsToStart(second[0], "is locked by another process");
+        var problem = await Assert.ThrowsAsync<StoreLockedException>(second[0].Start);
+        Assert.Contains("is locked by another process", problem.Message, StringComparison.Ordinal);
+        Assert.EndsWith("Give each instance its own KvStoreOptions.DataDirectory.", problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_remoting_port_that_is_in_use_fails_the_start_and_names_the_option()
+    {
+        using var taken = FreePorts.Take();
+        await using var group = new HostGroup(0);
+        await FailsToStart(group.Add(taken.Port()), "set another port in RemoteOptions.Port (WithRemoting).");
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(1L << 30)]
+    public async Task An_invalid_value_from_HOCON_is_reported_with_its_path(long? overridden)
+    {
+        await using var group = new HostGroup(1);
+        group[0].Options!.MemoryBytes = overridden;
+        group.Application = (akka, _) => akka.AddHocon("kv-store.limits.memory-bytes = 1000", HoconAddMode.Prepend);
+        await FailsToStart(group[0], "kv-store.limits.memory-bytes: 1000 is out of range");
     }
 
     [Fact]

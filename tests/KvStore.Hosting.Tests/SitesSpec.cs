@@ -11,7 +11,7 @@ public sealed class SitesSpec
         await using var group = new HostGroup(1);
         Place(group[0], "west");
         await group[0].Start();
-        await group.UntilLogged("Site 'east' of kv-store.cluster.sites has no node yet");
+        await group.UntilLogged("Site 'east' of KvStoreOptions.Sites has no node yet");
 
         Place(group.Add(), "east");
         await group[1].Start();

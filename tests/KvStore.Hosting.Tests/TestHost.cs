@@ -59,8 +59,8 @@ public sealed class TestHost(HostGroup group, int port)
         builder.Services.AddKvStoreClient(group.ContactPoints);
         builder.Services.AddAkka("shop", akka =>
         {
-            akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-                .AddHocon(Timings, HoconAddMode.Prepend)
+            group.Logging(akka);
+            akka.AddHocon(Timings, HoconAddMode.Prepend)
                 .WithRemoting("127.0.0.1", port)
                 .WithClustering(new ClusterOptions { SeedNodes = [.. group.Seeds.Select(seed => $"akka.tcp://shop@{seed}")] });
             if (Options is not null) akka.WithKvStore(Options);

@@ -2,6 +2,7 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
 using KvStore.Listeners.Settings;
+using KvStore.Transport;
 using KvStore.Wire;
 
 namespace KvStore.Listeners.Security;
@@ -52,9 +53,10 @@ internal sealed class SecurityWatchActor : ReceiveActor
     {
         foreach (var listener in _listeners.Exposed)
             _log.Warning(
-                "A port is open outside this machine without protection (kv-store.listeners.insecure = on): {0}. "
+                "A port is open outside this machine without protection ({0}): {1}. "
                 + "Anyone who reaches it can read and write everything.",
-                listener);
+                SettingNames.Reword(Context.System, "kv-store.listeners.insecure = on"),
+                SettingNames.Reword(Context.System, listener));
     }
 
     private void OnLookAtTime()

@@ -6,6 +6,7 @@ using KvStore.Node.Actors;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
 using KvStore.Node.Settings;
+using KvStore.Transport;
 using KvStore.Wire;
 
 namespace KvStore.Node.Embedding;
@@ -169,7 +170,10 @@ internal sealed class FormationActor : ReceiveActor, IWithTimers
 
         Ring? Wait(string why)
         {
-            if (why != _obstacle) _log.Warning("This node waits to form a KvStore cluster with sites. {Why}", _obstacle = why);
+            if (why != _obstacle)
+                _log.Warning(
+                    "This node waits to form a KvStore cluster with sites. {Why}", SettingNames.Reword(Context.System, why));
+            _obstacle = why;
             return null;
         }
     }
@@ -178,20 +182,21 @@ internal sealed class FormationActor : ReceiveActor, IWithTimers
     {
         var empty = found.Where(one => one.State is FormationState.Waiting or FormationState.Granted).ToList();
         var silent = found.Where(one => one.State == FormationState.Silent).ToList();
+        var setting = SettingNames.Reword(Context.System, "kv-store.cluster.initial-nodes");
         if (found.Length == 0)
             _log.Info(
                 "This node waits, because its actor system has not joined an Akka.NET cluster. "
                 + "That needs seed nodes or Akka.Management");
         else if (_settings.Seeds.Count == 0)
             _log.Info(
-                "This node waits to form a KvStore cluster of {Initial} nodes (kv-store.cluster.initial-nodes). "
+                "This node waits to form a KvStore cluster of {Initial} nodes ({Setting}). "
                 + "The Akka.NET cluster has {Members} members: {Others} others have a node, and {Silent} do not answer",
-                _settings.InitialNodes, found.Length, empty.Count, silent.Count);
+                _settings.InitialNodes, setting, found.Length, empty.Count, silent.Count);
         else
             _log.Info(
-                "This node waits to form a KvStore cluster of {Initial} nodes (kv-store.cluster.initial-nodes), each with its "
+                "This node waits to form a KvStore cluster of {Initial} nodes ({Setting}), each with its "
                 + "own address. Other empty nodes: [{Others}]. These may belong to a cluster, and must answer first: [{Silent}]",
-                _settings.InitialNodes, Names(empty), Names(silent));
+                _settings.InitialNodes, setting, Names(empty), Names(silent));
 
         static string Names(List<Sighting> some) =>
             string.Join(", ", some.Select(one => one.Address.Port == 0 ? $"{one.Address.Host} (not in DNS)" : one.HostAndPort));

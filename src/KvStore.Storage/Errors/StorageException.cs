@@ -55,8 +55,19 @@ public sealed class DiskFullException(string operation, string path, int errno, 
     : StorageIOException(operation, path, errno, detail);
 
 /// <summary>Another process, or another store in this one, has the directory open.</summary>
-public sealed class StoreLockedException(string path)
-    : StorageException($"{path} is locked by another process. Nothing was changed; stop that process or use another directory.");
+public sealed class StoreLockedException : StorageException
+{
+    /// <summary>Creates the exception for a lock file.</summary>
+    public StoreLockedException(string path)
+        : base($"{path} is locked by another process. Nothing was changed; stop that process or use another directory.")
+    {
+    }
+
+    /// <summary>Adds the advice of a caller that knows where the directory is configured.</summary>
+    internal StoreLockedException(StoreLockedException locked, string advice) : base($"{locked.Message} {advice}")
+    {
+    }
+}
 
 /// <summary>
 /// The store has stopped, because further writes could not be trusted. Reads may continue. Every write is refused until the store

@@ -6,6 +6,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Membership;
 using KvStore.Core.Placement;
 using KvStore.Node.Membership;
+using KvStore.Transport;
 using KvStore.Wire;
 
 namespace KvStore.Node.RingOwner;
@@ -19,8 +20,9 @@ namespace KvStore.Node.RingOwner;
 /// </summary>
 internal sealed class AutomaticRingChanges(
     RingOwnerContext context, RingLog rings, MoveCoordinator moves, MemberView members, RingProposals proposals,
-    ITimeProvider clock, ILoggingAdapter log)
+    ActorSystem system, ILoggingAdapter log)
 {
+    private readonly ITimeProvider _clock = system.Scheduler;
     private TimeSpan? _steppedAt;
     private RingEpoch _seenEpoch;
     private TimeSpan _seenSince;
@@ -77,7 +79,7 @@ internal sealed class AutomaticRingChanges(
     private void Run(Action<List<MoveEffect>> step)
     {
         var effects = new List<MoveEffect>();
-        moves.Observe(clock.MonotonicClock, context.LongestRoundTrip());
+        moves.Observe(_clock.MonotonicClock, context.LongestRoundTrip());
         moves.MayEnd = rings.Current is { } ring && RingSteps.CanSettle(ring)
             && StalledChange.MayEnd(ring, node => !members.IsUnsuspected(node), members.DescriptionOf);
         step(effects);
@@ -103,12 +105,12 @@ internal sealed class AutomaticRingChanges(
                 context.Routes.HandoffOf(strongMove.Primary)
                     .Tell(new ReplicaProtocol.MoveStrongData(strongMove.Epoch, strongMove.Partition));
                 break;
-            case MoveEffect.Propose when _steppedAt + context.MoveStepInterval() - clock.MonotonicClock is { Ticks: > 0 } pause:
+            case MoveEffect.Propose when _steppedAt + context.MoveStepInterval() - _clock.MonotonicClock is { Ticks: > 0 } pause:
                 proposals.AdvanceMovesAfter(pause);
                 moves.OnProposalFailed();
                 break;
             case MoveEffect.Propose propose:
-                _steppedAt = clock.MonotonicClock;
+                _steppedAt = _clock.MonotonicClock;
                 proposals.ProposeAutomatic(propose.Ring);
                 break;
             default:
@@ -148,9 +150,9 @@ internal sealed class AutomaticRingChanges(
         if (ring.Epoch != _seenEpoch)
         {
             _seenEpoch = ring.Epoch;
-            _seenSince = clock.MonotonicClock;
+            _seenSince = _clock.MonotonicClock;
         }
-        var isAbandoned = clock.MonotonicClock - _seenSince >= context.LongestPause;
+        var isAbandoned = _clock.MonotonicClock - _seenSince >= context.LongestPause;
         if (isAbandoned && !rings.IsProposing && members.IsMoveCoordinator(ring)) proposals.ProposeAutomatic(ring.Next());
     }
 
@@ -161,7 +163,9 @@ internal sealed class AutomaticRingChanges(
         var problem = RingSteps.ChangeSites(ring, context.WantedSites, out var next);
         if (problem is null) proposals.ProposeAutomatic(next!);
         else if (problem != _siteProblem)
-            log.Warning("kv-store.cluster.sites is not in effect, so a write may be in one site only. {Problem}", problem);
+            log.Warning(
+                "{Setting} is not in effect, so a write may be in one site only. {Problem}",
+                SettingNames.Reword(system, "kv-store.cluster.sites"), problem);
         _siteProblem = problem;
     }
 

@@ -63,7 +63,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
         _confirmations = new EpochConfirmations(members, context.Routes, Timers);
         _proposals = new RingProposals(
             _rings, Run, members, _confirmations, moves.OnProposalFailed, Self, Timers, context.ProposalTimeout);
-        _automatic = new AutomaticRingChanges(context, _rings, moves, members, _proposals, Context.System.Scheduler, _log);
+        _automatic = new AutomaticRingChanges(context, _rings, moves, members, _proposals, Context.System, _log);
         _commands = new RingCommandHandler(_rings, members, _proposals, context, Context, _log);
         _membership = new AutomaticMembership(
             context, _rings, members, _proposals, _commands.Staged, Self, Context.System.Scheduler, _log);
