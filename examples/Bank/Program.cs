@@ -35,12 +35,8 @@ builder.Services.AddAkka("bank", akka =>
         .AddHocon("akka.cluster { split-brain-resolver.stable-after = 7s, down-removal-margin = 1s }", HoconAddMode.Prepend)
         // The shard coordinator's writes wait for a crashed node too, and are repeated after this time.
         .AddHocon("akka.cluster.sharding.updating-state-timeout = 1s", HoconAddMode.Prepend)
-        .WithKvStore(store);
-
-    // A backup is restored into a store that the application has not used yet.
-    if (builder.Configuration.GetValue<bool>("store-only")) return;
-
-    akka.WithKvStorePersistence()
+        .WithKvStore(store)
+        .WithKvStorePersistence()
         .WithKvStoreShardRegion<Account>(
             "account", (_, _, _) => id => Props.Create(() => new Account(id)),
             KvSharding.Extractor(message => (message as IAccountCommand)?.Account, Account.PersistenceIdOf))

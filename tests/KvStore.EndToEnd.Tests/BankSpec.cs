@@ -65,7 +65,10 @@ public sealed class BankSpec(ITestOutputHelper output)
         }
         using (var bank = new BankCluster(Ports))
         {
-            await Start(bank, "--store-only=true");
+            for (var node = 1; node <= 3; node++) bank.Start(node, "--KvStore:StoreOnly=true");
+            // The application's own health check fails while its journal is closed.
+            for (var node = 1; node <= 3; node++) await bank[node].UntilHealth("ready");
+            await UntilAllAreUp(bank);
             // The projection is left out, and so is computed again.
             string[] restore = ["restore", backup.FullName, "--bucket", "journal", "--yes", "--node", bank.StoreOf(1)];
             Assert.Contains("also gets an event journal", await Succeeds(Programs.Kv(restore)), StringComparison.Ordinal);
@@ -102,9 +105,9 @@ public sealed class BankSpec(ITestOutputHelper output)
         for (var node = 1; node <= 3; node++) await Waiting.UntilAkkaMembersAreUp(bank.ConsolePort(node), 3);
     }
 
-    private async Task Start(BankCluster bank, params string[] options)
+    private async Task Start(BankCluster bank)
     {
-        for (var node = 1; node <= 3; node++) bank.Start(node, options);
+        for (var node = 1; node <= 3; node++) bank.Start(node);
         for (var node = 1; node <= 3; node++) await bank.UntilHealthy(node);
         await UntilAllAreUp(bank);
         Say("started");
