@@ -28,8 +28,8 @@ internal static partial class Readme
     {
         var program = Block(
             File.ReadAllText(Path.Combine(FreshUser.Repository, "src", package, "PACKAGE.md")), $"#:package {package}@");
-        if (Text.Contains($"#:package {package}@", StringComparison.Ordinal))
-            Assert.Equal(program, Block(Text, $"#:package {package}@"));
+        // The README repeats the client's program. Its embedded program is its own, and TutorialSpec runs it.
+        if (package == "KvStore.Client") Assert.Equal(program, Block(Text, $"#:package {package}@"));
         return Moved(program);
     }
 

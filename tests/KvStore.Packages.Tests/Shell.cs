@@ -12,16 +12,7 @@ internal static class Shell
     public static async Task<(string Output, string Errors)> Run(
         string folder, string line, Action<IDictionary<string, string?>>? setUp = null)
     {
-        var start = new ProcessStartInfo("bash", ["-c", line])
-        {
-            WorkingDirectory = folder,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            RedirectStandardInput = true,
-        };
-        foreach (var name in start.Environment.Keys.Where(IsOfTheTests).ToList()) start.Environment.Remove(name);
-        setUp?.Invoke(start.Environment);
-        using var shell = Process.Start(start)!;
+        using var shell = Process.Start(Bash(folder, ["-c", line], setUp))!;
         shell.StandardInput.Close();
         var (output, errors) = (shell.StandardOutput.ReadToEndAsync(), shell.StandardError.ReadToEndAsync());
         using var tooLong = new CancellationTokenSource(Timeout);
@@ -36,6 +27,21 @@ internal static class Shell
         }
         Assert.True(shell.ExitCode == 0, $"{line}\nended with {shell.ExitCode}\n{await output}\n{await errors}");
         return ((await output).TrimEnd('\n'), await errors);
+    }
+
+    /// <summary>Describes a bash process whose standard streams are redirected.</summary>
+    public static ProcessStartInfo Bash(string folder, string[] arguments, Action<IDictionary<string, string?>>? setUp)
+    {
+        var start = new ProcessStartInfo("bash", arguments)
+        {
+            WorkingDirectory = folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            RedirectStandardInput = true,
+        };
+        foreach (var name in start.Environment.Keys.Where(IsOfTheTests).ToList()) start.Environment.Remove(name);
+        setUp?.Invoke(start.Environment);
+        return start;
     }
 
     private static bool IsOfTheTests(string name) =>
