@@ -23,7 +23,7 @@ internal sealed class ArchiveFollower(ILogSource source, BackupWriter writer, Fo
     private readonly SortedDictionary<NodeId, Task<LogPull>> _pulls = [];
     private readonly Dictionary<NodeId, Task> _releases = [];
     private readonly HashSet<long> _sealedRuns = [];
-    private readonly HashSet<string> _failing = [];
+    private readonly Dictionary<string, HashSet<string>> _reported = [];
     private readonly List<(Moment From, Moment To)> _announcedGaps = [];
     private Task<IReadOnlyList<NodeId>>? _finding;
     private IReadOnlyList<NodeId>? _members;
@@ -292,10 +292,23 @@ internal sealed class ArchiveFollower(ILogSource source, BackupWriter writer, Fo
         cancelled.ThrowIfCancellationRequested();
     }
 
-    /// <summary>Reports only the start and the end of a problem.</summary>
+    /// <summary>
+    /// Reports the start and the end of a problem, and its first few causes. The first alone can mislead: a node that restarts
+    /// with a new password does not answer at first, and then refuses every request.
+    /// </summary>
     private void Report(string subject, string? problem)
     {
-        if (problem is not null && _failing.Add(subject)) options.Warn($"waiting for {subject}. {problem}");
-        if (problem is null && _failing.Remove(subject)) options.Backup.Remark?.Invoke($"{subject} is available again");
+        const int maxCauses = 5;
+        if (problem is null)
+        {
+            var hasEnded = _reported.Remove(subject);
+            if (hasEnded) options.Backup.Remark?.Invoke($"{subject} is available again");
+            return;
+        }
+        _reported.TryAdd(subject, []);
+        var causes = _reported[subject];
+        if (causes.Count == maxCauses || causes.Contains(problem)) return;
+        causes.Add(problem);
+        options.Warn($"waiting for {subject}. {problem}");
     }
 }
