@@ -18,9 +18,7 @@ using KvStore.Node.Settings;
 using KvStore.Persistence.Storage;
 using KvStore.Transport;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace KvStore.Hosting;
@@ -130,10 +128,9 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
         return Done.Instance;
     }
 
-    /// <summary>The application's host handles signals, and receives the log.</summary>
+    /// <summary>The application's host receives the log.</summary>
     private static void Configure(WebApplicationBuilder builder, ActorSystem system)
     {
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
         if (LoggerFactoryOf(system) is { } loggers) builder.Logging.AddProvider(new HostLog(loggers));
     }
 
@@ -154,13 +151,6 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
         if (Kv.Get(system).Started is { IsFaulted: true } failed) await failed;
         _ready = Open(system, listeners, tls);
         backup?.Start(_ready);
-    }
-
-    private sealed class NoSignals : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class HostLog(ILoggerFactory loggers) : ILoggerProvider
