@@ -53,7 +53,7 @@ internal static class NodeHost
         using var system = NewSystem(
             configuration, settings.Cluster.Name, loop is null ? setup : setup.And(new EventLoopSetup(loop)));
         created();
-        if (listeners.Console is not null) ConsoleListener.Prepare(system);
+        if (listeners.Console is not null) ConsoleListener.Prepare(system, listeners.ProtectsConsole);
         if (stop.IsCompleted) return StoppedEarly();
         // On another thread, because opening the data and joining the cluster may take a long time.
         var starting = Task.Run(() => Kv.Get(system).Started);

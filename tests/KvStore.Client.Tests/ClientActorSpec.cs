@@ -133,6 +133,37 @@ public sealed class ClientActorSpec : TestKit, IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_late_reply_to_one_request_for_a_fresh_ring_does_not_answer_the_next()
+    {
+        await using var silentContact = new ScriptedNode();
+        var client = Sys.ActorOf(ClientActor.Props(Options, [Address.Parse($"akka.tcp://kv@{silentContact.HostAndPort}")]));
+        var ring = Rings.Of(3, [.. _nodes.Select(node => node.HostAndPort)]);
+        client.Tell(new ClientProtocol.RingReply(ring));
+        using var nextQuestion = new ManualResetEventSlim();
+        var asked = 0;
+        foreach (var node in _nodes)
+        {
+            node.Ring = ring;
+            node.ServesRing = ask => ask.Equals(new ClientProtocol.GetRing(RingEpoch.None)) && Serves();
+        }
+
+        await client.Call<ClientActor.RingKnown>(ClientActor.AskRing.Instance, Options.RequestTimeout);
+        foreach (var node in _nodes) node.Ring = Rings.Later(ring);
+        var next = client.Call<ClientActor.RingKnown>(ClientActor.AskRing.Instance, Options.RequestTimeout);
+        nextQuestion.Set();
+
+        Assert.Equal(Rings.Later(ring).Epoch, (await next).Ring.Epoch);
+
+        // Each question asks two nodes. The first reply is held back, and the second question's requests are lost.
+        bool Serves()
+        {
+            var number = Interlocked.Increment(ref asked);
+            if (number == 1) nextQuestion.Wait();
+            return number is <= 2 or > 4;
+        }
+    }
+
+    [Fact]
     public async Task After_a_bucket_change_the_client_does_not_rely_on_an_older_ring()
     {
         var (ring, client) = Connected();

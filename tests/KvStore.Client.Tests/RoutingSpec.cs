@@ -115,6 +115,16 @@ public sealed class RoutingSpec
     }
 
     [Theory]
+    [InlineData("kv1:4053;User=shop;Password=hunter2")]
+    [InlineData("redis://shop:hunter2@kv1:6379")]
+    public void A_refused_contact_point_is_not_quoted_if_it_may_contain_a_password(string text)
+    {
+        var mistake = Assert.Throws<ArgumentException>(() => ContactPoint.ParseAll([text], "kv", ContactPoint.Plain));
+
+        Assert.DoesNotContain("hunter2", mistake.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(ContactPoint.Tls, "h:1", "akka.ssl.tcp://kv@h:1", null)]
     [InlineData(ContactPoint.Tls, "akka.ssl.tcp://a@h:1", "akka.ssl.tcp://a@h:1", null)]
     [InlineData(ContactPoint.Tls, "akka.tcp://a@h:1", null, "needs a connection without TLS, and this client uses TLS")]

@@ -85,6 +85,9 @@ public sealed class KubernetesSpec
         await terminal.UntilPrints("kubectl logs kvstore-0", "cannot tell a restart from scaling down");
         await terminal.Try("kubectl exec kvstore-0 -- sh -c 'kill -INT 1'");
         await terminal.UntilPrints("kubectl logs kvstore-0", ", start 2");
+
+        // Deleting the namespace deletes all pods at once, and none returns.
+        await terminal.Run("kubectl apply -f kvstore.yaml && kubectl delete namespace $NS");
     }
 
     [Fact]

@@ -62,7 +62,7 @@ internal sealed class Namespaces(Terminal terminal) : IAsyncDisposable
         await terminal.Try($"""
             test -s kubeconfig
             helm list --short | xargs --no-run-if-empty helm uninstall
-            kubectl delete namespace {OfApplication} $NS
+            kubectl delete namespace --ignore-not-found {OfApplication} $NS
             """);
     }
 

@@ -35,6 +35,8 @@ metadata:
 rules:
   - { apiGroups: [apps], resources: [statefulsets], resourceNames: [kvstore], verbs: [get] }
   - { apiGroups: [""], resources: [pods], verbs: [get, list] }
+  # In a Role, this covers only the pod's own namespace. While that is being deleted, the nodes do not wait for each other.
+  - { apiGroups: [""], resources: [namespaces], verbs: [get] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -104,7 +104,8 @@ internal sealed class NodeHttpClient(string place, ClientCredentials keys, bool 
                 ExitCode.NothingThere,
                 $"no TLS connection to {_address} ({(problem.InnerException ?? problem).Message}); nothing was done. "
                 + "Check that KV_CA is the cluster's authority, that the node's certificate has this host name, "
-                + "and that KV_CERT and KV_KEY are set if the port needs a certificate.");
+                + "and that KV_CERT and KV_KEY are set if the port needs a certificate. "
+                + "Behind a published port or a proxy, a node that is down or starting causes this error too.");
         }
         catch (HttpRequestException problem) when (WasNeverSent(problem))
         {

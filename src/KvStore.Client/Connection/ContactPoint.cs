@@ -23,7 +23,8 @@ internal static class ContactPoint
         var full = text.Contains("://", StringComparison.Ordinal) ? text : $"{protocol}://{clusterName}@{text}";
         if (!Address.TryParse(full, out address)
             || address is not { HasGlobalScope: true, Port: not null, Protocol: Plain or Tls })
-            error = $"'{text}' is not the address of a node. Use HOST:PORT with its remoting port, or akka.tcp://NAME@HOST:PORT.";
+            error = $"{Describe(text)} is not the address of a node. "
+                + "Use HOST:PORT with its remoting port, or akka.tcp://NAME@HOST:PORT.";
         else
             error = address.Protocol == protocol
                 ? null
@@ -52,5 +53,12 @@ internal static class ContactPoint
             throw new ArgumentException(
                 "The addresses have different cluster names. Give those of one cluster.", nameof(contactPoints));
         return addresses;
+    }
+
+    /// <summary>A connection string or URL that was given as an address may have a password, and errors are logged.</summary>
+    private static string Describe(string text)
+    {
+        var hasUser = text.Contains('@', StringComparison.Ordinal) && !text.StartsWith("akka.", StringComparison.Ordinal);
+        return hasUser || text.Contains('=', StringComparison.Ordinal) ? "A text with options or credentials" : $"'{text}'";
     }
 }

@@ -33,12 +33,19 @@ internal sealed class RingFollower(
     /// <summary>The number of members queried in parallel when a caller waits for the ring, because one may be gone.</summary>
     private const int AskedForRing = 2;
 
+    /// <summary>Limits the record of outstanding replies while no node answers.</summary>
+    private const int MaxOwing = 16;
+
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
 
     private readonly ILogger _logger = options.Logger;
     private readonly ClusterBinding _binding = new(options.Logger);
     private readonly List<IQuestion> _awaitRing = [];
     private readonly List<IQuestion> _askRing = [];
+
+    /// <summary>The members that still owe a reply to the present questions for a fresh ring, and to the previous ones.</summary>
+    private readonly List<Address> _owing = [], _owingEarlier = [];
+
     private CoordinatorRefs? _members;
     private ulong _round;
 
@@ -110,7 +117,7 @@ internal sealed class RingFollower(
     }
 
     /// <summary>Asks a member for a newer ring.</summary>
-    public void Refresh() => AskAnyForRing(Ring.Epoch);
+    public void Refresh() => AnyMember(_round++)?.Send(new ClientProtocol.GetRing(Ring.Epoch));
 
     public void OnRing(Ring ring, Address sender, TimeSpan now)
     {
@@ -127,16 +134,34 @@ internal sealed class RingFollower(
         if (!HasRing || ring.Epoch > Ring.Epoch) Follow(ring);
         routes.Fallback?.OnRing(sender);
         Source = NodeAt(sender) ?? Source;
+
+        // One member has answered a question, and another client then drops a bucket. The second member's late reply would pass
+        // for a fresh ring that still has the bucket, so that EnsureBucketAsync would not create it.
+        var isLate = _owingEarlier.Remove(sender);
+        if (isLate) return;
+        _owing.Remove(sender);
         if (ChangedIn.Value <= Ring.Epoch) Answer(_askRing);
     }
 
     /// <summary>Replies with a ring freshly fetched from a node, even if it has not changed.</summary>
     public void OnAskRing(IQuestion requester)
     {
-        // The members that are asked first may all be down or starting.
-        if (_askRing.Count == 0) timers.StartPeriodicTimer(AskRing.Instance, LookForRing.Instance, LookEvery);
+        var isFirst = _askRing.Count == 0;
+        if (isFirst)
+        {
+            // The members that are asked first may all be down or starting.
+            timers.StartPeriodicTimer(AskRing.Instance, LookForRing.Instance, LookEvery);
+            _owingEarlier.Clear();
+            _owingEarlier.AddRange(_owing);
+            _owing.Clear();
+        }
         Await(requester, _askRing);
-        for (var i = 0; i < AskedForRing; i++) AskAnyForRing(RingEpoch.None);
+        for (var i = 0; i < AskedForRing; i++)
+        {
+            if (AnyMember(_round++) is not { } member) continue;
+            member.Send(new ClientProtocol.GetRing(RingEpoch.None));
+            if (_owing.Count < MaxOwing) _owing.Add(member.Address);
+        }
     }
 
     public void OnAwaitRing(IQuestion requester)
@@ -188,8 +213,6 @@ internal sealed class RingFollower(
         var isUnknown = Sites.Follow(ring, site);
         if (isUnknown) _logger.UnknownSite(site!, ring.Sites);
     }
-
-    private void AskAnyForRing(RingEpoch known) => AnyMember(_round++)?.Send(new ClientProtocol.GetRing(known));
 
     private NodeRoute? AnyMember(ulong rotation) => _members?.Any(rotation, IsOutOfReach);
 

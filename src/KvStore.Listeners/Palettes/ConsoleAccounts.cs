@@ -24,6 +24,11 @@ internal static class ConsoleAccounts
         // The settings keep this console on loopback.
     }
 
+    public static void RefuseAll(PetabridgeCmd console)
+    {
+        // The settings keep this console on loopback.
+    }
+
     public static Login LoginOf(Command command) => Login.Node;
 
     public static ErroredCommandResponse Error(string message, bool isUnknown) => new(message);
@@ -35,6 +40,11 @@ internal static class ConsoleAccounts
 
     public static void Secure(PetabridgeCmd console, ListenerTls tls, bool isRequired) =>
         console.Tls = new ConsoleTls(tls.OptionsWithoutClientCertificate, isRequired);
+
+    public static void RefuseAll(PetabridgeCmd console) => console.Login = (_, _, _) =>
+        Task.FromResult<(IConsoleSession?, string)>((null,
+            "The application has started this console before its node could secure it. Nothing was done. "
+            + "Remove the application's call of Start."));
 
     /// <summary>Returns the login of a command's sender. Only code in this process can send one without a session.</summary>
     public static Login LoginOf(Command command) =>

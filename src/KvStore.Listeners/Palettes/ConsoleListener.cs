@@ -35,9 +35,13 @@ internal static class ConsoleListener
     /// <summary>
     /// Registers the actor system's palettes. Call it before any peer connects, so that the console sees every association.
     /// </summary>
-    public static void Prepare(ActorSystem system)
+    /// <param name="system">The node's actor system.</param>
+    /// <param name="isProtected">Whether the console must admit nobody before <see cref="Open"/> has secured it.</param>
+    public static void Prepare(ActorSystem system, bool isProtected = false)
     {
         var console = PetabridgeCmd.Get(system);
+        // An application starts the console itself while its node is starting. It would then be open without TLS or accounts.
+        if (isProtected) ConsoleAccounts.RefuseAll(console);
         console.RegisterCommandPalette(ClusterCommands.Instance);
         console.RegisterCommandPalette(ClusterShardingCommands.Instance);
         console.RegisterCommandPalette(RemoteCommands.Instance);

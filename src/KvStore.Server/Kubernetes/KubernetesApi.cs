@@ -8,7 +8,8 @@ namespace KvStore.Server.Kubernetes;
 /// </summary>
 internal sealed class KubernetesApi(KubernetesConnection connection, KubernetesSettings settings)
 {
-    private const string Pods = "/api/v1/namespaces/{namespace}/pods";
+    private const string Namespace = "/api/v1/namespaces/{namespace}";
+    private const string Pods = $"{Namespace}/pods";
 
     public KubernetesSettings Settings => settings;
 
@@ -17,6 +18,11 @@ internal sealed class KubernetesApi(KubernetesConnection connection, KubernetesS
         var (set, _) = await connection.Get<Resource<StatefulSetSpec>>(
             $"/apis/apps/v1/namespaces/{{namespace}}/statefulsets/{settings.StatefulSet}");
         if (set.Metadata.DeletionTimestamp is not null) return StatefulSetState.Deleted;
+
+        // Since Kubernetes 1.33, a namespace loses its pods before its other objects. No pod would return for the others.
+        var (ownNamespace, _) = await connection.Get<Resource<object>>(Namespace);
+        if (ownNamespace.Metadata.DeletionTimestamp is not null) return StatefulSetState.Deleted;
+
         var selector = string.Join(',', set.Spec.Selector.MatchLabels?.Select(label => $"{label.Key}={label.Value}") ?? []);
         var (pods, now) = await connection.Get<PodList>($"{Pods}?labelSelector={Uri.EscapeDataString(selector)}");
         var terminating = pods.Items.Select(pod => TerminationOf(pod.Metadata)).OfType<TerminatingPod>();

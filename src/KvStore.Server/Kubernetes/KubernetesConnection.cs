@@ -8,7 +8,7 @@ namespace KvStore.Server.Kubernetes;
 
 /// <summary>
 /// Reads objects from the Kubernetes API with the pod's service account. The official client library would add several
-/// megabytes to every installation, for four GET requests. Thread-safe.
+/// megabytes to every installation, for five GET requests. Thread-safe.
 /// </summary>
 /// <param name="server">The address of the API server, or null outside Kubernetes.</param>
 /// <param name="account">The folder with the service account's files.</param>

@@ -2,6 +2,8 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using Akka.Actor;
+using KvStore.Listeners.Palettes;
 using Petabridge.Cmd.Host;
 using Petabridge.Cmd.Protocol;
 
@@ -37,6 +39,20 @@ public sealed class ConsoleTlsSpec(TlsAccountsFixture node) : IClassFixture<TlsA
         var tls = new ConsoleTls(() => new SslServerAuthenticationOptions(), isRequired);
 
         Assert.Equal(isRefused, tls.RefusalOfPlain(IPAddress.Parse(client)) is not null);
+    }
+
+    [Fact]
+    public async Task A_protected_console_that_its_application_starts_early_admits_nobody()
+    {
+        using var system = ActorSystem.Create("early", """
+            akka { loglevel = OFF, actor.provider = cluster, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
+            """);
+
+        ConsoleListener.Prepare(system, isProtected: true);
+
+        var (session, refusal) = await PetabridgeCmd.Get(system).Login!("", "", from: null);
+        Assert.Null(session);
+        Assert.Contains("before its node could secure it", refusal, StringComparison.Ordinal);
     }
 
     private async Task<ConsoleMessage?> GreetWithTls(string password)

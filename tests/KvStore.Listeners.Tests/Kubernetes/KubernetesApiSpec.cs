@@ -8,6 +8,7 @@ namespace KvStore.Listeners.Tests.Kubernetes;
 public sealed class KubernetesApiSpec
 {
     private const string StatefulSet = "/apis/apps/v1/namespaces/shop/statefulsets/kv";
+    private const string Namespace = "/api/v1/namespaces/shop";
     private const string Rack = "kv-store.node.rack";
 
     private static readonly Config NoRack = ConfigurationFactory.ParseString($"{Rack} = \"\"");
@@ -19,6 +20,7 @@ public sealed class KubernetesApiSpec
         server.Objects[StatefulSet] = """
             { "metadata": { "name": "kv" }, "spec": { "replicas": 3, "selector": { "matchLabels": { "app": "kv" } } } }
             """;
+        server.Objects[Namespace] = """{ "metadata": { "name": "shop" } }""";
         server.Objects["/api/v1/namespaces/shop/pods?labelSelector=app=kv"] = """
             { "items": [
               { "metadata": { "name": "kv-0" } },
@@ -42,6 +44,16 @@ public sealed class KubernetesApiSpec
         server.Objects[StatefulSet] = """
             { "metadata": { "name": "kv", "deletionTimestamp": "2030-01-01T12:00:00Z" }, "spec": { "replicas": 3 } }
             """;
+
+        Assert.Same(StatefulSetState.Deleted, await (await server.Start()).ReadStatefulSet());
+    }
+
+    [Fact]
+    public async Task A_StatefulSet_in_a_namespace_that_is_being_deleted_has_no_replicas()
+    {
+        await using var server = new FakeApiServer();
+        server.Objects[StatefulSet] = """{ "metadata": { "name": "kv" }, "spec": { "replicas": 3 } }""";
+        server.Objects[Namespace] = """{ "metadata": { "name": "shop", "deletionTimestamp": "2030-01-01T12:00:00Z" } }""";
 
         Assert.Same(StatefulSetState.Deleted, await (await server.Start()).ReadStatefulSet());
     }
