@@ -18,7 +18,7 @@ internal sealed class HostedJournal(AkkaConfigurationBuilder builder, KvStorePer
 {
     private const string DefaultPlugin = "akka.persistence.journal.plugin", InMemoryPlugin = "akka.persistence.journal.inmem";
 
-    private const string Dispatcher = "akka.persistence.dispatchers.kvstore";
+    private const string Dispatcher = "akka.persistence.dispatchers";
 
     /// <summary>Marks the journals that this class has added. It is not a setting for users.</summary>
     private const string Added = "hosted";
