@@ -87,6 +87,23 @@ public sealed class TypedExpirySpec(SmallCluster cluster) : SharedNodesSpec(clus
         await AssertExpiresIn(hours: 1, numbers, "expiry-d");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_update_keeps_the_expiry_of_the_sibling_that_it_read_if_a_later_sibling_has_expired(bool expires)
+    {
+        var numbers = await BucketOf(BucketPolicy.Siblings, Hourly);
+        var key = $"expiry-sibling-{expires}";
+        DateTimeOffset? expiry = expires ? Later : null;
+        var expired = new PutOptions { ExpiresAt = DateTimeOffset.UnixEpoch.AddDays(1) };
+        (await Client.PutAsync(key, "1", options: new PutOptions { ExpiresAt = expiry })).EnsureDone();
+        (await Client.PutAsync(key, "7", options: expired)).EnsureDone();
+
+        Assert.Equal(2, await numbers.UpdateAsync(key, n => n + 1, KeyExpiry.Keep));
+
+        Assert.Equal(expiry, await ExpiryOf(numbers, key));
+    }
+
     private async Task<DateTimeOffset?> ExpiryOf(Bucket<int> bucket, string key) =>
         (await Client.DescribeAsync(key, BucketName.Create(bucket.Name))).Value!.ExpiresAt;
 

@@ -12,7 +12,7 @@ namespace KvStore.Client.Typed;
 /// </summary>
 internal sealed class BucketTransaction<T>(TypedKeys<T> keys, bool repairs, CancellationToken cancelled) : IBucketTransaction<T>
 {
-    private readonly Dictionary<Key, Task<(T? Value, WatchedKey State)>> _reads = [];
+    private readonly Dictionary<Key, Task<TypedRead<T>>> _reads = [];
     private readonly Dictionary<Key, TypedWrite> _writes = [];
     private bool _hasEnded;
 
@@ -70,8 +70,11 @@ internal sealed class BucketTransaction<T>(TypedKeys<T> keys, bool repairs, Canc
         Key[] all = [.. _writes.Keys.Union(_reads.Keys)];
         if (all.Length == 0) return true;
         var bucket = await keys.Definition(cancelled);
-        var watched = Array.ConvertAll(await Task.WhenAll(_reads.Values), read => read.State);
-        var command = Transaction.Of(watched, _writes.SelectMany(write => keys.CommandsOf(write.Key, write.Value)));
+        var reads = _reads.Keys.Zip(await Task.WhenAll(_reads.Values)).ToDictionary();
+        WatchedKey[] watched = [.. reads.Values.Select(read => read.State)];
+        var commands = _writes.SelectMany(write =>
+            keys.CommandsOf(write.Key, write.Value with { SiblingExpiry = reads.GetValueOrDefault(write.Key).SiblingExpiry }));
+        var command = Transaction.Of(watched, commands);
         var reply = Array.TrueForAll(all, key => bucket.KeepsTogether(all[0], key))
             ? await keys.Run(all[0], command, cancelled)
             : await keys.RunSpanning(all[0], command, cancelled);

@@ -33,26 +33,28 @@ internal sealed class TypedKeys<T>(KvClient client, BucketName bucket, BucketOpt
     /// <param name="key">The key.</param>
     /// <param name="repairs">Whether to repair the replicas first, whose differences can fail a transaction's check.</param>
     /// <param name="cancelled">Cancels the wait.</param>
-    public async Task<(T? Value, WatchedKey State)> Read(Key key, bool repairs, CancellationToken cancelled)
+    public async Task<TypedRead<T>> Read(Key key, bool repairs, CancellationToken cancelled)
     {
         var definition = await Definition(cancelled);
         if (definition.IsStrong)
         {
             var strong = (await client.Do(bucket, key, new RegisterCommand.Get(), cancelled)).EnsureDone();
-            return (
+            return new TypedRead<T>(
                 strong.Data is { } data ? Deserialize(key, data) : default,
                 new WatchedKey(key.Memory, strong.Version, strong.Data is not null));
         }
         var call = new ReadCall(
             new BucketKey(bucket, key), new GetOptions { Monotonic = repairs }, client.Options.RequestTimeout);
         var state = (await client.Send(call with { WantsState = true }, cancelled)).EnsureKnown().State!;
-        var values = SiblingView.Shown(state, definition.Conflicts, client.WallMilliseconds)
+        var now = client.WallMilliseconds;
+        var siblings = SiblingView.Shown(state, definition.Conflicts, now)
             .OrderBy(sibling => (sibling.Timestamp.Value, sibling.Dot))
-            .Select(sibling => Deserialize(key, sibling.Value))
             .ToList();
-        return (
-            values.Count > 0 ? values.Aggregate(options.Merge ?? ((_, later) => later)) : default,
-            new WatchedKey(key.Memory, ObjectView.StampOf(state), values.Count > 0) { SeesHiddenValues = true });
+        var watched = new WatchedKey(key.Memory, ObjectView.StampOf(state), siblings.Count > 0) { SeesHiddenValues = true };
+        if (siblings.Count == 0) return new TypedRead<T>(default, watched);
+        var value = siblings.ConvertAll(sibling => Deserialize(key, sibling.Value))
+            .Aggregate(options.Merge ?? ((_, later) => later));
+        return new TypedRead<T>(value, watched) { SiblingExpiry = state.Siblings.Length > 1 ? siblings[^1].ExpiresAt : null };
     }
 
     public ReadOnlyMemory<byte> Serialize(T value, string parameter = "value") =>

@@ -9,20 +9,23 @@ namespace KvStore.Client.Typed;
 /// <param name="Expiry">The expiry that the caller has given.</param>
 internal readonly record struct TypedWrite(ReadOnlyMemory<byte>? Value, KeyExpiry Expiry = default)
 {
+    /// <inheritdoc cref="TypedRead{T}.SiblingExpiry"/>
+    public long? SiblingExpiry { get; init; }
+
     /// <summary>Returns the commands, which must run atomically.</summary>
     /// <param name="key">The key.</param>
     /// <param name="timeToLive">The handle's time to live.</param>
     public Invocation[] CommandsFor(Key key, TimeSpan? timeToLive)
     {
         if (Value is not { } value) return [ObjectCalls.Of("DEL", key)];
-        if (Expiry.ExpiresAt is { } time)
-        {
-            // SET refuses a time at or before 1970. 1 has passed too.
-            var milliseconds = Math.Max(1, time.ToUnixTimeMilliseconds());
-            return [ObjectCalls.Of("SET", key, value, ObjectCalls.Word("PXAT"), ArgumentParser.OfInteger(milliseconds))];
-        }
+
+        // SET refuses a time at or before 1970. 1 has passed too.
+        if (Expiry.ExpiresAt is { } time) return [SetUntil(key, value, Math.Max(1, time.ToUnixTimeMilliseconds()))];
         var life = Expiry.TimeToLive ?? timeToLive;
         if (!Expiry.IsKept) return [ObjectCalls.Of("SET", key, [value, .. OptionFor(life)])];
+
+        // If the latest sibling has expired, commands see no key, and KEEPTTL would drop the expiry of the sibling that was read.
+        if (SiblingExpiry is { } kept) return [kept == 0 ? ObjectCalls.Of("SET", key, value) : SetUntil(key, value, kept)];
         var keeping = ObjectCalls.Of("SET", key, value, ObjectCalls.Word("KEEPTTL"));
         if (life is null) return [keeping];
 
@@ -30,6 +33,9 @@ internal readonly record struct TypedWrite(ReadOnlyMemory<byte>? Value, KeyExpir
         var creating = ObjectCalls.Of("SET", key, [ReadOnlyMemory<byte>.Empty, ObjectCalls.Word("NX"), .. OptionFor(life)]);
         return [creating, keeping];
     }
+
+    private static Invocation SetUntil(Key key, ReadOnlyMemory<byte> value, long unixMilliseconds) =>
+        ObjectCalls.Of("SET", key, value, ObjectCalls.Word("PXAT"), ArgumentParser.OfInteger(unixMilliseconds));
 
     private static ReadOnlyMemory<byte>[] OptionFor(TimeSpan? timeToLive) => timeToLive is { } life
         ? [ObjectCalls.Word("PX"), ArgumentParser.OfInteger((long)Math.Ceiling(life.TotalMilliseconds))]
