@@ -1,3 +1,5 @@
+using Akka.Actor;
+using Akka.Configuration;
 using Akka.Event;
 using Akka.Hosting;
 using Akka.Hosting.Logging;
@@ -20,7 +22,6 @@ public sealed class LoggingSpec
 
         Assert.Equal(1, group.Log.Count("This node founds a KvStore cluster"));
         Assert.Equal(typeof(HostLogger), Type.GetType(Assert.Single(group[0].System.Settings.Loggers)));
-        Assert.False(group.Log.Has("is not used"), $"{group.Log}");
     }
 
     [Theory]
@@ -39,7 +40,6 @@ public sealed class LoggingSpec
 
         Assert.Equal([ConsoleLogger, FactoryLogger], group[0].System.Settings.Loggers);
         Assert.Equal(1, group.Log.Count("a line"));
-        Assert.False(group.Log.Has("is not used"), $"{group.Log}");
 
         static void AddIf(bool isNow, AkkaConfigurationBuilder akka)
         {
@@ -48,15 +48,22 @@ public sealed class LoggingSpec
     }
 
     [Fact]
-    public async Task A_logger_in_HOCON_that_is_appended_after_the_node_is_reported_as_unused()
+    public async Task A_logger_in_HOCON_that_is_appended_after_the_node_replaces_the_default()
     {
-        await using var group = new HostGroup(1)
-        {
-            Logging = _ => { },
-            Application = (akka, _) => akka.AddHocon("akka.loggers = [\"Shop.Logger, Shop\"]", HoconAddMode.Append),
-        };
+        await using var group = GroupAppending(typeof(ShopLogger).AssemblyQualifiedName!);
         await StartWaiting(group);
-        await group.UntilLogged("The logger Shop.Logger, Shop is not used");
+        group[0].System.Log.Info("a line");
+
+        await group.UntilLogged("shop: a line");
+        Assert.Equal(1, group.Log.Count("a line"));
+    }
+
+    [Fact]
+    public async Task An_appended_logger_that_does_not_exist_fails_the_start()
+    {
+        await using var group = GroupAppending("Shop.Logger, Shop");
+        var problem = await Assert.ThrowsAsync<ConfigurationException>(() => StartWaiting(group));
+        Assert.Contains("Shop.Logger, Shop", problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -74,6 +81,12 @@ public sealed class LoggingSpec
         Assert.False(group.Log.Has("unwanted"), $"{group.Log}");
     }
 
+    private static HostGroup GroupAppending(string logger) => new(1)
+    {
+        Logging = _ => { },
+        Application = (akka, _) => akka.AddHocon($"akka.loggers = [\"{logger}\"]", HoconAddMode.Append),
+    };
+
     /// <summary>A node that waits for a second one starts quickly, because it opens no partition.</summary>
     private static Task StartWaiting(HostGroup group)
     {
@@ -86,5 +99,11 @@ public sealed class LoggingSpec
     {
         group[0].System.Log.Info("the last line");
         return group.UntilLogged("the last line");
+    }
+
+    private sealed class ShopLogger : LoggerFactoryLogger
+    {
+        protected override void Log(LogEvent log, ActorPath path) =>
+            base.Log(new Info(log.LogSource, log.LogClass, $"shop: {log.Message}"), path);
     }
 }
