@@ -87,8 +87,7 @@ internal sealed class ListenerHost(KvNode node, ListenerSettings listeners, TlsS
         var certificates = app.Services.GetService<ListenerTls>();
         if (listeners.Console is not null)
             ConsoleListener.Open(
-                ActorSystem, node, Address, app.Services.GetRequiredService<KeySpaces>(), certificates,
-                listeners.ProtectsConsole);
+                ActorSystem, node, Address, app.Services.GetRequiredService<KeySpaces>(), certificates, listeners);
         ActorSystem.ActorOf(SecurityWatchActor.Props(listeners, () => certificates?.Settings), "kv-security");
         node.Activity.ReadSlowLog = app.Services.GetRequiredService<RespConnections>().Statistics.SlowLog.Newest;
         var view = app.Services.GetRequiredService<ClusterView>();

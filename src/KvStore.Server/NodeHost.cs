@@ -46,7 +46,7 @@ internal static class NodeHost
         if (play is not null && !settings.Storage.InMemory)
             startup = startup with { FileSystem = new SlowDisk(play, settings.Id, TimeProvider.System).NewFileSystem() };
         var setup = ActorSystemSetup.Create(
-            BootstrapSetup.Create().WithConfig(ConsoleListener.WithPassword(configuration.Settings, listeners)),
+            BootstrapSetup.Create().WithConfig(configuration.Settings),
             new KvSetup { Settings = settings, Startup = startup }, Kv.LogFilter());
         using var sites = SiteNetwork.FromEnvironment(settings.Cluster.Rack);
         if (sites is not null) setup = setup.And(sites);

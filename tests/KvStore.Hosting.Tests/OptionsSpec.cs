@@ -122,6 +122,23 @@ public sealed class OptionsSpec
     }
 
     [Fact]
+    public async Task The_console_requires_a_Redis_password_that_only_HOCON_sets()
+    {
+        await using var group = new HostGroup(1)
+        {
+            Application = (akka, _) => akka.AddHocon("kv-store.listeners.resp.password = secret", HoconAddMode.Prepend),
+        };
+        var options = group[0].Options!;
+        options.InMemory = true;
+        options.ConsolePort = FreePorts.Next();
+        await group.Start();
+
+        string[] status = ["console", $"127.0.0.1:{options.ConsolePort}", "kv", "status"];
+        Assert.Equal(0, (await KvCommand.Run(group, status, variable: ("KV_CONSOLE_PASSWORD", "secret"))).ExitCode);
+        Assert.Contains("password", (await KvCommand.Run(group, status)).Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_node_in_memory_writes_no_file_and_its_ports_require_the_password_and_close_with_the_host()
     {
         const string password = "a \"quoted\" ${pass}\\word";

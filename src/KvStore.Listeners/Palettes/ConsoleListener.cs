@@ -22,15 +22,11 @@ internal static class ConsoleListener
     public static Config Defaults => ConsoleSection.DefaultsFrom(ConfigurationFiles.Reference);
 
     /// <summary>
-    /// Gives the console the Redis port's password unless it has its own. A console host without password support requires none,
+    /// Returns the console's own password, or else that of the Redis port. A console host without password support requires none,
     /// and listens on loopback.
     /// </summary>
-    public static Config WithPassword(Config settings, ListenerSettings listeners)
-    {
-        return ConsoleSection.PasswordIn(settings).Length == 0 && listeners.Resp.Password.Length > 0
-            ? ConfigurationFactory.ParseString($"{Section}.password = {Quoted(listeners.Resp.Password)}").WithFallback(settings)
-            : settings;
-    }
+    public static string PasswordOf(Config settings, ListenerSettings listeners) =>
+        ConsoleSection.PasswordIn(settings) is { Length: > 0 } own ? own : listeners.Resp.Password;
 
     /// <summary>
     /// Registers the actor system's palettes. Call it before any peer connects, so that the console sees every association.
@@ -55,19 +51,16 @@ internal static class ConsoleListener
     /// <param name="address">The node's remoting address.</param>
     /// <param name="spaces">The node's keys.</param>
     /// <param name="tls">The listeners' certificates; null without TLS.</param>
-    /// <param name="isProtected">Whether every client must log in, and those on other machines must use TLS.</param>
+    /// <param name="listeners">The settings. A protected console requires a login, and TLS from other machines.</param>
     public static void Open(
-        ActorSystem system, KvNode node, Address address, KeySpaces spaces, ListenerTls? tls, bool isProtected)
+        ActorSystem system, KvNode node, Address address, KeySpaces spaces, ListenerTls? tls, ListenerSettings listeners)
     {
         var console = PetabridgeCmd.Get(system);
         console.RegisterCommandPalette(new KvPalette(node, address));
         console.RegisterCommandPalette(new JournalPalette(spaces));
-        var password = ConsoleSection.PasswordIn(system.Settings.Config);
-        ConsoleAccounts.Install(console, node.Accounts, password, admitsAnonymous: !isProtected);
-        if (tls is not null) ConsoleAccounts.Secure(console, tls, isRequired: isProtected);
+        var password = PasswordOf(system.Settings.Config, listeners);
+        ConsoleAccounts.Install(console, node.Accounts, password, admitsAnonymous: !listeners.ProtectsConsole);
+        if (tls is not null) ConsoleAccounts.Secure(console, tls, isRequired: listeners.ProtectsConsole);
         console.Start();
     }
-
-    private static string Quoted(string text) =>
-        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 }

@@ -49,8 +49,7 @@ public sealed class ConsoleSettingsSpec
     public void The_console_requires_the_password_of_the_Redis_listener_unless_it_has_its_own(string settings, string password)
     {
         var config = With(settings);
-        Assert.Equal(
-            password, ConsoleListener.WithPassword(config, TestListeners.Read(config)).GetString("petabridge.cmd.password"));
+        Assert.Equal(password, ConsoleListener.PasswordOf(config, TestListeners.Read(config)));
     }
 
     private static Config With(string settings) =>

@@ -96,7 +96,7 @@ public class AccountsFixture : NodeFixture
             (NodeSettings.Read(reader).Under(Folder), ListenerSettings.Read(reader), TlsSettings.Read(reader, Folder));
         reader.ThrowIfAny();
         var system = NewSystem(
-            settings.Cluster.Name, ConsoleListener.WithPassword(configuration.Settings, listeners),
+            settings.Cluster.Name, configuration.Settings,
             new KvSetup { Settings = settings, Startup = new NodeStartup(settings.Id) { Init = true } }, Kv.LogFilter());
         ConsoleListener.Prepare(system);
         var node = await Kv.Get(system).Started;
