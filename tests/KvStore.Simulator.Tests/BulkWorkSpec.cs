@@ -22,6 +22,9 @@ public sealed class BulkWorkSpec : IDisposable
 
     private PartitionId Partition => _cluster.Ring(0)!.PartitionOf(KeyOf(0));
 
+    private bool HasPartOfImage => _cluster.Node(Joiner) is { } joiner
+        && joiner.ImageTransfers.Snapshot().Any(transfer => transfer.BytesDone > 0 && transfer.BytesDone < transfer.Length);
+
     [Fact]
     public void A_partition_is_listed_in_one_page_and_moves_as_an_image() => Run(async () =>
     {
@@ -45,7 +48,7 @@ public sealed class BulkWorkSpec : IDisposable
     public void No_key_is_lost_when_a_crash_or_a_write_interrupts_an_image(bool crashes) => Run(async () =>
     {
         await BeginJoin();
-        while (!_cluster.HasOpenTable(Joiner)) await _world.Delay(TimeSpan.FromMilliseconds(1));
+        while (!HasPartOfImage) await _world.Delay(TimeSpan.FromMicroseconds(100));
         if (crashes)
         {
             _cluster.Crash(Joiner, CrashKind.Reset);
@@ -81,6 +84,14 @@ public sealed class BulkWorkSpec : IDisposable
 
     private static BucketKey KeyOf(int number) => new(BucketName.Default, Key.Of($"{{tag}}{number}"));
 
+    /// <summary>Random bytes do not compress, so the image has several chunks.</summary>
+    private static byte[] ValueOf(int number)
+    {
+        var value = new byte[2000];
+        new Random(number).NextBytes(value);
+        return value;
+    }
+
     private void Run(Func<Task> test)
     {
         _cluster = new SimulatedCluster(_world, nodes: 2);
@@ -90,7 +101,7 @@ public sealed class BulkWorkSpec : IDisposable
             await _cluster.Connected();
             var tomorrow = World.Epoch.AddDays(1).ToUnixTimeMilliseconds();
             var keys = Enumerable.Range(0, Keys).Select(number =>
-                new RestoredKey(KeyOf(number).Key, [new RestoredValue(new byte[2000], number % 100 == 1 ? tomorrow : 0)]));
+                new RestoredKey(KeyOf(number).Key, [new RestoredValue(ValueOf(number), number % 100 == 1 ? tomorrow : 0)]));
             foreach (var some in keys.Chunk(200))
             {
                 var batch = RestoreCodec.Encode(new RestoreBatch([.. some], Replaces: true));

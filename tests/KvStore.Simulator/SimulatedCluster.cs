@@ -274,10 +274,6 @@ internal sealed class SimulatedCluster
         store.Compact();
     }
 
-    /// <summary>Whether the node has begun a table whose first blocks are still in memory.</summary>
-    public bool HasOpenTable(int index) => _nodes[index].Files is var files && files.List("/data")
-        .Any(name => name.EndsWith(".sst", StringComparison.Ordinal) && files.LengthOf($"/data/{name}") == 0);
-
     /// <summary>Deletes all data in the node's partitions, but keeps its identity.</summary>
     public void Empty(int index)
     {
