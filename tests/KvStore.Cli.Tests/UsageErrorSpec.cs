@@ -1,3 +1,6 @@
+using System.CommandLine;
+using KvStore.Cli.Commands;
+
 namespace KvStore.Cli;
 
 /// <summary>An invalid command line gets one line that says what was probably meant.</summary>
@@ -13,6 +16,8 @@ public sealed class UsageErrorSpec
     [InlineData("cert", "cert needs a command: ca", " cert --help")]
     [InlineData("up --detatch", "there is no option '--detatch'. Did you mean --detach?", " up --help")]
     [InlineData("put fruit", "Required argument missing", " put --help")]
+    [InlineData("up --nodes 3.5", "--nodes must be 1 to 20.", " up --help")]
+    [InlineData("up --port-offset x", "--port-offset must be 0 to 50000.", " up --help")]
     [InlineData("down now", "Unrecognized command or argument 'now'.", " down --help")]
     public async Task The_error_names_the_mistake_and_the_help(string line, string words, string help)
     {
@@ -23,4 +28,21 @@ public sealed class UsageErrorSpec
         Assert.StartsWith($"kv: {words}", error, StringComparison.Ordinal);
         Assert.EndsWith($"Nothing was done. See {Installation.Kv}{help}.", error, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("x")]
+    [InlineData("")]
+    [InlineData("99999999999999999999")]
+    public void No_value_of_any_option_makes_the_parser_throw(string value)
+    {
+        var root = AllCommands.Create();
+        var lines = LinesWithOneOption(root, [])
+            .SelectMany(line => new[] { line, [.. line, value], [.. line, value, line[^1], value] });
+
+        Assert.All(lines, line => Assert.Null(Record.Exception(() => root.Parse(line))));
+    }
+
+    private static IEnumerable<string[]> LinesWithOneOption(Command command, string[] path) => command.Options
+        .Select(string[] (option) => [.. path, option.Name])
+        .Concat(command.Subcommands.SelectMany(child => LinesWithOneOption(child, [.. path, child.Name])));
 }

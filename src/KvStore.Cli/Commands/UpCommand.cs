@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using KvStore.Cli.LocalCluster;
@@ -22,18 +23,12 @@ internal static class UpCommand
     public static Command Create()
     {
         var nodes = new Option<int?>("--nodes") { Description = "number of nodes of a new cluster (default: 3)" };
-        nodes.Validators.Add(result =>
-        {
-            if (result.GetValueOrDefault<int?>() is < 1 or > MaxNodes) result.AddError($"--nodes must be 1 to {MaxNodes}.");
-        });
+        RequireRange(nodes, 1, MaxNodes);
         var offset = new Option<int>("--port-offset")
         {
             Description = "added to every port, for a second cluster on this machine",
         };
-        offset.Validators.Add(result =>
-        {
-            if (result.GetValueOrDefault<int>() is < 0 or > 50_000) result.AddError("--port-offset must be 0 to 50000.");
-        });
+        RequireRange(offset, 0, 50_000);
         var data = DataOption.Create();
         var detach = new Option<bool>("--detach")
         {
@@ -78,6 +73,14 @@ internal static class UpCommand
         });
         return command;
     }
+
+    /// <summary>Reads the text, because asking for the value throws in a validator if the text is no number.</summary>
+    private static void RequireRange(Option option, int least, int most) => option.Validators.Add(result =>
+    {
+        if (result.Tokens is not [var given]) return;
+        var isNumber = int.TryParse(given.Value, CultureInfo.InvariantCulture, out var number);
+        if (!isNumber || number < least || number > most) result.AddError($"{option.Name} must be {least} to {most}.");
+    });
 
     private static Option<string?> Choice(string name, string description, string[] values, string listed)
     {
