@@ -81,9 +81,14 @@ public sealed class KvConnectionString
         }
         foreach (var (name, apply) in Settings.Where(setting => pairs.ContainsKey(setting.Key)))
         {
+            var value = (string)pairs[name];
+            // After a missing semicolon, the password would be part of a file's name, which later errors show.
+            var holdsPassword = value.Contains($"{nameof(Options.Password)}=", StringComparison.OrdinalIgnoreCase);
+            if (holdsPassword && name != nameof(Options.Password))
+                throw new FormatException($"{name}: Separate settings with semicolons.");
             try
             {
-                options = apply(options, (string)pairs[name]);
+                options = apply(options, value);
             }
             catch (FormatException problem)
             {
@@ -111,8 +116,10 @@ public sealed class KvConnectionString
 
     private static FormatException UnknownSetting(string name, string text)
     {
-        // The rest of a password with an unquoted semicolon looks like a name.
-        var mayBeSecret = text.Contains(nameof(Options.Password), StringComparison.OrdinalIgnoreCase);
+        // The rest of a password with an unquoted semicolon looks like a name, and so does a URL whose password ends with "=".
+        var mayBeSecret = text.Contains(nameof(Options.Password), StringComparison.OrdinalIgnoreCase)
+            || text.Contains('@', StringComparison.Ordinal)
+            || !name.All(char.IsAsciiLetter);
         var shown = mayBeSecret ? "One of its names" : $"'{name}'";
         return new FormatException(
             $"{shown} is not a setting. Separate settings with semicolons, and put a value that contains one in quotes. "
@@ -125,11 +132,14 @@ public sealed class KvConnectionString
         var addresses = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (addresses.Length == 0) throw new FormatException("It has no address. Begin it with the HOST:PORT of a node.");
         var protocol = options.UsesTls ? ContactPoint.Tls : ContactPoint.Plain;
-        var invalid = Array.FindIndex(
-            addresses, address => !ContactPoint.TryParse(address, options.ClusterName, protocol, out _, out _));
+        var invalid = Array.FindIndex(addresses, address => !IsValid(address));
         if (invalid >= 0)
             throw new FormatException($"Its address number {invalid + 1} is not HOST:PORT, with the remoting port of a node.");
         return addresses;
+
+        // Akka.NET reads "user:password" as the name of an actor system, and connection errors show that name.
+        bool IsValid(string address) => ContactPoint.TryParse(address, options.ClusterName, protocol, out var parsed, out _)
+            && !parsed.System.Contains(':', StringComparison.Ordinal);
     }
 
     private static BucketName BucketOf(string text) =>
