@@ -82,7 +82,6 @@ public sealed class DistributedCacheSpec(SharedStore store)
         await using var services = Services(options => options.Bucket = "shared-cache");
         var cache = services.GetRequiredService<IDistributedCache>();
         Assert.Null(await cache.GetAsync("hash"));
-        await cache.RemoveAsync("hash");
 
         await store.Client.EnsureBucketAsync("shared-cache", BucketPolicy.Strong);
         await store.Client.Bucket<string>("shared-cache").SetAsync("text", "longer than the header of an entry");
@@ -92,6 +91,45 @@ public sealed class DistributedCacheSpec(SharedStore store)
         Assert.Null(await cache.GetAsync("hash"));
         await cache.SetStringAsync("hash", "b");
         Assert.Equal("b", await cache.GetStringAsync("hash"));
+    }
+
+    [Fact]
+    public async Task A_removal_creates_a_missing_bucket_because_only_a_majority_can_tell_that_it_is_missing()
+    {
+        await using var services = Services(options => options.Bucket = "late-cache");
+
+        await services.GetRequiredService<IDistributedCache>().RemoveAsync("entry");
+
+        Assert.NotNull(await store.Client.FindBucket(BucketName.Create("late-cache"), default));
+    }
+
+    [Fact]
+    public async Task Every_call_of_an_account_that_may_not_use_the_bucket_fails()
+    {
+        await using var group = new HostGroup(1);
+        var options = group[0].Options!;
+        options.InMemory = true;
+        options.HttpPort = FreePorts.Next();
+        await group.Start();
+        await group[0].Client.EnsureBucketAsync(Bucket.Value, BucketPolicy.LastWriterWins);
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{options.HttpPort}") };
+        using var account = new StringContent("""{"role":"write","buckets":["default"],"password":"a-long-password"}""");
+        (await http.PutAsync("v1/accounts/shop", account)).EnsureSuccessStatusCode();
+        var login = HangGuard.ClientOptions with { ClusterName = "shop", User = "shop", Password = "a-long-password" };
+        await using var client = await KvClient.ConnectAsync([group[0].Address], login);
+        await using var services = Services(client: client);
+        var cache = services.GetRequiredService<IDistributedCache>();
+
+        Func<Task>[] calls =
+        [
+            () => cache.GetAsync("entry"), () => cache.RefreshAsync("entry"), () => cache.RemoveAsync("entry"),
+            () => cache.SetStringAsync("entry", "a"),
+        ];
+        foreach (var call in calls)
+        {
+            var problem = await Assert.ThrowsAsync<KvException>(call);
+            Assert.Contains("may not use bucket 'cache'", problem.Message, StringComparison.Ordinal);
+        }
     }
 
     [Fact]
@@ -165,11 +203,11 @@ public sealed class DistributedCacheSpec(SharedStore store)
         static ValueTask<int> LoadPriceAsync(string item) => new(item.Length);
     }
 
-    private ServiceProvider Services(Action<KvStoreCacheOptions>? configure = null)
+    private ServiceProvider Services(Action<KvStoreCacheOptions>? configure = null, KvClient? client = null)
     {
         var services = new ServiceCollection();
         // As an instance, the shared client is not disposed with the services.
-        services.AddSingleton<IKvClient>(store.Client).AddSingleton<TimeProvider>(_clock).AddDistributedMemoryCache();
+        services.AddSingleton<IKvClient>(client ?? store.Client).AddSingleton<TimeProvider>(_clock).AddDistributedMemoryCache();
         services.AddKvStoreDistributedCache(configure);
         services.AddHybridCache();
         return services.BuildServiceProvider();

@@ -6,6 +6,7 @@ using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using KvStore.Hosting;
 using KvStore.Transport;
+using KvStore.Wire;
 using Microsoft.Extensions.Caching.Distributed;
 
 namespace KvStore.Client.Hosting.Caching;
@@ -68,11 +69,7 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         var command = header.TimeToLive(now) is { } life
             ? ObjectCalls.Of("SET", name.Key, entry, ObjectCalls.Word("PX"), ArgumentParser.OfInteger(life))
             : ObjectCalls.Of("SET", name.Key, entry);
-        return new ValueTask(CallerContext.Without(async () =>
-        {
-            if (!await HasBucket(token)) await client.EnsureBucket(_bucket, BucketPolicy.LastWriterWins, token);
-            (await client.Invoke(name, command, token)).ValueOrThrow();
-        }));
+        return new ValueTask(CallerContext.Without(() => Write(name, command, token)));
     }
 
     public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
@@ -93,7 +90,7 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
     public Task RemoveAsync(string key, CancellationToken token = default) => CallerContext.Without(async () =>
     {
         var name = NameOf(key);
-        if (await HasBucket(token)) (await client.Invoke(name, ObjectCalls.Of("DEL", name.Key), token)).ValueOrThrow();
+        await Write(name, ObjectCalls.Of("DEL", name.Key), token);
     });
 
     private BucketKey NameOf(string key)
@@ -117,7 +114,25 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         return entry;
     }
 
-    private async Task<bool> HasBucket(CancellationToken cancelled) => await client.FindBucket(_bucket, cancelled) is not null;
+    /// <summary>A node must say so. The client's ring also lacks the buckets that its account may not use.</summary>
+    private static bool LacksBucket(ObjectResult<Reply> result) =>
+        result.Status == ObjectStatus.NotDone && BadRequestCodec.KindOf(result.Problem) == BadRequestKind.NoBucket;
+
+    /// <summary>
+    /// Creates a missing bucket, even for a removal. A node that is cut off may not know a new bucket, and a removal that
+    /// believed it would succeed and leave the entry.
+    /// </summary>
+    private async Task Write(BucketKey name, Invocation command, CancellationToken cancelled)
+    {
+        var result = await client.Invoke(name, command, cancelled);
+        if (LacksBucket(result))
+        {
+            var bucket = await client.FindBucket(_bucket, cancelled);
+            if (bucket is null) await client.EnsureBucket(_bucket, BucketPolicy.LastWriterWins, cancelled);
+            result = await client.Invoke(name, command, cancelled);
+        }
+        result.ValueOrThrow();
+    }
 
     /// <summary>Returns an entry's value, or null for a miss, and renews its sliding expiry.</summary>
     private async Task<ReadOnlyMemory<byte>?> Read(BucketKey name, CancellationToken cancelled)
@@ -135,9 +150,8 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
     /// <summary>Returns no bytes if the bucket or key is missing, or if the key holds a collection.</summary>
     private async Task<ReadOnlyMemory<byte>> Fetch(BucketKey name, Invocation read, CancellationToken cancelled)
     {
-        if (!await HasBucket(cancelled)) return default;
         var result = await client.Invoke(name, read, cancelled);
-        if (result.Status == ObjectStatus.WrongType) return default;
+        if (result.Status == ObjectStatus.WrongType || LacksBucket(result)) return default;
         var reply = result.ValueOrThrow();
         return ObjectCalls.IsNothing(reply) ? default : ObjectCalls.Bytes(reply);
     }
