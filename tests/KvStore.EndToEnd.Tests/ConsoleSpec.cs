@@ -83,8 +83,10 @@ public sealed class ConsoleSpec(ThreeNodes nodes) : SharedClusterSpec(nodes)
             await UntilLogged(node, "petabridge.cmd host bound to");
             var refused = await Programs.Kv("console", $"127.0.0.1:{node.Ports.Console}", "kv", "status");
             Assert.Equal((1, ""), (refused.ExitCode, refused.Output));
-            Assert.Contains("The password is wrong. Nothing was done", refused.Errors, StringComparison.Ordinal);
+            Assert.Contains("The console needs a password. Nothing was done", refused.Errors, StringComparison.Ordinal);
             string[] command = ["dotnet", Programs.Cli, "console", $"127.0.0.1:{node.Ports.Console}", "kv", "status"];
+            var mistaken = await Programs.Run("env", ["KV_CONSOLE_PASSWORD=open", .. command]);
+            Assert.Contains("The password is wrong. Nothing was done", mistaken.Errors, StringComparison.Ordinal);
             var welcomed = await Programs.Run("env", ["KV_CONSOLE_PASSWORD=open \"sesame\"", .. command]);
             Assert.Equal(0, welcomed.ExitCode);
 

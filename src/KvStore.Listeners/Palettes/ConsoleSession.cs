@@ -27,10 +27,10 @@ internal sealed class ConsoleSession(AuditLog audit, Caller caller, Login login)
             ? await accounts.LogIn(client)
             : await accounts.LogIn(client, user, Encoding.UTF8.GetBytes(password));
         if (result.Login is { } accepted) return (new ConsoleSession(accounts.Audit, client, accepted), "");
-        return (null, user.Length > 0 || result.IsTemporary
-            ? result.Message
-            : $"The password is wrong. Nothing was done. Use the one in {ConsoleSection.Name}.password, "
-                + "or name an account in KV_USER.");
+        if (user.Length > 0 || result.IsTemporary) return (null, result.Message);
+        var problem = password.Length == 0 ? "The console needs a password" : "The password is wrong";
+        return (null, $"{problem}. Nothing was done. Set KV_CONSOLE_PASSWORD to the password of the Redis port, or to "
+            + $"{ConsoleSection.Name}.password if the node has that setting. To use an account, name it in KV_USER.");
     };
 
     public void Watch(Action changed) => (_watch, _revoked) = (login.WatchRights(changed), login.Revoked.Register(changed));

@@ -27,7 +27,7 @@ public sealed class ConsoleLoginSpec(AccountsFixture node) : IClassFixture<Accou
     }
 
     [Theory]
-    [InlineData("", "", "The password is wrong")]
+    [InlineData("", "", "The console needs a password")]
     [InlineData("reader", AccountsFixture.PortPassword, "The account or its credentials are wrong")]
     public async Task A_command_that_follows_a_wrong_login_does_not_run(string user, string password, string message)
     {
