@@ -330,6 +330,8 @@ internal static class DataKeys
     /// <summary>Present if the partition's due index has an entry for every key that needs one. Its value is empty.</summary>
     public static byte[] DueIndexMark(PartitionId partition) => InPartition(partition, DueMarkArea);
 
+    public static bool IsDueIndexMark(ReadOnlySpan<byte> key) => key is [PartitionSpace, _, _, DueMarkArea];
+
     /// <summary>An entry of the due index. Its value is empty.</summary>
     public static byte[] Due(PartitionId partition, DueKey entry) =>
         Entry(partition, DueArea, entry.Key.Bucket, (ulong)entry.Second, entry.Key.Key.Span);

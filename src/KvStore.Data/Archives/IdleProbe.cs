@@ -72,10 +72,13 @@ internal sealed class IdleProbe(ILogSource source, FollowOptions options)
         return true;
     }
 
-    /// <summary>Each seal advances a node's position, which its peers then record.</summary>
+    /// <summary>
+    /// Each seal advances a node's position, which its peers then record. The first reap pass of each partition marks its due
+    /// index, also if it is empty, and a node that lacks the mark only repeats that pass.
+    /// </summary>
     private static bool IsBookkeeping(ReadOnlySpan<byte> key) =>
         key.SequenceEqual(DataKeys.Mark) || key.SequenceEqual(DataKeys.Generation) || key.SequenceEqual(DataKeys.Followers)
-        || key.SequenceEqual(DataKeys.PeerPositions) || key.SequenceEqual(DataKeys.Scrub);
+        || key.SequenceEqual(DataKeys.PeerPositions) || key.SequenceEqual(DataKeys.Scrub) || DataKeys.IsDueIndexMark(key);
 
     /// <summary>The same logs that have covered the last cut cover a later one, if nothing in them has changed.</summary>
     private static bool FormLastCut(List<LogRun> runs, Catalog catalog)
