@@ -87,7 +87,8 @@ public sealed class FallbackWritesSpec
             await Task.WhenAll(cluster.Connected(), world.Delay(TimeSpan.FromSeconds(3)));
             cluster.Split([First, Second]);
             while (!IsSplitNoticed(cluster)) await world.Delay(TimeSpan.FromMilliseconds(100));
-            await Task.WhenAll(Enumerable.Range(0, Keys).Select(key => Write(cluster, key)));
+            // All values together exceed the simulator's tiny memtable, and a replica refuses writes while its disk is behind.
+            foreach (var some in Enumerable.Range(0, Keys).Chunk(10)) await Task.WhenAll(some.Select(key => Write(cluster, key)));
             await script(world, cluster);
         });
     }
