@@ -86,7 +86,8 @@ internal sealed class NodeComponents
         Dispatcher.Health = StartPart(HealthActor.Props(_node, _node.Admission.OnReplicas), "health");
         Dispatcher.PubSub = StartPart(PubSubActor.Props(_node, _node.PubSub), "pubsub");
         var antiEntropy = StartPart(
-            AntiEntropyActor.Props(settings, _node.Start, _node.Ring, _node.Reachability, _node.Healing, replicas, _ringOwner),
+            AntiEntropyActor.Props(
+                settings, _node.Start, _node.Ring, _node.Reachability, _node.Healing, _node.Peers.Health, replicas, _ringOwner),
             "anti-entropy");
         var hints = Dispatcher.Hints = StartHints(replicas, antiEntropy);
         var ballots = new BallotSource(settings.Id, _node.Start.Number);

@@ -21,6 +21,25 @@ public sealed class ExchangeScheduleSpec
         Assert.Equal(WithB, schedule.TakeDue(TimeSpan.FromMinutes(11), AllReachable));
     }
 
+    [Theory]
+    [InlineData(true, 80, 400, true)]
+    [InlineData(true, 80, 4000, false)]
+    [InlineData(true, 0, 0, false)]
+    [InlineData(false, 80, 400, false)]
+    public void The_limit_rises_only_while_small_replicas_are_refilled_from_another_site(
+        bool isIncomplete, int roundTripMilliseconds, int repairMilliseconds, bool rises)
+    {
+        var schedule = Started(limit: 1);
+        schedule.Observe(isIncomplete, TimeSpan.FromMilliseconds(roundTripMilliseconds));
+        var first = schedule.TakeDue(Interval, AllReachable)!.Value;
+        Assert.Null(schedule.TakeDue(Interval, AllReachable));
+
+        schedule.OnEnded(first, complete: true, Interval + TimeSpan.FromMilliseconds(repairMilliseconds), 0.5, differed: true);
+
+        Assert.NotNull(schedule.TakeDue(2 * Interval, AllReachable));
+        Assert.Equal(rises, schedule.TakeDue(2 * Interval, AllReachable) is not null);
+    }
+
     [Fact]
     public void Writes_that_a_former_primary_lacks_make_all_pairs_of_the_partition_due()
     {

@@ -25,8 +25,15 @@ public sealed class RefillSpec(ITestOutputHelper output)
     /// <summary>Nothing else limits an idle refill, which would take no virtual time at all without the delay.</summary>
     private const long Bandwidth = 32 << 20;
 
+    /// <summary>
+    /// A ring change takes about twenty round trips at any size, so only a longer transfer shows its rate. More data than these
+    /// tests have would not fit into the simulator's memory.
+    /// </summary>
+    private const long LowBandwidth = 8 << 20;
+
     private World _world = null!;
     private SiteCluster _sites = null!;
+    private long _bandwidth = Bandwidth;
 
     private SimulatedCluster Nodes => _sites.Nodes;
 
@@ -36,7 +43,7 @@ public sealed class RefillSpec(ITestOutputHelper output)
     [InlineData(RedisCluster.Default)]
     [InlineData(RedisCluster.Strong)]
     public void The_farthest_node_is_replaced_at_half_the_rate_or_more(string bucket) =>
-        Compare("abc", "c", Replace, () => Write(bucket, "key", keys: 2048, bytes: 16_000));
+        Compare("abc", "c", Replace, () => FillAllPartitions(bucket));
 
     [Theory]
     [Trait("Run", "Long")]
@@ -45,14 +52,14 @@ public sealed class RefillSpec(ITestOutputHelper output)
     [InlineData("aabbcc", RedisCluster.Default)]
     [InlineData("aabbcc", RedisCluster.Strong)]
     public void A_node_in_any_site_is_replaced_at_half_the_rate_or_more(string layout, string bucket) =>
-        Compare(layout, "abc", Replace, () => Write(bucket, "key", keys: 4096, bytes: 16_000));
+        Compare(layout, "abc", Replace, () => FillAllPartitions(bucket));
 
     [Theory]
     [Trait("Run", "Long")]
     [InlineData(RedisCluster.Default)]
     [InlineData(RedisCluster.Strong)]
     public void One_large_partition_moves_at_half_the_rate_or_more(string bucket) =>
-        Compare("abc", "c", Replace, () => Write(bucket, "{tag}", keys: 4096, bytes: 16_000));
+        Compare("abc", "c", Replace, () => Write(bucket, "{tag}", keys: 3072, bytes: 16_000));
 
     /// <summary>The share of background work decides the time, so the compared refills must start with the same one.</summary>
     [Theory]
@@ -64,7 +71,7 @@ public sealed class RefillSpec(ITestOutputHelper output)
         SiteLoad load = null!;
         Compare("abc", "ac", hasFullShare ? ReplaceUnderLoad : ReplaceAsLoadBegins, async () =>
         {
-            await Write(RedisCluster.Default, "key", keys: 4096, bytes: 16_000);
+            await FillAllPartitions(RedisCluster.Default);
             await (load = new SiteLoad(_world, Nodes)).Prepare();
         });
 
@@ -137,12 +144,14 @@ public sealed class RefillSpec(ITestOutputHelper output)
         {
             (_world, _sites) = (world, sites);
             if (prepare is not null) await prepare();
-            foreach (var node in Running) Nodes.Machine(node).Bandwidth = Bandwidth;
+            foreach (var node in Running) Nodes.Machine(node).Bandwidth = _bandwidth;
             var times = new List<double>();
             foreach (var site in lost) times.Add(await Seconds(site));
             sites.SetDistances(TimeSpan.Zero, TimeSpan.Zero);
             var undelayed = await Seconds(lost[^1]);
             output.WriteLine($"{lost}: {string.Join(", ", times.Select(time => $"{time:F2}"))} s; no delay: {undelayed:F2} s");
+            // The last ring is still being stored, and Akka.NET's real timer for that write would keep the whole world alive.
+            await world.Delay(TimeSpan.FromSeconds(1));
             Assert.InRange(times.Max(), 0, 2 * undelayed);
 
             async Task<double> Seconds(char site)
@@ -152,12 +161,26 @@ public sealed class RefillSpec(ITestOutputHelper output)
             }
         });
 
+    private Task FillAllPartitions(string bucket)
+    {
+        _bandwidth = LowBandwidth;
+        return Write(bucket, "key", keys: 2048, bytes: 16_000);
+    }
+
+    /// <summary>Images are compressed, so they would need none of the bandwidth for values that repeat.</summary>
+    private static string ValueOf(int key, int length)
+    {
+        var bytes = new byte[length * 3 / 4];
+        new Random(key).NextBytes(bytes);
+        return Convert.ToBase64String(bytes);
+    }
+
     private async Task Write(string bucket, string prefix, int keys, int bytes)
     {
-        var (connection, value) = (await _sites.Redis.Connect(0, bucket), new string('v', bytes));
+        var connection = await _sites.Redis.Connect(0, bucket);
         foreach (var some in Enumerable.Range(0, keys).Chunk(256))
         {
-            connection.Send(some.Select(key => $"SET {prefix}{key} {value}"));
+            connection.Send(some.Select(key => $"SET {prefix}{key} {ValueOf(key, bytes)}"));
             Assert.All(await connection.Receive(some.Length), reply => Assert.Equal(RequestResult.Done, reply.Result));
         }
         await _world.Delay(TimeSpan.FromSeconds(1));
@@ -170,11 +193,12 @@ public sealed class RefillSpec(ITestOutputHelper output)
     {
         var lost = Nodes.Node(node)!.Settings.Id;
         Nodes.Crash(node, CrashKind.Reset);
+        Nodes.Wipe(node);
         var via = Running[0];
         var (owner, ring) = (Nodes.Node(via)!.RingOwner, Nodes.Ring(via)!);
         var seed = ring.Member(Nodes.Node(via)!.Settings.Id)!.Address;
         var added = Nodes.Add($"kv-store.cluster.seeds = [\"{seed}\"]", site: ring.SiteOf(lost));
-        Nodes.Machine(added).Bandwidth = Bandwidth;
+        Nodes.Machine(added).Bandwidth = _bandwidth;
         await _world.Delay(TimeSpan.FromSeconds(8));
         await TimeUntil(mayCommit);
         var status = await owner.Ask<RingCommands.RingStatus>(RingCommands.GetStatus.Instance, Timeout.InfiniteTimeSpan);

@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Links;
 
 namespace KvStore.Core.AntiEntropy;
 
@@ -6,7 +7,7 @@ namespace KvStore.Core.AntiEntropy;
 /// Decides when this node exchanges each partition with each peer. Every replica starts its own exchanges, and dirty pairs have
 /// priority.
 /// <para>Owned by one driver; not thread-safe.</para>
-/// <para>Invariants: (1) the number of exchanges in flight never exceeds the limit; (2) a pair has at most one exchange in
+/// <para>Invariants: (1) no exchange begins while the limit is reached; (2) a pair has at most one exchange in
 /// flight; (3) a pair that fails or differs is retried with exponential backoff; (4) a pair stays dirty until an exchange that
 /// started after it was marked completes; (5) an unreachable peer is skipped, and its overdue pairs start as soon as it is
 /// reachable; (6) an exchange without progress for the timeout counts as failed, because its driver may have lost
@@ -14,6 +15,11 @@ namespace KvStore.Core.AntiEntropy;
 /// </summary>
 internal sealed class ExchangeSchedule
 {
+    private const int MaxScale = 16;
+
+    /// <summary>A repair within this many round trips has had only a few messages, so many such fit into memory.</summary>
+    private const int ShortRepairRoundTrips = 10;
+
     private readonly TimeSpan _interval;
     private readonly TimeSpan _retryAfter;
     private readonly TimeSpan _timeout;
@@ -21,6 +27,8 @@ internal sealed class ExchangeSchedule
     private readonly Dictionary<ExchangePair, Entry> _entries = [];
     private ILookup<PartitionId, ExchangePair> _byPartition = Array.Empty<ExchangePair>().ToLookup(pair => pair.Partition);
     private int _inFlight;
+    private TimeSpan _refillRoundTrip;
+    private bool _wasRepairShort;
 
     /// <param name="interval">The time between two exchanges of a pair, with 25% jitter.</param>
     /// <param name="retryAfter">The delay before a retry. It doubles with each failure, up to the interval.</param>
@@ -34,6 +42,14 @@ internal sealed class ExchangeSchedule
 
     /// <summary>The number of pairs.</summary>
     public int Count => _entries.Count;
+
+    /// <summary>It rises while small replicas are refilled from other sites, because those exchanges mostly wait.</summary>
+    private int Limit => _wasRepairShort ? _limit * LinkWindow.Scale(_refillRoundTrip, milliseconds: 5, MaxScale) : _limit;
+
+    /// <summary>Sets the facts that decide whether the limit may rise.</summary>
+    /// <param name="isIncomplete">Whether any replica of this node is incomplete.</param>
+    /// <param name="roundTrip">The longest round trip to another site; zero without sites.</param>
+    public void Observe(bool isIncomplete, TimeSpan roundTrip) => _refillRoundTrip = isIncomplete ? roundTrip : TimeSpan.Zero;
 
     /// <summary>
     /// Replaces the set of pairs after a ring change. New pairs become due within one interval, spread by
@@ -79,7 +95,7 @@ internal sealed class ExchangeSchedule
     {
         if (_inFlight > 0)
             ExpireInFlight(now);
-        if (_inFlight >= _limit)
+        if (_inFlight >= Limit)
             return null;
         ExchangePair? best = null;
         foreach (var (pair, entry) in _entries)
@@ -94,6 +110,7 @@ internal sealed class ExchangeSchedule
             return null;
         _inFlight++;
         (_entries[taken].IsInFlight, _entries[taken].IsMarkedAgain, _entries[taken].ActiveAt) = (true, false, now);
+        _entries[taken].BeganAt = now;
         return taken;
     }
 
@@ -113,6 +130,8 @@ internal sealed class ExchangeSchedule
             return;
         _inFlight--;
         entry.IsInFlight = false;
+        if (differed)
+            _wasRepairShort = complete && now - entry.BeganAt < ShortRepairRoundTrips * _refillRoundTrip;
         entry.IsDirty &= !complete || entry.IsMarkedAgain;
         entry.Repeats = complete && !differed ? 0 : Math.Min(entry.Repeats + 1, 16);
         var wait = entry.Repeats == 0 ? _interval : _retryAfter * (1 << entry.Repeats) / 2;
@@ -138,6 +157,8 @@ internal sealed class ExchangeSchedule
         public bool IsDirty { get; set; }
 
         public bool IsInFlight { get; set; }
+
+        public TimeSpan BeganAt { get; set; }
 
         /// <summary>The time at which the latest exchange began or made progress; meaningless before the first.</summary>
         public TimeSpan ActiveAt { get; set; }

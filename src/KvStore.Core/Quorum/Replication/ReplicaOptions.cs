@@ -1,4 +1,5 @@
 using KvStore.Core.AntiEntropy;
+using KvStore.Core.Links;
 
 namespace KvStore.Core.Replication;
 
@@ -42,6 +43,13 @@ internal sealed record ReplicaOptions
 
     /// <summary>The size from which a partition moves as an image. An exchange copies a smaller one as quickly.</summary>
     public long ImageFromBytes { get; init; } = 64 << 10;
+
+    /// <summary>
+    /// Returns that size for a receiver at a distance. A source holds only a few images, each for at least two round trips,
+    /// whereas many exchanges run at once.
+    /// </summary>
+    public long ImageFromBytesAt(TimeSpan roundTrip) =>
+        long.CreateSaturating((Int128)ImageFromBytes * LinkWindow.Scale(roundTrip, milliseconds: 1, most: 64));
 
     /// <summary>The maximum number of calls in flight; further calls are refused with <c>Busy</c>.</summary>
     public int MaxPending { get; init; } = 10_000;

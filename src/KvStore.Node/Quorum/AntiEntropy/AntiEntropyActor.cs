@@ -8,6 +8,7 @@ using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.Actors;
 using KvStore.Node.Disk;
+using KvStore.Node.Health;
 using KvStore.Node.Membership;
 using KvStore.Node.RingOwner;
 using KvStore.Node.Settings;
@@ -33,6 +34,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
     private readonly NodeId _self;
     private readonly AntiEntropySettings _settings;
     private readonly CurrentReachability _reachability;
+    private readonly CurrentHealth _health;
     private readonly IActorRef _replicas;
     private readonly IActorRef _ringOwner;
     private readonly ExchangeSchedule _schedule;
@@ -49,8 +51,9 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 
     public AntiEntropyActor(
         NodeSettings settings, NodeStart start, CurrentRing ring, CurrentReachability reachability, HealingCounters counters,
-        IActorRef replicas, IActorRef ringOwner)
+        CurrentHealth health, IActorRef replicas, IActorRef ringOwner)
     {
+        _health = health;
         _ringOwner = ringOwner;
         (_self, _settings, _reachability, _replicas) = (settings.Id, settings.AntiEntropy, reachability, replicas);
         (_firstSession, _counters) = ((ulong)start.Number << 32, counters);
@@ -82,8 +85,8 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 
     public static Props Props(
         NodeSettings settings, NodeStart start, CurrentRing ring, CurrentReachability reachability, HealingCounters counters,
-        IActorRef replicas, IActorRef ringOwner) =>
-        LocalProps.Of(() => new AntiEntropyActor(settings, start, ring, reachability, counters, replicas, ringOwner));
+        CurrentHealth health, IActorRef replicas, IActorRef ringOwner) =>
+        LocalProps.Of(() => new AntiEntropyActor(settings, start, ring, reachability, counters, health, replicas, ringOwner));
 
     protected override void PreStart()
     {
@@ -123,6 +126,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 
     private void OnTick()
     {
+        _schedule.Observe(NodeDisk.Get(Context.System).Incomplete.Contains(true), _health.Distances.LongestRoundTrip);
         Begin();
         while (_reaps.TakeDue(Now) is { } partition) _replicas.Tell(new ReplicaReaping.Start(partition, Self));
     }

@@ -38,7 +38,7 @@ internal sealed class ReplicaImages(ReplicaContext context, ReplicaComponents pa
     /// <summary>Call it when the replica is open and has no pending effect.</summary>
     public void Export(ExportImage export)
     {
-        if (WhyNotExport(export.Epoch) is { } failure)
+        if (WhyNotExport(export.Epoch, export.Receiver) is { } failure)
         {
             export.Request.Decline(failure);
             return;
@@ -89,7 +89,7 @@ internal sealed class ReplicaImages(ReplicaContext context, ReplicaComponents pa
         else if (parts.Lifecycle.HasRoom) parts.Lifecycle.Queue(request, from);
     }
 
-    private ImageFailure? WhyNotExport(RingEpoch epoch)
+    private ImageFailure? WhyNotExport(RingEpoch epoch, NodeId receiver)
     {
         // A source that does not know of the move yet would still agree to reap keys that are in the image.
         if (!ImageMark.IsAwaited(context.Ring, parts.Partition, epoch)) return ImageFailure.NotReady;
@@ -99,7 +99,8 @@ internal sealed class ReplicaImages(ReplicaContext context, ReplicaComponents pa
         var size = parts.Driver.Size;
         var keys = Math.Max(size.Keys, parts.Counts.KeysOf(static _ => true));
         var isSizeKnown = keys > 0 || Replica.Tree.IsComplete;
-        if (isSizeKnown && size.Bytes + (keys * BytesPerState) < context.Options.ImageFromBytes) return ImageFailure.TooSmall;
+        var least = context.Options.ImageFromBytesAt(context.Peers.Distances.PresumedRoundTripTo(receiver));
+        if (isSizeKnown && size.Bytes + (keys * BytesPerState) < least) return ImageFailure.TooSmall;
 
         // A source that has lost a block may show the older versions that the block had hidden, or lack pages.
         return Replica.Meta.IsCompletePrimary && Replica.Tree.IsComplete ? null : ImageFailure.NotReady;
