@@ -80,6 +80,9 @@ internal sealed class SimWorld
         }
 
         ReapEverything();
+
+        // A write, or a read that repairs, loads its key twice. Two of the slowest loads would exceed the request's timeout.
+        LoadMilliseconds = Math.Min(LoadMilliseconds, 200);
         foreach (var key in Keys)
             new SimClient(this, 1000, Now).FinalRead(key);
         RunUntil(Now + TimeSpan.FromSeconds(15));
@@ -88,8 +91,6 @@ internal sealed class SimWorld
     /// <summary>Checks that the healed cluster elects a leader and takes a write. Called after all other checks.</summary>
     public bool IsWritable()
     {
-        // Two of the slowest loads in a row would exceed the request's timeout.
-        LoadMilliseconds = Math.Min(LoadMilliseconds, 200);
         var write = new SimClient(this, 1001, Now).FinalWrite(Keys.First());
         RunUntil(Now + TimeSpan.FromSeconds(25));
         return write.Acked is not null;
