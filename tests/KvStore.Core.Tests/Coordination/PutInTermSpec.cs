@@ -20,6 +20,7 @@ public sealed class PutInTermSpec
     private readonly HashSet<NodeId> _overdue = [];
     private NodeId _origin = A;
     private bool _mayBeResent;
+    private bool _isDeposed;
 
     [Fact]
     public void The_first_acknowledgment_accepts_the_proposal_and_the_local_one_completes_the_quorum()
@@ -210,6 +211,17 @@ public sealed class PutInTermSpec
     }
 
     [Fact]
+    public void A_leader_that_has_promised_a_higher_term_stores_no_write_with_fallbacks_alone()
+    {
+        var put = Proposed();
+        _isDeposed = true;
+        _unreachable.UnionWith([B, C]);
+        put.OnHedge(_effects);
+        Assert.Equal([ProposalVerdict.Unanswered], Verdicts());
+        Assert.Equal([B, C], Recipients());
+    }
+
+    [Fact]
     public void A_batch_is_never_stored_with_fallbacks_alone()
     {
         var put = Proposed(primariesFirst: true);
@@ -331,6 +343,7 @@ public sealed class PutInTermSpec
             HasTerm = true,
             Origin = _origin,
             MayBeResent = () => _mayBeResent,
+            IsDeposed = () => _isDeposed,
             IsSlow = _slow.Contains,
             IsOverdue = _overdue.Contains,
             PrimariesFirst = primariesFirst,

@@ -36,6 +36,7 @@ internal sealed class SimPut(SimNode node, BucketKey key, WriteRequest write, Qu
             new PutOperation(node.Id, attempt.PreferenceList, quorum, node.Health.IsReachable, left, TimeSpan.FromSeconds(1))
         {
             HasTerm = true, IsSlow = node.Health.IsSlow, Origin = attempt.Call.Origin,
+            IsDeposed = () => node.Replica?.Promised > attempt.Mandate.Term,
         };
         Then(_operation.Start);
     }

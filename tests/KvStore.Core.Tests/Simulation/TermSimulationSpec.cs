@@ -8,6 +8,12 @@ public sealed class TermSimulationSpec(ITestOutputHelper output)
     [Fact]
     public void No_request_is_applied_twice_when_leaders_fail() => SimRuns.AssertSound(300, fresh: 30_000, Failing, output);
 
+    [Theory]
+    [InlineData(93057871)]
+    [InlineData(93058540)]
+    public void A_deposed_leader_that_loses_its_majority_does_not_store_a_write_that_was_repeated(int seed) =>
+        Assert.Empty(SimRuns.Run(Failing(seed)));
+
     [Fact]
     public void The_runs_have_elections_repeated_requests_and_acknowledged_writes()
     {

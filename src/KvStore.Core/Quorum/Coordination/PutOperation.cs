@@ -98,6 +98,9 @@ internal sealed class PutOperation
     /// <summary>Whether the client's deadline for this attempt has passed, after which it may send the write again.</summary>
     public Func<bool> MayBeResent { get; init; } = static () => false;
 
+    /// <summary>Whether the local replica has promised a higher term than the write's.</summary>
+    public Func<bool> IsDeposed { get; init; } = static () => false;
+
     /// <summary>
     /// Whether a majority must confirm the term before the minted write is sent. With three primaries, the leader and the first
     /// one to store the write are a majority. With more, a deposed leader could have its write stored by a primary that has not
@@ -512,6 +515,11 @@ internal sealed class PutOperation
         // their hints would bring the value back.
         var isOriginOnThisSide = Origin == _self || IsHealthy(Origin);
         if (!isOriginOnThisSide)
+            return false;
+
+        // B has taken over from a slow A, and has applied the origin's repetition. If A then loses B and C, and stored the first
+        // attempt, the write would have two versions.
+        if (IsDeposed())
             return false;
 
         // After its deadline, the client itself may have repeated the write on the other side.

@@ -205,6 +205,7 @@ internal abstract class WriteDriver(PreferenceList preferenceList, Quorum quorum
             IsOverdue = Node.IsOverdue,
             Origin = Origin,
             MayBeResent = () => Now > StartBy,
+            IsDeposed = () => Mandate is { } mandate && Node.Promises.IsAbove(PreferenceList.Partition, mandate.Term),
         });
 
     private void SendVerdict(ProposalVerdict verdict)

@@ -5,6 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.SizeLimits;
 using KvStore.Node.Announcements;
+using KvStore.Node.Coordination;
 using KvStore.Node.Disk;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;
@@ -48,6 +49,8 @@ internal sealed record ReplicaContext(
 
     /// <summary>Lets requests reach a replica without going through its parent.</summary>
     public ReplicaTable Table { get; init; } = new(Current);
+
+    public PromisedTerms Promises { get; } = new();
 
     public BucketUses Sizes { get; init; } = new();
 
