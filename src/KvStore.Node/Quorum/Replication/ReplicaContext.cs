@@ -5,7 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.SizeLimits;
 using KvStore.Node.Announcements;
-using KvStore.Node.Coordination;
+using KvStore.Node.Calls;
 using KvStore.Node.Disk;
 using KvStore.Node.Links;
 using KvStore.Node.Membership;

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Identity;
 
-namespace KvStore.Node.Coordination;
+namespace KvStore.Node.Calls;
 
 /// <summary>
 /// The term that each of this node's replicas has last promised, by which a write in flight notices that its leader is deposed.
