@@ -245,7 +245,8 @@ public sealed class LimitsDocumentSpec
         ("declared keys of a script, `MSETNX` or transaction in one partition", Number(BatchLimits.MaxKeys), Error),
         ("keys that a script or `SORT` uses, including undeclared and absent ones",
             $"{Number(BatchLimits.MaxUsedKeys)}, with {Bytes(KeyLimits.MaxNameBytes)} of names",
-            $"{Error}. Below cluster version 6, a script across partitions can use {Number(BatchLimits.MaxKeys)} in each"),
+            $"{Error}. Until an upgrade from 0.4.0 is complete, a script across partitions can use "
+            + $"{Number(BatchLimits.MaxKeys)} in each"),
         ("keys that a script changes",
             $"{Number(BatchLimits.MaxChangedKeys)}. Above {Number(BatchLimits.MaxKeys)} in one partition, each counts as "
             + $"{KeyLimits.BytesOfChange} further bytes", Error),

@@ -9,7 +9,7 @@ namespace KvStore.Core.Handoff;
 /// </summary>
 internal sealed class MoveWindow
 {
-    private const int RoundTripsPerGroup = 50, MaxScale = 16, MaxPacedScale = 8;
+    private const int RoundTripsPerGroup = 50, MaxScale = 8, MaxPacedScale = 8;
 
     /// <summary>The size of the first group, whose duration is not known yet.</summary>
     private const double FirstGroupBytes = 64 << 20;
