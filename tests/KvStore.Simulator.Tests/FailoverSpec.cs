@@ -220,6 +220,32 @@ public sealed class FailoverSpec : IDisposable
         nodes: 5);
 
     [Fact]
+    public void A_leader_that_has_promised_a_higher_term_does_not_continue_with_a_fallback() => Run(
+        async () =>
+        {
+            var key = KeyOfA();
+            (await _client.Set(A, key, "0")).Done();
+            var nodes = _cluster.Ring(A)!.PreferenceList(key, 3);
+            var fallback = IndexOf(nodes.Fallbacks[0]);
+            await Wait(5);
+            _cluster.Split([A, fallback]);
+            await Wait(2);
+            var write = _client.Set(fallback, key, "1");
+            await Wait(0.1);
+
+            var higher = new Term((await PromisedBy(A, key)).Number + 1, nodes.Primaries[1]);
+            var request = new LeaderProtocol.PromiseTerm(nodes.Partition, higher);
+            foreach (var primary in nodes.Primaries.Select(IndexOf))
+                await _cluster.Replicas(primary).Ask<LeaderProtocol.TermPromised>(request, Timeout.InfiniteTimeSpan);
+
+            Assert.Equal(RequestResult.Unknown, (await write).Result);
+            _cluster.HealAll();
+            Assert.Empty(await Convergence.Check(_world, _cluster, [key]));
+            Assert.Equal(["0"], (await _client.Get(A, key)).Done());
+        },
+        nodes: 5);
+
+    [Fact]
     public void One_lost_link_starts_no_duel_and_the_third_primary_relays() => Run(async () =>
     {
         var counter = KeyOfA();
