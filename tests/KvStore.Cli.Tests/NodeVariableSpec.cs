@@ -59,6 +59,19 @@ public sealed class NodeVariableSpec(AccountsFixture node) : IClassFixture<Accou
         Assert.Contains(advice, errors, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("down")]
+    [InlineData("logs")]
+    [InlineData("play", "stop", "1")]
+    public async Task Without_a_local_cluster_the_error_says_how_to_select_one_in_another_folder(params string[] command)
+    {
+        var (code, _, errors) = await Kv("", [.. command, "--data", Nowhere]);
+
+        Assert.Equal(ExitCode.NothingThere, code);
+        Assert.Contains("Run this command in the folder where you ran", errors, StringComparison.Ordinal);
+        Assert.Contains("--data DIR", errors, StringComparison.Ordinal);
+    }
+
     private static Task<(int Code, string Output, string Errors)> Kv(string variable, params string[] arguments)
     {
         Environment.SetEnvironmentVariable("KV_NODE", variable);

@@ -13,13 +13,13 @@ internal static class DownCommand
     {
         var data = DataOption.Create();
         var json = new Option<bool>("--json") { Description = "print the result as a JSON object" };
-        var command = new Command("down", "Stop the cluster on this machine. Its data is kept.") { data, json };
+        var command = new Command("down", "Stop the local cluster of this folder. Its data is kept.") { data, json };
         command.SetAction(parsed =>
         {
             var directory = ClusterDirectory.At(parsed.GetValue(data));
             var cluster = directory.Load()
                 ?? throw new CliException(ExitCode.NothingThere,
-                    $"there is no cluster in {directory.Path}; nothing was stopped. {Installation.Kv} up starts one.");
+                    $"there is no cluster in {directory.Path}; nothing was stopped. {ClusterDirectory.HowToSelect}");
             StopAll(directory, cluster, parsed.GetValue(json));
             return ExitCode.Done;
         });

@@ -60,7 +60,7 @@ internal sealed class LogsCommand
     private static List<LocalNode> NodesOf(ClusterDirectory directory, int? number)
     {
         var cluster = directory.Load() ?? throw new CliException(ExitCode.NothingThere,
-            $"there is no cluster in {directory.Path}. {Installation.Kv} up starts one. A node that was started otherwise logs "
+            $"there is no cluster in {directory.Path}. {ClusterDirectory.HowToSelect} A node that was started otherwise logs "
             + "to its standard output: see journalctl, docker logs or kubectl logs.");
         var nodes = cluster.Nodes.Where(node => number is null || node.Index == number).ToList();
         if (nodes.Count > 0) return nodes;

@@ -39,7 +39,7 @@ internal static class PlayCommand
             var cluster = directory.Load()
                 ?? throw new CliException(
                     ExitCode.NothingThere,
-                    $"there is no cluster in {directory.Path}; nothing was done. {Installation.Kv} up starts one.");
+                    $"there is no cluster in {directory.Path}; nothing was done. {ClusterDirectory.HowToSelect}");
             var (chosen, named) = (parsed.GetRequiredValue(action), parsed.GetRequiredValue(target));
             var message = chosen switch
             {

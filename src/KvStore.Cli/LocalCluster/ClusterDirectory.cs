@@ -26,6 +26,10 @@ internal sealed class ClusterDirectory
 
     private ClusterDirectory(string path) => Path = path;
 
+    /// <summary>What to do when a command finds no cluster in its directory.</summary>
+    public static string HowToSelect =>
+        $"Run this command in the folder where you ran {Installation.Kv} up, or select the cluster with --data DIR.";
+
     public string Path { get; }
 
     public string NetworkFile => System.IO.Path.Combine(Path, NetworkConditions.FileName);
