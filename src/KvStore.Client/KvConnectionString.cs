@@ -83,7 +83,8 @@ public sealed class KvConnectionString
         {
             var value = (string)pairs[name];
             // After a missing semicolon, the password would be part of a file's name, which later errors show.
-            var holdsPassword = value.Contains($"{nameof(Options.Password)}=", StringComparison.OrdinalIgnoreCase);
+            var unspaced = string.Concat(value.Where(letter => !char.IsWhiteSpace(letter)));
+            var holdsPassword = unspaced.Contains($"{nameof(Options.Password)}=", StringComparison.OrdinalIgnoreCase);
             if (holdsPassword && name != nameof(Options.Password))
                 throw new FormatException($"{name}: Separate settings with semicolons.");
             try

@@ -67,6 +67,7 @@ public sealed class ConnectionStringSpec
     [InlineData("shop:secret=@a:1", "is not a setting")]
     [InlineData("akka.tcp://shop:secret@a:1", "address number 1")]
     [InlineData("a:1;AuthorityFile=ca.pem Password=secret", "AuthorityFile: Separate settings with semicolons")]
+    [InlineData("a:1;AuthorityFile=ca.pem Password = secret", "AuthorityFile: Separate settings with semicolons")]
     public void A_mistake_is_explained_without_the_password(string text, string explanation)
     {
         var problem = Assert.Throws<ArgumentException>("connectionString", () => KvConnectionString.Parse(text));
