@@ -25,12 +25,18 @@ internal sealed class NodeExit(
     public void StopAfter(Exception failure)
     {
         node.Disk.IsBroken = true;
-        StopNodeBecause(
-            KvSupervision.IsLostDisk(failure)
+        StopNodeBecause(Explain(failure), cause: failure);
+
+        static string Explain(Exception failure)
+        {
+            if (failure.GetBaseException() is OutOfMemoryException)
+                return "This node has run out of memory, and stops. Unacknowledged writes may be lost. "
+                    + "Give it more memory, raise kv-store.limits.memory-bytes if that is set, and start it again.";
+            return KvSupervision.IsLostDisk(failure)
                 ? "The disk has failed a write. This node stops. Unacknowledged writes may be lost. "
                     + "Check the disk, then start the node again."
-                : "A bug in KvStore: this node stops before it does harm. Start it again, and report the text above.",
-            cause: failure);
+                : "A bug in KvStore: this node stops before it does harm. Start it again, and report the text above.";
+        }
     }
 
     public void OnOutgrown(CurrentRing.Outgrown outgrown)

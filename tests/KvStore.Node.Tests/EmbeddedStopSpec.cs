@@ -58,6 +58,17 @@ public sealed class EmbeddedStopSpec() : ActorSpec(ConfigurationFactory.ParseStr
     }
 
     [Fact]
+    public async Task A_write_that_runs_out_of_memory_is_not_reported_as_a_failed_disk()
+    {
+        var files = new FaultyFileSystem(new MemoryFileSystem());
+        var node = await TestNodes.Start(Sys, files: files);
+        files.Plan = call => call.Operation == FileOperation.Write ? throw new InsufficientMemoryException() : Fault.None;
+        node.Coordinator.Tell(
+            new ClientProtocol.Put(new RequestId(1, 1), new BucketKey(BucketName.Default, Key.Of("fruit")), new byte[1], Soon));
+        await StopsAlone(node, "This node has run out of memory");
+    }
+
+    [Fact]
     public async Task An_embedded_node_fails_to_start_when_the_ring_needs_a_later_release()
     {
         var settings = NodeSettings.Read(Sys.Settings.Config);
