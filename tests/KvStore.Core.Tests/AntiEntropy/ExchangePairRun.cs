@@ -38,6 +38,9 @@ internal sealed class ExchangePairRun
     /// <summary>The same maximum, among messages with more than one state.</summary>
     public long LargestOfMany { get; private set; }
 
+    /// <summary>The largest size of the states that either side has loaded at once, among loads of more than one state.</summary>
+    public long LargestLoadOfMany => Math.Max(_initiator.LargestLoadOfMany, _responder.LargestLoadOfMany);
+
     /// <summary>Transforms each message in transit.</summary>
     public Func<ExchangeMessage, ExchangeMessage> Carry { get; init; } = message => message;
 
@@ -206,6 +209,8 @@ internal sealed class ExchangePairRun
 
         public int Reads { get; set; }
 
+        public long LargestLoadOfMany { get; private set; }
+
         public int Examined { get; private set; }
 
         public bool HasHoles { get; set; }
@@ -237,14 +242,22 @@ internal sealed class ExchangePairRun
                     entries.Add(new KeyHash(key, _states[key].Hash));
                 Examined++;
                 if (entries.Count == list.Most || Examined - examinedBefore == KeysPerStep)
-                    return new LeafKeys(entries, key);
+                    return Listing(entries, key);
             }
 
-            return new LeafKeys(entries, Through: null);
+            return Listing(entries, through: null);
         }
 
-        public List<KeyState> Read(IEnumerable<BucketKey> keys) =>
-            [.. keys.Where(_states.ContainsKey).Select(key => new KeyState(key, _states[key]))];
+        private LeafKeys Listing(List<KeyHash> entries, BucketKey? through) =>
+            new(entries, through) { Sizes = entries.ConvertAll(entry => (int)SiblingSetCodec.MaxSize(_states[entry.Key])) };
+
+        public List<KeyState> Read(IEnumerable<BucketKey> keys)
+        {
+            List<KeyState> states = [.. keys.Where(_states.ContainsKey).Select(key => new KeyState(key, _states[key]))];
+            if (states.Count > 1)
+                LargestLoadOfMany = Math.Max(LargestLoadOfMany, states.Sum(state => state.Set.ValueBytes()));
+            return states;
+        }
 
         public List<KeyState> Merge(IReadOnlyList<KeyState> states)
         {

@@ -41,6 +41,17 @@ public sealed class ExchangeScheduleSpec
     }
 
     [Fact]
+    public void The_limit_rises_no_further_than_the_memory_allows()
+    {
+        var schedule = new ExchangeSchedule(Interval, Interval, Interval, limit: 1) { Affordable = 3 };
+        schedule.OnPairs(Enumerable.Range(0, 20).Select(i => WithB with { Partition = new(i) }), TimeSpan.Zero, () => 0);
+        schedule.Observe(isIncomplete: true, TimeSpan.FromMilliseconds(80));
+        schedule.OnEnded(schedule.TakeDue(TimeSpan.Zero, AllReachable)!.Value, complete: true, TimeSpan.Zero, 0.5, differed: true);
+
+        Assert.Equal(3, Enumerable.Range(0, 20).Count(_ => schedule.TakeDue(TimeSpan.Zero, AllReachable) is not null));
+    }
+
+    [Fact]
     public void Writes_that_a_former_primary_lacks_make_all_pairs_of_the_partition_due()
     {
         var schedule = Started(limit: 2);

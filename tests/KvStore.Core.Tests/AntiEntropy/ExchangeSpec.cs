@@ -298,6 +298,51 @@ public sealed class ExchangeSpec(ITestOutputHelper output)
         Assert.InRange(run.LargestOfMany, large, new ExchangeOptions().BytesPerMessage);
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    public void Large_states_are_loaded_few_at_a_time_and_read_once(bool atInitiator, bool peerHasSmallOnes)
+    {
+        const int keys = 64, large = 300 << 10;
+        var run = new ExchangePairRun();
+        for (var i = 0; i < keys; i++)
+        {
+            var key = ExchangePairRun.KeyOf(i);
+            if (atInitiator) run.PutInitiator(key, Large(A, i, large));
+            else run.PutResponder(key, Large(B, i, large));
+            if (peerHasSmallOnes) run.PutInitiator(key, Single(A, 1_000 + (ulong)i));
+        }
+
+        run.Run();
+
+        Assert.True(run.AreEqual && run.WatermarksRaised);
+        Assert.InRange(run.LargestLoadOfMany, large, new ExchangeOptions().BytesPerMessage);
+        Assert.Equal(atInitiator ? 0 : keys, run.ReadByResponder);
+    }
+
+    [Fact]
+    public void A_key_that_is_pulled_again_does_not_keep_the_last_reply_in_memory()
+    {
+        var deferred = new List<BucketKey>();
+        var pulled = new List<BucketKey>();
+        var run = new ExchangePairRun { Carry = Record };
+        run.PutResponder(ExchangePairRun.KeyOf(1), Large(B, 1, 1 << 20));
+        run.PutResponder(ExchangePairRun.KeyOf(2), Large(B, 2, 1 << 20));
+
+        run.Run();
+
+        Assert.Equal(Assert.Single(deferred), pulled[^1]);
+        Assert.False(deferred[0].Key.Span.Overlaps(pulled[^1].Key.Span));
+
+        ExchangeMessage Record(ExchangeMessage message)
+        {
+            if (message is ExchangeMessage.Pulled reply) deferred.AddRange(reply.Rest);
+            if (message is ExchangeMessage.Pull pull) pulled.AddRange(pull.Keys);
+            return message;
+        }
+    }
+
     [Fact]
     public void A_reply_that_has_no_data_and_announces_more_ends_the_exchange()
     {

@@ -30,6 +30,14 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
     /// <summary>The result of every listing of leaves.</summary>
     public IReadOnlyList<KeyHash> Leaves { get; init; } = [];
 
+    /// <summary>The sizes of the states in that listing.</summary>
+    public IReadOnlyList<int>? Sizes { get; init; }
+
+    public ExchangeWindows Windows { get; init; } = new(() => long.MaxValue, TimeSpan.MaxValue);
+
+    /// <summary>The callbacks of the queued reservations that have been granted.</summary>
+    public Queue<Action> Granted { get; } = [];
+
     public NodeId Self => new(1, 2);
 
     public PartitionId Partition => OnlyPartition;
@@ -71,7 +79,8 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
         OnListed = done;
     }
 
-    public void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done) => done(new LeafKeys(Leaves, Through: null));
+    public void ListLeaves(ExchangeEffect.ListKeys list, Action<LeafKeys> done) =>
+        done(new LeafKeys(Leaves, Through: null) { Sizes = Sizes });
 
     public void MayHold(ListingFilter filter, Action<bool> done) => throw new NotSupportedException();
 
@@ -108,6 +117,9 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
     public void WhenStored(Action done) => throw new NotSupportedException();
 
     public void Publish(object fact) => Published.Add(fact);
+
+    public ExchangeWindows.Reservation Reserve(NodeId receiver, long bytes, Action granted) =>
+        Windows.Reserve(receiver, bytes, Now.Now, () => Granted.Enqueue(granted));
 
     public void StartTimer(object timer, TimeSpan after, Action action)
     {

@@ -26,10 +26,18 @@ internal abstract record ExchangeEffect
     public sealed record ListKeys(int Level, IReadOnlyList<int> Leaves, KeyRange Range, int Most) : ExchangeEffect;
 
     /// <summary>Read the states of these keys, then call OnRead. Omit keys that no longer exist.</summary>
-    public sealed record ReadStates(IReadOnlyList<BucketKey> Keys) : ExchangeEffect;
+    public sealed record ReadStates(IReadOnlyList<BucketKey> Keys) : ExchangeEffect
+    {
+        /// <summary>The estimated size of the message for which they are read. A message can take several reads.</summary>
+        public long MessageBytes { get; init; }
+    }
 
     /// <summary>Merge these states into the replica. When all are stored, call OnMerged with the resulting states.</summary>
-    public sealed record Merge(IReadOnlyList<KeyState> States) : ExchangeEffect;
+    public sealed record Merge(IReadOnlyList<KeyState> States) : ExchangeEffect
+    {
+        /// <summary>The estimated size of the large local states that the merge loads.</summary>
+        public long LoadedBytes { get; init; }
+    }
 
     /// <summary>
     /// Remove the key from the replica if it is still in this state (Replica.OnForget). The peer, a primary, has seen all of this

@@ -9,6 +9,12 @@ namespace KvStore.Core.AntiEntropy;
 /// </summary>
 internal sealed class ExchangeResponder
 {
+    /// <summary>
+    /// A reply to a push gets only this fraction of a message, because it cannot wait for the node's window: two nodes that push
+    /// to each other would deadlock. The initiator pulls the states that do not fit.
+    /// </summary>
+    private const int PushedFraction = 8;
+
     private readonly HashTree _tree;
     private readonly Func<SeenClaim> _seenClaim;
     private readonly RingEpoch _epoch;
@@ -16,9 +22,10 @@ internal sealed class ExchangeResponder
     private readonly ExchangeOptions _options;
 
     // The initiator sends many keys at once. They are handled in groups, because their states here may be large.
-    private Queue<BucketKey[]> _toRead = [];
-    private Queue<KeyState[]> _toMerge = [];
-    private ReplyStates _reply = new(0);
+    private Queue<BucketKey> _toRead = [];
+    private Queue<KeyState> _toMerge = [];
+    private ReplyStates _reply = new(0, needsOne: false);
+    private ListedSizes _sizes = ListedSizes.None;
 
     private Dictionary<BucketKey, ulong> _pushed = [];
     private ExchangeMessage.GetKeys? _keysRequest;
@@ -57,11 +64,13 @@ internal sealed class ExchangeResponder
                 break;
             case ExchangeMessage.Push push:
                 _pushed = push.States.ToDictionary(state => state.Key, state => state.Set.Hash);
-                (_toMerge, _reply) = (new(push.States.Chunk(_options.StatesPerMessage)), new(_options.BytesPerMessage));
+                _toMerge = new(push.States);
+                _reply = new(_options.BytesPerMessage / PushedFraction, needsOne: false);
                 OnMerged([], effects);
                 break;
             case ExchangeMessage.Pull pull:
-                (_toRead, _reply) = (new(pull.Keys.Chunk(_options.StatesPerMessage)), new(_options.BytesPerMessage));
+                _toRead = new(pull.Keys);
+                _reply = new(_options.BytesPerMessage, needsOne: true);
                 OnRead([], effects);
                 break;
             case ExchangeMessage.Complete when _byInitiator is { } seenClaim && _tree.IsComplete:
@@ -90,7 +99,11 @@ internal sealed class ExchangeResponder
 
         var theirs = marks.ToHashSet();
         var ours = listed.Entries.Select(HashTree.MarkOf).ToHashSet();
-        KeyHash[] differing = [.. listed.Entries.Where(entry => !theirs.Contains(HashTree.MarkOf(entry)))];
+        var indexes = Enumerable.Range(0, listed.Entries.Count)
+            .Where(index => !theirs.Contains(HashTree.MarkOf(listed.Entries[index])))
+            .ToList();
+        _sizes = new ListedSizes(listed, indexes);
+        var differing = indexes.ConvertAll(index => listed.Entries[index]);
         int[] missing = [.. Enumerable.Range(0, marks.Count).Where(index => !ours.Contains(marks[index]))];
         Reply(new ExchangeMessage.Listed(differing, missing, listed.Through), effects);
     }
@@ -105,10 +118,15 @@ internal sealed class ExchangeResponder
         }
 
         _reply.Add(states);
-        if (_reply.Rest.Count == 0 && _toRead.TryDequeue(out var keys))
-            effects.Add(new ExchangeEffect.ReadStates(keys));
-        else
-            Reply(new ExchangeMessage.Pulled(_reply.Fit, [.. _reply.Rest, .. _toRead.SelectMany(unread => unread)]), effects);
+        var canReadMore = _toRead.Count > 0 && _reply.Rest.Count == 0 && _reply.HasRoomFor(_sizes.Of(_toRead.Peek()));
+        if (!canReadMore)
+        {
+            Reply(new ExchangeMessage.Pulled(_reply.Fit, [.. _reply.Rest, .. _toRead]), effects);
+            return;
+        }
+
+        var keys = _sizes.TakeGroup(_toRead, static key => key, _options.StatesPerMessage, _reply.Room);
+        effects.Add(new ExchangeEffect.ReadStates(keys) { MessageBytes = _sizes.OfOneMessage(_options.BytesPerMessage) });
     }
 
     /// <summary>Handles the result of merging and storing the pushed states; null if that failed.</summary>
@@ -121,10 +139,14 @@ internal sealed class ExchangeResponder
         }
 
         _reply.Add(held.Where(IsNotAsPushed));
-        if (_toMerge.TryDequeue(out var states))
-            effects.Add(new ExchangeEffect.Merge(states));
-        else
+        if (_toMerge.Count == 0)
+        {
             Reply(new ExchangeMessage.Pushed(_reply.Fit, _reply.Rest), effects);
+            return;
+        }
+
+        var states = _sizes.TakeGroup(_toMerge, static state => state.Key, _options.StatesPerMessage, _options.BytesPerMessage);
+        effects.Add(new ExchangeEffect.Merge(states) { LoadedBytes = states.Sum(state => (long)_sizes.Of(state.Key)) });
     }
 
     private bool IsNotAsPushed(KeyState held) => _pushed.GetValueOrDefault(held.Key) != held.Set.Hash;
@@ -174,6 +196,10 @@ internal sealed class ExchangeResponder
             return;
         effects.Add(new ExchangeEffect.Send(message with { Step = _step, Responder = _number }));
         _isReplyDue = false;
+
+        // The next request may take long. Even a pushed key would keep its whole message in memory until then.
+        _reply = new(0, needsOne: false);
+        _pushed = [];
         if (message is ExchangeMessage.Declined declined)
             effects.Add(new ExchangeEffect.End(declined.Reason, 0, 0));
     }

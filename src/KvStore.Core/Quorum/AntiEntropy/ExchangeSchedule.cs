@@ -17,7 +17,7 @@ internal sealed class ExchangeSchedule
 {
     private const int MaxScale = 16;
 
-    /// <summary>A repair within this many round trips has had only a few messages, so many such fit into memory.</summary>
+    /// <summary>A repair within this many round trips has had only a few messages, and has mostly waited.</summary>
     private const int ShortRepairRoundTrips = 10;
 
     private readonly TimeSpan _interval;
@@ -43,8 +43,13 @@ internal sealed class ExchangeSchedule
     /// <summary>The number of pairs.</summary>
     public int Count => _entries.Count;
 
+    /// <summary>The number of exchanges whose listings fit into memory. The limit never rises above it.</summary>
+    public int Affordable { get; init; } = int.MaxValue;
+
     /// <summary>It rises while small replicas are refilled from other sites, because those exchanges mostly wait.</summary>
-    private int Limit => _wasRepairShort ? _limit * LinkWindow.Scale(_refillRoundTrip, milliseconds: 5, MaxScale) : _limit;
+    private int Limit => _wasRepairShort ? Math.Max(_limit, RaisedLimit) : _limit;
+
+    private int RaisedLimit => Math.Min(Affordable, _limit * LinkWindow.Scale(_refillRoundTrip, milliseconds: 5, MaxScale));
 
     /// <summary>Sets the facts that decide whether the limit may rise.</summary>
     /// <param name="isIncomplete">Whether any replica of this node is incomplete.</param>

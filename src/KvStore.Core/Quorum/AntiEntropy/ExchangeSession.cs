@@ -10,8 +10,8 @@ namespace KvStore.Core.AntiEntropy;
 /// is late.</para>
 /// <para>Invariants: (1) watermarks are raised only after every difference is transferred and stored, and only to the seen claim
 /// that the peer made before the first comparison; (2) traffic grows with the difference, not with the data size; (3) memory
-/// holds at most the keys and states of one message and one read, even if the peer has far more keys than this side; (4)
-/// events after End are ignored.</para>
+/// holds at most the keys of one listing and the states of about one message, even if the peer has far more keys than this
+/// side; (4) events after End are ignored.</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), section 4.7, and Riak's tictac trees.</para>
 /// </summary>
 internal sealed class ExchangeSession
@@ -31,7 +31,8 @@ internal sealed class ExchangeSession
     private readonly Queue<KeyState> _pulled = new();
     private readonly Dictionary<BucketKey, ulong> _pushedHashes = [];
     private SeenClaim? _byPeer;
-    private IReadOnlyList<KeyHash>? _listed;
+    private LeafKeys? _listed;
+    private ListedSizes _sizes = ListedSizes.None;
     private int[] _page = [];
     private KeyRange? _remainingRange;
     private int _leafLevel;
@@ -79,7 +80,9 @@ internal sealed class ExchangeSession
 
     /// <summary>Whether the next push has room for the states of another read.</summary>
     private bool CanReadMore =>
-        _toPush.Count > 0 && _read.Count + _options.StatesPerMessage <= MaxStates && _readBytes < _options.BytesPerMessage;
+        _toPush.Count > 0 && _read.Count + _options.StatesPerMessage <= MaxStates && _sizes.Of(_toPush.Peek()) < RoomInPush;
+
+    private long RoomInPush => _options.BytesPerMessage - _readBytes;
 
     public void Start(List<ExchangeEffect> effects)
     {
@@ -150,7 +153,7 @@ internal sealed class ExchangeSession
         // watermarks rose over it, the peer would report it as reaped, and the other replicas would delete it.
         if (listed.HasHoles)
             _hasNoFailures = false;
-        _listed = listed.Entries;
+        _listed = listed;
         if (listed.Through is { } last)
         {
             // The local keys after this one are unknown. If they counted as compared, the peer's watermarks would cover writes
@@ -280,7 +283,7 @@ internal sealed class ExchangeSession
     private void CompareKeys(ExchangeMessage.Listed theirs, List<ExchangeEffect> effects)
     {
         if (_listed is null || _remainingRange is not { } range
-            || theirs.Missing.Any(index => index < 0 || index >= _listed.Count)
+            || theirs.Missing.Any(index => index < 0 || index >= _listed.Entries.Count)
             || (theirs.Through is { } last && !range.Contains(last)))
         {
             End(ExchangeEnd.Failed, effects);
@@ -289,9 +292,11 @@ internal sealed class ExchangeSession
 
         var compared = new KeyRange(range.After, theirs.Through ?? range.Through);
         _remainingRange = compared.Through is null ? null : new KeyRange(compared.Through, null);
-        foreach (var index in theirs.Missing.Where(index => compared.Contains(_listed[index].Key)))
-            _toPush.Enqueue(_listed[index].Key);
-        var ours = _listed.Select(entry => entry.Key).ToHashSet();
+        var missing = theirs.Missing.Where(index => compared.Contains(_listed.Entries[index].Key)).ToList();
+        _sizes = new ListedSizes(_listed, missing);
+        foreach (var index in missing)
+            _toPush.Enqueue(_listed.Entries[index].Key);
+        var ours = _listed.Entries.Select(entry => entry.Key).ToHashSet();
         foreach (var entry in theirs.Entries.Where(entry => !ours.Contains(entry.Key)))
             _toPull.Enqueue(entry.Key);
         _listed = null;
@@ -310,9 +315,9 @@ internal sealed class ExchangeSession
         }
         else if (_toPush.Count > 0)
         {
-            var batch = Take(_toPush, _options.StatesPerMessage);
+            var batch = _sizes.TakeGroup(_toPush, static key => key, _options.StatesPerMessage, RoomInPush);
             _requestedCount = batch.Count;
-            effects.Add(new ExchangeEffect.ReadStates(batch));
+            effects.Add(new ExchangeEffect.ReadStates(batch) { MessageBytes = _sizes.OfOneMessage(_options.BytesPerMessage) });
         }
         else if (_toPull.Count > 0)
         {
@@ -349,8 +354,7 @@ internal sealed class ExchangeSession
             return;
         }
 
-        foreach (var key in pulled.Rest)
-            _toPull.Enqueue(key);
+        PullLater(pulled.Rest);
         _received += pulled.States.Count;
         foreach (var state in pulled.States)
             _pulled.Enqueue(state);
@@ -374,13 +378,19 @@ internal sealed class ExchangeSession
                 effects.Add(new ExchangeEffect.Forget(state.Key, hash));
         }
 
-        foreach (var key in pushed.Rest.Where(_pushedHashes.ContainsKey))
-            _toPull.Enqueue(key);
+        PullLater(pushed.Rest.Where(_pushedHashes.ContainsKey));
         _received += merge.Count;
         if (merge.Count > 0)
             effects.Add(new ExchangeEffect.Merge(merge));
         else
             MoveStates(effects);
+    }
+
+    /// <summary>The keys are copied, because a decoded key would keep its whole message in memory, with the states.</summary>
+    private void PullLater(IEnumerable<BucketKey> keys)
+    {
+        foreach (var key in keys)
+            _toPull.Enqueue(key with { Key = Key.Create(key.Key.Memory.ToArray()) });
     }
 
     private static List<T> Take<T>(Queue<T> queue, int most)

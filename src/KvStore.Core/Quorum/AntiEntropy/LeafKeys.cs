@@ -9,4 +9,7 @@ internal sealed record LeafKeys(IReadOnlyList<KeyHash> Entries, BucketKey? Throu
 {
     /// <summary>Whether damage has ended the listing, so that even intact keys behind it are missing.</summary>
     public bool HasHoles { get; init; }
+
+    /// <summary>The stored size of each entry's state, in bytes; null if the sizes are unknown.</summary>
+    public IReadOnlyList<int>? Sizes { get; init; }
 }

@@ -6,22 +6,28 @@ namespace KvStore.Core.AntiEntropy;
 /// Collects the states of one reply, group by group. Of those that do not fit, it keeps only the keys. Owned by an
 /// <see cref="ExchangeResponder"/>.
 /// </summary>
-internal sealed class ReplyStates(long maxBytes)
+/// <param name="maxBytes">The limit on the states.</param>
+/// <param name="needsOne">Whether the first state fits at any size.</param>
+internal sealed class ReplyStates(long maxBytes, bool needsOne)
 {
-    private long _bytes;
-
     public List<KeyState> Fit { get; } = [];
 
     public List<BucketKey> Rest { get; } = [];
 
-    /// <summary>Adds the smallest states first. The first of a reply always fits, and so does an empty one.</summary>
+    /// <summary>The bytes that are left; negative once the limit is exceeded.</summary>
+    public long Room { get; private set; } = maxBytes;
+
+    public bool HasRoomFor(long bytes) => bytes <= Room || (needsOne && Fit.Count == 0);
+
+    /// <summary>Adds the smallest states first. An empty one always fits.</summary>
     public void Add(IEnumerable<KeyState> states)
     {
         foreach (var state in states.OrderBy(StateBatchLimit.SizeOf))
         {
             var size = StateBatchLimit.SizeOf(state);
-            if ((_bytes += size) <= maxBytes || size == 0 || Fit.Count == 0) Fit.Add(state);
+            if (size == 0 || HasRoomFor(size)) Fit.Add(state);
             else Rest.Add(state.Key);
+            Room -= size;
         }
     }
 }

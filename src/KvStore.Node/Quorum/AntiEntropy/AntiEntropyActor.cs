@@ -58,7 +58,10 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
         (_self, _settings, _reachability, _replicas) = (settings.Id, settings.AntiEntropy, reachability, replicas);
         (_firstSession, _counters) = ((ulong)start.Number << 32, counters);
         var timeout = _settings.Timeout * WaitInTimeouts;
-        _schedule = new ExchangeSchedule(_settings.Interval, _settings.RetryAfter, timeout, _settings.Limit);
+        _schedule = new ExchangeSchedule(_settings.Interval, _settings.RetryAfter, timeout, _settings.Limit)
+        {
+            Affordable = settings.Memory.MaxExchanges,
+        };
         _reaps = new ReapSchedule(_settings.ReapInterval, timeout, _settings.Limit);
         OnRing(ring.Value!);
         Receive<CurrentRing.RingChanged>(changed => OnRing(changed.Ring));

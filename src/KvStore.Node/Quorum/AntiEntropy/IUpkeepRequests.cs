@@ -111,6 +111,9 @@ internal interface IUpkeepRequests
     /// <summary>Publishes an event on this node's event stream.</summary>
     void Publish(object fact);
 
+    /// <summary>Reserves room in a window. If the reservation is queued, <paramref name="granted"/> runs at its turn.</summary>
+    ExchangeWindows.Reservation Reserve(NodeId receiver, long bytes, Action granted);
+
     /// <summary>Runs an action after a delay, unless the timer is restarted or stopped first.</summary>
     void StartTimer(object timer, TimeSpan after, Action action);
 

@@ -21,8 +21,8 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
 
     private static readonly TimeSpan DiskPause = TimeSpan.FromMilliseconds(100);
 
-    private readonly Dictionary<ulong, Side> _initiated = [];
-    private readonly Dictionary<(NodeId From, ulong Session), Side> _responding = [];
+    private readonly Dictionary<ulong, ExchangeSide> _initiated = [];
+    private readonly Dictionary<(NodeId From, ulong Session), ExchangeSide> _responding = [];
 
     /// <summary>Other exchanges yield to those of a fill, and to its streams.</summary>
     public ReplicaFilling? Fill { get; init; }
@@ -47,7 +47,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         if (IsResponse(step.Step))
         {
             if (_initiated.TryGetValue(step.Session, out var initiated) && initiated.Peer == step.From)
-                Run(initiated, effects => initiated.OnMessage(step.Step, effects));
+                Receive(initiated, step.Step);
             return;
         }
         if (!_responding.TryGetValue((step.From, step.Session), out var side))
@@ -62,12 +62,13 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             }
             _responding.Add((step.From, step.Session), side = NewResponder(step));
         }
-        Run(side, effects => side.OnMessage(step.Step, effects));
+        Receive(side, step.Step);
     }
 
     /// <summary>Reports the exchanges that this replica started as failed, when its actor stops.</summary>
     public void OnStopped()
     {
+        foreach (var side in _initiated.Values.Concat(_responding.Values)) side.ReleaseAll();
         foreach (var side in _initiated.Values.Where(side => !side.IsFill))
             host.Publish(new Ended(new ExchangePair(host.Partition, side.Peer), true, ExchangeEnd.Failed, 0, 0));
     }
@@ -92,7 +93,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             IsIdle = host.LastStoredAt is not { } stored || host.Now.Now - stored >= settings.Exchange.SecondLookAfter,
             IsFill = onFillEnded is not null,
         };
-        var side = new Side(peer, number)
+        var side = new ExchangeSide(peer, number)
         {
             IsInitiator = true, OnListed = session.OnListed, OnRead = session.OnRead, OnMerged = session.OnMerged,
             OnRecheck = session.OnRecheck, OnTimeout = session.OnTimeout, OnCompleted = Closing?.OnExchangeBegun(peer),
@@ -109,7 +110,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         Run(side, session.Start);
     }
 
-    private Side NewResponder(ReplicaProtocol.ExchangeStep opening)
+    private ExchangeSide NewResponder(ReplicaProtocol.ExchangeStep opening)
     {
         var replica = host.Replica;
         var responder = new ExchangeResponder(
@@ -117,7 +118,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         {
             IsWhole = replica.Meta.IsWhole,
         };
-        return new Side(opening.From, opening.Session)
+        return new ExchangeSide(opening.From, opening.Session)
         {
             OnListed = responder.OnListed,
             OnRead = responder.OnRead,
@@ -128,10 +129,18 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         };
     }
 
-    private void Run(Side side, Action<List<ExchangeEffect>> step)
+    /// <summary>The peer sends its next message only when it has stored the states of the last one.</summary>
+    private void Receive(ExchangeSide side, ExchangeMessage message)
+    {
+        side.InFlight?.Release();
+        side.InFlight = null;
+        Run(side, effects => side.OnMessage(message, effects));
+    }
+
+    private void Run(ExchangeSide side, Action<List<ExchangeEffect>> step)
     {
         if (side.HasEnded) return;
-        host.StartTimer(side, settings.Timeout, () => Run(side, side.OnTimeout));
+        RestartTimeout(side);
         var effects = new List<ExchangeEffect>();
         step(effects);
         var reaped = effects.OfType<ExchangeEffect.Forget>().ToList();
@@ -142,11 +151,14 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         });
     }
 
+    /// <summary>The lambdas of one method share their captures. In <see cref="Run"/>, this one would keep a step's states.</summary>
+    private void RestartTimeout(ExchangeSide side) => host.StartTimer(side, settings.Timeout, () => Run(side, side.OnTimeout));
+
     /// <summary>
     /// Removes keys that the peer has reaped, before the exchange goes on. It could otherwise make the replica complete first,
     /// and after a crash the replica would serve them.
     /// </summary>
-    private void Forget(Side side, List<ExchangeEffect.Forget> keys, Action then)
+    private void Forget(ExchangeSide side, List<ExchangeEffect.Forget> keys, Action then)
     {
         var waiting = keys.Count;
         foreach (var (key, hash) in keys)
@@ -167,7 +179,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         if (keys.Count == 0) then();
     }
 
-    private void Perform(Side side, ExchangeEffect effect)
+    private void Perform(ExchangeSide side, ExchangeEffect effect)
     {
         switch (effect)
         {
@@ -175,7 +187,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
                 host.SendPartsFirst(side.Peer, () => Send(side.Peer, side.Session, first.Message));
                 break;
             case ExchangeEffect.Send send:
-                side.PacedFor = TimeSpan.Zero;
+                side.OnSent();
                 Send(side.Peer, side.Session, send.Message);
                 break;
             case ExchangeEffect.StartRecheck recheck:
@@ -186,10 +198,10 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
                 host.ListLeaves(list, listed => Run(side, effects => side.OnListed(listed, effects)));
                 break;
             case ExchangeEffect.ReadStates read:
-                Read(read.Keys, states => SendPaced(side, states));
+                ReadWithinWindow(side, read);
                 break;
             case ExchangeEffect.Merge merge:
-                MergeWhenWritable(side, merge.States);
+                MergeWithinWindow(side, merge);
                 break;
             case ExchangeEffect.RaiseWatermarks raise:
                 OnCompleted(side, raise.ByPeer);
@@ -202,16 +214,55 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         }
     }
 
+    /// <summary>
+    /// The first read reserves room for its whole message. Exchanges that reserved read by read could fill the window with
+    /// unfinished messages, and wait for each other.
+    /// </summary>
+    private void ReadWithinWindow(ExchangeSide side, ExchangeEffect.ReadStates read)
+    {
+        if (side.Reading is null)
+        {
+            var began = host.Now.Now;
+            side.Reading = host.Reserve(side.Peer, read.MessageBytes, () =>
+            {
+                side.DelayedFor += host.Now.Now - began;
+                Continue();
+            });
+            if (side.Reading.WasQueued) return;
+        }
+        Continue();
+
+        void Continue()
+        {
+            if (!side.HasEnded) Read(read.Keys, states => SendPaced(side, states));
+        }
+    }
+
+    /// <summary>A merge loads the local states, which may be much larger than those that the peer has sent.</summary>
+    private void MergeWithinWindow(ExchangeSide side, ExchangeEffect.Merge merge)
+    {
+        side.Loading = merge.LoadedBytes > 0 ? host.Reserve(host.Self, merge.LoadedBytes, Continue) : null;
+        if (side.Loading?.WasQueued != true) Continue();
+
+        void Continue() => MergeWhenWritable(side, merge.States);
+    }
+
     /// <summary>A fill may bring a whole partition. It must not use up the reserve of a full disk, or delay a slow one.</summary>
-    private void MergeWhenWritable(Side side, IReadOnlyList<KeyState> states)
+    private void MergeWhenWritable(ExchangeSide side, IReadOnlyList<KeyState> states)
     {
         if (side.HasEnded) return;
         var mustWait = side.IsFill && host.IsDiskBehind;
         if (mustWait) host.StartTimer(side.RecheckTimer, DiskPause, () => MergeWhenWritable(side, states));
-        else Merge(states, held => Run(side, effects => side.OnMerged(held, effects)));
+        else Merge(states, OnMerged);
+
+        void OnMerged(IReadOnlyList<KeyState>? held)
+        {
+            side.Loading?.Release();
+            Run(side, effects => side.OnMerged(held, effects));
+        }
     }
 
-    private void OnCompleted(Side side, SeenClaim byPeer)
+    private void OnCompleted(ExchangeSide side, SeenClaim byPeer)
     {
         // Only an initiator removes the keys that its peer has reaped. A new primary may have some from its time as a fallback
         // or an earlier primary, and would serve them once its replies to others had made it complete.
@@ -221,20 +272,21 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     }
 
     /// <summary>Continues the exchange with the states that it is about to send, once the node's pace allows them.</summary>
-    private void SendPaced(Side side, IReadOnlyList<KeyState>? states)
+    private void SendPaced(ExchangeSide side, IReadOnlyList<KeyState>? states)
     {
         var delay = host.Pace.TakeTransfer(states?.Sum(StateBatchLimit.SizeOf) ?? 0);
         // One message takes many reads, and the peer's timeout covers them all.
-        side.PacedFor += delay;
-        if (delay == TimeSpan.Zero || side.PacedFor >= settings.Timeout / 2) Continue();
+        side.DelayedFor += delay;
+        if (delay == TimeSpan.Zero || side.DelayedFor >= settings.Timeout / 2) Continue();
         else host.StartTimer(new object(), delay, Continue);
 
         void Continue() => Run(side, effects => side.OnRead(states, effects));
     }
 
-    private void OnEnd(Side side, ExchangeEffect.End end)
+    private void OnEnd(ExchangeSide side, ExchangeEffect.End end)
     {
         side.HasEnded = true;
+        side.ReleaseAll();
         host.StopTimer(side);
         host.StopTimer(side.RecheckTimer);
         if (side.IsInitiator) _initiated.Remove(side.Session);
@@ -294,40 +346,4 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     /// Published on the event stream when a local replica may lack data, and must compare with every other primary.
     /// </summary>
     public sealed record ReplicaIncomplete(PartitionId Partition) : ILocalMessage;
-
-    /// <summary>This replica's side of one exchange.</summary>
-    private sealed class Side(NodeId peer, ulong session)
-    {
-        public NodeId Peer => peer;
-
-        public ulong Session => session;
-
-        public object RecheckTimer { get; } = new();
-
-        public bool IsInitiator { get; init; }
-
-        /// <summary>Null unless this side fills its replica.</summary>
-        public Action<ExchangeEnd>? OnFillEnded { get; init; }
-
-        public bool IsFill => OnFillEnded is not null;
-
-        public bool HasEnded { get; set; }
-
-        /// <summary>The sum of the pace's delays since the last message was sent.</summary>
-        public TimeSpan PacedFor { get; set; }
-
-        public Action? OnCompleted { get; init; }
-
-        public required Action<ExchangeMessage, List<ExchangeEffect>> OnMessage { get; init; }
-
-        public required Action<LeafKeys, List<ExchangeEffect>> OnListed { get; init; }
-
-        public required Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnRead { get; init; }
-
-        public required Action<IReadOnlyList<KeyState>?, List<ExchangeEffect>> OnMerged { get; init; }
-
-        public required Action<List<ExchangeEffect>> OnRecheck { get; init; }
-
-        public required Action<List<ExchangeEffect>> OnTimeout { get; init; }
-    }
 }

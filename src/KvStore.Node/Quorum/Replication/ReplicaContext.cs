@@ -5,6 +5,7 @@ using KvStore.Core.Placement;
 using KvStore.Core.Replication;
 using KvStore.Core.SizeLimits;
 using KvStore.Node.Announcements;
+using KvStore.Node.AntiEntropy;
 using KvStore.Node.Calls;
 using KvStore.Node.Disk;
 using KvStore.Node.Links;
@@ -51,6 +52,11 @@ internal sealed record ReplicaContext(
     public ReplicaTable Table { get; init; } = new(Current);
 
     public PromisedTerms Promises { get; } = new();
+
+    /// <summary>A reservation waits, is paced, and awaits its reply, each for at most one timeout.</summary>
+    public ExchangeWindows Windows { get; } = new(
+        () => Settings.Memory.ExchangeBytes / Math.Max(1, Current.Value!.Members.Length - 1),
+        lifetime: 3 * Settings.AntiEntropy.Timeout);
 
     public BucketUses Sizes { get; init; } = new();
 

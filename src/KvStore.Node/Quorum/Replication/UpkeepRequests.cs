@@ -101,8 +101,8 @@ internal sealed class UpkeepRequests(
         // An initiator of release 0.4.0 would scan the whole rest of its partition again after each short reply.
         var maxReadBytes = context.Ring.Level >= ClusterVersion.V6 ? context.Options.ExchangeStepBytes : long.MaxValue;
         var filter = ListingFilter.Of(list) with { MaxReadBytes = maxReadBytes };
-        var request = NewListing(
-            filter, listed => done(new LeafKeys(listed.Entries, listed.Through) { HasHoles = listed.HasHoles }));
+        var request = NewListing(filter, listed =>
+            done(new LeafKeys(listed.Entries, listed.Through) { HasHoles = listed.HasHoles, Sizes = listed.Sizes }));
         var isLookedUp = Lookups?.AreCheaper(list.Leaves.Count, list.Level) == true;
         if (isLookedUp && Replica.Tree.SumOf(list.Level, filter.Leaves!) is { } sum) disk.Send(new LeafLookup(request, sum));
         else disk.Send(request);
@@ -167,6 +167,12 @@ internal sealed class UpkeepRequests(
 
     public void Publish(object fact) => owner.Events.Publish(fact);
 
+    public ExchangeWindows.Reservation Reserve(NodeId receiver, long bytes, Action granted)
+    {
+        var address = owner.Self;
+        return context.Windows.Reserve(receiver, bytes, Now.Now, () => address.Tell(new Due(granted), ActorRefs.NoSender));
+    }
+
     public void StartTimer(object timer, TimeSpan after, Action action) =>
         owner.Timers.Start(timer, new Due(action), after);
 
@@ -230,6 +236,6 @@ internal sealed class UpkeepRequests(
         public PartitionTimers Timers => Slot.Timers;
     }
 
-    /// <summary>A timer has expired.</summary>
+    /// <summary>A timer has expired, or a reservation is granted.</summary>
     public sealed record Due(Action Action) : ILocalMessage;
 }

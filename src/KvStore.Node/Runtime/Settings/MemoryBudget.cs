@@ -26,6 +26,9 @@ internal sealed record MemoryBudget(long TotalBytes, bool IsStrict)
     /// <summary>The estimated memory of one hint with a short key.</summary>
     private const long HintBytes = 320;
 
+    /// <summary>The estimated memory of the keys that an exchange compares in one step.</summary>
+    private const long ListingBytes = 512 << 10;
+
     /// <summary>The size of one memtable. Larger ones than this limit gain little, and prolong recovery.</summary>
     public long MemtableBytes => Math.Min(SpareBytes / 32, 32 * MiB);
 
@@ -43,6 +46,14 @@ internal sealed record MemoryBudget(long TotalBytes, bool IsStrict)
     /// and it must hold the largest message.
     /// </summary>
     public long LinkBytes => Math.Clamp(RequestBytes, 32 * MiB, 256 * MiB);
+
+    /// <summary>
+    /// The limit on the states that exchanges have in flight to all peers. Their receiver holds about four copies of each.
+    /// </summary>
+    public long ExchangeBytes => RequestBytes / 4;
+
+    /// <summary>The number of exchanges up to which a node may raise its limit between sites.</summary>
+    public int MaxExchanges => (int)(RequestBytes / ListingBytes);
 
     /// <summary>The limit on the request ids and replies by which replicas recognize retries.</summary>
     public long RetryBytes => Math.Min(SpareBytes / 8, 256 * MiB);

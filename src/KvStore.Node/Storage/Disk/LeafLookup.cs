@@ -38,7 +38,7 @@ internal sealed class LeafLookup(StorageProtocol.ListStates request, ulong sumOf
     protected override (object Result, long BackgroundBytes) Run(LsmStore store) => Read(store);
 
     /// <summary>Returns all keys of the leaves in order, or null. A scan reports any damage.</summary>
-    private List<KeyHash>? TryLookUp(LsmStore store)
+    private List<Found>? TryLookUp(LsmStore store)
     {
         try
         {
@@ -46,7 +46,7 @@ internal sealed class LeafLookup(StorageProtocol.ListStates request, ulong sumOf
             if (names.Count > MaxKeys) return null;
             names.Sort();
             var entries = ReadHashes(store, names);
-            var sum = entries?.Aggregate(0UL, static (total, entry) => total + HashTree.MarkOf(entry));
+            var sum = entries?.Aggregate(0UL, static (total, found) => total + HashTree.MarkOf(found.Entry));
             return sum == sumOfLeaves ? entries : null;
         }
         catch (StorageException)
@@ -55,27 +55,29 @@ internal sealed class LeafLookup(StorageProtocol.ListStates request, ulong sumOf
         }
     }
 
-    private List<KeyHash>? ReadHashes(LsmStore store, List<BucketKey> names)
+    private List<Found>? ReadHashes(LsmStore store, List<BucketKey> names)
     {
-        var entries = new List<KeyHash>(names.Count);
+        var entries = new List<Found>(names.Count);
         foreach (var name in names)
         {
             if (store.Get(DataKeys.State(Partition, name), Snapshot) is not { } record) continue;
             _readBytes += record.Length;
             if (_readBytes > MaxBytes || !SiblingSetCodec.TryRead(record, out var state)) return null;
-            entries.Add(new KeyHash(name, state.Hash));
+            entries.Add(new Found(new KeyHash(name, state.Hash), name.Key.Length + record.Length));
         }
         return entries;
     }
 
-    private StorageProtocol.Listed PageOf(List<KeyHash> entries)
+    private StorageProtocol.Listed PageOf(List<Found> entries)
     {
         var page = new List<KeyHash>();
+        var sizes = new List<int>();
         var keyBytes = 0L;
         BucketKey? through = null;
-        foreach (var entry in entries.Where(entry => Filter.Range.Contains(entry.Key)))
+        foreach (var (entry, size) in entries.Where(found => Filter.Range.Contains(found.Entry.Key)))
         {
             page.Add(entry);
+            sizes.Add(size);
             keyBytes += entry.Key.Key.Length;
             if (page.Count < Filter.Max && keyBytes < Filter.MaxKeyBytes) continue;
             through = entry.Key;
@@ -84,6 +86,9 @@ internal sealed class LeafLookup(StorageProtocol.ListStates request, ulong sumOf
         return new StorageProtocol.Listed(request.WriterId, request.Tag, page, Unreadable: [], HasHoles: false)
         {
             Through = through,
+            Sizes = sizes,
         };
     }
+
+    private readonly record struct Found(KeyHash Entry, int Size);
 }

@@ -16,6 +16,7 @@ namespace KvStore.Node.Disk;
 internal sealed class PartitionListing(ListingFilter filter)
 {
     private readonly List<KeyHash> _entries = [];
+    private readonly List<int> _sizes = [];
     private readonly List<BucketKey> _unreadable = [];
     private long _readBytes;
     private long _keyBytes;
@@ -40,6 +41,7 @@ internal sealed class PartitionListing(ListingFilter filter)
         var page = new StorageProtocol.Listed(request.WriterId, request.Tag, listing._entries, listing._unreadable, hasHoles)
         {
             Through = through,
+            Sizes = listing._sizes,
         };
         return (page, listing._readBytes);
     }
@@ -72,6 +74,7 @@ internal sealed class PartitionListing(ListingFilter filter)
         }
         if (filter.If?.Invoke(set) == false) return;
         _entries.Add(new KeyHash(name, set.Hash));
+        _sizes.Add(name.Key.Length + record.Length);
         _keyBytes += name.Key.Length;
     }
 }

@@ -165,6 +165,9 @@ internal static class StorageProtocol
     {
         /// <summary>The last key examined, if a limit of the filter has stopped the listing.</summary>
         public BucketKey? Through { get; init; }
+
+        /// <inheritdoc cref="LeafKeys.Sizes"/>
+        public IReadOnlyList<int>? Sizes { get; init; }
     }
 
     /// <summary>Lists a page of a partition's due index. The reply is <see cref="DueListed"/>.</summary>
