@@ -34,6 +34,7 @@ internal static class RingOwnerWiring
         MoveStepInterval = () => node.Disk.Pace.MoveStepInterval,
         LongestRoundTrip = () => node.Peers.Distances.LongestRoundTrip,
         StoredBytes = () => node.Disk.StoredBytes,
+        Moves = new() { Affordable = node.Settings.Memory.MaxExchanges },
         Plugins = (EngineJournal.PluginId, EngineSnapshotStore.PluginId),
     };
 }

@@ -46,7 +46,8 @@ public sealed class ExchangeScheduleSpec
         var schedule = new ExchangeSchedule(Interval, Interval, Interval, limit: 1) { Affordable = 3 };
         schedule.OnPairs(Enumerable.Range(0, 20).Select(i => WithB with { Partition = new(i) }), TimeSpan.Zero, () => 0);
         schedule.Observe(isIncomplete: true, TimeSpan.FromMilliseconds(80));
-        schedule.OnEnded(schedule.TakeDue(TimeSpan.Zero, AllReachable)!.Value, complete: true, TimeSpan.Zero, 0.5, differed: true);
+        var first = schedule.TakeDue(TimeSpan.Zero, AllReachable)!.Value;
+        schedule.OnEnded(first, complete: true, TimeSpan.Zero, 0.5, differed: true);
 
         Assert.Equal(3, Enumerable.Range(0, 20).Count(_ => schedule.TakeDue(TimeSpan.Zero, AllReachable) is not null));
     }

@@ -71,6 +71,13 @@ public sealed class LinkWindowSpec
     public void A_group_that_has_grown_includes_a_small_remainder(long bytes, int unfilled, int limit) =>
         Assert.Equal(limit, new MoveWindow { RoundTrip = Far, PartitionBytes = bytes }.Limit(16, isPaced: false, unfilled));
 
+    [Theory]
+    [InlineData(8, 16)]
+    [InlineData(40, 40)]
+    [InlineData(320, 128)]
+    public void A_group_grows_no_further_than_the_memory_allows(int affordable, int limit) => Assert.Equal(
+        limit, new MoveWindow { RoundTrip = Far, PartitionBytes = 0, Affordable = affordable }.Limit(16, isPaced: false));
+
     /// <summary>Queues a message. Returns, for each batch that is sent, whether it requests an acknowledgment.</summary>
     private static List<bool> Send(OutboundQueue<int> queue, int bytes)
     {

@@ -22,6 +22,7 @@ public sealed class ExchangeMemorySpec : ActorSpec
     {
         Leaves = [new KeyHash(Large, 1)],
         Sizes = [StateBytes],
+        OtherPrimaries = [Peer],
         Windows = new(() => StateBytes, TimeSpan.MaxValue),
         Pace = new(new PaceClock()),
     };
@@ -51,6 +52,34 @@ public sealed class ExchangeMemorySpec : ActorSpec
 
         Assert.Single(_host.Granted)();
         Assert.Single(_host.Calls);
+    }
+
+    [Fact]
+    public void A_peer_that_has_abandoned_an_exchange_delays_the_others_only_for_seconds()
+    {
+        Receive(session: 1, step: 3, new ExchangeMessage.Pull([Large]));
+        Receive(session: 2, step: 3, new ExchangeMessage.Pull([Large]));
+        CompleteOnlyCall(new ReplicaEffect.Answered(CallId.None, ReadReply.NotFound));
+
+        Assert.Equal(TimeSpan.FromSeconds(5), _host.LastTimer.After);
+        _host.LastTimer.Action();
+
+        Assert.Single(_host.Granted);
+    }
+
+    [Fact]
+    public void The_queued_exchanges_of_a_peer_that_is_gone_read_nothing()
+    {
+        var earlier = _host.Reserve(Peer, StateBytes, () => { });
+        Receive(session: 1, step: 3, new ExchangeMessage.Pull([Large]));
+        Receive(session: 2, step: 3, new ExchangeMessage.Pull([Large]));
+        _host.OtherPrimaries = [];
+
+        earlier.Release();
+        while (_host.Granted.TryDequeue(out var granted)) granted();
+
+        Assert.Empty(_host.Calls);
+        Assert.False(_host.Reserve(Peer, StateBytes, () => { }).WasQueued);
     }
 
     [Fact]

@@ -95,7 +95,8 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
         {
             host.Pace.Take(PacedWork.Transfer, 1 << 30);
             read(new ReplicaEffect.Answered(CallId.None, ReadReply.NotFound));
-            if (host.LastTimer.After == settings.Timeout) continue;
+            var hasReplied = host.Sent[^1] is ReplicaProtocol.ExchangeStep { Step: ExchangeMessage.Pulled };
+            if (hasReplied || host.LastTimer.After == settings.Timeout) continue;
             waited += host.LastTimer.After;
             host.LastTimer.Action();
         }

@@ -44,7 +44,7 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
 
     public ReplicaTime Now => new(TimeSpan.FromMinutes(1), 60_000);
 
-    public IReadOnlyList<NodeId> OtherPrimaries { get; init; } = [];
+    public IReadOnlyList<NodeId> OtherPrimaries { get; set; } = [];
 
     public IEnumerable<NodeId> SurvivingPeers => [];
 

@@ -146,7 +146,7 @@ internal sealed class ExchangeResponder
         }
 
         var states = _sizes.TakeGroup(_toMerge, static state => state.Key, _options.StatesPerMessage, _options.BytesPerMessage);
-        effects.Add(new ExchangeEffect.Merge(states) { LoadedBytes = states.Sum(state => (long)_sizes.Of(state.Key)) });
+        effects.Add(_sizes.MergeOf(states));
     }
 
     private bool IsNotAsPushed(KeyState held) => _pushed.GetValueOrDefault(held.Key) != held.Set.Hash;

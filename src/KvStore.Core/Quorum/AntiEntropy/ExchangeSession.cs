@@ -362,7 +362,7 @@ internal sealed class ExchangeSession
     }
 
     /// <summary>A reply of release 0.4.0 can have more large objects than the replica can fetch at once.</summary>
-    private void MergePulled(List<ExchangeEffect> effects) => effects.Add(new ExchangeEffect.Merge(TakeOneMessage(_pulled)));
+    private void MergePulled(List<ExchangeEffect> effects) => effects.Add(_sizes.MergeOf(TakeOneMessage(_pulled)));
 
     private List<KeyState> TakeOneMessage(Queue<KeyState> states) =>
         Take(states, StateBatchLimit.CountThatFit(states, _options.BytesPerMessage));
@@ -381,7 +381,7 @@ internal sealed class ExchangeSession
         PullLater(pushed.Rest.Where(_pushedHashes.ContainsKey));
         _received += merge.Count;
         if (merge.Count > 0)
-            effects.Add(new ExchangeEffect.Merge(merge));
+            effects.Add(_sizes.MergeOf(merge));
         else
             MoveStates(effects);
     }

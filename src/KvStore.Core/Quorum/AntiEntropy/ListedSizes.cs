@@ -38,6 +38,10 @@ internal sealed class ListedSizes
     /// <summary>Returns the most that one message of these states can hold. A state above the limit is sent alone.</summary>
     public long OfOneMessage(long limit) => Math.Min(_total, Math.Max(limit, _largest));
 
+    /// <summary>Returns the effect that merges the peer's states, with the size of the local ones.</summary>
+    public ExchangeEffect.Merge MergeOf(IReadOnlyList<KeyState> states) =>
+        new(states) { LoadedBytes = states.Sum(state => (long)Of(state.Key)) };
+
     /// <summary>Dequeues up to <paramref name="most"/> items whose states fit into the bytes. The first always fits.</summary>
     public List<T> TakeGroup<T>(Queue<T> items, Func<T, BucketKey> keyOf, int most, long bytes)
     {

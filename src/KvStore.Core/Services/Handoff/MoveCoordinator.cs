@@ -20,7 +20,7 @@ namespace KvStore.Core.Handoff;
 internal sealed class MoveCoordinator(MoveOptions options)
 {
     private readonly SortedDictionary<PartitionId, PartitionProgress> _moving = [];
-    private readonly MoveWindow _window = new();
+    private readonly MoveWindow _window = new() { Affordable = options.Affordable };
     private readonly ImageSchedule _images = new();
     private TimeSpan _now;
     private Ring? _ring;
@@ -297,4 +297,7 @@ internal sealed record MoveOptions
 
     /// <summary>The number of partitions that are filled concurrently, unless <see cref="MoveWindow"/> raises it.</summary>
     public int MaxMoving { get; init; } = 16;
+
+    /// <inheritdoc cref="MoveWindow.Affordable"/>
+    public int Affordable { get; init; } = int.MaxValue;
 }

@@ -22,6 +22,9 @@ internal sealed class MoveWindow
     /// <summary>The estimated size of a partition; null if it is unknown.</summary>
     public long? PartitionBytes { get; set; }
 
+    /// <summary>The number of fills whose exchanges fit into a node's memory. A group stops growing there.</summary>
+    public int Affordable { get; init; } = int.MaxValue;
+
     /// <summary>Returns the number of partitions to fill at once.</summary>
     /// <param name="local">The limit within a site.</param>
     /// <param name="isPaced">Whether requests compete with the move.</param>
@@ -30,7 +33,7 @@ internal sealed class MoveWindow
     {
         var wanted = _wanted ?? FirstGroupBytes / Math.Max(1, PartitionBytes ?? long.MaxValue);
         var scale = LinkWindow.Scale(RoundTrip, milliseconds: 5, isPaced ? MaxPacedScale : MaxScale);
-        var limit = (int)Math.Clamp(wanted, local, local * scale);
+        var limit = (int)Math.Clamp(wanted, local, Math.Clamp(Affordable, local, local * scale));
         // A small remainder would spend as many round trips as a full group.
         return limit > local && unfilled <= limit + limit / 8 ? unfilled : limit;
     }

@@ -47,13 +47,6 @@ internal sealed class ExchangeSide(NodeId peer, ulong session)
 
     public required Action<List<ExchangeEffect>> OnTimeout { get; init; }
 
-    public void OnSent()
-    {
-        DelayedFor = TimeSpan.Zero;
-        InFlight = Reading;
-        Reading = null;
-    }
-
     public void ReleaseAll()
     {
         Reading?.Release();

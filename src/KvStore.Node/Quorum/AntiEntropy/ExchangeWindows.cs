@@ -9,7 +9,7 @@ namespace KvStore.Node.AntiEntropy;
 /// of their arrival.</para>
 /// </summary>
 /// <param name="size">Returns the current size of each window, in bytes.</param>
-/// <param name="lifetime">A later reservation ends those of this age, because a replica that fails loses its own.</param>
+/// <param name="lifetime">A later reservation ends those of this age, because a closed replica misses its timers.</param>
 internal sealed class ExchangeWindows(Func<long> size, TimeSpan lifetime)
 {
     private readonly Lock _gate = new();
@@ -20,7 +20,7 @@ internal sealed class ExchangeWindows(Func<long> size, TimeSpan lifetime)
     /// <param name="receiver">The node that will hold the bytes.</param>
     /// <param name="bytes">The size of the reservation.</param>
     /// <param name="now">The node's monotonic clock.</param>
-    /// <param name="onGranted">Runs only if the reservation is queued: on any thread and under a lock, so it must not block.</param>
+    /// <param name="onGranted">Runs only if it is queued: on any thread and under a lock, so it must not block.</param>
     public Reservation Reserve(NodeId receiver, long bytes, TimeSpan now, Action onGranted)
     {
         lock (_gate)

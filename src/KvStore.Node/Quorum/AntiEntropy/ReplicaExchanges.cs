@@ -19,6 +19,9 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
 {
     private const int MaxResponding = 16;
 
+    /// <summary>A receiver whose disk stalls gets at most this many windows before its exchanges time out.</summary>
+    private const int FlightsPerTimeout = 6;
+
     private static readonly TimeSpan DiskPause = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<ulong, ExchangeSide> _initiated = [];
@@ -132,9 +135,27 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     /// <summary>The peer sends its next message only when it has stored the states of the last one.</summary>
     private void Receive(ExchangeSide side, ExchangeMessage message)
     {
-        side.InFlight?.Release();
-        side.InFlight = null;
+        EndFlight(side);
         Run(side, effects => side.OnMessage(message, effects));
+    }
+
+    /// <summary>
+    /// A peer that has ended the exchange, or has crashed, sends nothing more. Its room is freed long before the timeout, because
+    /// all other exchanges with that peer may wait for it.
+    /// </summary>
+    private void BeginFlight(ExchangeSide side)
+    {
+        side.InFlight = side.Reading;
+        side.Reading = null;
+        if (side.InFlight is { } flight) host.StartTimer(flight, settings.Timeout / FlightsPerTimeout, () => EndFlight(side));
+    }
+
+    private void EndFlight(ExchangeSide side)
+    {
+        if (side.InFlight is not { } flight) return;
+        side.InFlight = null;
+        host.StopTimer(flight);
+        flight.Release();
     }
 
     private void Run(ExchangeSide side, Action<List<ExchangeEffect>> step)
@@ -151,7 +172,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         });
     }
 
-    /// <summary>The lambdas of one method share their captures. In <see cref="Run"/>, this one would keep a step's states.</summary>
+    /// <summary>A method's lambdas share their captures. In <see cref="Run"/>, this one would keep a step's states.</summary>
     private void RestartTimeout(ExchangeSide side) => host.StartTimer(side, settings.Timeout, () => Run(side, side.OnTimeout));
 
     /// <summary>
@@ -187,7 +208,8 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
                 host.SendPartsFirst(side.Peer, () => Send(side.Peer, side.Session, first.Message));
                 break;
             case ExchangeEffect.Send send:
-                side.OnSent();
+                side.DelayedFor = TimeSpan.Zero;
+                BeginFlight(side);
                 Send(side.Peer, side.Session, send.Message);
                 break;
             case ExchangeEffect.StartRecheck recheck:
@@ -226,7 +248,10 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             side.Reading = host.Reserve(side.Peer, read.MessageBytes, () =>
             {
                 side.DelayedFor += host.Now.Now - began;
-                Continue();
+
+                // The queued exchanges of a crashed peer would each take their turn, and delay those of its next process.
+                if (host.IsLinked(side.Peer)) Continue();
+                else Run(side, side.OnTimeout);
             });
             if (side.Reading.WasQueued) return;
         }
@@ -258,6 +283,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         void OnMerged(IReadOnlyList<KeyState>? held)
         {
             side.Loading?.Release();
+            side.Loading = null;
             Run(side, effects => side.OnMerged(held, effects));
         }
     }
