@@ -31,6 +31,12 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
     /// <summary>Whether a key without a value has an earlier sibling, which only readers of all siblings still see.</summary>
     public bool HasHiddenValue { get; init; }
 
+    /// <summary>Whether a key without a value still stores an expired one, which a reader with a slow clock sees.</summary>
+    public bool HasExpiredValue { get; init; }
+
+    /// <summary>Whether a delete must write, because some reader could otherwise see a value afterwards.</summary>
+    public bool MayBeSeen => Exists || HasHiddenValue || HasExpiredValue;
+
     /// <summary>The highest version that a strong key now at version 0 may have had before it was reaped.</summary>
     public ulong Floor { get; init; }
 

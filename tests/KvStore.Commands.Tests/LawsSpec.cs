@@ -25,10 +25,13 @@ public sealed class LawsSpec
     });
 
     [Fact]
-    public void An_expired_value_is_treated_as_absent() => ForAll((command, held, _) =>
+    public void An_expired_value_is_treated_as_absent_except_that_it_may_be_deleted() => ForAll((command, held, _) =>
     {
-        if (held.IsPast(Now))
-            Assert.Equal(Shown(command.Run(held.Emptied(), TestKeys.At(Now))), Shown(command.Run(held, TestKeys.At(Now))));
+        if (!held.IsPast(Now)) return;
+        var absent = command.Run(held.Emptied(), TestKeys.At(Now));
+        var expired = command.Run(held, TestKeys.At(Now));
+        var onlyDeletes = absent.Change is null && expired.Change is Change.Delete;
+        Assert.Equal(Shown(absent), Shown(onlyDeletes ? Decision.Only(expired.Answer) : expired));
     });
 
     [Fact]

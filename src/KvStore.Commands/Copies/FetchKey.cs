@@ -14,6 +14,9 @@ internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
     /// </summary>
     public const long HiddenValueMarker = 1;
 
+    /// <summary>The same for <see cref="KeyValue.HasExpiredValue"/>.</summary>
+    public const long ExpiredValueMarker = 2;
+
     private const string Name = "KV.FETCH";
 
     internal static readonly CommandTableEntry[] All =
@@ -29,6 +32,13 @@ internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
     public static Invocation Of(ReadOnlyMemory<byte> key, PageRequest? pages) =>
         pages is null ? new(Name, [key]) : new(Name, [key, pages.Encode()]);
 
+    private static long ExpiryFieldOf(KeyValue current) => current switch
+    {
+        { HasHiddenValue: true } => HiddenValueMarker,
+        { HasExpiredValue: true } => ExpiredValueMarker,
+        _ => current.ExpiresAt,
+    };
+
     private protected override Decision Decide(KeyValue current, CommandContext at)
     {
         var fields = new FieldBuffer();
@@ -36,7 +46,7 @@ internal sealed record FetchKey(PageRequest? Pages) : KeyCommand
         fields.Flag(current.Exists);
         fields.Count(at.ExpiryTime);
         fields.Number(at.IsolatedWriter);
-        fields.Count(current.HasHiddenValue ? HiddenValueMarker : current.ExpiresAt);
+        fields.Count(ExpiryFieldOf(current));
         fields.Count((int)current.Type);
         fields.Bytes(current.Bytes.Span);
         if (current.Members is not { } members) return Decision.Only(new Reply.Bytes(fields.Written));

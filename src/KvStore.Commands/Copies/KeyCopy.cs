@@ -69,7 +69,14 @@ internal sealed class KeyCopy(ReadOnlyMemory<byte> key, Action<KeyCopy> onMiss) 
         var (expiresAt, type) = (fields.Time(), (ObjectType)fields.Count((long)ObjectTypes.Last));
         var value = new KeyValue(exists, fields.Bytes(), expiresAt) { Stamp = mark, Type = type };
         if (type != ObjectType.Bytes) value = value with { Members = Members.Of(type, ReadRoots(ref fields, type)) };
-        if (!exists) value = value.Emptied() with { HasHiddenValue = expiresAt == FetchKey.HiddenValueMarker };
+        if (!exists)
+        {
+            value = value.Emptied() with
+            {
+                HasHiddenValue = expiresAt == FetchKey.HiddenValueMarker,
+                HasExpiredValue = expiresAt == FetchKey.ExpiredValueMarker,
+            };
+        }
         if (!IsFetched) Value = value;
         _fetches++;
         while (fields is { IsValid: true, IsDone: false }) _pages.TryAdd(fields.Count(), fields.Bytes());

@@ -14,7 +14,7 @@ internal static class KeyCommands
 
     private static readonly KeyCommand Delete = Generic.CommandOf(
         Removes, (current, _) => current.Exists ? new Decision(Change.Deletion, Reply.One)
-            : current.HasHiddenValue ? new Decision(Change.Deletion, Reply.Zero)
+            : current.MayBeSeen ? new Decision(Change.Deletion, Reply.Zero)
             : Decision.Only(Reply.Zero));
 
     private static readonly KeyCommand Exists = Generic.CommandOf(

@@ -37,8 +37,7 @@ internal static class StringCommands
         Values.OnKey("GETSET", 3, Stores | Fast | NeedsMajority, "Sets the value and returns the previous one.",
             arguments => (current, _) => new Decision(new Change.Put(arguments[1]), Reply.Of(current))),
         Values.OnKey("GETDEL", 2, Removes | Fast | NeedsMajority, "Returns the value and deletes the key.",
-            _ => (current, _) =>
-                new Decision(current.Exists || current.HasHiddenValue ? Change.Deletion : null, Reply.Of(current))),
+            _ => (current, _) => new Decision(current.MayBeSeen ? Change.Deletion : null, Reply.Of(current))),
         Values.Define("GETEX", -2, KeyPositions.One, Stores | Fast | Available, "Returns the value and changes its expiry.",
             arguments => arguments.Count == 1 ? Get : Values.CommandOf(Stores, GetAndExpire(arguments))),
         Values.OnKey("APPEND", 3, Stores | Fast | NeedsMajority, "Appends to the value and returns the new length.", Append),

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using KvStore.Core.Calls;
+using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Core.Replication;
@@ -126,6 +127,28 @@ public sealed class OverwriteSpec
         await client.Expect($"EVAL return(redis.call('DEL',KEYS[1])) 2 {keys[4]} elsewhere", ":0");
         await world.Delay(Second / 10);
         foreach (var key in keys[1..3].Append(keys[4])) Assert.False((await CopyOn(cluster, B, key)).Contains(Planted));
+    });
+
+    /// <summary>A reader whose clock is behind would otherwise see the value after an acknowledged delete.</summary>
+    [Fact]
+    public void A_delete_also_removes_a_value_that_has_expired() => Run(async (world, cluster) =>
+    {
+        var (client, keys) = await Elect(cluster, 5);
+        foreach (var key in keys[..3]) await client.Expect($"SET {key} brief PX 100", "+OK");
+        await client.Expect($"HSET {keys[3]} field brief", ":1");
+        await client.Expect($"PEXPIRE {keys[3]} 100", ":1");
+        await world.Delay(Second / 5);
+
+        await client.Expect($"DEL {keys[0]}", ":0");
+        await client.Expect($"GETDEL {keys[1]}", "_");
+        await client.Expect($"EVAL return(redis.call('DEL',KEYS[1])) 2 {keys[2]} elsewhere", ":0");
+        await client.Expect($"UNLINK {keys[3]}", ":0");
+        client.Send("MULTI", $"SET {keys[4]} brief PXAT 1000", $"DEL {keys[4]}", "EXEC");
+        await client.Receive(4);
+        await world.Delay(Second / 10);
+
+        foreach (var key in keys)
+            Assert.Empty(SiblingView.Shown(await CopyOn(cluster, B, key), ConflictPolicy.Siblings, wallMilliseconds: 1));
     });
 
     private static bool IsDone(IWireMessage reply) => reply is ClientProtocol.PutDone { Result: RequestResult.Done };

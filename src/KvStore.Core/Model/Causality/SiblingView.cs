@@ -87,6 +87,18 @@ internal static class SiblingView
     public static bool HasLatestExpired(SiblingSet set, long wallMilliseconds) =>
         ExpiredLatest(set, wallMilliseconds) is not null;
 
+    /// <summary>Whether the state has a value that has expired, but that an earlier time would show.</summary>
+    public static bool HasExpiredValue(SiblingSet set, long wallMilliseconds)
+    {
+        foreach (var sibling in ObjectView.Flatten(set).Siblings)
+        {
+            if (!sibling.IsTombstone && sibling.IsDeadAt(wallMilliseconds))
+                return true;
+        }
+
+        return false;
+    }
+
     /// <summary>
     /// The version with the latest timestamp, dead or not; ties go to the greater dot. Null when there is none.
     /// </summary>

@@ -25,6 +25,9 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
     /// </summary>
     public bool IsHidden { get; init; }
 
+    /// <summary>Whether a key without a value still stores one that has expired.</summary>
+    public bool HasExpired { get; init; }
+
     /// <summary>The members of a hash, list, set or sorted set (at least one); null for a string.</summary>
     public Members? Members { get; init; }
 
@@ -54,7 +57,12 @@ internal readonly record struct KeyContent(bool Exists, ReadOnlyMemory<byte> Byt
                 RestoreMark = shown.Type == ObjectType.Bytes ? default : shown.Request,
                 History = default,
             }
-            : new KeyContent { ChangeToken = ObjectView.StampOf(state), History = ValueHistory.Replaced };
+            : new KeyContent
+            {
+                ChangeToken = ObjectView.StampOf(state),
+                HasExpired = SiblingView.HasExpiredValue(state, wallMilliseconds),
+                History = ValueHistory.Replaced,
+            };
 
     /// <summary>
     /// Returns the restore mark after a change. If a client modifies a partly restored collection, the mark is kept, so that the

@@ -115,6 +115,7 @@ internal sealed class CommandFunction(ReceivedCommand command, CommandContext in
             Type = found.Members?.Type ?? ObjectType.Bytes,
             Members = found.Members,
             History = found.History,
+            HasExpiredValue = found.HasExpired,
         };
 
     private static KeyContent ContentOf(in KeyValue after) => new(after.Exists, after.Bytes, after.ExpiresAt)
