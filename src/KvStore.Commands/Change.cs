@@ -15,6 +15,9 @@ internal abstract record Change
     /// <summary>The length of the longest value or member name that the change writes, in bytes.</summary>
     internal int Longest => this switch { Put put => put.Value.Length, PutMembers put => put.Members.Longest, _ => 0 };
 
+    /// <summary>Returns the change after which no reader sees a value, or null if none can see one now.</summary>
+    internal static Change? DeletionOf(KeyValue current) => current.MayBeSeen ? Deletion : null;
+
     /// <summary>Returns a change that writes another key's value and expiry.</summary>
     internal static Change CopyOf(KeyValue current) =>
         current.Members is { } members ? new PutMembers(members, current.ExpiresAt) : new Put(current.Bytes, current.ExpiresAt);

@@ -30,7 +30,7 @@ internal abstract record KeyCommand : ParsedCommand
     /// <summary>Computes the change and the reply for a key's value.</summary>
     public Decision Run(KeyValue current, CommandContext at)
     {
-        if (current.IsPast(at.ExpiryTime)) current = current.Emptied() with { HasExpiredValue = true };
+        current = current.At(at.ExpiryTime);
         if (current.Exists && WorksOn is { } type && current.Type != type) return Decision.Only(CommandErrors.WrongType);
         var decision = Decide(current, at);
         return decision.Change is { Longest: var bytes } && bytes > at.MaxValueBytes

@@ -73,6 +73,9 @@ internal readonly record struct KeyValue(bool Exists, ReadOnlyMemory<byte> Bytes
     /// <summary>Returns whether the value, or the last field of a hash, has expired, and so is no longer visible.</summary>
     public bool IsPast(long now) => ExpiryTimes.Earlier(ExpiresAt, Members?.EndsAt ?? 0) is not 0 and var end && end <= now;
 
+    /// <summary>Returns the state that commands see at a time, in which an expired value is absent.</summary>
+    public KeyValue At(long now) => IsPast(now) ? Emptied() with { HasExpiredValue = true } : this;
+
     /// <summary>The same key without a value.</summary>
     public KeyValue Emptied() =>
         new(false, default, ExpiresAt: 0, Version) { Stamp = Stamp, Floor = Floor, History = ValueHistory.Replaced };

@@ -154,8 +154,7 @@ internal sealed class KeyValues
     }
 
     /// <summary>Returns a key's value, treating an expired value as absent.</summary>
-    internal KeyValue Find(ReadOnlyMemory<byte> key, long now) =>
-        StateOf(key).Held is var current && current.IsPast(now) ? current.Emptied() : current;
+    internal KeyValue Find(ReadOnlyMemory<byte> key, long now) => StateOf(key).Held.At(now);
 
     /// <summary>Applies a change. A key is stored once however often it changes, so its version increases by only one.</summary>
     internal void Apply(ReadOnlyMemory<byte> key, Change change)

@@ -109,7 +109,7 @@ internal static class BitmapCommands
             if (length > at.MaxValueBytes) return CommandErrors.TooLarge(length, at.MaxValueBytes);
             keys.Work.Spend(0, (long)length * sources.Count);
             if (length > 0) keys.Apply(arguments[1], new Change.Put(Combined(operation, sources, length)));
-            else if (keys.Find(arguments[1], at.ExpiryTime).Exists) keys.Apply(arguments[1], Change.Deletion);
+            else if (keys.Find(arguments[1], at.ExpiryTime).MayBeSeen) keys.Apply(arguments[1], Change.Deletion);
             return MemberReplies.Of(length);
         };
     }

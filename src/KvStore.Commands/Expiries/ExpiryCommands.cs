@@ -36,10 +36,14 @@ internal static class ExpiryCommands
         var condition = ExpireCondition.Parse(arguments.From(2));
         var expiry = new Expiry(unit, arguments.Integer(1));
         return (current, at) =>
-            !expiry.TryAt(at.Now, out var time) ? Decision.Only(CommandErrors.ExpireTime(arguments.Name))
-            : !current.Exists || !condition.Allows(current.ExpiresAt, time) ? Decision.Only(Reply.Zero)
-            : new Decision(
-                time <= (expiry.IsRelative ? at.Now : at.ExpiryTime) ? Change.Deletion : new Change.Expire(time), Reply.One);
+        {
+            if (!expiry.TryAt(at.Now, out var time)) return Decision.Only(CommandErrors.ExpireTime(arguments.Name));
+            var hasPassed = time <= (expiry.IsRelative ? at.Now : at.ExpiryTime);
+            var deletesAnyValue = hasPassed && condition == default;
+            if (!current.Exists) return new Decision(deletesAnyValue ? Change.DeletionOf(current) : null, Reply.Zero);
+            if (!condition.Allows(current.ExpiresAt, time)) return Decision.Only(Reply.Zero);
+            return new Decision(hasPassed ? Change.Deletion : new Change.Expire(time), Reply.One);
+        };
     }
 
     /// <summary>Replies with the key's expiry, -1 if it has none, or -2 if the key does not exist.</summary>

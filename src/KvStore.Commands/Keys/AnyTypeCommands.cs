@@ -66,8 +66,7 @@ internal static class AnyTypeCommands
                 : throw new RefusedException(RestoreErrors.Ttl);
             if (!isAbsolute && time > long.MaxValue - at.Now) return Decision.Only(RestoreErrors.ExpireTime);
             var made = Payload.Read(arguments[2], at) with { ExpiresAt = time == 0 || isAbsolute ? time : at.Now + time };
-            return new Decision(
-                !made.IsPast(at.ExpiryTime) ? Change.CopyOf(made) : current.Exists ? Change.Deletion : null, Reply.Ok);
+            return new Decision(made.IsPast(at.ExpiryTime) ? Change.DeletionOf(current) : Change.CopyOf(made), Reply.Ok);
         };
     }
 

@@ -13,9 +13,7 @@ internal static class KeyCommands
     private static readonly CommandGroup Generic = new("generic", type: null);
 
     private static readonly KeyCommand Delete = Generic.CommandOf(
-        Removes, (current, _) => current.Exists ? new Decision(Change.Deletion, Reply.One)
-            : current.MayBeSeen ? new Decision(Change.Deletion, Reply.Zero)
-            : Decision.Only(Reply.Zero));
+        Removes, (current, _) => new Decision(Change.DeletionOf(current), current.Exists ? Reply.One : Reply.Zero));
 
     private static readonly KeyCommand Exists = Generic.CommandOf(
         Reads, (current, _) => Decision.Only(current.Exists ? Reply.One : Reply.Zero));

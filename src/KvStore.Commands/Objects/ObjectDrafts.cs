@@ -33,6 +33,7 @@ internal sealed class ObjectDrafts(KeyValues keys, CommandContext at)
         // A key that is also a source is changed rather than overwritten.
         if (_open.ContainsKey(key) && Find(key).Members is { } source && source.Type == type) made = source.RebuiltAs(made);
         if (made.Count > 0 || Find(key).Exists) _changes.Add((key, new Change.PutMembers(made)));
+        else if (Find(key).MayBeSeen) _changes.Add((key, Change.Deletion));
         return MemberReplies.Of(made.Count);
     }
 

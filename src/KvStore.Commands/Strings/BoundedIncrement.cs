@@ -61,7 +61,7 @@ internal sealed class BoundedIncrement
         var (put, reply) = _fraction is { } fraction ? AddFraction(current, fraction, at.Work) : AddInteger(current);
         if (put is null) return Decision.Only(reply);
         return expiresAt != 0 && expiresAt <= at.ExpiryTime
-            ? new Decision(current.Exists ? Change.Deletion : null, reply)
+            ? new Decision(Change.DeletionOf(current), reply)
             : new Decision(put with { ExpiresAt = expiresAt }, reply);
     }
 

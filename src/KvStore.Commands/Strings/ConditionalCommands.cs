@@ -36,7 +36,9 @@ internal static class ConditionalCommands
     private static OnKey Delete(Arguments arguments)
     {
         if (arguments.Count is not (1 or 3)) throw arguments.WrongNumber();
-        return (current, at) => current.Exists && (arguments.Count == 1 || Matches(arguments, current, at.Work))
+        if (arguments.Count == 1)
+            return (current, _) => new Decision(Change.DeletionOf(current), current.Exists ? Reply.One : Reply.Zero);
+        return (current, at) => current.Exists && Matches(arguments, current, at.Work)
             ? new Decision(Change.Deletion, Reply.One)
             : Decision.Only(Reply.Zero);
     }

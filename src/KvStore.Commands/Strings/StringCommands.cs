@@ -37,7 +37,7 @@ internal static class StringCommands
         Values.OnKey("GETSET", 3, Stores | Fast | NeedsMajority, "Sets the value and returns the previous one.",
             arguments => (current, _) => new Decision(new Change.Put(arguments[1]), Reply.Of(current))),
         Values.OnKey("GETDEL", 2, Removes | Fast | NeedsMajority, "Returns the value and deletes the key.",
-            _ => (current, _) => new Decision(current.MayBeSeen ? Change.Deletion : null, Reply.Of(current))),
+            _ => (current, _) => new Decision(Change.DeletionOf(current), Reply.Of(current))),
         Values.Define("GETEX", -2, KeyPositions.One, Stores | Fast | Available, "Returns the value and changes its expiry.",
             arguments => arguments.Count == 1 ? Get : Values.CommandOf(Stores, GetAndExpire(arguments))),
         Values.OnKey("APPEND", 3, Stores | Fast | NeedsMajority, "Appends to the value and returns the new length.", Append),
@@ -82,10 +82,12 @@ internal static class StringCommands
         }
         return (current, at) =>
         {
-            if (!current.Exists) return Decision.Only(Reply.None);
             long time = 0;
+            // Redis checks the expiry only if the key exists.
             if (unit is { } given && !Expiry.TryReadAt(given, number, arguments.Name, at.Now, out time, out var wrong))
-                return Decision.Only(wrong);
+                return Decision.Only(current.Exists ? wrong : Reply.None);
+            var deletes = time != 0 && time <= at.ExpiryTime;
+            if (!current.Exists) return new Decision(deletes ? Change.DeletionOf(current) : null, Reply.None);
             return new Decision(current.ExpiresAt == time ? null : new Change.Expire(time), Reply.Of(current));
         };
     }
