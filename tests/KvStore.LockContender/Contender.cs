@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Pipelines.Sockets.Unofficial;
 using StackExchange.Redis;
 
 namespace KvStore.LockContender;
@@ -51,8 +52,9 @@ internal abstract class Contender(string mode)
 
     protected void Say(string what) => Console.WriteLine($"{mode} {what}");
 
-    /// <summary>StackExchange.Redis 2 throws this when it writes to a connection that it is closing.</summary>
-    private static bool IsOfClosedPipe(Exception e) => e is InvalidOperationException { Source: "System.IO.Pipelines" };
+    /// <summary>StackExchange.Redis 2 does not wrap these when it uses a connection that is closing or was reset.</summary>
+    private static bool IsOfClosedPipe(Exception e) =>
+        e is InvalidOperationException { Source: "System.IO.Pipelines" } or ConnectionResetException;
 
     private void LogHeld(TimeSpan from, TimeSpan until, TimeSpan leasedAt)
     {
