@@ -146,6 +146,25 @@ public sealed class HintTableSpec
         Assert.Equal(0, _book.Count);
     }
 
+    /// <summary>A fallback takes part in no exchange, so marking its own partition dirty would repair nothing.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Past_the_window_a_fallback_still_delivers_its_uncounted_hint(bool hasReturned)
+    {
+        var other = List.Primaries[1];
+        Keep("a", counts: false);
+        Keep("a", primary: other);
+        bool IsReachable(NodeId node) => hasReturned || node != Primary;
+        _book.OnTick(TimeSpan.FromHours(4), Ring, IsReachable, _effects);
+
+        var target = hasReturned ? Primary : other;
+        _book.OnGranted(target, 10, 1_000, Ring, IsReachable, _effects);
+        var deliver = Assert.Single(_effects.OfType<HintEffect.Deliver>(), effect => effect.Hint.Primary == Primary);
+        Assert.Equal(target, deliver.To);
+        Assert.Equal(!hasReturned, deliver.IsOnBehalf);
+    }
+
     [Fact]
     public void An_overdue_hint_that_gains_a_write_during_its_last_delivery_leaves_its_partition_dirty_again()
     {

@@ -9,11 +9,12 @@ namespace KvStore.Core.Hints;
 /// and schedules delivery. The states themselves are stored in the replicas.
 /// <para>Owned by the hint actor; not thread-safe. Rebuilt from disk at startup.</para>
 /// <para>Invariants: (1) there is one hint per primary and key; (2) a hint is removed only when its target has stored the state
-/// durably, except that an uncounted hint is dropped at the end of the window or at the size limit, which marks the partition
-/// dirty for the primary; (3) a counted copy is never discarded: if its primary does not return in time, it is delivered to
-/// another primary, which acknowledges the intended recipient; (4) a copy is dropped only with the last hint for its key; (5)
-/// memory, bytes and deliveries in flight are bounded; (6) generations are unique, so a late reply cannot remove a newer
-/// hint. <c>HintTableSpec</c> and the protocol simulator check what cannot be asserted here: (2), (5) and (6).</para>
+/// durably, except that an uncounted hint is dropped at the size limit or, unless its copy is counted, at the end of the window,
+/// which marks the partition dirty for the primary; (3) a counted copy is never discarded: if its primary does not return in
+/// time, it is delivered to another primary, which acknowledges the intended recipient; (4) a copy is dropped only with the last
+/// hint for its key; (5) memory, bytes and deliveries in flight are bounded; (6) generations are unique, so a late reply cannot
+/// remove a newer hint.
+/// <c>HintTableSpec</c> and the protocol simulator check what cannot be asserted here: (2), (5) and (6).</para>
 /// </summary>
 /// <param name="options">The limits.</param>
 /// <param name="firstGeneration">Must exceed every generation of an earlier table in this process whose replies may still
@@ -359,9 +360,12 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
                 if (now - hint.Since < options.Window)
                     break;
 
+                // A fallback takes part in no exchange, so its own mark repairs nothing. It passes the hint to a primary instead.
+                var isOnFallback = _copies[hint.Id.Key].Counted;
+
                 // Two fallbacks acknowledge a write, and its primaries stay away for longer than the window. If counted hints
                 // expired, both copies would be deleted.
-                var isDropped = !hint.Counts && hint.InFlightTo.IsNone;
+                var isDropped = !hint.Counts && !isOnFallback && hint.InFlightTo.IsNone;
 
                 // A hint is in flight when it becomes overdue, and the exchange for that mark completes. The hint then gains a
                 // write, so dropping it must mark the partition again.
