@@ -65,6 +65,7 @@ internal static class Program
             if (node.Memory.IsStrict && !node.Storage.InMemory)
             {
                 ProcessMemory.LimitHeap(node.Memory.HeapBytes(node.Storage));
+                new HeapTrimmer(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes).Start();
                 NativeHeap.LimitRetention();
             }
             node = node.Under(FolderOf(arguments.ConfigFile));
