@@ -38,6 +38,8 @@ public sealed class DistanceSpec(ITestOutputHelper output)
         Run(layout, near, far, async (world, sites) =>
         {
             var load = await Warm(world, sites);
+            // Enrolling a partition in a table takes round trips that are no part of a failover. SiteTargetsSpec includes them.
+            await load.FillTable();
             int[] others = [.. sites.Serving.Except(sites.In(site))];
             sites.Cut(site);
             var requests = await load.Run(Rate, world.Delay(Ms(8000)), others);
