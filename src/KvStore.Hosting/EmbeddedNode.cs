@@ -103,7 +103,7 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
         {
             await NamingOptions(system, Kv.Get(system).Started);
             var node = await Kv.Get(system).Started;
-            if (listeners is { OpensHttp: false, OpensResp: false, DynamoDb: null, Console: null })
+            if (!OpensPorts(listeners))
             {
                 // The web UI of another node shows this node's history too.
                 system.ActorOf(HistoryActor.Props(node), HistoryActor.Name);
@@ -121,6 +121,9 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
             throw;
         }
     }
+
+    private static bool OpensPorts(ListenerSettings listeners) =>
+        listeners is not { OpensHttp: false, OpensResp: false, DynamoDb: null, Console: null };
 
     private static async Task<Done> Close(WebApplication app)
     {
@@ -144,6 +147,7 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
             OpensResp = options.RedisPort is not null || listeners.Resp.Endpoint.Port != 0,
         };
         var tls = TlsSettings.Read(reader, Directory.GetCurrentDirectory());
+        HiddenProtection.RequireNone(system.Settings.Config, OpensPorts(listeners));
         reader.ThrowIfAny();
         var backup = options.Backup is { } wanted ? new EmbeddedBackup(system, wanted, options.InMemory) : null;
         ListenerPorts.EnsureFree(listeners);

@@ -52,6 +52,7 @@ internal sealed class NodeOptionNames(IReadOnlySet<string> given, Config withOpt
     {
         if (RemotingOptions.TryGetValue(path, out var remoting)) return $"{nameof(RemoteOptions)}.{remoting} (WithRemoting)";
         if (!Options.TryGetValue(path, out var option)) return null;
+        if (HiddenProtection.Includes(effective, path)) return null;
         var withoutHocon = given.Contains(path) ? withOptions : Kv.DefaultConfig();
         var isFromHocon = $"{effective.GetValue(path)}" != $"{withoutHocon.GetValue(path)}";
         return isFromHocon ? null : $"{nameof(KvStoreOptions)}.{option}";
