@@ -11,9 +11,9 @@ namespace KvStore.Core.Hints;
 /// <para>Invariants: (1) there is one hint per primary and key; (2) a hint is removed only when its target has stored the state
 /// durably, except that an uncounted hint is dropped at the size limit or, unless its copy is counted, at the end of the window,
 /// which marks the partition dirty for the primary; (3) a counted copy is never discarded: if its primary does not return in
-/// time, it is delivered to another primary, which acknowledges the intended recipient; (4) a copy is dropped only with the last
-/// hint for its key; (5) memory, bytes and deliveries in flight are bounded; (6) generations are unique, so a late reply cannot
-/// remove a newer hint.
+/// time, it is delivered to two other primaries, which acknowledge the intended recipient; (4) a copy is dropped only with the
+/// last hint for its key; (5) memory, bytes and deliveries in flight are bounded; (6) generations are unique, so a late reply
+/// cannot remove a newer hint.
 /// <c>HintTableSpec</c> and the protocol simulator check what cannot be asserted here: (2), (5) and (6).</para>
 /// </summary>
 /// <param name="options">The limits.</param>
@@ -265,7 +265,7 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     /// <summary>
     /// Returns a bounded number of deliverable hints for each target, oldest first. The target is the intended node if it is
     /// reachable and still a primary. If the hint is overdue or its node is no longer a primary, the target is the first
-    /// reachable primary and, for a counted copy in a ring with sites, then one in another site.
+    /// reachable primary. A counted copy then also goes to a second one, which is in another site if the ring has sites.
     /// </summary>
     private SortedDictionary<NodeId, List<HintEntry>> Deliverable(Ring ring, Func<NodeId, bool> isReachable)
     {
@@ -306,9 +306,9 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
     private bool IsInTheWayOfImage(NodeId primary, PartitionId partition, Ring ring) =>
         IsVacating(partition) && ring.IsLost(primary);
 
-    /// <summary>Whether a counted copy that does not go to its own primary goes to two others.</summary>
-    private bool GoesToTwo(HintEntry hint, Ring ring) =>
-        ring.HasSites || IsInTheWayOfImage(hint.Id.Primary, hint.Id.Partition, ring);
+    /// <summary>A counted copy that does not go to its own primary goes to two others, if the partition has two.</summary>
+    private static bool GoesToTwo(HintEntry hint, Ring ring) =>
+        ring.PreferenceList(hint.Id.Partition, ring.Replicas).AllPrimaries.Length > 1;
 
     private NodeId TargetOf(HintEntry hint, Ring ring, Func<NodeId, bool> isReachable)
     {
@@ -326,8 +326,8 @@ internal sealed class HintTable(HintOptions options, ulong firstGeneration = 0)
         if (isPrimary && isReachable(hint.Id.Primary))
             return hint.Id.Primary;
 
-        // Another primary may have the write's other copy. A delivery to it would merge the two copies into one, so the hint
-        // waits for its own primary as long as the window allows.
+        // Deliveries to other primaries would leave this one without the write until an exchange, so the hint waits for it as
+        // long as the window allows.
         if (isPrimary && !hint.IsOverdue)
             return NodeId.None;
 

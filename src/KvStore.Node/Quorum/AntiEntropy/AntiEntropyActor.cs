@@ -18,8 +18,8 @@ namespace KvStore.Node.AntiEntropy;
 
 /// <summary>
 /// /user/kv/anti-entropy: schedules this node's exchanges with other primaries, and the reaping of deleted keys. The exchanges
-/// run in the replicas, which own the hash trees. A child of the node supervisor. It keeps no state across restarts, which only
-/// costs redundant exchanges.
+/// run in the replicas, which own the hash trees. A child of the node supervisor. It keeps no state across restarts, so a pair
+/// that was marked dirty then waits for its periodic exchange.
 /// </summary>
 internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers
 {
