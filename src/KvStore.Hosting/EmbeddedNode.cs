@@ -43,6 +43,7 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
             .AddSettings("kv-store", settings)
             .AddHocon(Kv.DefaultConfig(), HoconAddMode.Append)
             .AddHocon(ConsoleListener.Defaults, HoconAddMode.Append)
+            .AddHocon(HiddenProtection.Boundary, HoconAddMode.Append)
             .AddSetup(new KvClientSetup(options.Client) { LoggerFactoryOf = LoggerFactoryOf })
             .WithHealthCheck(
                 new AkkaHealthCheckRegistration("kvstore-node", this, HealthStatus.Unhealthy, ["akka", "kvstore", "ready"]))

@@ -14,11 +14,18 @@ internal static class HiddenProtection
     /// <summary>It also applies to .NET clients, which connect through remoting.</summary>
     private const string DefaultAccount = "kv-store.accounts.default";
 
+    private const string BoundaryPath = "kv-store-hosting.above-defaults";
+
     private static readonly string[] PortSettings =
     [
         "kv-store.listeners.resp.password", "kv-store.listeners.http.password", $"{ConsoleListener.Section}.password",
-        "kv-store.tls.certificate", "kv-store.tls.client-certificates",
+        "kv-store.tls.certificate", "kv-store.tls.client-certificates", "kv-store.tls.client-ca",
     ];
+
+    /// <summary>
+    /// Follows the node's defaults. It identifies the layers that are appended later, even those with a copy of the defaults.
+    /// </summary>
+    public static Config Boundary { get; } = ConfigurationFactory.ParseString($"{BoundaryPath} = on");
 
     /// <summary>Throws a <see cref="SettingsException"/> that names each hidden setting, but not its value.</summary>
     public static void RequireNone(Config config, bool opensPorts)
@@ -41,7 +48,7 @@ internal static class HiddenProtection
     private static IEnumerable<Config> LayersBelowDefaults(Config config)
     {
         for (var layer = config; layer is not null; layer = layer.Fallback)
-            if (!Kv.HasDefaults(layer)) yield return layer;
+            if (!Kv.HasDefaults(layer) || !layer.HasPath(BoundaryPath)) yield return layer;
     }
 
     private static string Describe(string path) =>

@@ -1,4 +1,6 @@
+using Akka.Configuration;
 using Akka.Hosting;
+using KvStore.Node;
 using KvStore.Node.Settings;
 
 namespace KvStore.Hosting.Tests;
@@ -14,6 +16,7 @@ public sealed class HiddenProtectionSpec
     [InlineData("petabridge.cmd.password", Secret, true)]
     [InlineData("kv-store.tls.certificate", "node.pem", true)]
     [InlineData("kv-store.tls.client-certificates", "required", true)]
+    [InlineData("kv-store.tls.client-ca", "clients.pem", true)]
     [InlineData("kv-store.accounts.default", "off", false)]
     public async Task Protection_that_is_appended_after_the_node_fails_the_start(string path, string value, bool opensPort)
     {
@@ -24,6 +27,17 @@ public sealed class HiddenProtectionSpec
         Assert.StartsWith(path, Assert.Single(refusal.Mistakes), StringComparison.Ordinal);
         Assert.Contains("HoconAddMode.Prepend", refusal.Message, StringComparison.Ordinal);
         Assert.DoesNotContain(Secret, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_appended_password_fails_the_start_even_if_its_HOCON_includes_the_defaults()
+    {
+        var hocon = ConfigurationFactory.ParseString($"{RedisPassword} = {Secret}").WithFallback(Kv.DefaultConfig());
+        await using var group = GroupWith(hocon, HoconAddMode.Append);
+        group[0].Options!.RedisPort = 0;
+
+        var refusal = await Assert.ThrowsAsync<SettingsException>(group[0].Start);
+        Assert.StartsWith(RedisPassword, Assert.Single(refusal.Mistakes), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -42,7 +56,7 @@ public sealed class HiddenProtectionSpec
     }
 
     /// <summary>A node that waits for a second one starts quickly, because it opens no partition.</summary>
-    private static HostGroup GroupWith(string hocon, HoconAddMode mode)
+    private static HostGroup GroupWith(Config hocon, HoconAddMode mode)
     {
         var group = new HostGroup(1) { Application = (akka, _) => akka.AddHocon(hocon, mode) };
         group[0].Options = new KvStoreOptions { InMemory = true, InitialNodes = 2 };
