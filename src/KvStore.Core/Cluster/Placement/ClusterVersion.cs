@@ -34,6 +34,11 @@ internal static class ClusterVersion
     /// </summary>
     public const int V6 = 6;
 
+    /// <summary>
+    /// Release 0.6.0. Every message and stored format that release 0.5.0 cannot read requires this cluster version.
+    /// </summary>
+    public const int V7 = 7;
+
     /// <summary>The lowest version at which this release serves requests (<see cref="VersionGate"/>).</summary>
     public const int Lowest = V5;
 
@@ -41,7 +46,7 @@ internal static class ClusterVersion
     /// The highest version that this release supports. It rises with the first format or message that the previous release cannot
     /// handle. Code that uses such a feature must check <see cref="Ring.Level"/> first.
     /// </summary>
-    public const int Highest = V6;
+    public const int Highest = V7;
 
     /// <summary>The upper limit for all future versions.</summary>
     public const int Most = ushort.MaxValue;
