@@ -14,7 +14,7 @@ FROM mcr.microsoft.com/dotnet/aspnet:10.0
 LABEL org.opencontainers.image.title="KvStore" \
       org.opencontainers.image.description="A replicated key-value store for Redis, DynamoDB, HTTP and Akka.NET clients" \
       org.opencontainers.image.licenses="Apache-2.0" \
-      org.opencontainers.image.version="0.5.0"
+      org.opencontainers.image.version="0.6.0"
 
 COPY --from=build /app /app
 COPY docker/node.conf /etc/kv/node.conf

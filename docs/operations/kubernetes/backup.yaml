@@ -28,7 +28,7 @@ spec:
       containers:
         - name: backup
           command: [kv, backup, "s3://my-bucket/kvstore", --follow, --keep, "7d"]
-          image: kvstore:0.5.0
+          image: kvstore:0.6.0
           imagePullPolicy: IfNotPresent
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
           env:

@@ -118,7 +118,7 @@ spec:
           labelSelector: { matchLabels: { app: kvstore } }
       containers:
         - name: node
-          image: kvstore:0.5.0
+          image: kvstore:0.6.0
           imagePullPolicy: IfNotPresent
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
           env:

@@ -30,7 +30,7 @@ spec:
       initContainers:
         - name: wait-for-nodes
           command: [kv, upgrade, --check, --accept-risk, --wait, "86400"]
-          image: kvstore:0.5.0
+          image: kvstore:0.6.0
           imagePullPolicy: IfNotPresent
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
           env:
@@ -52,7 +52,7 @@ spec:
         # It downloads a full backup into /tmp.
         - name: restore
           command: [kv, restore, "s3://my-bucket/kvstore"]
-          image: kvstore:0.5.0
+          image: kvstore:0.6.0
           imagePullPolicy: IfNotPresent
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
           env:
