@@ -88,8 +88,7 @@ public static class KvStoreServiceExtensions
         services.AddSingleton<IDistributedCache>(provider =>
         {
             var options = provider.GetRequiredService<IOptions<KvStoreCacheOptions>>().Value;
-            var time = provider.GetService<TimeProvider>() ?? TimeProvider.System;
-            return new KvDistributedCache(HostedClients.ForCache(provider, options.ClientName), options, time);
+            return new KvDistributedCache(HostedClients.ForCache(provider, options.ClientName), options);
         });
         var builder = services.AddOptions<KvStoreCacheOptions>();
         return configure is null ? builder : builder.Configure(configure);

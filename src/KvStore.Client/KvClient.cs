@@ -54,6 +54,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
     private readonly StrongBox<Ring?> _ring = new();
     private readonly StrongBox<string?> _whyNoMember = new();
     private readonly ClientLogin _login;
+    private readonly ClusterClock _clock;
     private readonly Func<string> _notConnected;
     private readonly ulong _seed;
 
@@ -77,8 +78,9 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         _notConnected = () => _whyNoMember.Value ?? NotConnectedYet.Text(contacts, local);
         Timers = SystemRuntime.Of(system).Timers;
         _login = new ClientLogin(options, Timers);
+        _clock = new ClusterClock(system.Scheduler, local);
         var changedIn = new LatestChange();
-        _actor = system.ActorOf(ClientActor.Props(options, contacts, local, _ring, _login, changedIn, _whyNoMember));
+        _actor = system.ActorOf(ClientActor.Props(options, contacts, local, _ring, _login, changedIn, _whyNoMember, _clock));
         _stopped = WhenStopped(_actor);
         if (local is null) return;
         _shards = new ClientShards(_actor, _ring, local.Ready, () => CallerContext.Without(() =>
@@ -89,7 +91,8 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     internal TimeProvider Timers { get; }
 
-    internal long WallMilliseconds => InProcessNode.Of(_system).Clock();
+    /// <summary>The nodes' time, in Unix milliseconds. Read it only when the client has a ring.</summary>
+    internal long WallMilliseconds => _clock.Now;
 
     /// <summary>Connects using the client's own actor system, which terminates with the client.</summary>
     /// <param name="contactPoints">The initial nodes, as "HOST:PORT" with the remoting port, or as "akka.tcp://NAME@HOST:PORT"
@@ -179,6 +182,18 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
 
     /// <summary>Returns the ring as this client knows it: the members and the assignment of partitions.</summary>
     public Task<Ring> GetRingAsync() => RingOf(ClientActor.AwaitRing.Instance);
+
+    /// <summary>
+    /// Returns the time by which the nodes expire keys. Add a duration to it to compute a <see cref="PutOptions.ExpiresAt"/>
+    /// that does not depend on this machine's clock. A connected client sends no request for it.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the wait for the first connection.</param>
+    /// <exception cref="KvException">The client has not reached a node yet, and none answered in time.</exception>
+    public Task<DateTimeOffset> GetTimeAsync(CancellationToken cancellationToken = default) => CallerContext.Without(async () =>
+    {
+        await RequireRing(isFresh: false, cancellationToken);
+        return DateTimeOffset.FromUnixTimeMilliseconds(WallMilliseconds);
+    });
 
     /// <summary>Reads a key.</summary>
     /// <param name="key">1 to 2,048 bytes; <see cref="Key.Of"/> creates a key from a string.</param>

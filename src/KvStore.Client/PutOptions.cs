@@ -17,7 +17,10 @@ public sealed record PutOptions
     /// </summary>
     public Quorum? Quorum { get; init; }
 
-    /// <summary>The expiry time, with millisecond precision; null uses the bucket's time to live.</summary>
+    /// <summary>
+    /// The expiry time, with millisecond precision, by the nodes' clocks (<see cref="KvClient.GetTimeAsync"/>); null uses the
+    /// bucket's time to live.
+    /// </summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 
     /// <summary>The session that this write belongs to; null for none.</summary>

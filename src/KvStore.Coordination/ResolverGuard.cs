@@ -40,7 +40,10 @@ internal sealed class ResolverGuard
     public async Task Check(KvClient client)
     {
         if (_system is null) return;
-        var (ring, cluster) = (await client.RequireRing(isFresh: false, CancellationToken.None), Cluster.Get(_system));
+
+        // A fresh ring brings the nodes' time. After a suspension of this machine, the lease would otherwise expire too early.
+        var ring = await client.RequireRing(isFresh: true, CancellationToken.None);
+        var cluster = Cluster.Get(_system);
         var members = cluster.State.Members.Select(member => member.Address).Append(cluster.SelfAddress)
             .Select(address => $"{address.Host}:{address.Port}");
         if (ring.Members.Select(node => node.Address).Intersect(members).Any()) throw new ConfigurationException(Refusal);

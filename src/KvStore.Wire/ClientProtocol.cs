@@ -131,6 +131,9 @@ internal static class ClientProtocol
     {
         /// <summary>The sealed causal context for a write based on this read; empty unless requested.</summary>
         public ReadOnlyMemory<byte> Context { get; init; }
+
+        /// <inheritdoc cref="RingReply.Time"/>
+        public long Time { get; init; }
     }
 
     /// <summary>The result of a write. <paramref name="Dot"/> identifies the write; it is null if no dot was assigned.</summary>
@@ -300,5 +303,9 @@ internal static class ClientProtocol
     public sealed record GetRing(RingEpoch Known) : IWireMessage;
 
     /// <summary>The ring, for a client that routes its requests to the primaries. Its accounts are never encoded.</summary>
-    public sealed record RingReply(Ring Ring) : IWireMessage;
+    public sealed record RingReply(Ring Ring) : IWireMessage
+    {
+        /// <summary>The time by which the node expires values, in Unix milliseconds; 0 if it has not sent one.</summary>
+        public long Time { get; init; }
+    }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using KvStore.Client;
+using KvStore.Client.Hosting.Caching;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
 using Microsoft.Extensions.Caching.Distributed;
@@ -9,8 +10,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace KvStore.Hosting.Tests;
 
 /// <summary>
-/// The distributed cache, alone and below the real HybridCache. No test waits for an expiry: they read the keys' expiries, and
-/// move the cache's clock.
+/// The distributed cache, alone and below the real HybridCache. No test waits for an expiry: they read and shorten the keys'
+/// expiries.
 /// </summary>
 [Collection(nameof(SharedStore))]
 public sealed class DistributedCacheSpec(SharedStore store)
@@ -50,9 +51,33 @@ public sealed class DistributedCacheSpec(SharedStore store)
 
         await cache.SetStringAsync("absolute", "a", expiry);
         await AssertExpiresIn(hours: 2, "absolute");
+    }
 
-        _clock.Ahead = TimeSpan.FromHours(2);
-        Assert.Null(await cache.GetAsync("absolute"));
+    [Fact]
+    public async Task An_entry_whose_key_outlives_its_absolute_expiry_is_a_miss()
+    {
+        await using var services = Services();
+        var entry = new byte[CacheHeader.Length];
+        new CacheHeader(ExpiresAt: 1, Sliding: 0).Write(entry);
+        await store.Client.EnsureBucketAsync(Bucket.Value, BucketPolicy.LastWriterWins);
+        await store.Client.Bucket<byte[]>(Bucket.Value).SetAsync("outlived", entry);
+
+        Assert.Null(await services.GetRequiredService<IDistributedCache>().GetAsync("outlived"));
+    }
+
+    [Fact]
+    public async Task The_clock_of_the_application_does_not_decide_when_an_entry_ends()
+    {
+        await using var services = Services();
+        var cache = services.GetRequiredService<IDistributedCache>();
+
+        _clock.Ahead = TimeSpan.FromHours(-5);
+        var expiry = new DistributedCacheEntryOptions().SetAbsoluteExpiration(TimeSpan.FromHours(2));
+        await cache.SetStringAsync("skewed", "a", expiry);
+        _clock.Ahead = TimeSpan.FromHours(5);
+
+        Assert.Equal("a", await cache.GetStringAsync("skewed"));
+        await AssertExpiresIn(hours: 2, "skewed");
     }
 
     [Fact]
@@ -70,8 +95,8 @@ public sealed class DistributedCacheSpec(SharedStore store)
         Assert.Equal("a", await cache.GetStringAsync("sliding"));
         await AssertExpiresIn(hours: 3, "sliding");
 
+        await cache.SetStringAsync("sliding", "a", expiry.SetAbsoluteExpiration(TimeSpan.FromHours(2)));
         await Age("sliding");
-        _clock.Ahead = TimeSpan.FromHours(8);
         await cache.RefreshAsync("sliding");
         await AssertExpiresIn(hours: 2, "sliding");
     }

@@ -44,6 +44,7 @@ public sealed class LaterReleaseSpec
             ReplicaProtocol.ReplicaRead { Answer.ReservedBy.IsEmpty: true } read => read.IntactFor.Ticks == 0 ? 4 : 3,
             ReplicaProtocol.ReplicaRead => 2,
             ReplicaProtocol.ListReplica => 2,
+            ClientProtocol.GetDone { Time: 0 } or ClientProtocol.RingReply { Time: 0 } => 1,
             ClientProtocol.ListKeys or ClientProtocol.KeysListed or ReplicaProtocol.ReplicaListed => 1,
             NodeProtocol.Batch or NodeProtocol.RingLogEnvelope => 1,
             _ => 0,
@@ -51,6 +52,23 @@ public sealed class LaterReleaseSpec
         var decoded =
             WireCodec.Decode(WireCodec.ManifestOf(message), (byte[])[.. WireCodec.Encode(message), .. omitted, .. Later]);
         Assert.Equal(Structure.Of(message), Structure.Of(decoded));
+    }
+
+    [Fact]
+    public void The_time_of_a_node_is_appended_to_a_ring_and_to_a_read()
+    {
+        const long time = 1_800_000_000_000;
+        var ring = new ClientProtocol.RingReply(WireSamples.Raised());
+        var read = WireSamples.All.Select(sample => sample.Message).OfType<ClientProtocol.GetDone>().First();
+
+        Assert.Equal(time, Appended(ring, ring with { Time = time }).Time);
+        Assert.Equal(time, Appended(read, read with { Time = time }).Time);
+
+        static T Appended<T>(T without, T with) where T : IWireMessage
+        {
+            Assert.True(WireCodec.Encode(with).AsSpan().StartsWith(WireCodec.Encode(without)));
+            return (T)WireCodec.Decode(WireCodec.ManifestOf(with), WireCodec.Encode(with));
+        }
     }
 
     [Fact]

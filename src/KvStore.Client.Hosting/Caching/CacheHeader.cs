@@ -24,7 +24,9 @@ internal readonly record struct CacheHeader(long ExpiresAt, long Sliding)
         var absolute = options.AbsoluteExpiration?.ToUnixTimeMilliseconds();
         if (absolute <= now)
             throw new ArgumentOutOfRangeException(
-                nameof(options), options.AbsoluteExpiration, "AbsoluteExpiration must be in the future. Nothing was written.");
+                nameof(options), options.AbsoluteExpiration,
+                $"AbsoluteExpiration must be after the cluster's time, {DateTimeOffset.FromUnixTimeMilliseconds(now):O}. "
+                + "Nothing was written.");
         long?[] expiries = [absolute, now + MillisecondsOf(options.AbsoluteExpirationRelativeToNow)];
         return new CacheHeader(expiries.Min() ?? 0, MillisecondsOf(options.SlidingExpiration) ?? 0);
     }

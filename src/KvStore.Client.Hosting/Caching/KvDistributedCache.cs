@@ -17,15 +17,12 @@ namespace KvStore.Client.Hosting.Caching;
 /// <para>Invariants: (1) no entry is returned after its absolute expiry; (2) a refresh never shortens a key's life, and never
 /// writes its value, so it cannot undo a concurrent write or removal.</para>
 /// </summary>
-internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions settings, TimeProvider time)
-    : IBufferDistributedCache
+internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions settings) : IBufferDistributedCache
 {
     private readonly BucketName _bucket =
         CheckedArguments.BucketOf(settings.Bucket, $"{nameof(KvStoreCacheOptions)}.{nameof(settings.Bucket)}");
 
     private readonly string _prefix = settings.KeyPrefix;
-
-    private long Now => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
 
@@ -63,13 +60,17 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
     {
         ArgumentNullException.ThrowIfNull(options);
         var name = NameOf(key);
-        var now = Now;
-        var header = CacheHeader.Of(options, now);
-        var entry = EntryOf(header, value);
-        var command = header.TimeToLive(now) is { } life
-            ? ObjectCalls.Of("SET", name.Key, entry, ObjectCalls.Word("PX"), ArgumentParser.OfInteger(life))
-            : ObjectCalls.Of("SET", name.Key, entry);
-        return new ValueTask(CallerContext.Without(() => Write(name, command, token)));
+        var entry = EntryOf(value);
+        return new ValueTask(CallerContext.Without(async () =>
+        {
+            var now = (await client.GetTimeAsync(token)).ToUnixTimeMilliseconds();
+            var header = CacheHeader.Of(options, now);
+            header.Write(entry);
+            var command = header.TimeToLive(now) is { } life
+                ? ObjectCalls.Of("SET", name.Key, entry, ObjectCalls.Word("PX"), ArgumentParser.OfInteger(life))
+                : ObjectCalls.Of("SET", name.Key, entry);
+            await Write(name, command, token);
+        }));
     }
 
     public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
@@ -81,7 +82,7 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
             "GETRANGE", name.Key, ArgumentParser.OfInteger(0), ArgumentParser.OfInteger(CacheHeader.Length - 1));
         var start = await Fetch(name, readHeader, token);
         if (CacheHeader.Read(start.Span) is not { Sliding: > 0 } header) return;
-        var life = header.TimeToLive(Now);
+        var life = header.TimeToLive(client.WallMilliseconds);
         if (life > 0) (await Extend(name, life.Value, token)).ValueOrThrow();
     });
 
@@ -99,8 +100,10 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
         return new BucketKey(_bucket, CheckedArguments.KeyOf(_prefix + key, nameof(key)));
     }
 
-    /// <summary>Copies the value, whose buffer the caller may reuse while a canceled request still waits to be sent.</summary>
-    private ReadOnlyMemory<byte> EntryOf(CacheHeader header, ReadOnlySequence<byte> value)
+    /// <summary>
+    /// Copies the value behind room for its header. The caller may reuse its buffer while a canceled request waits to be sent.
+    /// </summary>
+    private byte[] EntryOf(ReadOnlySequence<byte> value)
     {
         var limit = client.MaxValueBytes - CacheHeader.Length;
         if (value.Length > limit)
@@ -109,7 +112,6 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
                 + "Cache less, or raise KvClientOptions.MaxValueBytes and the nodes' limit.",
                 nameof(value));
         var entry = new byte[CacheHeader.Length + value.Length];
-        header.Write(entry);
         value.CopyTo(entry.AsSpan(CacheHeader.Length));
         return entry;
     }
@@ -139,7 +141,7 @@ internal sealed class KvDistributedCache(KvClient client, KvStoreCacheOptions se
     {
         var entry = await Fetch(name, ObjectCalls.Of("GET", name.Key), cancelled);
         if (CacheHeader.Read(entry.Span) is not { } header) return null;
-        var life = header.TimeToLive(Now);
+        var life = header.TimeToLive(client.WallMilliseconds);
         // The refresh of an earlier entry may have extended this one's key beyond its absolute expiry.
         if (life <= 0) return null;
         // The value is valid even if this fails, and the client logs the failure.

@@ -17,7 +17,7 @@ namespace KvStore.Client.Connection;
 /// not thread-safe.
 /// <para>Invariant: a session's read returns no state that is older than the session, unless all primaries agree on it.</para>
 /// </summary>
-internal sealed class CallOutcomes(RingFollower follower, LatencyWindow latencies, InProcessNode localNode, IScheduler clock)
+internal sealed class CallOutcomes(RingFollower follower, LatencyWindow latencies, ClusterClock time, IScheduler clock)
 {
     public Outcome Of(PendingCall pending, ReplyVerdict? last) =>
         pending.Call is ReadCall read ? OfRead(pending, read, last) : new Outcome(ResultOf(pending, last));
@@ -53,8 +53,10 @@ internal sealed class CallOutcomes(RingFollower follower, LatencyWindow latencie
 
     private Outcome OfRead(PendingCall pending, ReadCall call, ReplyVerdict? last)
     {
+        var nodeTime = (last?.Answer as ClientProtocol.GetDone)?.Time ?? 0;
+        time.OnReply(nodeTime);
         var policy = follower.Ring.Buckets.Find(call.Key.Bucket)?.Conflicts ?? ConflictPolicy.Siblings;
-        var result = ReadResults.Of(last, pending.Attempts, policy, localNode.Clock());
+        var result = ReadResults.Of(last, pending.Attempts, policy, nodeTime > 0 ? nodeTime : time.Now);
         if (last?.Answer is not ClientProtocol.GetDone { Result: GetResult.Done } done)
             return pending.IsBehind ? BeginAgain(pending, result) : new Outcome(result);
         latencies.Add(clock.MonotonicClock - pending.Began);

@@ -23,6 +23,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     private readonly ILogger _logger;
     private readonly ClientRoutes _routes;
     private readonly WakeTimer _timer;
+    private readonly ClusterClock _clock;
     private readonly RingFollower _follower;
     private readonly NodeWatch _nodes;
     private readonly CallRunner _runner;
@@ -31,19 +32,21 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     public ClientActor(
         KvClientOptions options, IReadOnlyList<Address> contacts, InProcessNode? local, StrongBox<Ring?> ring, ClientLogin? login,
-        LatestChange changedIn, StrongBox<string?> whyNoMember)
+        LatestChange changedIn, StrongBox<string?> whyNoMember, ClusterClock? clock)
     {
         var system = Context.System;
         var slow = new SlowNodes();
         login ??= new ClientLogin(options, SystemRuntime.Of(system).Timers);
         _logger = options.Logger;
         _whyNoMember = whyNoMember;
+        _clock = clock ?? new ClusterClock(system.Scheduler, local);
         _routes = new ClientRoutes(Context, contacts, local, options.AttemptTimeout, login);
         _timer = new WakeTimer(Timers, system.Scheduler);
         _follower = new RingFollower(options, contacts[0], local, _routes, slow, Timers)
         {
             Published = ring,
             ChangedIn = changedIn,
+            Clock = _clock,
             OnFollowed = () => _intake!.OnRing(),
         };
         _nodes = new NodeWatch(slow, _follower, Timers, system.Scheduler, _logger);
@@ -75,12 +78,14 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
     /// <param name="login">Logs in on each new connection.</param>
     /// <param name="changedIn">Shared by the actors of one client.</param>
     /// <param name="whyNoMember">Receives <see cref="RingFollower.WhyNoMember"/>, for readers on other threads.</param>
+    /// <param name="clock">Receives the times in the nodes' replies.</param>
     public static Props Props(
         KvClientOptions options, IReadOnlyList<Address> contacts, InProcessNode? local = null, StrongBox<Ring?>? ring = null,
-        ClientLogin? login = null, LatestChange? changedIn = null, StrongBox<string?>? whyNoMember = null) => Akka.Actor.Props
+        ClientLogin? login = null, LatestChange? changedIn = null, StrongBox<string?>? whyNoMember = null,
+        ClusterClock? clock = null) => Akka.Actor.Props
         .Create<ClientActor>(
             options, contacts, local, ring ?? new StrongBox<Ring?>(), login, changedIn ?? new LatestChange(),
-            whyNoMember ?? new StrongBox<string?>())
+            whyNoMember ?? new StrongBox<string?>(), clock)
         .WithDeploy(Deploy.Local);
 
     /// <summary>Creates a unique session id from the actor system's UID, the time and a random number.</summary>
@@ -107,7 +112,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
         var session = NewSession(system);
         var latencies = new LatencyWindow();
         var planner = new RunPlanner(options, _follower, slow, latencies, new Random((int)(session ^ session >> 32)));
-        var outcomes = new CallOutcomes(_follower, latencies, InProcessNode.Of(system), system.Scheduler);
+        var outcomes = new CallOutcomes(_follower, latencies, _clock, system.Scheduler);
         return new CallRunner(_follower, planner, outcomes, _nodes, _timer)
         {
             Session = session,
@@ -140,7 +145,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void OnMessage(IWireMessage message, Address sender)
     {
-        if (message is ClientProtocol.RingReply reply) _follower.OnRing(reply.Ring, sender, _timer.Now);
+        if (message is ClientProtocol.RingReply reply) _follower.OnRing(reply, sender, _timer.Now);
         else if (message is ClientConnectionProtocol.Pong pong) _nodes.OnPong(pong, sender);
         else if (ReplyVerdict.Of(message) is { } verdict) _runner.OnVerdict(verdict, sender);
     }
@@ -166,7 +171,7 @@ internal sealed class ClientActor : ReceiveActor, IWithTimers
 
     private void OnLookForRing()
     {
-        _follower.Look();
+        _follower.Look(_timer.Now);
         _whyNoMember.Value = _follower.WhyNoMember();
     }
 

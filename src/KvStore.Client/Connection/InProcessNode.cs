@@ -33,11 +33,8 @@ internal sealed class InProcessNode(ActorSystem system) : IExtension
     /// <summary>Returns other systems that may have a node, for the time in which this one waits to join.</summary>
     public Func<IEnumerable<Address>> Peers { get; set; } = () => [];
 
-    /// <summary>
-    /// Returns the time by which clients hide expired values, in milliseconds since 1970 (UTC). A node supplies its corrected
-    /// time. With a slow machine clock, a client would show a value that a delete has found expired, and so has left alone.
-    /// </summary>
-    public Func<long> Clock { get; set; } = () => system.Scheduler.Now.ToUnixTimeMilliseconds();
+    /// <summary>Returns the node's corrected time, in Unix milliseconds. Null until the node has started.</summary>
+    public Func<long>? Clock { get; set; }
 
     public Address Address => ((ExtendedActorSystem)system).Provider.DefaultAddress;
 

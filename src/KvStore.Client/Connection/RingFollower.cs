@@ -48,6 +48,7 @@ internal sealed class RingFollower(
 
     private CoordinatorRefs? _members;
     private ulong _round;
+    private TimeSpan _lastRingAt;
 
     /// <summary>Whether a contact point has sent a ring, and none of its members has been reached yet.</summary>
     private bool _seeksMember;
@@ -60,6 +61,9 @@ internal sealed class RingFollower(
 
     /// <summary>The epoch of the client's latest bucket change. An older ring does not show that change.</summary>
     public required LatestChange ChangedIn { get; init; }
+
+    /// <summary>Receives the time that comes with each ring, so it is set before a caller gets the first ring.</summary>
+    public required ClusterClock Clock { private get; init; }
 
     public bool HasRing => _members is not null;
 
@@ -95,7 +99,7 @@ internal sealed class RingFollower(
 
     public void Start() => timers.StartPeriodicTimer(LookForRing.Instance, LookForRing.Instance, TimeSpan.Zero, LookEvery);
 
-    public void Look()
+    public void Look(TimeSpan now)
     {
         if (local is not null && _members is { Ring.HasSites: true }) FollowSites(_members.Ring); // its node may have started
         if (_askRing.Count == 0) timers.Cancel(AskRing.Instance);
@@ -103,6 +107,8 @@ internal sealed class RingFollower(
         var round = _round++;
         if (AnyMember(round) is { } member && round % OfContacts != 0) member.Send(ask);
         else routes.AskContacts(ask);
+        var needsTime = local is null && now - _lastRingAt >= ClusterClock.RefreshAfter;
+        if (needsTime) AskMemberForRing();
         if (!_seeksMember && !UsesContactPoints) return;
         routes.Fallback!.ProbeMembers();
         routes.Fallback.ConnectToContacts();
@@ -119,10 +125,13 @@ internal sealed class RingFollower(
     /// <summary>Asks a member for a newer ring.</summary>
     public void Refresh() => AnyMember(_round++)?.Send(new ClientProtocol.GetRing(Ring.Epoch));
 
-    public void OnRing(Ring ring, Address sender, TimeSpan now)
+    public void OnRing(ClientProtocol.RingReply reply, Address sender, TimeSpan now)
     {
+        var ring = reply.Ring;
         var isOwnCluster = _binding.Admits(ring.Cluster);
         if (!isOwnCluster) return;
+        Clock.OnReply(reply.Time);
+        _lastRingAt = now;
         var isFirstFromContact = !HasRing && routes.Fallback?.IsContact(sender) == true;
         var mayBeOutside = isFirstFromContact && ring.Members.All(member => AddressOf(member) != sender);
         if (mayBeOutside)
@@ -156,12 +165,7 @@ internal sealed class RingFollower(
             _owing.Clear();
         }
         Await(requester, _askRing);
-        for (var i = 0; i < AskedForRing; i++)
-        {
-            if (AnyMember(_round++) is not { } member) continue;
-            member.Send(new ClientProtocol.GetRing(RingEpoch.None));
-            if (_owing.Count < MaxOwing) _owing.Add(member.Address);
-        }
+        for (var i = 0; i < AskedForRing; i++) AskMemberForRing();
     }
 
     public void OnAwaitRing(IQuestion requester)
@@ -175,6 +179,14 @@ internal sealed class RingFollower(
         foreach (var waiting in _awaitRing.Concat(_askRing)) waiting.Fail(cause());
         _awaitRing.Clear();
         _askRing.Clear();
+    }
+
+    /// <summary>Requests the ring even if it has not changed.</summary>
+    private void AskMemberForRing()
+    {
+        if (AnyMember(_round++) is not { } member) return;
+        member.Send(new ClientProtocol.GetRing(RingEpoch.None));
+        if (_owing.Count < MaxOwing) _owing.Add(member.Address);
     }
 
     /// <summary>

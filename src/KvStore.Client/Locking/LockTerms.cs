@@ -17,7 +17,7 @@ internal sealed record LockTerms(BucketKey Key, string Owner, TimeSpan Duration,
     /// <summary>The holder gives up earlier than a rival takes over, because their clocks may run at different rates.</summary>
     public TimeSpan HeldFor => Duration * 0.9;
 
-    /// <summary>The time after its last renewal at which the key expires, by wall clocks. Null: never.</summary>
+    /// <summary>The time after its last renewal at which the key expires, by the nodes' clocks. Null: never.</summary>
     public TimeSpan? ExpiresAfter { get; init; }
 
     /// <summary>Takes or renews the lock, if its key has a version. Not cancelable, or no holder would release it.</summary>

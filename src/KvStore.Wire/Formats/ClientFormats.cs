@@ -69,11 +69,13 @@ internal static class ClientFormats
                 writer.State(message.State);
                 writer.Tally(message.Tally);
                 writer.Bytes(message.Context.Span);
+                WriteTime(writer, message.Time);
             },
             static (ref WireReader reader) => new(
                 reader.Request(), reader.Choice<GetResult>(), reader.State(), reader.Tally())
             {
                 Context = reader.Bytes(WireLimits.MaxContext),
+                Time = ReadTime(ref reader),
             }),
         new MessageFormat<ClientProtocol.PutDone>(
             9,
@@ -153,7 +155,18 @@ internal static class ClientFormats
             static (ref WireReader reader) => new(reader.Request(), reader.Cluster())),
         new MessageFormat<ClientProtocol.RingReply>(
             41,
-            static (writer, message) => writer.Enclosed(message.Ring, RingFields.ClientRing),
-            static (ref WireReader reader) => new(reader.Enclosed(RingFields.Ring))),
+            static (writer, message) =>
+            {
+                writer.Enclosed(message.Ring, RingFields.ClientRing);
+                WriteTime(writer, message.Time);
+            },
+            static (ref WireReader reader) => new(reader.Enclosed(RingFields.Ring)) { Time = ReadTime(ref reader) }),
     ];
+
+    private static void WriteTime(WireWriter writer, long time)
+    {
+        if (time > 0) writer.Number((ulong)time);
+    }
+
+    private static long ReadTime(ref WireReader reader) => reader.HasMore ? (long)reader.Number(long.MaxValue) : 0;
 }

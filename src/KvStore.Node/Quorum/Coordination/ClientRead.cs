@@ -36,12 +36,14 @@ internal sealed class ClientRead(
         var shown = Touches.Hide(outcome.State);
         var isReadable = shown.IsPlain
             || (get.KnowsObjects && (get.KnowsStreams || !outcome.State.IsExtended) && (get.KnowsArrays || !shown.HasArray));
-        var state = isReadable ? shown : ObjectView.PlainAt(shown, node.Clock.Now);
+        var now = node.Clock.Now;
+        var state = isReadable ? shown : ObjectView.PlainAt(shown, now);
         if (state is null && outcome.Result == GetResult.Done)
             return ClientProtocol.BadRequest.WrongType(get.Request, ObjectView.HeadOf(outcome.State)?.Type);
         return new ClientProtocol.GetDone(get.Request, outcome.Result, state ?? SiblingSet.Empty, outcome.Tally)
         {
             Context = get.WantsContext ? node.Contexts.Seal(get.Key, CausalContext.Of(outcome.State)) : default,
+            Time = now,
         };
     }
 

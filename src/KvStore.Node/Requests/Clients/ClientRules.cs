@@ -60,7 +60,7 @@ internal static class ClientRules
         {
             Changes = watched.Changes.RemoveAll(change => !rights.Allows(Access.ToKey(Role.Read, change.Key))),
         },
-        (_, RingReply { Ring: var ring }) when !rights.Buckets.IsAll => new RingReply(Visible(rights, ring)),
+        (_, RingReply whole) when !rights.Buckets.IsAll => whole with { Ring = Visible(rights, whole.Ring) },
         _ => reply,
     };
 

@@ -223,7 +223,8 @@ internal sealed class CoordinatorActor : UntypedActor
 
     private void OnGetRing(ClientProtocol.GetRing ask, IActorRef sender)
     {
-        if (ask.Known < _context.Ring.Epoch) sender.Tell(new ClientProtocol.RingReply(_context.Ring));
+        if (ask.Known < _context.Ring.Epoch)
+            sender.Tell(new ClientProtocol.RingReply(_context.Ring) { Time = _context.Clock.Now });
     }
 
     private void OnClose(IActorRef requester) => _runner.Close(() => requester.Tell(new LeadersClosed()));
