@@ -29,13 +29,17 @@ internal sealed class BulkImport : IDisposable
     {
         _plan = plan;
         _survey = survey;
-        _collected = new CollectedKeys(Ring, Place.Began);
+        Place = ImportPosition.Beginning(plan.Now);
+
+        // If this machine's clock is ahead, it would drop live keys. The nodes hide those that have expired since their backup.
+        var nodesTime = survey.Cut.Plan.Manifest.Cut?.Time.ToUnixTimeMilliseconds() ?? Place.Began;
+        _collected = new CollectedKeys(Ring, Math.Min(nodesTime, Place.Began));
     }
 
     /// <summary>Whether to stop before the temporary files fill their disk.</summary>
     public bool ChecksSpace { get; init; } = true;
 
-    public ImportPosition Place { get; private set; } = ImportPosition.Beginning();
+    public ImportPosition Place { get; private set; }
 
     /// <summary>Whether the backup may exist, even if <see cref="Write"/> fails.</summary>
     public bool HasBegunCommit { get; private set; }

@@ -40,8 +40,10 @@ internal static class DataCommands
                 CheckAlone(parsed, request, unchanged, context, version, sibling);
                 var (key, token, seen) = (KeyOf(name, parsed), TokenOf(parsed, context) ?? default, TokenOf(parsed, unchanged));
                 var bytes = await ValueOf(parsed.GetValue(value)!, verbContext.Cancelled);
-                var options = request.Put(name, parsed) with { ExpiresAt = ExpiryOf(parsed.GetValue(ttl)) };
+                var life = TimeToLiveOf(parsed.GetValue(ttl));
+                var options = request.Put(name, parsed);
                 await using var client = await DataAccess.Connect(verbContext, request.Timeout(parsed));
+                options = options with { ExpiresAt = await client.GetTimeAsync(verbContext.Cancelled) + life };
                 var strong = await StrongKeyVerbs.Find(client, options.Bucket);
                 var expected = StrongKeyVerbs.Version(strong, parsed.GetValue(version), seen);
                 if (strong is null)
@@ -258,11 +260,12 @@ internal static class DataCommands
                 ExitCode.Usage, $"{option.Name} must be the context that kv get --json printed, unchanged. Nothing was done.");
     }
 
-    private static DateTimeOffset? ExpiryOf(double? seconds) => seconds switch
+    /// <summary>The limit leaves a year for the error of this machine's clock, because it is checked before connecting.</summary>
+    private static TimeSpan? TimeToLiveOf(double? seconds) => seconds switch
     {
         null => null,
-        > 0 when seconds < (DateTimeOffset.MaxValue - DateTimeOffset.UtcNow).TotalSeconds - TimeSpan.SecondsPerDay =>
-            DateTimeOffset.UtcNow.AddMilliseconds(Math.Round(seconds.Value * 1000)),
+        > 0 when seconds < (DateTimeOffset.MaxValue.AddYears(-1) - DateTimeOffset.UtcNow).TotalSeconds =>
+            TimeSpan.FromMilliseconds(Math.Round(seconds.Value * 1000)),
         > 0 => throw new CliException(ExitCode.Usage, "--ttl must end before the year 10000. Nothing was written."),
         _ => throw new CliException(ExitCode.Usage, "--ttl must be more than 0 seconds. Nothing was written."),
     };

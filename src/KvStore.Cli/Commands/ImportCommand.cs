@@ -150,7 +150,12 @@ internal sealed class ImportCommand
             var ring = await client.GetRingAsync();
             RequiredVersion.Check(ring.Level);
             var account = await OwnAccount.ForData(context);
-            plan = new ImportPlan(file, options, ImportTarget.Of(ring, client.MaxValueBytes) with { Account = account });
+            var target = ImportTarget.Of(ring, client.MaxValueBytes) with
+            {
+                Account = account,
+                Clock = () => client.WallMilliseconds,
+            };
+            plan = new ImportPlan(file, options, target);
             ImportOutput.Check(plan, name, options.SkipsRefused, context.Cancelled);
             if (!parsed.GetValue(_skipSpace)) await new CapacityCheck(context).Run(plan.Loads());
             if (!parsed.GetValue(_dry))
@@ -158,7 +163,7 @@ internal sealed class ImportCommand
                 if (Asks(parsed)) await ConfirmOverwrite(context, plan);
                 using var folder = FolderOf(file, options, ring, plan);
                 var start = folder.Load<ImportPosition>(bulk.Unfinished, $"an earlier import of {name}")
-                    ?? ImportPosition.Beginning();
+                    ?? ImportPosition.Beginning(plan.Now);
                 if (bulk.Unfinished == ResumeMode.Resume)
                     HttpVerb.Remark($"resuming after {ProgressLine.Count(start.Done, "key")}");
                 var cluster = new ClusterWriter(

@@ -54,7 +54,7 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         if (!SiblingSetCodec.TryRead(stored.State, out var state) || state.Cells.IsLarge) return null;
         if (state.IsPlain || ObjectView.HeadOf(state) is not { } head)
             return StringRows(bucket, stored.Key, state).ToAsyncEnumerable();
-        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var now = client.WallMilliseconds;
         if (head.IsDeadAt(now)) return AsyncEnumerable.Empty<FileRow>();
         var members = Core.Objects.Members.Of(head.Type, state.Cells).From(0).Where(member => !member.IsExpiredAt(now));
         return MemberRows(bucket, stored.Key, new ExportPage(head.Type, head.ExpiresAt, default, [.. members], Next: null));
@@ -143,9 +143,9 @@ internal sealed class ClusterReader(KvClient client, RetryPolicy retries, Cancel
         return StringRows(bucket, key, found.State!);
     }
 
-    private static FileRow[] StringRows(BucketDefinition bucket, Key key, SiblingSet state)
+    private FileRow[] StringRows(BucketDefinition bucket, Key key, SiblingSet state)
     {
-        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var now = client.WallMilliseconds;
         if (state is { IsPlain: true, Siblings: [var only] })
             return only.IsDeadAt(now) ? [] : [new FileRow(bucket.Name, key, only.Value, only.ExpiresAt)];
         var values = SiblingView.ToCopy(state, bucket.Conflicts, now);

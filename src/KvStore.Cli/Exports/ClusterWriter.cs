@@ -68,7 +68,8 @@ internal sealed class ClusterWriter(
 
     public RestoredKey KeyOf(BucketDefinition bucket, ImportEntry entry)
     {
-        var (rows, now) = (entry.Rows, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var rows = entry.Rows;
+        var now = client.WallMilliseconds;
         // The source becomes part of request ids. It is inverted so that they differ from the ids of string writes.
         var part = rows[0].Type == ObjectType.Bytes
             ? null

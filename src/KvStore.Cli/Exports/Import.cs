@@ -23,10 +23,8 @@ internal sealed record ImportPosition(ulong Session, long Began, long Keys, long
     /// <summary>The number of keys, in the order of writing, that are fully processed.</summary>
     public long Done => Keys + Expired + Kept;
 
-    public static ImportPosition Beginning() =>
-        new(
-            BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1,
-            DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), 0, 0, 0, 0);
+    public static ImportPosition Beginning(long now) =>
+        new(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1, now, 0, 0, 0, 0);
 }
 
 /// <summary>
@@ -123,8 +121,7 @@ internal sealed class Import(ImportPlan plan, Ring ring, ClusterWriter cluster, 
 
     private BucketDefinition BucketOf(ImportEntry entry) => ring.Buckets.Find(entry.Bucket)!;
 
-    private static List<FileRow> LivingRows(ImportEntry entry) =>
-        entry.RowsToWrite(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+    private List<FileRow> LivingRows(ImportEntry entry) => entry.RowsToWrite(plan.Now);
 
     private async Task<Written> Write(List<ImportEntry> group)
     {

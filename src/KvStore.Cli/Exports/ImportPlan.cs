@@ -47,6 +47,9 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 
     public IReadOnlyCollection<BucketName> Buckets => _buckets;
 
+    /// <inheritdoc cref="ImportTarget.Clock"/>
+    public long Now => target.Clock();
+
     public long Keys { get; private set; }
 
     /// <summary>The approximate size of the small keys in a temporary file.</summary>
@@ -66,7 +69,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
     {
         using var keys = new RepeatedKeys();
         var refused = new List<int>();
-        var diagnostics = Collect(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Take, progress, skipped, cancelled);
+        var diagnostics = Collect(Now, Take, progress, skipped, cancelled);
         if (diagnostics.Mistakes.Count > 0) return diagnostics;
         _leftOut = keys.Find(cancelled);
         foreach (var index in refused) _leftOut[index] = true;
@@ -187,7 +190,7 @@ internal sealed class ImportPlan(Stream file, ImportOptions options, ImportTarge
 
     private IEnumerable<(Key Key, long Bytes)> SizesIn(BucketName bucket)
     {
-        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var now = Now;
         return
             from entry in Entries(now)
             where entry.Bucket == bucket && entry.RowsToWrite(now).Count > 0

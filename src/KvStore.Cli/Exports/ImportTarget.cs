@@ -16,6 +16,9 @@ internal sealed record ImportTarget(Func<BucketName, BucketDefinition?> Bucket, 
 
     public OwnAccount Account { get; init; } = OwnAccount.Unlimited;
 
+    /// <summary>The nodes' time, in Unix milliseconds. A bulk import has no running nodes, and uses this machine's.</summary>
+    public Func<long> Clock { get; init; } = () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
     public static ImportTarget Of(Ring ring, int writeLimit) =>
         new(ring.Buckets.Find, RestoreBatch.MaxValueBytes)
         {

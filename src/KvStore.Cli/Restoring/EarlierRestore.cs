@@ -85,7 +85,7 @@ internal sealed class EarlierRestore(
 
     private async Task<RestoreScope> FindMissing(RestoreMarker marker, bool includesBuckets)
     {
-        using var backup = new MergedBackup(saved, Selection, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        using var backup = new MergedBackup(saved, Selection, target.Time.ToUnixTimeMilliseconds());
         var survey = new BackupSurvey(backup, Selection);
         var buckets = new List<BucketName>();
         var withKeys = Selection.BucketsOf(SavedRing).Where(bucket => bucket.Name != TableBucket.Name);

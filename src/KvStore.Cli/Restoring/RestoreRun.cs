@@ -43,7 +43,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         var state = await Describe();
         if (state.HasKeys) _work = await new EarlierRestore(saved, target, state, request, context.Cancelled).Remainder();
         var plan = RestorePlan.Of(Manifest, Selection, state, _work.From, survey: null);
-        var expiryTime = Selection.DropsExpiry ? saved.Time : DateTimeOffset.UtcNow;
+        var expiryTime = Selection.DropsExpiry ? saved.Time : target.Time;
         using var backup = new MergedBackup(saved, Selection, expiryTime.ToUnixTimeMilliseconds());
         var survey = new BackupSurvey(backup, Selection);
         if (plan.From == Manifest.Ring.PartitionCount)
@@ -209,7 +209,7 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
         await Save(note);
         foreach (var name in plan.Buckets.Where(_ => Selection.TakesEveryKey).Select(one => Selection.TargetOf(one.Name)))
         {
-            foreach (var batch in VersionFloors.Batches(ring, name, DateTimeOffset.UtcNow))
+            foreach (var batch in VersionFloors.Batches(ring, name, target.Time))
                 await target.Write(name, batch, context.Cancelled);
         }
         using var progress = new ProgressLine();

@@ -101,7 +101,7 @@ internal sealed class SavedJournal(BucketName source, BucketName bucket)
         CancellationToken cancelled)
     {
         if (!IsWritten || Layout is not { } layout) return;
-        var restoring = _resumed ?? (Since: DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Backup: OriginIn(backup));
+        var restoring = _resumed ?? (Since: target.Time.ToUnixTimeMilliseconds(), Backup: OriginIn(backup));
         await Reserve(target, layout with { Restoring = restoring }, cancelled);
         var kept = rows.Where(one => _repair.Keep(one.PartitionKey, one.Row, layout))
             .Select(one => (one.PartitionKey, new SortedRow(one.Row.Key, one.Row.Value.ToArray())));

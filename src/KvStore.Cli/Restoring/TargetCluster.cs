@@ -28,6 +28,11 @@ internal sealed class TargetCluster : IDisposable
     /// <summary>Whether acknowledged writes survive a power failure.</summary>
     public bool SyncsEveryWrite => _nodes.Status.Text("sync") == "group";
 
+    /// <summary>
+    /// The nodes' time at the last <see cref="Describe"/>. Nodes of release 0.5.0 send none, so with them it is this machine's.
+    /// </summary>
+    public DateTimeOffset Time { get; private set; }
+
     public static async Task<TargetCluster> Open(ClusterAccess cluster, CancellationToken cancelled)
     {
         var nodes = await FailoverClient.Open(cluster, Timeout, cancelled);
@@ -42,6 +47,9 @@ internal sealed class TargetCluster : IDisposable
     public async Task<TargetState> Describe(bool whole, CancellationToken cancelled)
     {
         var reply = await Insist(endpoint => endpoint.Send(HttpMethod.Get, $"/v1/restore?whole={whole}", cancelled), cancelled);
+        Time = reply.TryGetProperty("time", out var time)
+            ? DateTimeOffset.FromUnixTimeMilliseconds(time.GetInt64())
+            : DateTimeOffset.UtcNow;
         return new TargetState(
             WireCodec.DecodeRing(reply.GetProperty("ring").GetBytesFromBase64()), reply.Number("value_bytes"),
             reply.Text("bucket_with_keys"), RestoreMarker.Read(reply.GetProperty("note").GetBytesFromBase64()));

@@ -84,9 +84,15 @@ internal sealed class RestoreEndpoints(KeySpaces spaces, TableRestore tables)
             if (!(await space.Read(RestoreBucket.Note, cancelled)).TryGet(out var held, out var problem)) return Answer(problem);
             note = held.Bytes;
         }
-        const int limit = RestoreBatch.MaxValueBytes;
-        return Results.Json(
-            new { schema = 1, ring = WireCodec.EncodeClientRing(ring), value_bytes = limit, bucket_with_keys = inUse, note });
+        return Results.Json(new
+        {
+            schema = 1,
+            ring = WireCodec.EncodeClientRing(ring),
+            value_bytes = RestoreBatch.MaxValueBytes,
+            bucket_with_keys = inUse,
+            note,
+            time = spaces.Gateway.Now,
+        });
     }
 
     /// <summary>Tells whether a table exists, or whether a bucket has a key other than a journal's marker.</summary>
