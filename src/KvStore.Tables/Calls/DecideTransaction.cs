@@ -30,6 +30,7 @@ internal sealed record DecideTransaction(
     {
         var (ledger, fragment) = (new Ledger(tables), tables.FragmentOf(Own.Table));
         if (Token is not null && ledger.IsCommitted(Token)) return Reply(CallOutcome.Repeated);
+        if (Token is not null && ledger.IsCanceled(Token, Own.Transaction)) return Reply(CallOutcome.Aborted);
         if (Own.Evaluate(fragment, out var result, out var actions) is { } refusal) return Reply(refusal);
         if (PreparedBytes is null || result.HasError) return Reply(tables, CallOutcome.Conflict, result);
         if (PreparedBytes + result.Bytes > ItemLimits.TransactionBytes) return Reply(CallOutcome.TooLarge);

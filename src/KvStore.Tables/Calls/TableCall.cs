@@ -50,6 +50,7 @@ internal abstract record TableCall : ExtensionRequest
         CallKind.ReadShard =>
             new ReadShard(ShardId.Read(ref reader), reader.Count(long.MaxValue), (int)reader.Count(ItemLimits.StreamRecords)),
         CallKind.FindReceipt => new FindReceipt(RequestToken.ReadName(ref reader)),
+        CallKind.CancelToken => new CancelToken(RequestToken.Read(ref reader), reader.Time()),
         _ => null,
     };
 
@@ -104,6 +105,7 @@ internal abstract record TableCall : ExtensionRequest
             ListStreams => CallKind.ListStreams,
             ReadShard => CallKind.ReadShard,
             FindReceipt => CallKind.FindReceipt,
+            CancelToken => CallKind.CancelToken,
             _ => throw new UnreachableException(),
         };
         fields.Count((int)kind);
@@ -139,6 +141,7 @@ internal abstract record TableCall : ExtensionRequest
         /// <summary>Precedes the kind of a call that has a <see cref="RecordedCall.Receipt"/>.</summary>
         WithReceipt = 20,
         FindReceipt = 21,
+        CancelToken = 22,
     }
 }
 

@@ -48,6 +48,39 @@ internal sealed record ClaimToken(RequestToken Token) : TableCall
     protected override void WriteFields(FieldBuffer fields) => Token.Write(fields);
 }
 
+/// <summary>
+/// To the decider, before a request is refused: keeps the earlier requests with its token from committing. The reply is
+/// <see cref="CallOutcome.Repeated"/> if one already has. Idempotent. Needs cluster version 7.
+/// </summary>
+/// <param name="Token">The token.</param>
+/// <param name="Before">The coordinator's time. A request that arrives later may use the token again.</param>
+internal sealed record CancelToken(RequestToken Token, long Before) : TableCall
+{
+    public override bool IsRead => false;
+
+    public override bool MayStoreValue => false;
+
+    protected override LogResult Run(TableBatch tables, in CallIdentity call)
+    {
+        var ledger = new Ledger(tables);
+        if (!ledger.IsCommitted(Token))
+        {
+            ledger.Cancel(Token, Before);
+            return Reply(CallOutcome.Done);
+        }
+
+        // Success is reported only after the commits in the outbox have been applied.
+        var applied = new ReplyHold.UntilDelivered([.. tables.Batch.Outbox.Newest], IsRequired: true);
+        return Reply(CallOutcome.Repeated) with { Hold = applied };
+    }
+
+    protected override void WriteFields(FieldBuffer fields)
+    {
+        Token.Write(fields);
+        fields.Count(Before);
+    }
+}
+
 /// <summary>Releases the locks of an attempt that its coordinator will not commit. Idempotent.</summary>
 internal sealed record AbortItems(ulong Table, TransactionId Transaction) : TableCall
 {

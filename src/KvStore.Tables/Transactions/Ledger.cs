@@ -26,13 +26,21 @@ internal sealed class Ledger
     public bool Claim(RequestToken token)
     {
         if (Find(LedgerRow.Claim, token) is { } request) return request == token.Request;
-        Record(LedgerRow.Claim, token);
+        Record(LedgerRow.Claim, token, token.Request);
         return true;
     }
 
     public bool IsCommitted(RequestToken token) => Find(LedgerRow.Commit, token) == token.Request;
 
-    public void Commit(RequestToken token) => Record(LedgerRow.Commit, token);
+    public void Commit(RequestToken token) => Record(LedgerRow.Commit, token, token.Request);
+
+    /// <summary>Whether the request had arrived when another with its token was refused.</summary>
+    public bool IsCanceled(RequestToken token, TransactionId transaction) =>
+        (ulong)transaction.StartedAt < Find(LedgerRow.Cancel, token);
+
+    /// <summary>Keeps the requests with a token from committing, if they have arrived before a time.</summary>
+    public void Cancel(RequestToken token, long before) =>
+        Record(LedgerRow.Cancel, token, Math.Max((ulong)before, Find(LedgerRow.Cancel, token) ?? 0));
 
     public bool IsAborted(TransactionId transaction) =>
         transaction.StartedAt / Window is var period
@@ -57,7 +65,7 @@ internal sealed class Ledger
             _tables.Batch.SweepAt(Math.Max(_tables.ScheduleTime, LedgerPeriods.ObsoleteAt(next)));
     }
 
-    /// <summary>Returns the request of a token's row; null if it has none, or is too old.</summary>
+    /// <summary>Returns the number in a token's row; null if it has none, or is too old.</summary>
     private ulong? Find(LedgerRow kind, RequestToken token)
     {
         foreach (var period in _periods.Stored.Reverse())
@@ -69,11 +77,11 @@ internal sealed class Ledger
         return null;
     }
 
-    private void Record(LedgerRow kind, RequestToken token)
+    private void Record(LedgerRow kind, RequestToken token, ulong number)
     {
         var (period, fields) = (Math.Max(_tables.Now / Window, _periods.Floor), new FieldBuffer());
         fields.Count(_tables.Now);
-        fields.Number(token.Request);
+        fields.Number(number);
         _periods.Put(period, _tables.Keys.Ledger(period, kind, token.Name), fields.Written);
     }
 }
@@ -89,4 +97,7 @@ internal enum LedgerRow : byte
 
     /// <summary>In the decider: an attempt that recovery has aborted.</summary>
     Abort = 2,
+
+    /// <summary>In the decider: the time at which a request with a token was last refused. From cluster version 7.</summary>
+    Cancel = 3,
 }

@@ -4,7 +4,7 @@ using KvStore.Core.Rows;
 namespace KvStore.Tables.Transactions;
 
 /// <summary>Identifies one attempt of a transaction.</summary>
-/// <param name="StartedAt">The coordinator's time, in milliseconds since 1970 (UTC).</param>
+/// <param name="StartedAt">The coordinator's time when the request arrived, in milliseconds since 1970 (UTC).</param>
 /// <param name="Process">The coordinator's process.</param>
 /// <param name="Sequence">The number of the attempt in that process.</param>
 internal readonly record struct TransactionId(long StartedAt, ulong Process, ulong Sequence)

@@ -71,6 +71,8 @@ internal sealed class MemoryTables : ITableSender
     public TableRequests Open(string table = TableRequests.Things, bool waitsForIndexes = false) =>
         new(new TableService(this, waitsForIndexes), table);
 
+    public int Level { get; set; } = ClusterVersion.Highest;
+
     public TimeSpan NewDeadline() => Now + TimeSpan.FromSeconds(5);
 
     public TransactionId NewTransactionId() => new(Wall, 1, ++_requests);

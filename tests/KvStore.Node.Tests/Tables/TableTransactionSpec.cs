@@ -89,6 +89,47 @@ public sealed class TableTransactionSpec : IAsyncLifetime
         await AssertBalances(10, 10);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_abandoned_transaction_cannot_commit_after_its_retry_was_canceled(bool isBeforeItsFirstAttempt)
+    {
+        var check = _first.Parse(ConditionCheckRequest.Parse, $"'Key':{{{X}}},'ConditionExpression':'attribute_exists(paid)'");
+        var other = Key(Names[0], sort: 1);
+        var abandoned = _cluster.Open();
+        if (isBeforeItsFirstAttempt) _cluster.Before<FindTable>(RetryAndPay);
+        else _cluster.Before<DecideTransaction>(RetryAndPay);
+
+        await AssertFails(ErrorType.Throttling, () => Send(abandoned));
+        Assert.Null(await _first.Get(other));
+
+        await Send(_second);
+        Assert.Equal(1, Number(await _first.Get(other)));
+
+        Task Send(TableRequests requests) => requests.Transact("token", check, requests.Add(other, 1));
+
+        async Task RetryAndPay()
+        {
+            _cluster.Now += TimeSpan.FromMilliseconds(1);
+            await AssertFails(ErrorType.TransactionCanceled, () => Send(_second));
+            await _second.Put($"{X},'paid':{{'BOOL':true}}");
+        }
+    }
+
+    [Fact]
+    public async Task A_repeat_of_a_committed_transaction_succeeds_although_a_new_index_forbids_its_item()
+    {
+        var put = new PutItemRequest(Things, ItemOf($"{X},'x':{{'N':'1'}}"));
+        await _first.Transact("token", put, _first.Add(Y, 1));
+        await _first.AddIndex(Late);
+        _cluster.Settle();
+
+        await _first.Transact("token", put, _first.Add(Y, 1));
+
+        Assert.Equal(11, Number(await _first.Get(Y)));
+        await Assert.ThrowsAsync<TableException>(() => _first.Transact("another", put, _first.Add(Y, 1)));
+    }
+
     [Fact]
     public async Task A_partition_that_returns_after_a_day_applies_its_committed_intent()
     {

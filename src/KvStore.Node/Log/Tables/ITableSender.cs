@@ -10,6 +10,9 @@ internal interface ITableSender
 {
     int PartitionCount { get; }
 
+    /// <summary>The cluster version.</summary>
+    int Level { get; }
+
     /// <summary>The monotonic clock of deadlines.</summary>
     TimeSpan Now { get; }
 

@@ -42,6 +42,8 @@ internal sealed class TableSender(RequestContext context, RequestSender sender, 
 
     public int PartitionCount => _sessions.Length;
 
+    public int Level => context.Ring.Level;
+
     public TimeSpan Now => context.Alarms.Now;
 
     /// <summary>A table's first request to a partition makes four calls in a row, each of which travels between sites.</summary>

@@ -1,8 +1,10 @@
+using KvStore.Core.Identity;
 using KvStore.Core.Rows;
 using KvStore.Tables.Calls;
 using KvStore.Tables.Definitions;
 using KvStore.Tables.Errors;
 using KvStore.Tables.Partitions;
+using KvStore.Tables.Requests;
 using KvStore.Tables.Values;
 
 namespace KvStore.Node.Tables;
@@ -23,7 +25,7 @@ internal sealed class TransactionRouter(ITableSender sender, CatalogueClient cat
         foreach (var actions in Enumerable.Range(0, tables.Count).GroupBy(action => tables[action]))
         {
             var (table, items) = await catalogue.Resolve(actions.Key, definition => Locate(definition, actions), Deadline);
-            parts.AddRange(items.GroupBy(item => Positions.TokenIn(item.Position).PartitionOf(sender.PartitionCount))
+            parts.AddRange(items.GroupBy(item => PartitionOf(item.Position))
                 .Select(part => new FragmentActions(
                     table, part.Key, [.. part.Select(item => item.Action)], [.. part.Select(item => item.Position)])));
         }
@@ -50,6 +52,20 @@ internal sealed class TransactionRouter(ITableSender sender, CatalogueClient cat
         }
     }
 
+    /// <summary>Returns the partition of an action that may be invalid; null if it has no table or no valid key.</summary>
+    public async Task<PartitionId?> PartitionOf(ItemWrite action)
+    {
+        try
+        {
+            var (table, key) = await catalogue.Resolve(action.TableName, found => found.Key.KeyOf(action.Item), Deadline);
+            return key is { } valid ? PartitionOf(Positions.OfItem(table.Id, valid)) : null;
+        }
+        catch (TableException missing) when (missing.Error.Type == ErrorType.ResourceNotFound)
+        {
+            return null;
+        }
+    }
+
     /// <summary>
     /// Runs a call, and enrolls the partition if necessary. After <see cref="CallOutcome.Outdated"/>, the actions must be split
     /// again: their table may have been replaced.
@@ -68,4 +84,6 @@ internal sealed class TransactionRouter(ITableSender sender, CatalogueClient cat
             if (!await sender.Pause(attempts, deadline)) throw TableFailures.TimedOut();
         }
     }
+
+    private PartitionId PartitionOf(byte[] position) => Positions.TokenIn(position).PartitionOf(sender.PartitionCount);
 }

@@ -1,4 +1,5 @@
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Tables;
 using KvStore.Tables.Calls;
 using KvStore.Tables.Errors;
@@ -11,7 +12,7 @@ namespace KvStore.Node.Tables;
 /// Coordinates the two phases of one TransactWriteItems. The part of the first action decides, after all others have prepared.
 /// This node stores nothing: if it fails, the partitions finish the transaction among themselves. Used for one request.
 /// <para>Invariants: (1) it releases locks only if the attempt is certain not to commit; (2) it does not report that nothing was
-/// changed before the decider has found that no earlier request with the token has committed.</para>
+/// changed before the decider has found that no earlier request with the token has committed, and none can.</para>
 /// </summary>
 internal sealed class WriteTransaction(
     ITableSender sender, TransactionRouter router, IReadOnlyList<ItemWrite> actions, RequestToken? token)
@@ -27,9 +28,29 @@ internal sealed class WriteTransaction(
     public async Task<ConsumedCapacity?[]> Run(bool waitsForIndexes)
     {
         if (actions.Sum(action => action.Item.Size) > ItemLimits.TransactionBytes) throw TableFailures.TransactionTooLarge();
+        try
+        {
+            return await RunAttempts(waitsForIndexes);
+        }
+        catch (TableException refusal) when (token is not null && sender.Level >= ClusterVersion.V7 && IsFinal(refusal))
+        {
+            if (await CancelEarlierRequests(token) == CallOutcome.Repeated) return CapacityOfRepeat();
+            throw;
+        }
+    }
+
+    /// <summary>Whether an error tells the client that the transaction with this token is not applied.</summary>
+    private static bool IsFinal(TableException refusal) => refusal.Error.Type
+        is not (ErrorType.InternalServerError or ErrorType.TransactionInProgress or ErrorType.IdempotentParameterMismatch);
+
+    private async Task<ConsumedCapacity?[]> RunAttempts(bool waitsForIndexes)
+    {
+        // All attempts have the time of arrival, so that a cancellation also stops those that begin after it.
+        var arrivedAt = sender.NewTransactionId().StartedAt;
         for (var attempts = 1; ; attempts++)
         {
-            (_parts, _id) = (await Split(), sender.NewTransactionId());
+            _parts = await Split();
+            _id = sender.NewTransactionId() with { StartedAt = arrivedAt };
             // The claim's vote is the last, so that the others are in the order of the parts.
             var prepared = await Task.WhenAll([.. Others.Select(Prepare), Claim()]);
             Vote[] votes = [await Decide(prepared), .. prepared];
@@ -42,6 +63,22 @@ internal sealed class WriteTransaction(
             if (votes[0].Outcome == CallOutcome.Repeated) return CapacityOfRepeat();
             if (RefusalOf(votes) is { } refusal) throw refusal;
             if (!await sender.Pause(attempts, router.Deadline)) throw TableFailures.TimedOut();
+        }
+    }
+
+    /// <summary>A request with this token that the client has abandoned must not commit after the refusal.</summary>
+    private async Task<CallOutcome> CancelEarlierRequests(RequestToken used)
+    {
+        try
+        {
+            var decider = _parts is [var first, ..] ? first.Partition : await router.PartitionOf(actions[0]);
+            if (decider is not { } partition) return CallOutcome.Done;
+            var call = new CancelToken(used, sender.NewTransactionId().StartedAt);
+            return (await sender.Send(partition, call, sender.NewDeadline())).Outcome;
+        }
+        catch (TableException)
+        {
+            throw TableFailures.UnknownTransaction();
         }
     }
 
@@ -104,8 +141,8 @@ internal sealed class WriteTransaction(
         // A call with an unknown outcome has at most taken locks.
         if (Array.Find(votes, vote => vote.Failure is not null)?.Failure is { } failure)
             return failure.Error.Type == ErrorType.InternalServerError ? TableFailures.TimedOut() : failure;
-        if (Has(CallOutcome.Outdated)) return null;
         if (Has(CallOutcome.Aborted)) return TableFailures.Aborted();
+        if (Has(CallOutcome.Outdated)) return null;
         if (Has(CallOutcome.OutboxFull)) return TableFailures.OutboxFull();
         if (Has(CallOutcome.TooManyLocks)) return TableFailures.TooManyLocks();
         return Has(CallOutcome.TooLarge)
