@@ -24,18 +24,32 @@ internal sealed class KvJournal : AsyncWriteJournal
     private readonly JournalStore _store = JournalStore.Of(Context.System, Context.Self.Path.Name);
 
     public override Task<long> ReadHighestSequenceNrAsync(
-        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        CallerContext.Without(async () => await (await _store.Open()).Claim(IdOf(persistenceId), fromSequenceNr));
+        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) => CallerContext.Without(async () =>
+    {
+        var journal = await _store.Open();
+        var id = IdOf(persistenceId);
+        var highest = await journal.Claim(id, fromSequenceNr);
+        // No replay follows, and a later recovery that loads no snapshot must not find this load.
+        if (highest <= fromSequenceNr) _store.Loads.Take(id);
+        return highest;
+    });
 
     public override Task ReplayMessagesAsync(
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
         Action<IPersistentRepresentation> recoveryCallback) => CallerContext.Without(async () =>
     {
         if (max <= 0) return;
-        var (reader, id) = ((await _store.Open()).Reader, IdOf(persistenceId));
+        var journal = await _store.Open();
+        var reader = journal.Reader;
+        var id = IdOf(persistenceId);
+        var load = _store.Loads.Take(id);
         for (var next = reader.Events(id, fromSequenceNr, toSequenceNr, max); next is not null;)
         {
             var (events, hasMore, _) = await next;
+            var hasGap = events.Count == 0 || events[0].SequenceNr > fromSequenceNr;
+            if (hasGap && load is { } loaded && loaded.SequenceNr + 1 == fromSequenceNr)
+                await journal.RequireNewestSnapshot(id, loaded);
+            load = null;
             // The next page is read while this one is deserialized.
             next = hasMore && (max -= events.Count) > 0 ? reader.Events(id, events[^1].SequenceNr + 1, toSequenceNr, max) : null;
             foreach (var stored in events) recoveryCallback(_store.Serializer.ToEvent(persistenceId, stored));

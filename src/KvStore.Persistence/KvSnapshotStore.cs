@@ -39,8 +39,10 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
                 if (await journal.Reader.Snapshot(id, header, first) is not { } bytes) continue;
                 var metadata = new SnapshotMetadata(
                     persistenceId, header.SequenceNr, new DateTime(header.Timestamp, DateTimeKind.Utc));
+                _store.Loads.Add(id, new SnapshotLoad(Of(criteria), header.SequenceNr));
                 return new SelectedSnapshot(metadata, _store.Serializer.ToSnapshot(bytes));
             }
+            _store.Loads.Add(id, new SnapshotLoad(Of(criteria), SequenceNr: 0));
             return null;
         });
 
@@ -84,10 +86,7 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
 
     private Task<bool> Delete(string persistenceId, SnapshotCriteria criteria) => InOrder(persistenceId, async (journal, id) =>
     {
-        var request = await journal.SnapshotRemoval(id, criteria);
-        while (request is not null && RemoveSnapshots.ReadReply(await journal.Send(request)))
-        {
-        }
+        if (await journal.SnapshotRemoval(id, criteria) is { } request) await journal.DeletePages(request);
         return true;
     });
 
@@ -100,14 +99,15 @@ internal sealed class KvSnapshotStore(Config config) : SnapshotStore
         if (header.Parts > SnapshotHeader.MaxParts)
             throw new ArgumentException(
                 $"The snapshot has {bytes.Length} bytes, and the limit is {SnapshotHeader.MaxParts} MiB. Nothing was stored.");
+        var fence = await journal.FenceOfSave(id);
         for (var part = 0; part < header.Parts; part++)
         {
             var request = new PutSnapshotPart(
                 journal.SliceOf(id), id, header, part, bytes.Slice(part * size, Math.Min(size, bytes.Length - part * size)));
-            if (!PutSnapshotPart.ReadReply(await journal.Send(request)))
+            if (!PutSnapshotPart.ReadReply(await journal.Send(request with { Fence = fence })))
                 throw new KvException(
-                    $"Another actor is saving or deleting a snapshot of {id}, or the id was purged. This one was not stored. "
-                    + "Check that only one actor has this id.");
+                    $"Another actor has recovered persistence id {id} or changed its snapshots, or the id was purged. "
+                    + "This snapshot was not stored. Check that only one actor has this id.");
         }
         return true;
     }

@@ -31,9 +31,7 @@ internal sealed class JournalStore
     private readonly JournalLayout _wanted;
     private readonly BucketName? _formerBucket;
     private readonly Lock _gate = new();
-    private readonly ulong _source;
     private Task<OpenJournal>? _opening;
-    private ulong _ids;
 
     private JournalStore(ActorSystem system, string pluginId)
     {
@@ -52,7 +50,7 @@ internal sealed class JournalStore
         Client = SharedClients.Of(system).For(config);
         Serializer = new PayloadSerializer(system, config.GetString("serializer") is { Length: > 0 } name ? name : null);
         IsClosed = system.Settings.Setup.Get<StoreOnlySetup>().HasValue;
-        _source = Client.NextRandom();
+        Source = system.WithExtension<Stores, Provider>().SourceFor(Client);
     }
 
     public KvClient Client { get; }
@@ -64,6 +62,10 @@ internal sealed class JournalStore
     public TimeSpan Timeout { get; }
 
     public PayloadSerializer Serializer { get; }
+
+    public WriteSource Source { get; }
+
+    public SnapshotLoads Loads { get; } = new();
 
     /// <exception cref="ConfigurationException">The plugin's settings are invalid.</exception>
     public static JournalStore Of(ActorSystem system, string pluginId) => system.WithExtension<Stores, Provider>().ById
@@ -78,7 +80,7 @@ internal sealed class JournalStore
                 $"A {what} has 1 to {JournalKeys.MaxNameBytes} bytes in UTF-8, and this one has "
                 + $"{StrictUtf8.GetByteCount(text ?? "")}. Nothing was done.");
 
-    public UniqueId NextId() => new(_source, Interlocked.Increment(ref _ids));
+    public UniqueId NextId() => Source.Next();
 
     /// <exception cref="KvException">The journal could not be opened. The next call tries again.</exception>
     public Task<OpenJournal> Open()
@@ -185,7 +187,12 @@ internal sealed class JournalStore
 
     internal sealed class Stores : IExtension
     {
+        private WriteSource? _source;
+
         public ConcurrentDictionary<string, Lazy<JournalStore>> ById { get; } = [];
+
+        public WriteSource SourceFor(KvClient client) =>
+            LazyInitializer.EnsureInitialized(ref _source, () => new WriteSource(client.NextRandom()));
     }
 
     internal sealed class Provider : ExtensionIdProvider<Stores>

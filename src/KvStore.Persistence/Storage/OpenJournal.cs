@@ -95,12 +95,45 @@ internal sealed class OpenJournal
     public async Task Delete(Key id, long to)
     {
         var highest = (await Reader.Events(id, from: 1, to: 0, limit: 0)).Highest;
-        var request = new DeleteEvents(SliceOf(id), Layout.IndexesAll, id, Math.Clamp(to, 0, highest));
+        await DeletePages(
+            new DeleteEvents(SliceOf(id), Layout.IndexesAll, id, Math.Clamp(to, 0, highest)) { Fence = await Fence() });
+    }
+
+    /// <summary>Repeats a <see cref="DeleteEvents"/> or a <see cref="RemoveSnapshots"/> until it is complete.</summary>
+    public async Task DeletePages(FencedRequest request)
+    {
         for (var outcome = DeleteOutcome.Partial; outcome != DeleteOutcome.Complete;)
         {
             outcome = DeleteEvents.ReadReply(await Send(request));
+            // An earlier page, or an attempt without a reply, may have been applied.
             if (outcome == DeleteOutcome.IndexBehind) throw ResultExtensions.Failure(WriteStatus.Unknown, IndexBehind);
+            if (outcome == DeleteOutcome.Fenced)
+                throw ResultExtensions.Failure(
+                    WriteStatus.Unknown,
+                    $"Another actor has recovered persistence id {request.Id}, so this delete was stopped, and may be partial. "
+                    + "This actor is stale, and must recover again. Check that only one actor has this id.");
         }
+    }
+
+    /// <summary>Returns the fence for all parts and attempts of a snapshot's save; null below cluster version 7.</summary>
+    public async Task<WriterFence?> FenceOfSave(Key id)
+    {
+        if (await Fence() is not { } fence) return null;
+        return fence with { Removals = JournalKeys.ReadCounter(await Get(SliceOf(id), JournalKeys.SnapshotRemovals(id))) };
+    }
+
+    /// <summary>
+    /// Checks a recovery that finds no event right after its snapshot. It has loaded that snapshot before its claim, and in
+    /// between the previous actor could still replace the events by a newer snapshot.
+    /// </summary>
+    /// <exception cref="KvException">The actor would miss events.</exception>
+    public async Task RequireNewestSnapshot(Key id, SnapshotLoad load)
+    {
+        var newest = FindSnapshot.ReadReply(await Send(new FindSnapshot(SliceOf(id), id, load.Criteria)));
+        if (newest?.Header.SequenceNr > load.SequenceNr)
+            throw new KvException(
+                $"Another actor has replaced events of persistence id {id} by a snapshot during this recovery. "
+                + "Nothing was changed. Recover the actor again.");
     }
 
     /// <summary>
@@ -123,7 +156,14 @@ internal sealed class OpenJournal
         found = found.FindAll(criteria.Matches);
         if (found.Count == 0) return null;
         var (number, time) = (found.Max(header => header.SequenceNr), found.Max(header => header.Timestamp));
-        return new RemoveSnapshots(SliceOf(id), id, criteria with { MaxSequenceNr = number, MaxTimestamp = time });
+        var bounded = criteria with { MaxSequenceNr = number, MaxTimestamp = time };
+        return new RemoveSnapshots(SliceOf(id), id, bounded) { Fence = await Fence() };
+    }
+
+    private async Task<WriterFence?> Fence()
+    {
+        var ring = await Client.RequireRing(isFresh: false, CancellationToken.None);
+        return ring.Level >= ClusterVersion.V7 ? new WriterFence(Store.Source.Id) : null;
     }
 
     /// <summary>Returns the head that a claim changes. An actor with a purged snapshot would store that state again.</summary>

@@ -123,8 +123,40 @@ public sealed class JournalRequestsSpec
         Assert.True(Put(dead, 0) && Put(dead, 1) && Put(next, 0));
         Assert.False(Put(dead, 2));
         Assert.Equal("pu", _rows.Kinds());
-        Assert.False(RemoveSnapshots.ReadReply(_rows.Ask(new RemoveSnapshots(Slice, Id, Any))));
-        Assert.Empty(_rows.Kinds());
+        Assert.Equal(DeleteOutcome.Complete, RemoveSnapshots.ReadReply(_rows.Ask(new RemoveSnapshots(Slice, Id, Any))));
+        Assert.Equal("d", _rows.Kinds());
+    }
+
+    [Fact]
+    public void A_late_duplicate_of_a_save_does_not_bring_back_a_deleted_snapshot()
+    {
+        var late = Save(new SnapshotHeader(7, 1, new(1, 1), Parts: 1), removals: 0);
+        var removal = new RemoveSnapshots(Slice, Id, Any with { MaxSequenceNr = 7 }) { Fence = new(Source: 2) };
+        Assert.True(PutSnapshotPart.ReadReply(_rows.Ask(late)));
+        _rows.Ask(removal);
+
+        Assert.False(PutSnapshotPart.ReadReply(_rows.Ask(late)));
+        Assert.Null(Find());
+
+        _rows.Ask(removal);
+        Assert.True(PutSnapshotPart.ReadReply(_rows.Ask(Save(new SnapshotHeader(8, 2, new(1, 2), Parts: 1), removals: 1))));
+
+        static PutSnapshotPart Save(SnapshotHeader header, long removals) =>
+            new(Slice, Id, header, Part: 0, new byte[1]) { Fence = new(header.Upload.Source, removals) };
+    }
+
+    [Theory]
+    [InlineData(ClusterVersion.V6, "h")]
+    [InlineData(ClusterVersion.V7, "dh")]
+    public void The_plugin_of_release_0_5_0_saves_and_deletes_without_a_fence(int level, string rowsLeft)
+    {
+        var rows = new JournalRows(level);
+        rows.Write(new JournalWrite(Id, new(1, 1), 1, 1, [new JournalEvent(1, [], default)]));
+
+        Assert.True(PutSnapshotPart.ReadReply(rows.Ask(new PutSnapshotPart(Slice, Id, new(1, 1, new(2, 1), 1), 0, new byte[1]))));
+        Assert.Equal([0], rows.Ask(new RemoveSnapshots(Slice, Id, Any)).ToArray());
+        Assert.Equal([0], rows.Ask(new DeleteEvents(Slice, true, Id, 1)).ToArray());
+        Assert.Equal(rowsLeft, string.Concat(rows.Kinds().Where(kind => kind is 'd' or 'e' or 'h' or 'p' or 's')));
     }
 
     [Theory]

@@ -72,8 +72,8 @@ public sealed class JournalTotalsSpec
         for (var number = 0; number <= new LogOptions().BatchReadBytes / FullPart.Length; number++)
             Ask(new PutSnapshotPart(slice, id, new SnapshotHeader(number, 1, NextId(), Parts: 1), 0, FullPart));
         var remove = new RemoveSnapshots(slice, id, new(0, long.MaxValue, 0, long.MaxValue));
-        Assert.True(RemoveSnapshots.ReadReply(Ask(remove)));
-        Assert.False(RemoveSnapshots.ReadReply(Ask(remove)));
+        Assert.Equal(DeleteOutcome.Partial, RemoveSnapshots.ReadReply(Ask(remove)));
+        Assert.Equal(DeleteOutcome.Complete, RemoveSnapshots.ReadReply(Ask(remove)));
         Assert.Equal(default, Asked());
     }
 

@@ -74,9 +74,7 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
         private readonly bool _isOutboxFull = batch.Agenda.HasOutbox && batch.Outbox.IsFull;
         private readonly JournalTotals _totals = new(batch, bucket);
         private readonly JournalReindex? _reindex = JournalReindex.Of(batch, bucket);
-
-        /// <summary>Chunks and generations continue above it. It is scaled down, because they have 48 bits.</summary>
-        private readonly long _floor = batch.RewindFloor / 16;
+        private readonly long _floor = JournalHead.FloorOf(batch);
 
         private long? _chunk;
         private int _entries;
@@ -100,9 +98,7 @@ internal sealed record AppendEvents(BucketKey PartitionKey, bool IndexesAll, IRe
                 if (exists) batch.Rows.Put(storedAt, head.Encode());
                 return (AppendOutcome.Done, head.Highest);
             }
-            if (exists && !isOwner) return (AppendOutcome.Fenced, head.Highest);
-            // An actor that recovered before a rewind may know events that are lost.
-            if (exists && head.Generation < _floor) return (AppendOutcome.Fenced, head.Highest);
+            if (exists && !head.Admits(write.WriteId.Source, batch)) return (AppendOutcome.Fenced, head.Highest);
             if (write.First <= head.Highest) return (AppendOutcome.Conflict, head.Highest);
             if (_isOutboxFull) return (AppendOutcome.IndexBehind, head.Highest);
             if (!isListed)

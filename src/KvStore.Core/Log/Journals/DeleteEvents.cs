@@ -2,7 +2,6 @@ using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
 using KvStore.Core.Rows;
-using KvStore.Core.SortedRows;
 
 namespace KvStore.Core.Journals;
 
@@ -14,11 +13,9 @@ namespace KvStore.Core.Journals;
 /// <param name="Id">The persistence id.</param>
 /// <param name="To">The last sequence number to delete. It must not exceed the highest one that the caller has read, or a late
 /// request would delete newer events.</param>
-internal sealed record DeleteEvents(BucketKey PartitionKey, bool IndexesAll, Key Id, long To) : SortedRequest(PartitionKey)
+internal sealed record DeleteEvents(BucketKey PartitionKey, bool IndexesAll, Key Id, long To) : FencedRequest(PartitionKey, Id)
 {
     private const int PageCost = 2 << 20;
-
-    public override bool IsRead => false;
 
     public override bool MayStoreValue => false;
 
@@ -68,6 +65,7 @@ internal sealed record DeleteEvents(BucketKey PartitionKey, bool IndexesAll, Key
         var head = JournalHead.Decode(batch.Rows.TryGet(headKey, out var stored) ? stored : default);
         var to = Math.Min(To, head.Highest);
         if (to <= head.DeletedTo) return Reply(DeleteOutcome.Complete);
+        if (IsStale(batch, bucket)) return Reply(DeleteOutcome.Fenced);
         if (batch.Outbox.IsFull) return Reply(DeleteOutcome.IndexBehind);
 
         var updates = new IndexUpdates(JournalKeys.SliceNumberOf(slice)!.Value, IndexesAll);
@@ -101,4 +99,7 @@ internal enum DeleteOutcome
 
     /// <summary>Nothing was changed, because the outbox is full.</summary>
     IndexBehind = 2,
+
+    /// <summary>Nothing was changed, because the sender is stale. Only a request with a fence gets it.</summary>
+    Fenced = 3,
 }

@@ -1,4 +1,5 @@
 using KvStore.Core.Binary;
+using KvStore.Core.PartitionLogs;
 
 namespace KvStore.Core.Journals;
 
@@ -22,6 +23,12 @@ internal readonly record struct JournalHead(long Highest, long DeletedTo, Unique
         return new JournalHead(
             reader.Count(long.MaxValue), reader.Count(long.MaxValue), UniqueId.Read(ref reader), reader.Count(), reader.Count());
     }
+
+    /// <summary>Chunks and generations continue above it after a rewind. It is scaled down, because they have 48 bits.</summary>
+    public static long FloorOf(BatchContext batch) => batch.RewindFloor / 16;
+
+    /// <summary>Whether a source is the writer. An actor that recovered before a rewind may know events that are lost.</summary>
+    public bool Admits(ulong source, BatchContext batch) => LastWrite.Source == source && Generation >= FloorOf(batch);
 
     public ReadOnlyMemory<byte> Encode()
     {

@@ -71,6 +71,9 @@ internal static class JournalKeys
 
     public static byte[] Upload(Key id) => [(byte)'u', .. id.Span];
 
+    /// <summary>The count of an id's deletes of snapshots. It outlives a purge, so its key does not contain the id.</summary>
+    public static byte[] SnapshotRemovals(Key id) => [(byte)'d', .. HashOf(id.Span)];
+
     public static byte[] SnapshotPart(Key id, UniqueId upload, int part) =>
         [.. Numbered(PartArea, id, upload.Source), .. RowKeys.BigEndian(upload.Number), (byte)(part >> 8), (byte)(part & 0xFF)];
 

@@ -1,6 +1,7 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Identity;
 using KvStore.Core.PartitionLogs;
+using KvStore.Core.Placement;
 using KvStore.Core.Rows;
 using KvStore.Core.SortedRows;
 
@@ -8,14 +9,13 @@ namespace KvStore.Core.Journals;
 
 /// <summary>
 /// Stores one part of a snapshot. The parts are sent in order, and the first abandons any other upload of the id. The reply tells
-/// whether the part is stored; it is not if this upload has been abandoned, or has the state from before a purge.
+/// whether the part is stored; it is not if this upload has been abandoned, has the state from before a purge, comes from a
+/// stale actor, or began before snapshots were deleted.
 /// </summary>
 internal sealed record PutSnapshotPart(
     BucketKey PartitionKey, Key Id, SnapshotHeader Header, int Part, ReadOnlyMemory<byte> Bytes)
-    : SortedRequest(PartitionKey)
+    : FencedRequest(PartitionKey, Id)
 {
-    public override bool IsRead => false;
-
     public static PutSnapshotPart Read(ref FieldReader reader)
     {
         var request = new PutSnapshotPart(
@@ -35,6 +35,9 @@ internal sealed record PutSnapshotPart(
         var parts = stored?.Upload == Header.Upload ? Header.Parts : upload?.Upload == Header.Upload ? upload.Parts : 0;
         if (Part < parts) return Reply(isStored: true);
         if (Part > parts || Supersedes(upload) || Supersedes(stored)) return Reply(isStored: false);
+        // A late duplicate of a save would bring back a snapshot that has been deleted since.
+        var precedesRemoval = Part == 0 && Fence is { } fence && fence.Removals != rows.Removals;
+        if (precedesRemoval || IsStale(batch, bucket)) return Reply(isStored: false);
         if (Part == 0 && upload is not null) rows.Abandon(upload);
         rows.Put(Header, Part, Bytes);
         return Reply(isStored: true) with { Version = 1 };
@@ -93,13 +96,10 @@ internal sealed record FindSnapshot(BucketKey PartitionKey, Key Id, SnapshotCrit
     }
 }
 
-/// <summary>
-/// Deletes a page of the snapshots that match, and an upload that does. The reply tells whether there may be more.
-/// </summary>
-internal sealed record RemoveSnapshots(BucketKey PartitionKey, Key Id, SnapshotCriteria Criteria) : SortedRequest(PartitionKey)
+/// <summary>Deletes a page of the snapshots that match, and an upload that does.</summary>
+internal sealed record RemoveSnapshots(BucketKey PartitionKey, Key Id, SnapshotCriteria Criteria)
+    : FencedRequest(PartitionKey, Id)
 {
-    public override bool IsRead => false;
-
     public override bool MayStoreValue => false;
 
     public override bool Scans => true;
@@ -107,12 +107,18 @@ internal sealed record RemoveSnapshots(BucketKey PartitionKey, Key Id, SnapshotC
     public static RemoveSnapshots Read(ref FieldReader reader) =>
         new(ReadPartitionKey(ref reader), JournalKeys.ReadName(ref reader), SnapshotCriteria.Read(ref reader));
 
-    public static bool ReadReply(ReadOnlyMemory<byte> reply) => reply.Span is [1];
+    public static DeleteOutcome ReadReply(ReadOnlyMemory<byte> reply) => DeleteEvents.ReadReply(reply);
 
     protected override LogResult Run(BatchContext batch, BucketRows bucket, in CallIdentity call)
     {
-        var hasMore = new SnapshotRows(batch, bucket, PartitionKey.Key, Id).DeletePage(Criteria);
-        return Reply(new[] { (byte)(hasMore ? 1 : 0) }) with { Version = 1 };
+        if (IsStale(batch, bucket)) return Reply(new[] { (byte)DeleteOutcome.Fenced });
+        var rows = new SnapshotRows(batch, bucket, PartitionKey.Key, Id);
+        var written = batch.Rows.Bytes;
+        var outcome = rows.DeletePage(Criteria) ? DeleteOutcome.Partial : DeleteOutcome.Complete;
+        // A duplicate that deletes nothing must not make a later save fail.
+        var hasDeleted = batch.Rows.Bytes != written;
+        if (hasDeleted && batch.Ring.Level >= ClusterVersion.V7) rows.CountRemoval();
+        return Reply(new[] { (byte)outcome }) with { Version = 1 };
     }
 
     protected override void Write(FieldBuffer fields)

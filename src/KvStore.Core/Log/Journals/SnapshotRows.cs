@@ -17,6 +17,10 @@ internal sealed class SnapshotRows(BatchContext batch, BucketRows bucket, Key sl
     /// <summary>The unfinished upload, with the number of parts that it has so far.</summary>
     public SnapshotHeader? Upload => Read(KeyOf(JournalKeys.Upload(id)));
 
+    /// <summary>The number of requests that have deleted snapshots of the id.</summary>
+    public long Removals =>
+        JournalKeys.ReadCounter(batch.Rows.TryGet(KeyOf(JournalKeys.SnapshotRemovals(id)), out var count) ? count : default);
+
     public SnapshotHeader? At(long sequenceNr) => Read(KeyOf(JournalKeys.Snapshot(id, (ulong)sequenceNr)));
 
     /// <summary>Enumerates the snapshots that match, newest first. The rows must not change meanwhile.</summary>
@@ -58,6 +62,9 @@ internal sealed class SnapshotRows(BatchContext batch, BucketRows bucket, Key sl
         if (Upload is { } upload && criteria.Matches(upload)) Abandon(upload);
         return parts >= PageParts || batch.HasReadEnough;
     }
+
+    public void CountRemoval() =>
+        batch.Rows.Put(KeyOf(JournalKeys.SnapshotRemovals(id)), JournalKeys.EncodeCounter(Removals + 1));
 
     public void Delete(SnapshotHeader header)
     {

@@ -64,6 +64,7 @@ internal abstract record RowRequest : IRowFunction
             _ => null,
         };
         if (request is SortedRequest sorted && reader.Flag()) request = sorted with { BucketEpoch = reader.Epoch() };
+        if (request is FencedRequest fenced && !reader.IsDone) request = fenced with { Fence = WriterFence.Read(ref reader) };
         return reader.IsDone ? request : null;
     }
 
@@ -102,6 +103,7 @@ internal abstract record RowRequest : IRowFunction
         Write(fields);
         if (this is SortedRequest sorted) fields.Flag(sorted.BucketEpoch is not null);
         if (this is SortedRequest { BucketEpoch: { } epoch }) fields.Epoch(epoch);
+        if (this is FencedRequest { Fence: { } fence }) fence.Write(fields);
         return fields.Written;
     }
 
