@@ -14,7 +14,6 @@ internal sealed class BlockingPop
     private const double MaxTimeout = long.MaxValue - (1L << 41);
 
     private static readonly CommandGroup Lists = new("list", ObjectType.List), Sets = new("sorted-set", ObjectType.SortedSet);
-    private static readonly ReadOnlyMemory<byte> One = "1"u8.ToArray();
     private static readonly KeyPositions AllButLast = new(1, -2, 1);
 
     public static readonly CommandTableEntry[] All =
@@ -60,13 +59,19 @@ internal sealed class BlockingPop
 
     public bool Moves => IsMove(Invocation.Name);
 
-    /// <summary>Returns the same command with only one of its sources.</summary>
-    public Invocation OfSource(int index) => Moves ? Invocation : Invocation with
+    /// <summary>Returns the same command with only some of its sources.</summary>
+    public Invocation OfSources(params IReadOnlyList<int> indexes)
     {
-        Arguments = HasCount(Invocation.Name)
-            ? [Invocation.Arguments[0], One, Sources[index], .. Invocation.Arguments.Skip(2 + Sources.Count)]
-            : [Sources[index], Invocation.Arguments[^1]],
-    };
+        if (Moves) return Invocation;
+        var given = Invocation.Arguments;
+        var keys = indexes.Select(index => Sources[index]);
+        return Invocation with
+        {
+            Arguments = HasCount(Invocation.Name)
+                ? [given[0], ArgumentParser.OfInteger(indexes.Count), .. keys, .. given.Skip(2 + Sources.Count)]
+                : [.. keys, given[^1]],
+        };
+    }
 
     /// <summary>Returns the read that counts the elements of a source.</summary>
     public Invocation LengthOf(int index) => new(Type == ObjectType.List ? "LLEN" : "ZCARD", [Sources[index]]);

@@ -56,10 +56,14 @@ internal sealed class BlockingCommands(KeyAccess keys)
         var isTransaction = ListMove.Of(invocation) is { } move
             && (!bucket.KeepsTogether(Key.Create(move.Source), Key.Create(move.Destination))
                 || runner.MovesThroughLog(bucket, command, invocation));
+        // The cluster port's rule on slots would refuse a pop whose keys are otherwise tried one by one.
+        var origin = isTransaction ? request.Origin : null;
         var wait = new PopWait(Gateway, request, bucket, pop)
         {
             Clients = _clients,
-            Move = isTransaction ? () => runner.Run(bucket, command, invocation, request.Origin, CancellationToken.None) : null,
+            MovesInTransaction = isTransaction,
+            RunAtomically = form => runner.Run(
+                bucket, CommandTable.Find(form.Name)!.Parse(new Arguments(form)), form, origin, CancellationToken.None),
         };
         return await Run(request, wait, Gateway.Time.GetTimestamp());
     }
@@ -148,7 +152,7 @@ internal sealed class BlockingCommands(KeyAccess keys)
             // An interruption may have cut the look short, and the next waiter must then get its wake-ups.
             if (connection.Interrupted.IsCompleted) return connection.GiveUp(RespReply.NullArray);
             // The destination of a move may be unavailable while its source can serve others.
-            if (hasFailed && wait is PopWait { Move: not null }) _clients.OnStalled(client);
+            if (hasFailed && wait is PopWait { MovesInTransaction: true }) _clients.OnStalled(client);
             if (hasFailed) continue;
             hasLooked = true;
             _clients.OnNothingFound(client);

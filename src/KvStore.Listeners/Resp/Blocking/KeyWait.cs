@@ -40,6 +40,9 @@ internal abstract class KeyWait(KeyValueGateway gateway, RespRequest request, Bu
     /// </summary>
     protected bool IsClientGone => request.Cancelled.IsCancellationRequested || request.Session.IsClosing;
 
+    /// <summary>Whether a look that has begun must end without an element. Only a first look outlasts an interruption.</summary>
+    protected bool MustTakeNothing => IsClientGone || (IsInterrupted && request.Blocking!.IsBlocked);
+
     public static bool IsNothing(Outcome<Reply> outcome) =>
         outcome.TryGet(out var reply, out _) && reply is Reply.Nothing or Reply.Marked { Mark: ReplyMark.NoList };
 

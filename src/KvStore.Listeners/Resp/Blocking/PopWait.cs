@@ -1,5 +1,6 @@
 using KvStore.Commands;
 using KvStore.Commands.Objects;
+using KvStore.Commands.Transactions;
 using KvStore.Core.Announcements;
 using KvStore.Core.Buckets;
 using KvStore.Core.Identity;
@@ -9,9 +10,10 @@ using KvStore.Listeners.Keys;
 namespace KvStore.Listeners.Resp.Blocking;
 
 /// <summary>
-/// The looks of a <see cref="BlockingPop"/>. Keys that are not colocated are tried one by one, in order. A command that is woken
-/// takes only from the keys that woke it, because earlier commands may be waiting for its others. It leaves the
-/// elements to the commands before it in the <see cref="WaitLines"/>.
+/// The looks of a <see cref="BlockingPop"/>. Keys that are not colocated are tried one by one, in order. It leaves the elements
+/// to the commands before it in the <see cref="WaitLines"/>.
+/// <para>Invariant: it takes from a key only if, at one moment, that key had the element and no earlier key had one for it.
+/// Keys that are unavailable do not count.</para>
 /// </summary>
 internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, BucketDefinition bucket, BlockingPop pop)
     : KeyWait(gateway, request, bucket, TargetsOf(bucket.Name, pop.Sources, _ => pop.Type.Name(), WaitKind.Pop))
@@ -24,13 +26,16 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
 
     public override long Timeout => pop.Timeout;
 
-    /// <summary>Runs the command if it is a move that needs a transaction; otherwise null.</summary>
-    public Func<Task<Outcome<Reply>>>? Move { get; init; }
+    /// <summary>Whether it is a move that needs a transaction.</summary>
+    public bool MovesInTransaction { get; init; }
+
+    /// <summary>Runs a form of the command atomically, wherever its keys are.</summary>
+    public required Func<Invocation, Task<Outcome<Reply>>> RunAtomically { get; init; }
 
     protected override int Demand => pop.Count;
 
     public override Task<Outcome<Reply>> LookFirst() =>
-        _accepted.Count == 0 && AreColocated && Move is null && Enumerable.Range(0, Targets.Length).All(HasTurn)
+        _accepted.Count == 0 && AreColocated && !MovesInTransaction && Enumerable.Range(0, Targets.Length).All(HasTurn)
             ? Run(0, pop.Invocation, onlyReads: false)
             : FirstOf(LookFirstAt);
 
@@ -101,5 +106,59 @@ internal sealed class PopWait(KeyValueGateway gateway, RespRequest request, Buck
         return IsWrongType(ofDestination) ? ofDestination : ChangedMeanwhile;
     }
 
-    private Task<Outcome<Reply>> Pop(int index) => Move?.Invoke() ?? Run(index, pop.OfSource(index), onlyReads: false);
+    private Task<Outcome<Reply>> Pop(int index)
+    {
+        if (MovesInTransaction) return RunAtomically(pop.Invocation);
+        return index == 0 ? Run(0, pop.OfSources(0), onlyReads: false) : PopAfterEarlierKeys(index);
+    }
+
+    /// <summary>
+    /// Reads the key's mark before it looks at the earlier keys, and pops only if the mark is unchanged. A transaction on all of
+    /// them costs more, so it is needed only after a conflict.
+    /// </summary>
+    private async Task<Outcome<Reply>> PopAfterEarlierKeys(int index)
+    {
+        var marked = await Run(index, ReadMark.Of(pop.Sources[index]), onlyReads: true);
+        if (MarkIn(marked, index) is not { } source) return marked;
+        if (!source.Exists) return Nothing;
+
+        var earlier = await ReadMarks(Enumerable.Range(0, index));
+        var filled = earlier.Where(key => key.Mark.Exists).Select(key => key.Index).ToList();
+        foreach (var other in filled)
+        {
+            var outcome = MustTakeNothing ? Nothing : await LookFirstAt(other);
+            if (!IsNothing(outcome) && !MayRetry(outcome)) return outcome;
+        }
+
+        // Only a second read shows that several looks have seen the same moment.
+        var isOneRead = earlier.Count <= 1 && filled.Count == 0;
+        var areUnchanged = isOneRead || earlier.SequenceEqual(await ReadMarks(earlier.Select(key => key.Index)));
+        if (areUnchanged && await PopIfUnchanged(index, source) is { } popped) return popped;
+        if (MustTakeNothing) return Nothing;
+        return await RunAtomically(pop.OfSources([.. earlier.Select(key => key.Index).Where(HasTurn), index]));
+    }
+
+    /// <summary>Returns null if the key has changed.</summary>
+    private async Task<Outcome<Reply>?> PopIfUnchanged(int index, WatchedKey source)
+    {
+        if (MustTakeNothing) return Nothing;
+        var outcome = await Run(index, Transaction.Of([source], [pop.OfSources(index)]), onlyReads: false);
+        if (IsNothing(outcome)) return null;
+        return outcome.TryGet(out var reply, out _) && reply is Reply.List { Items: [var own] } ? own : outcome;
+    }
+
+    /// <summary>Leaves out the keys that are unavailable.</summary>
+    private async Task<List<(int Index, WatchedKey Mark)>> ReadMarks(IEnumerable<int> indexes)
+    {
+        var reads = indexes.Select(index => (index, Run(index, ReadMark.Of(pop.Sources[index]), onlyReads: true))).ToList();
+        var marks = new List<(int, WatchedKey)>();
+        foreach (var (index, read) in reads)
+        {
+            if (MarkIn(await read, index) is { } mark) marks.Add((index, mark));
+        }
+        return marks;
+    }
+
+    private WatchedKey? MarkIn(Outcome<Reply> read, int index) =>
+        read.TryGet(out var reply, out _) && reply is Reply.List ? ReadMark.Watch(pop.Sources[index], reply) : null;
 }

@@ -35,25 +35,37 @@ internal sealed class StreamWait(KeyValueGateway gateway, RespRequest request, B
         : $"after {Encoding.Latin1.GetString(read.Ids[index].Span)}";
 
     /// <summary>
-    /// Entries that a group has delivered are returned even if another stream has failed, unless the client must learn of an
-    /// unknown outcome. As in Redis, a blocked XREAD keeps waiting if a key gets another type.
+    /// Reads the given streams. After one has entries, it reads those that seemed to have none, because one transaction may have
+    /// added to several. Entries that a group has delivered are returned even if another stream has failed, unless the client
+    /// must learn of an unknown outcome. As in Redis, a blocked XREAD keeps waiting if a key gets another type.
     /// </summary>
     private async Task<Outcome<Reply>> Combine(IEnumerable<int> indexes, bool isFirst)
     {
-        var (streams, failure, bytes) = (new List<Reply>(), Nothing, 0L);
-        foreach (var index in indexes.TakeWhile(_ => !IsClientGone))
+        var due = new SortedSet<int>(indexes);
+        var empty = Enumerable.Range(0, Targets.Length).Except(due).ToList();
+        var streams = new SortedList<int, IReadOnlyList<Reply>>();
+        var failure = Nothing;
+        var bytes = 0L;
+        for (var index = -1; due.Count > 0 && bytes <= RespLimits.MaxReplyBytes && !IsClientGone;)
         {
+            // Each pass ends before the next begins, so that many streams with entries cause few repeated reads.
+            index = index < due.Max ? due.GetViewBetween(index + 1, due.Max).Min : due.Min;
+            due.Remove(index);
             var outcome = await (isFirst || OnlyReads || HasTurn(index) ? Read(index) : LookBehindOthers(index));
             if (outcome.TryGet(out var reply, out _) && reply is Reply.Marked { Plain: Reply.List found })
             {
-                streams.AddRange(found.Items);
-                if ((bytes += Replies.Of(found).Size) > RespLimits.MaxReplyBytes) break;
+                streams.Add(index, found.Items);
+                bytes += Replies.Of(found).Size;
+                due.UnionWith(empty);
+                empty.Clear();
             }
             else if (MayRetry(outcome)) failure = outcome;
-            else if (IsNothing(outcome) || (OnlyReads && !isFirst && IsWrongType(outcome))) continue;
+            else if (IsNothing(outcome)) empty.Add(index);
+            else if (OnlyReads && !isFirst && IsWrongType(outcome)) continue;
             else if (OnlyReads || streams.Count == 0 || CodeOf(outcome) == "UNKNOWN") return outcome;
         }
-        return streams.Count > 0 ? new Reply.Marked(ReplyMark.Keyed, new Reply.List(streams)) : failure;
+        if (streams.Count == 0) return failure;
+        return new Reply.Marked(ReplyMark.Keyed, new Reply.List([.. streams.Values.SelectMany(items => items)]));
     }
 
     /// <summary>Only a read of the group shows whether the first consumer is stuck, so that is tried now and then.</summary>
