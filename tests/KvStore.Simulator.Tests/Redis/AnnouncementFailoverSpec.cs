@@ -76,6 +76,26 @@ public sealed class AnnouncementFailoverSpec
             Assert.Equal(InvalidateAll, await cache.Next());
         });
 
+    [Theory]
+    [InlineData(RedisCluster.Default)]
+    [InlineData(RedisCluster.Strong)]
+    public void A_watch_reports_the_expiry_of_a_field_without_its_first_primary(string name) => Run(async (world, cluster) =>
+    {
+        var writer = await cluster.Connect(0, name);
+        await writer.Expect("HSET h a 1 b 2", ":2");
+        await writer.Expect("HPEXPIRE h 20000 FIELDS 1 a", "*[:1]");
+        await world.Delay(3 * Second);
+        var client = new Application(world, cluster.Nodes, world.AddMachine("application")).Client;
+        await using var changes = client.Bucket<string>(name).WatchAsync("h").GetAsyncEnumerator();
+        Assert.Equal("LookAgain", await Next(changes));
+        var first = cluster.Nodes.Ring(0)!.PreferenceList(new BucketKey(BucketName.Create(name), Key.Of("h")), 3).Primaries[0];
+        await cluster.Nodes.Stop(Enumerable.Range(0, 3).Single(node => cluster.Nodes.Node(node)!.Settings.Id == first));
+
+        var changed = Await(changes, "Changed h");
+
+        Assert.Same(changed, await Task.WhenAny(changed, world.Delay(20 * Second)));
+    });
+
     [Fact]
     public void A_watch_reports_each_kind_of_change_and_outlives_every_node() => Run(async (world, cluster) =>
     {

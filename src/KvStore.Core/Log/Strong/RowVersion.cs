@@ -13,7 +13,10 @@ internal static class RowVersion
         try
         {
             var content = StrongRecord.Decode(value).Value;
-            return new StoredVersion(key, content.Version, content.Exists ? content.EndsAt : 0);
+            return new StoredVersion(key, content.Version, content.Exists ? content.EndsAt : 0)
+            {
+                Fields = content.Members is { } members ? ExpiringFields.Of(members.Cells) : null,
+            };
         }
         catch (RowsUnavailableException)
         {

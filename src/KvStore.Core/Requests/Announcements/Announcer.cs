@@ -40,6 +40,18 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
     /// <summary>The changes of <see cref="Places"/>. The owner clears the list.</summary>
     public List<PlaceChange> PlaceChanges { get; } = [];
 
+    public IEnumerable<Interest> Interests => _interests.Interests;
+
+    /// <summary>The interests that have got their first holder. The owner clears the list.</summary>
+    public List<Interest> NewInterests { get; } = [];
+
+    /// <summary>Whether an interest selects a key.</summary>
+    public bool IsWanted(BucketKey key)
+    {
+        _interests.Find(key, _found);
+        return _found.Count > 0;
+    }
+
     public void OnRegistration(Registration registration)
     {
         var session = _sessions.GetValueOrDefault(registration.From);
@@ -58,8 +70,7 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
         foreach (var (interest, isAdded) in registration.Changes)
         {
             if (WaitPlace.Of(interest) is { } place) ChangePlace(session, place, isAdded);
-            else if (isAdded ? _interests.Add(interest, session) : _interests.Remove(interest, session))
-                filter.Change(interest, isAdded ? 1 : -1);
+            else ChangeInterest(session, interest, isAdded);
         }
         (session.Confirmed, session.OwesReply, session.SilentTicks) = (registration.Sequence, true, 0);
     }
@@ -118,6 +129,14 @@ internal sealed class Announcer(NodeId self, InterestFilter filter)
     private static void Release(Dictionary<BucketKey, ulong> held, in Announcement announcement)
     {
         if (held.TryGetValue(announcement.Key, out var version) && version == announcement.Version) held.Remove(announcement.Key);
+    }
+
+    private void ChangeInterest(Session session, Interest interest, bool isAdded)
+    {
+        var isFirstOrLast = isAdded ? _interests.Add(interest, session) : _interests.Remove(interest, session);
+        if (!isFirstOrLast) return;
+        filter.Change(interest, isAdded ? 1 : -1);
+        if (isAdded) NewInterests.Add(interest);
     }
 
     private void ChangePlace(Session session, WaitPlace place, bool isAdded)

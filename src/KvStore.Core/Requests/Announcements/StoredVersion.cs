@@ -13,7 +13,11 @@ internal readonly record struct StoredVersion(BucketKey Key, ulong Version, long
     /// <summary>The version under which the expiry is announced. A strong key gets it when it is found expired.</summary>
     public ulong ExpiredVersion => Version + 1;
 
-    public static StoredVersion Of(BucketKey key, SiblingSet state) => new(key, state.Hash, ExpiryOf(key, state));
+    /// <summary>Null unless it is a hash in which a field has an expiry.</summary>
+    public ExpiringFields? Fields { get; init; }
+
+    public static StoredVersion Of(BucketKey key, SiblingSet state) =>
+        new(key, state.Hash, ExpiryOf(key, state)) { Fields = ExpiringFields.Of(state.Cells) };
 
     /// <summary>Returns null if a store cannot have changed what a read returns.</summary>
     public static StoredVersion? OfChange(BucketKey key, SiblingSet? before, SiblingSet after, long now)

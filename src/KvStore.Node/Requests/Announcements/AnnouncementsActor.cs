@@ -24,6 +24,7 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
     private readonly Subscriptions _subscriptions;
     private readonly ClientWatches _watches;
     private readonly ExpiryWatch _expiries;
+    private readonly FieldExpiryWatch _fieldExpiries;
     private readonly List<SubscriptionEffect> _effects = [];
     private readonly List<(NodeId To, AnnouncementBatch Batch)> _batches = [];
     private Ring _ring;
@@ -40,6 +41,7 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
         announcements.Filter.Clear();
         _announcer = new Announcer(node.Self.Id, announcements.Filter);
         _expiries = new ExpiryWatch(node, announcements, _announcer, storage, coordinator, Self);
+        _fieldExpiries = new FieldExpiryWatch(node, announcements.Filter, _announcer, storage, coordinator, Self);
         _view = ViewOf(_ring);
     }
 
@@ -89,6 +91,7 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
             case NodeAnnouncements.Stored { State: var state }:
                 if (_announcements.Filter.MayContain(state.Key)) _announcer.OnStored(state.Key, state.Version);
                 _expiries.OnStored(state);
+                _fieldExpiries.OnStored(state);
                 break;
             case AnnouncementProtocol.Announced announced:
                 _subscriptions.OnBatch(announced.Content, _node.Clock.Now, _effects);
@@ -109,12 +112,16 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
                 _subscriptions.OnTick(_view, _node.Clock.Now, _effects);
                 _watches.OnTick();
                 _expiries.OnTick();
+                _fieldExpiries.OnTick();
                 break;
             case AvailabilityChanged:
                 _announcer.OnView(_view);
                 _subscriptions.OnView(_view, _effects);
                 break;
-            default: _expiries.OnMessage(message); break;
+            default:
+                _expiries.OnMessage(message);
+                _fieldExpiries.OnMessage(message);
+                break;
         }
     }
 
@@ -129,6 +136,7 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
         var before = _ring.Buckets;
         (_ring, _view) = (ring, ViewOf(ring));
         _subscriptions.OnView(_view, _effects);
+        _fieldExpiries.OnRing();
         var flushed = before.Definitions.Concat(before.Implicit)
             .Where(bucket => ring.Buckets.Find(bucket.Name)?.CreatedAt != bucket.CreatedAt)
             .Select(bucket => bucket.Name).ToList();
@@ -144,6 +152,7 @@ internal sealed class AnnouncementsActor : UntypedActor, IWithTimers
     {
         _isFlushDue = false;
         _expiries.Continue(Timers);
+        _fieldExpiries.Continue(Timers);
         ReportPlaces();
         _announcer.Flush(_batches);
         foreach (var (to, batch) in _batches) Send(to, new AnnouncementProtocol.Announced(batch));

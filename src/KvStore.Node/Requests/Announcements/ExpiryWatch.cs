@@ -1,9 +1,6 @@
 using Akka.Actor;
-using KvStore.Client.Connection;
 using KvStore.Commands;
-using KvStore.Commands.Codecs;
 using KvStore.Core.Announcements;
-using KvStore.Core.Calls;
 using KvStore.Core.Identity;
 using KvStore.Node.Membership;
 using KvStore.Wire;
@@ -19,21 +16,20 @@ internal sealed class ExpiryWatch(
     ClusterContext node, NodeAnnouncements announcements, Announcer announcer, IActorRef storage, Func<IActorRef?> coordinator,
     IActorRef self)
 {
-    private const int MaxChecks = 128, MaxAttempts = 8;
+    private const int MaxAttempts = 8;
 
     /// <summary>In milliseconds. A scan without a result is repeated after <see cref="ScanTimeout"/>.</summary>
-    private const long ScanEvery = 900, ScanTimeout = 30_000, FirstRetry = 20, CheckTimeout = 5000;
+    private const long ScanEvery = 900, ScanTimeout = 30_000, FirstRetry = 20;
 
     private readonly ExpirySchedule _schedule = new();
-    private readonly Dictionary<RequestId, Check> _checks = [];
     private readonly PriorityQueue<Check, long> _retries = new();
-    private readonly ulong _session = ClientActor.NewSession(node.Disk.ActorSystem);
-    private ulong _lastRequest;
     private long _scanAt, _scannedUntil, _wakeAt = long.MaxValue;
 
     public bool IsActive => announcements.WatchesExpiries;
 
     private long Now => node.Clock.Now;
+
+    private LeaderChecks<Check> Checks => field ??= new LeaderChecks<Check>(node, coordinator, self, OnChecked);
 
     public void OnAcknowledged(in Announcement change)
     {
@@ -50,8 +46,7 @@ internal sealed class ExpiryWatch(
     public void OnTick()
     {
         _schedule.OnTick();
-        foreach (var (id, _) in _checks.Where(check => Math.Abs(Now - check.Value.SentAt) > CheckTimeout).ToList())
-            OnChecked(id, reply: null);
+        Checks.OnTick();
     }
 
     public void OnMessage(object message)
@@ -62,14 +57,8 @@ internal sealed class ExpiryWatch(
                 (_scannedUntil, _scanAt) = (scan.Until, scan.Until - ExpirySchedule.Horizon + ScanEvery);
                 if (!scan.Keys.TrueForAll(state => _schedule.OnScanned(state)) || !scan.IsComplete) OnOverflow();
                 break;
-            case ClientProtocol.CommandDone done:
-                OnChecked(
-                    done.Request,
-                    done.Result == RequestResult.Done && ReplyCodec.TryRead(done.Answer, out var reply) ? reply : null);
-                break;
-            case ClientProtocol.Busy busy: OnChecked(busy.Request, reply: null); break;
-            case ClientProtocol.BadRequest bad: _checks.Remove(bad.Request); break;
             case Wake: _wakeAt = long.MaxValue; break;
+            default: Checks.OnMessage(message); break;
         }
     }
 
@@ -91,8 +80,8 @@ internal sealed class ExpiryWatch(
             storage.Tell(new ExpiryScan(self, node.Ring.Value!, node.Self.Id, after, now + ExpirySchedule.Horizon));
             _scanAt = now + ScanTimeout;
         }
-        while (_checks.Count < MaxChecks && _retries.TryPeek(out _, out var at) && at <= now) Start(_retries.Dequeue());
-        while (_checks.Count < MaxChecks && _retries.Count < ExpirySchedule.MaxKeys && _schedule.TakeDue(now) is { } state)
+        while (Checks.HasRoom && _retries.TryPeek(out _, out var at) && at <= now) Start(_retries.Dequeue());
+        while (Checks.HasRoom && _retries.Count < ExpirySchedule.MaxKeys && _schedule.TakeDue(now) is { } state)
             OnDue(state);
         var next = Math.Min(_schedule.NextAt ?? long.MaxValue, _retries.TryPeek(out _, out var retry) ? retry : long.MaxValue);
         if (next <= now || next >= _wakeAt) return;
@@ -107,25 +96,20 @@ internal sealed class ExpiryWatch(
 
     private void OnDue(StoredVersion state)
     {
-        var ring = node.Ring.Value!;
         if (!announcements.Filter.MayContain(state.Key) && !announcements.Events.WantsExpiry(state.Key)) return;
-        if (ring.Buckets.Find(state.Key.Bucket) is not { } bucket) return;
-        if (ring.PreferenceList(state.Key, bucket.Quorum.N).ServingCandidates.FirstOrDefault(node.IsReachable) == node.Self.Id)
-            Start(new Check(state, Attempts: 0, SentAt: 0));
+        if (node.Ring.Value!.Buckets.Find(state.Key.Bucket) is null) return;
+        if (Checks.IsFirstPrimaryOf(state.Key)) Start(new Check(state, Attempts: 0));
         else announcer.OnStored(state.Key, state.ExpiredVersion);
     }
 
     private void Start(Check check)
     {
-        var (id, key) = (new RequestId(_session, ++_lastRequest), check.State.Key);
-        _checks[id] = check with { Attempts = check.Attempts + 1, SentAt = Now };
-        var command = InvocationCodec.Encode(new Invocation("PEXPIRETIME", [key.Key.Memory]));
-        coordinator()?.Tell(new ClientProtocol.RunCommand(id, key, command, TimeSpan.FromMilliseconds(CheckTimeout)), self);
+        var key = check.State.Key;
+        Checks.Start(check with { Attempts = check.Attempts + 1 }, key, new Invocation("PEXPIRETIME", [key.Key.Memory]));
     }
 
-    private void OnChecked(RequestId id, Reply? reply)
+    private void OnChecked(Check check, Reply? reply)
     {
-        if (!_checks.Remove(id, out var check)) return;
         var (state, expiresAt) = (check.State, (reply as Reply.Integer)?.Value);
         if (expiresAt == -2)
         {
@@ -139,7 +123,7 @@ internal sealed class ExpiryWatch(
         else if (expiresAt is null || expiresAt == state.ExpiresAt) announcer.OnStored(state.Key, version: 0);
     }
 
-    private readonly record struct Check(StoredVersion State, int Attempts, long SentAt);
+    private readonly record struct Check(StoredVersion State, int Attempts);
 
     private sealed class Wake : ILocalMessage
     {
