@@ -46,6 +46,7 @@ public sealed class CommandRightsSpec
     [InlineData("own", "KV.WRITEIF own ABSENT 0 v", true, null)]
     [InlineData("own", "KV.EXEC 1 other 0 0", true, Denial.Key)]
     [InlineData("own", "KV.AS 2 * * EVAL return 0", true, Denial.Role)]
+    [InlineData("own", "KV.READS EVAL return 0", true, Denial.Role)]
     [InlineData("own", "GET", true, Denial.None)]
     public void A_client_s_command_needs_its_role_its_keys_and_the_key_that_routes_it(
         string routedBy, string line, bool writes, object? expected) =>

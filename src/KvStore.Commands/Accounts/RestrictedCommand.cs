@@ -24,7 +24,8 @@ internal sealed record RestrictedCommand(Rights Rights, MultiKeyCommand Inner, I
     public override AccessMode Access => Rights.Role < Role.Write ? AccessMode.Reads : Inner.Access;
 
     /// <summary>Whether a command may use keys or channels that its arguments do not name.</summary>
-    public static bool AppliesTo(string name) => name is "EVAL" or "EVAL_RO" or "FCALL" or "FCALL_RO" or "SORT" or "SORT_RO";
+    public static bool AppliesTo(string name) =>
+        name is "EVAL" or "EVAL_RO" or "FCALL" or "FCALL_RO" or "SORT" or "SORT_RO" or ScriptCommands.WithReadsName;
 
     public static Invocation Of(Rights rights, Invocation invocation) => new(
         Name,

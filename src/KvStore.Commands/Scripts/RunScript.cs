@@ -14,6 +14,9 @@ internal sealed record RunScript(
     public override IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; } =
         KeyArguments.Any(static key => key.IsEmpty) ? [.. KeyArguments.Where(static key => !key.IsEmpty)] : KeyArguments;
 
+    /// <summary>Whether any reply but an error is wrapped in a list, followed by the undeclared keys that it has read.</summary>
+    public bool ListsReads { get; init; }
+
     public override AccessMode Access => OnlyReads ? AccessMode.Reads : AccessMode.Updates;
 
     public override Reply Run(KeyValues keys, CommandContext at)
@@ -21,12 +24,16 @@ internal sealed record RunScript(
         if (LuaVmPool.Missing is { } missing) return missing;
         if (keys.Effort.IsOver) return ScriptLimits.Explain(ScriptLimit.Time);
         var draft = keys.Draft();
-        var calls = new ScriptCalls(draft, Keys, at, OnlyReads);
+        var calls = new ScriptCalls(draft, Keys, at, OnlyReads)
+        {
+            KeysRead = ListsReads ? new(BytesComparer.Instance) : null,
+        };
         var (reply, reached) = LuaVmPool.Use(machine => machine.Run(this, calls, keys.Effort, keys.Work, at));
         if (reached != ScriptLimit.None) return ScriptLimits.Explain(reached);
         keys.Keep(draft);
         keys.ScriptNeedsRoom |= NeedsRoom(calls);
-        return reply;
+        if (calls.KeysRead is not { } read || reply is Reply.Error) return reply;
+        return new Reply.List([reply, .. read.Except(Keys, BytesComparer.Instance).Select(static key => new Reply.Bytes(key))]);
     }
 
     /// <summary>As in Redis, its flags decide if the script has a shebang, and otherwise its first write does.</summary>

@@ -31,6 +31,9 @@ internal sealed class ScriptCalls(
     /// <summary>Whether the function that has run was registered with the flag <c>allow-oom</c>.</summary>
     public bool FunctionAllowsOom { get; set; }
 
+    /// <summary>Collects the keys of the commands that only read; null if nobody needs them.</summary>
+    public HashSet<ReadOnlyMemory<byte>>? KeysRead { get; init; }
+
     public bool HasTooManyKeys => keys.Undeclared.HasTooManyKeys;
 
     public static long SizeOf(List<ReadOnlyMemory<byte>> words) => words.Sum(static word => (long)word.Length);
@@ -66,6 +69,7 @@ internal sealed class ScriptCalls(
                 return refusal;
             before.Add((key, keys.Find(key, at.ExpiryTime).Bytes));
         }
+        if (KeysRead is not null && Reads(command)) KeysRead.UnionWith(command.KeysIn(invocation));
         // The record of a change keeps the command's arguments.
         if (at.RecordsChanges && !Reads(command)) keys.Work.Hold(SizeOf(words));
         var worked = keys.Work.Steps;

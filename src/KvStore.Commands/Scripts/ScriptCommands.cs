@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace KvStore.Commands.Scripts;
 
 /// <summary>
@@ -6,6 +8,9 @@ namespace KvStore.Commands.Scripts;
 /// </summary>
 internal static class ScriptCommands
 {
+    /// <summary><c>KV.READS command argument...</c>: see <see cref="RunScript.ListsReads"/>. Needs cluster version 7.</summary>
+    public const string WithReadsName = "KV.READS";
+
     public static readonly Reply.Error MayWrite = new("ERR", "Can not execute a script with write flag using *_ro command.");
 
     internal static readonly CommandTableEntry[] All =
@@ -18,7 +23,20 @@ internal static class ScriptCommands
             arguments => Parse(arguments, isLibrary: true, onlyReads: false)),
         CommandTableEntry.Internal("FCALL_RO", -4, KeyPositions.None,
             arguments => Parse(arguments, isLibrary: true, onlyReads: true)),
+        CommandTableEntry.Internal(WithReadsName, -4, KeyPositions.None, ParseWithReads),
     ];
+
+    /// <summary>Returns the form of a script command that also lists the undeclared keys that it reads.</summary>
+    public static Invocation WithReads(Invocation script) =>
+        new(WithReadsName, [Encoding.ASCII.GetBytes(script.Name), .. script.Arguments]);
+
+    private static RunScript ParseWithReads(Arguments arguments)
+    {
+        var inner = new Invocation(arguments.Option(0), [.. arguments.From(1)]);
+        if (inner.Name is not ("EVAL" or "EVAL_RO" or "FCALL" or "FCALL_RO")) throw RefusedException.Syntax();
+        if (!CommandTable.TryParse(inner, out var command, out var wrong)) throw new RefusedException(wrong);
+        return (RunScript)command with { ListsReads = true };
+    }
 
     private static RunScript Parse(Arguments arguments, bool isLibrary, bool onlyReads)
     {

@@ -63,7 +63,8 @@ internal sealed record Transaction : MultiKeyCommand
 
     public override Reply Run(KeyValues keys, CommandContext at)
     {
-        if (!at.IsCommitted && _watched.Exists(watched => !watched.IsStill(keys.Find(watched.Key, at.ExpiryTime))))
+        var time = at.ExpiryTime;
+        if (!at.IsCommitted && _watched.Exists(watched => !watched.IsStill(keys.Find(watched.Key, time), time)))
             return Reply.None;
         var (draft, replies) = (keys.Draft(), new ReplyCollector());
         foreach (var (invocation, command, wrong) in _steps)

@@ -1,5 +1,6 @@
 using KvStore.Core.Identity;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Resp.Tracking;
 
 namespace KvStore.Listeners.Resp;
 
@@ -16,11 +17,17 @@ internal readonly record struct RespRequest(
     /// <summary>The transaction that an EXEC has taken over from the connection.</summary>
     internal RespTransaction? Transaction { get; init; }
 
+    /// <summary>Whether the command is one of those that an EXEC runs.</summary>
+    internal bool IsInTransaction { get; init; }
+
     /// <summary>Null if the command must not wait, as in a transaction.</summary>
     internal BlockingCommand? Blocking { get; init; }
 
     /// <summary>Whether the keys that the command reads are tracked for the connection.</summary>
     internal bool IsTracked { get; init; }
+
+    /// <summary>Collects the undeclared keys that the command's scripts read; null if they are not tracked.</summary>
+    internal ScriptReads? ScriptReads { get; init; }
 
     /// <summary>The memory for the reply; null if it is not charged in advance.</summary>
     internal CommandReplies? Memory { get; init; }

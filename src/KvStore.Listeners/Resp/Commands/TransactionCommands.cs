@@ -4,7 +4,9 @@ using KvStore.Commands.Transactions;
 using KvStore.Core.Accounts;
 using KvStore.Core.Calls;
 using KvStore.Core.Identity;
+using KvStore.Core.Objects;
 using KvStore.Listeners.Keys;
+using KvStore.Listeners.Resp.Tracking;
 
 namespace KvStore.Listeners.Resp.Commands;
 
@@ -74,7 +76,13 @@ internal static class TransactionCommands
     {
         if (!keys.Find(request, name).TryGet(out var target, out var problem)) return problem;
         var read = await target.Space.ReadMonotonic(target.Key, request.Cancelled);
-        return read.TryGet(out var current, out problem) ? (target.Key, WatchedKey.Of(name, current)) : problem;
+        if (!read.TryGet(out var current, out problem)) return problem;
+        var watched = WatchedKey.Of(name, current);
+        if (current.Type != ObjectType.Hash) return (target.Key, watched);
+        var counted = await keys.Spaces.Gateway.Inspect(target.Key, new Invocation("HLEN", [name]), request.Cancelled);
+        if (!Problems.OfCommand(counted, onlyReads: true).TryGet(out var length, out problem)) return problem;
+        // After any other reply, the key has changed since it was read, and its mark shows that.
+        return (target.Key, watched with { Fields = (length as Reply.Integer)?.Value ?? 0 });
     }
 
     private static async Task<RespReply> Execute(KeyAccess keys, RespRequest request)
@@ -89,7 +97,10 @@ internal static class TransactionCommands
         var (steps, sent, bytes) = (new List<Step>(), new List<Invocation>(), 0L);
         foreach (var (info, command) in transaction.Commands)
         {
-            var step = new Step(info, request with { Name = command.Name, Arguments = command.Arguments, Transaction = null });
+            var step = new Step(info, request with
+            {
+                Name = command.Name, Arguments = command.Arguments, Transaction = null, IsInTransaction = true,
+            });
             if (info.Check(rights, command.Arguments, session) is { } violation)
             {
                 step = step with { Unknown = new Problem("NOPERM", violation.AtExecution) };
@@ -117,7 +128,7 @@ internal static class TransactionCommands
         foreach (var (info, request, unknown) in steps)
         {
             replies.Add(unknown is not null ? RetryCodes.InTransaction(RespArguments.Error(unknown))
-                : info.Resolve is not null ? fromLeader.Items[next++]
+                : info.Resolve is not null ? ScriptReads.ReplyOf(request, fromLeader.Items[next++])
                 // Any keys that the connection watches by now belong to its next transaction.
                 : info.Name == "UNWATCH" ? RespReply.Ok
                 : bytes > RespLimits.MaxReplyBytes

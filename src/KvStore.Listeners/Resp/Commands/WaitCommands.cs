@@ -5,8 +5,9 @@ namespace KvStore.Listeners.Resp.Commands;
 
 /// <summary>
 /// WAIT and WAITAOF. A write is acknowledged only when its quorum has it, so they wait for the connection's earlier commands, and
-/// then report what the quorum of the selected bucket guarantees. Further copies are not tracked, so waiting longer cannot help.
-/// One copy stands for Redis's master, and the others for its replicas.
+/// then report what the quorum of the selected bucket guarantees. Further copies are not tracked, so waiting longer cannot help,
+/// and a command that would wait for them without a timeout is refused. One copy stands for Redis's master, and the others for
+/// its replicas.
 /// </summary>
 internal static class WaitCommands
 {
@@ -23,11 +24,11 @@ internal static class WaitCommands
 
     private static RespReply Wait(KeySpaces spaces, RespRequest request)
     {
-        if (!ArgumentParser.TryInteger(request.Arguments[0], out _)) return RespArguments.NotAnInteger;
+        if (!ArgumentParser.TryInteger(request.Arguments[0], out var replicas)) return RespArguments.NotAnInteger;
         if (CheckTimeout(request.Arguments[1]) is { } wrong) return wrong;
-        return Copies(spaces, request).TryGet(out var copies, out var problem)
-            ? RespArguments.Integer(copies.Stored - 1)
-            : RespArguments.Error(problem);
+        if (!Copies(spaces, request).TryGet(out var copies, out var problem)) return RespArguments.Error(problem);
+        if (CheckReplicas(request, replicas, copies.Stored - 1) is { } tooMany) return tooMany;
+        return RespArguments.Integer(copies.Stored - 1);
     }
 
     private static RespReply WaitForDisk(KeySpaces spaces, RespRequest request)
@@ -43,8 +44,22 @@ internal static class WaitCommands
             return Error("WAITAOF cannot be used when numlocal is set but writes are acknowledged before they are on disk. "
                 + "Set kv-store.storage.sync = group, or give the bucket a DW.");
         }
-        return new RespReply.Array(
-            [RespArguments.Integer(Math.Min(1, copies.Synced)), RespArguments.Integer(Math.Max(0, copies.Synced - 1))]);
+        var syncedReplicas = Math.Max(0, copies.Synced - 1);
+        if (CheckReplicas(request, replicas, syncedReplicas) is { } tooMany) return tooMany;
+        return new RespReply.Array([RespArguments.Integer(Math.Min(1, copies.Synced)), RespArguments.Integer(syncedReplicas)]);
+    }
+
+    /// <summary>
+    /// Without a timeout, Redis replies only when the requested replicas have the writes, so a client need not check the number.
+    /// In a transaction it replies at once.
+    /// </summary>
+    private static RespReply.Error? CheckReplicas(RespRequest request, long requested, int guaranteed)
+    {
+        var hasTimeout = ArgumentParser.TryInteger(request.Arguments[^1], out var timeout) && timeout > 0;
+        if (requested <= guaranteed || hasTimeout || request.IsInTransaction) return null;
+        return Error(
+            $"{request.Name} cannot confirm {requested} replicas, because the bucket's quorum guarantees {guaranteed}. "
+            + "Earlier writes are not undone. Ask for fewer replicas, give a timeout, or raise the bucket's write quorum.");
     }
 
     private static Outcome<(int Stored, int Synced)> Copies(KeySpaces spaces, RespRequest request)

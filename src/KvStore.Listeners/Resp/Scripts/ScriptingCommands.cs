@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Commands.Scripts;
 using KvStore.Listeners.Keys;
 using KvStore.Listeners.Resp.Commands;
+using KvStore.Listeners.Resp.Tracking;
 using KvStore.Listeners.Runtime;
 using static KvStore.Commands.CommandTips;
 
@@ -59,9 +60,13 @@ internal sealed class ScriptingCommands(KeyAccess keys)
             CommandFlags.CountsKeys | CommandFlags.UsesColocatedKeys
                 | (OnlyReads(name) ? CommandFlags.Reads : CommandFlags.Stores | CommandFlags.NeedsMajority),
             summary,
-            async request => (await resolve(request)).TryGet(out var sent, out var problem)
-                ? await keys.Run(request, sent)
-                : RespArguments.Error(problem)) with { Resolve = resolve, AwaitsEarlier = HasNoKeys };
+            async request => (await ToSend(request, resolve)).TryGet(out var sent, out var problem)
+                ? ScriptReads.ReplyOf(request, (await keys.Run(request, sent)).Reply)
+                : RespArguments.Error(problem)) with { Resolve = request => ToSend(request, resolve), AwaitsEarlier = HasNoKeys };
+
+    private static async ValueTask<Outcome<Invocation>> ToSend(
+        RespRequest request, Func<RespRequest, ValueTask<Outcome<Invocation>>> resolve) =>
+        (await resolve(request)).TryGet(out var script, out var problem) ? ScriptReads.ToSend(request, script) : problem;
 
     /// <summary>Such a script may still use keys, or publish a message about earlier writes.</summary>
     private static bool HasNoKeys(IReadOnlyList<ReadOnlyMemory<byte>> arguments) => arguments[1].Span is [(byte)'0'];

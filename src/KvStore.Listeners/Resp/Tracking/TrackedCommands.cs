@@ -1,6 +1,6 @@
 using KvStore.Commands;
-using KvStore.Commands.Objects;
 using KvStore.Core.Identity;
+using KvStore.Core.Placement;
 using KvStore.Listeners.Resp.Commands;
 
 namespace KvStore.Listeners.Resp.Tracking;
@@ -12,8 +12,6 @@ namespace KvStore.Listeners.Resp.Tracking;
 /// </summary>
 internal sealed class TrackedCommands(TrackingTable table, KeyAccess access)
 {
-    private static readonly TimeSpan LongestDelay = TimeSpan.FromDays(1);
-
     public RespCommandInfo Extend(RespCommandInfo command)
     {
         if (command.Name != "EXEC" && !Reads(command) && !Writes(command)) return command;
@@ -33,6 +31,14 @@ internal sealed class TrackedCommands(TrackingTable table, KeyAccess access)
     private static bool Writes(RespCommandInfo command) =>
         command.IsWrite || (command.Has(CommandFlags.CountsKeys) && !command.Has(CommandFlags.Reads));
 
+    private static bool IsScript(RespCommandInfo command) => command.Has(CommandFlags.CountsKeys);
+
+    private static bool MayWriteUndeclared(RespCommandInfo command) => IsScript(command) && Writes(command);
+
+    /// <summary>Whether the command, or one in its transaction, is of a kind.</summary>
+    private static bool Runs(RespCommandInfo command, RespRequest request, Func<RespCommandInfo, bool> which) =>
+        request.Transaction?.Commands.Exists(step => which(step.Info)) ?? which(command);
+
     private static IEnumerable<BucketKey> KeysOf(RespCommandInfo command, RespRequest request, Func<RespCommandInfo, bool> which)
     {
         var names = request.Transaction is { } transaction
@@ -51,44 +57,27 @@ internal sealed class TrackedCommands(TrackingTable table, KeyAccess access)
     private async ValueTask<RespResult> Run(RespCommandInfo command, RespRequest request)
     {
         var client = request.IsTracked ? request.Session.Tracking : null;
-        if (client is not null)
-        {
-            await table.Track(client, KeysOf(command, request, Reads));
-            // Before the read, because a field that it returns may have expired a moment later.
-            await AwaitFieldExpiries(command, request, Reads);
-        }
+        if (client is not null) await table.Track(client, KeysOf(command, request, Reads));
+        var listsReads = client is not null && Runs(command, request, IsScript) && access.Spaces.Ring.Level >= ClusterVersion.V7;
+        if (listsReads) request = request with { ScriptReads = new ScriptReads() };
 
-        var invalidates = command.Name is "FLUSHDB" or "FLUSHALL" || table.IsTracked(KeysOf(command, request, Writes));
+        var began = table.NextMoment();
+        var invalidates = command.Name is "FLUSHDB" or "FLUSHALL" || table.IsTracked(KeysOf(command, request, Writes))
+            || (request.Session.Tracking is not null && Runs(command, request, MayWriteUndeclared));
         var result = await command.Execute(request);
         if (invalidates) await access.Spaces.Gateway.Announcements.Confirm();
         if (client is null) return result;
+        if (request.ScriptReads is { Keys: { Count: > 0 } undeclared }) await table.TrackAfterRead(client, undeclared, began);
         // Pushes do not wait for a blocked command, so an invalidation may have preceded this reply.
         if (request.Blocking is { IsBlocked: true } blocked)
             _ = InvalidateAfter(blocked.End, client, KeysOf(command, request, Reads));
-        if (client.Options.NoLoop) _ = AwaitFieldExpiries(command, request, Writes);
         return result;
     }
-
-    private Task AwaitFieldExpiries(RespCommandInfo command, RespRequest request, Func<RespCommandInfo, bool> which) =>
-        Task.WhenAll(
-            KeysOf(command, request, info => which(info) && info.Group is "hash" or "scripting").Distinct()
-                .Select(key => AwaitFieldExpiry(request, key)));
 
     private async Task InvalidateAfter(Task end, TrackingClient client, IEnumerable<BucketKey> keys)
     {
         await end;
         await table.Track(client, keys);
-        foreach (var key in keys) table.InvalidateAfter(key, TimeSpan.Zero);
-    }
-
-    /// <summary>
-    /// The expiry of a hash's field is not announced, so this node keeps its time. If that cannot be read, the key is not cached.
-    /// </summary>
-    private async Task AwaitFieldExpiry(RespRequest request, BucketKey key)
-    {
-        var (reply, _) = await access.Run(request with { Cancelled = default }, FieldExpiryCommands.NextExpiryOf(key.Key.Memory));
-        if (reply is RespReply.Integer { Value: < 0 } or RespReply.Error { Code: "WRONGTYPE" }) return;
-        var milliseconds = reply is RespReply.Integer left ? Math.Min(left.Value, LongestDelay.TotalMilliseconds) : 0;
-        table.InvalidateAfter(key, TimeSpan.FromMilliseconds(milliseconds));
+        foreach (var key in keys) table.Invalidate(key);
     }
 }

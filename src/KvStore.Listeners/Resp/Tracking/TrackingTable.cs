@@ -9,9 +9,10 @@ namespace KvStore.Listeners.Resp.Tracking;
 
 /// <summary>
 /// The keys and prefixes that this node's connections track. It turns announcements into invalidations. Thread-safe.
-/// <para>Invariants: (1) a key is tracked, and its interest confirmed, before it is read; (2) a connection stops tracking a key
-/// only with an invalidation, or when it turns tracking off; (3) an invalidation follows the reply of a read that is in flight,
-/// because a push follows the replies of all commands in its connection's pipeline.</para>
+/// <para>Invariants: (1) a key is tracked, and its interest confirmed, before it is read, or else an invalidation follows the
+/// read; (2) a connection stops tracking a key only with an invalidation, or when it turns tracking off; (3) an invalidation
+/// follows the reply of a read that is in flight, because a push follows the replies of all commands in its connection's
+/// pipeline.</para>
 /// </summary>
 internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections connections) : IChangeReader
 {
@@ -31,7 +32,7 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
     private readonly InterestIndex<TrackingClient> _prefixes = new();
     private readonly List<(Interest Interest, TrackingClient Holder)> _found = [];
     private volatile bool _isInUse;
-    private long _bytes;
+    private long _bytes, _moments;
 
     public bool IsInUse => _isInUse;
 
@@ -101,6 +102,33 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
         }
     }
 
+    /// <summary>Returns a number that increases with each call.</summary>
+    public long NextMoment() => Interlocked.Increment(ref _moments);
+
+    /// <summary>
+    /// Tracks keys that a command has already read. Those that were not tracked when it began may have changed unnoticed, so they
+    /// are invalidated. They stay tracked, so that the next such read can be cached.
+    /// </summary>
+    public async Task TrackAfterRead(TrackingClient client, IReadOnlyCollection<BucketKey> keys, long began)
+    {
+        List<BucketKey> late;
+        lock (_lock)
+        {
+            if (!_clients.Contains(client)) return;
+            late = [.. keys.Where(key => !client.Keys.Contains(key) || _keys[key].Value.ConfirmedBy > began)];
+        }
+        await Track(client, late);
+        lock (_lock)
+        {
+            // A key that is no longer tracked has had its invalidation.
+            foreach (var tracked in late.Where(client.Keys.Contains).Select(key => _keys[key].Value))
+            {
+                if (tracked.Confirmed.IsCompleted) tracked.ConfirmedBy = Math.Min(tracked.ConfirmedBy, NextMoment());
+                client.Send(tracked.Key, connections);
+            }
+        }
+    }
+
     /// <summary>Whether a change of one of these keys would cause an invalidation.</summary>
     public bool IsTracked(IEnumerable<BucketKey> keys)
     {
@@ -115,20 +143,11 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
         }
     }
 
-    /// <summary>Invalidates a tracked key after a time, for a change that will not be announced.</summary>
-    public void InvalidateAfter(BucketKey key, TimeSpan delay)
+    public void Invalidate(BucketKey key)
     {
         lock (_lock)
         {
-            if (!_keys.TryGetValue(key, out var place)) return;
-            var (tracked, due) = (place.Value, gateway.Time.GetElapsedTime(0) + delay);
-            if (delay <= TimeSpan.Zero) Invalidate(place, RequestId.None);
-            else if (due < tracked.Due)
-            {
-                tracked.Due = due;
-                tracked.Timer ??= gateway.Time.CreateTimer(_ => OnDue(key));
-                tracked.Timer.Change(delay, Timeout.InfiniteTimeSpan);
-            }
+            if (_keys.TryGetValue(key, out var place)) Invalidate(place, RequestId.None);
         }
     }
 
@@ -165,20 +184,6 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
 
     private static Interest InterestIn(ReadOnlyMemory<byte> prefix) => Interest.InPrefix(Interest.AnyBucket, prefix);
 
-    private void OnDue(BucketKey key)
-    {
-        try
-        {
-            InvalidateAfter(key, TimeSpan.Zero);
-        }
-        catch
-        {
-            // A client that has missed an invalidation would keep a stale value.
-            OnMissed();
-            throw;
-        }
-    }
-
     private LinkedListNode<TrackedKey> Add(BucketKey key)
     {
         // A copy, because the name may be part of a large request.
@@ -205,7 +210,6 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
         tracked.Clients.Remove(client);
         _bytes -= ClientBytes;
         if (tracked.Clients.Count > 0) return;
-        tracked.Timer?.Dispose();
         _keys.Remove(tracked.Key);
         _byAge.Remove(place);
         _bytes -= KeyBytes + tracked.Key.Key.Length;
@@ -233,8 +237,7 @@ internal sealed class TrackingTable(KeyValueGateway gateway, RespConnections con
         /// <summary>Completes when the key's interest is in force.</summary>
         public Task Confirmed { get; set; } = Task.CompletedTask;
 
-        public ITimer? Timer { get; set; }
-
-        public TimeSpan Due { get; set; } = TimeSpan.MaxValue;
+        /// <summary>A moment at which the interest is known to have been in force.</summary>
+        public long ConfirmedBy { get; set; } = long.MaxValue;
     }
 }

@@ -115,6 +115,32 @@ public sealed class TrackingSpec(RespNode node) : IClassFixture<RespNode>
         Assert.Equal(200, await writing);
     }
 
+    [Theory]
+    [InlineData("{a}declared", "{a}read", false)]
+    [InlineData("declared", "elsewhere", false)]
+    [InlineData("{b}declared", "{b}read", true)]
+    public void The_keys_that_a_script_reads_without_declaring_them_are_tracked(string declared, string key, bool isInTransaction)
+    {
+        using RawRedis reader = Connect(node.Port.Port), writer = Connect(node.Port.Port);
+        var script = $"EVAL return(redis.call('GET','{key}')) 1 {declared}";
+        var invalidation = $">[$invalidate *[${key}]]";
+        writer.Say($"SET {key} 1");
+        reader.Say("CLIENT TRACKING ON");
+
+        // The key could have changed between the first read and its registration.
+        Assert.Equal([invalidation], PushesAfterScript());
+        Assert.Empty(PushesAfterScript());
+        writer.Say($"SET {key} 2");
+        Assert.Equal([invalidation], reader.Exchange("PING").Pushes);
+
+        List<string> PushesAfterScript()
+        {
+            string[] lines = isInTransaction ? ["MULTI", script, "EXEC"] : [script];
+            Assert.Equal(isInTransaction ? "*[$1]" : "$1", Array.ConvertAll(lines, reader.Say)[^1]);
+            return reader.Exchange("PING").Pushes;
+        }
+    }
+
     [Fact]
     public void With_NOLOOP_only_the_writes_of_others_invalidate()
     {

@@ -88,7 +88,17 @@ public sealed partial class OperatorCommandsSpec(RespNode node) : IClassFixture<
     public void WAIT_reports_only_the_copies_that_the_quorum_guarantees(string bucket, string expected)
     {
         using var client = new RawRedis(node.Port.Port);
-        Assert.Equal($"+OK\r\n+OK\r\n{expected}", Run(client, $"KV.USE {bucket};SET k v;WAIT 2 0;WAITAOF 1 2 0"));
+        Assert.Equal($"+OK\r\n+OK\r\n{expected}", Run(client, $"KV.USE {bucket};SET k v;WAIT 2 100;WAITAOF 1 2 100"));
+        Assert.Equal($"+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n{expected}", Run(client, "MULTI;WAIT 2 0;WAITAOF 1 2 0;EXEC"));
+    }
+
+    [Theory]
+    [InlineData("WAIT 1 0")]
+    [InlineData("WAITAOF 0 1 0")]
+    public void WAIT_without_a_timeout_never_returns_fewer_copies_than_requested(string command)
+    {
+        using var client = new RawRedis(node.Port.Port);
+        Assert.StartsWith("-ERR", Run(client, command), StringComparison.Ordinal);
     }
 
     [Theory]
