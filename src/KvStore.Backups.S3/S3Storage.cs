@@ -109,8 +109,8 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
         }
     }
 
-    public void Put(string name, byte[] bytes) =>
-        Send(limit => _client.PutObjectAsync(Upload(name, new MemoryStream(bytes)), limit), bytes: bytes.Length);
+    public string? Put(string name, byte[] bytes) =>
+        Send(limit => _client.PutObjectAsync(Upload(name, new MemoryStream(bytes)), limit), bytes: bytes.Length)?.ETag;
 
     public string? PutIf(string name, byte[] bytes, string? version)
     {
@@ -122,10 +122,10 @@ internal sealed class S3Storage : IArchiveStorage, IDisposable
             refusal => refusal.StatusCode == HttpStatusCode.PreconditionFailed || IsMissing(refusal), bytes.Length)?.ETag;
     }
 
-    public void PutFile(string name, string path)
+    public string? PutFile(string name, string path)
     {
         using var file = File.OpenRead(path);
-        Send(limit => _client.PutObjectAsync(Upload(name, file), limit), bytes: file.Length);
+        return Send(limit => _client.PutObjectAsync(Upload(name, file), limit), bytes: file.Length)?.ETag;
     }
 
     public IEnumerable<string> List(string folder)

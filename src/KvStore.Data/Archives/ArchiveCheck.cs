@@ -9,12 +9,16 @@ namespace KvStore.Data.Archives;
 /// <param name="folder">The archive.</param>
 internal sealed class ArchiveCheck(BackupFolder folder)
 {
+    private readonly List<string> _judged = [];
     private Dictionary<string, Seen> _earlier = [];
     private Dictionary<string, Seen> _seen = [];
     private ArchiveDamage _last = ArchiveDamage.None;
 
     /// <summary>Whether to verify the checksum of a file that was rewritten. Otherwise its length must do.</summary>
     public bool ReadsRewritten { get; init; }
+
+    /// <summary>The uploads that no check has seen yet.</summary>
+    public UploadedVersions Uploads { get; init; } = new();
 
     /// <summary>A chunk that no page lists yet counts as rewritten if it is newer than this.</summary>
     public DateTimeOffset? OpenPageWrittenAt { get; set; }
@@ -36,6 +40,7 @@ internal sealed class ArchiveCheck(BackupFolder folder)
             var unchanged = _last.Holes.Where(hole => catalog.FirstPage <= hole.Page && hole.Page < firstPage);
             _last = new ArchiveDamage(backups, problems, [.. unchanged, .. CheckLogs(listing, catalog, firstPage)]);
             Listed = listing.Count;
+            Uploads.Forget(_judged);
             return _last;
         }
         catch
@@ -43,6 +48,10 @@ internal sealed class ArchiveCheck(BackupFolder folder)
             // Otherwise the next check could not tell which files were rewritten.
             _seen = _earlier;
             throw;
+        }
+        finally
+        {
+            _judged.Clear();
         }
     }
 
@@ -110,9 +119,10 @@ internal sealed class ArchiveCheck(BackupFolder folder)
     {
         if (found is null) return new Seen(found, BackupFolder.Missing);
         if (found.ProblemAs(bytes) is { } problem) return new Seen(found, problem);
+        if (Uploads.Has(found.Name)) _judged.Add(found.Name);
         var earlier = _earlier.GetValueOrDefault(found.Name);
         if (earlier?.Object == found) return earlier;
-        var isRewritten = earlier is not null || found.WrittenAt > listedAt;
+        var isRewritten = earlier is not null || found.WrittenAt > listedAt || Uploads.IsReplaced(found);
         return new Seen(found, isRewritten && ReadsRewritten ? folder.ProblemOf(found.Name, bytes, sha256) : null);
     }
 

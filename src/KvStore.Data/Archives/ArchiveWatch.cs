@@ -32,7 +32,12 @@ internal sealed class ArchiveWatch
 
         // Reading every new chunk back would double the requests to object storage.
         var trustedUntil = writer.Folder.IsLocal ? DateTimeOffset.MinValue : writer.Catalog.FollowedAt;
-        _check = new ArchiveCheck(writer.Folder) { ReadsRewritten = true, OpenPageWrittenAt = trustedUntil };
+        _check = new ArchiveCheck(writer.Folder)
+        {
+            ReadsRewritten = true,
+            OpenPageWrittenAt = trustedUntil,
+            Uploads = writer.Uploads,
+        };
     }
 
     /// <summary>Null until a check has succeeded, and after one has failed.</summary>

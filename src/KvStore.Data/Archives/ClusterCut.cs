@@ -67,7 +67,7 @@ internal sealed class ClusterCut(
             var next = await LogCopier.Next(source, options.Reader, head, seal, cancelled) ?? throw Lost();
             head = next.Head;
             var file = writer.Place(new($"log-{head.Sequence}", next.Chunk.Length, cut.Time, head.Sha256) { Node = start.Node });
-            writer.Folder.Objects.Put(file.ObjectName, next.Chunk);
+            writer.Upload(file.ObjectName, next.Chunk);
             Interlocked.Add(ref _copied, file.Bytes);
             chunks.Add(file);
         }

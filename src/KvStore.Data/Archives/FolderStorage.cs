@@ -44,7 +44,7 @@ internal sealed class FolderStorage(string root, IFileSystem files) : IArchiveSt
         return OnlyVersion;
     }
 
-    public void Put(string name, byte[] bytes)
+    public string? Put(string name, byte[] bytes)
     {
         var draft = name + DraftEnding;
         Delete(draft);
@@ -55,7 +55,7 @@ internal sealed class FolderStorage(string root, IFileSystem files) : IArchiveSt
                 file.Append(bytes);
                 file.Sync();
             }
-            PutFile(name, PathOf(draft));
+            return PutFile(name, PathOf(draft));
         }
         finally
         {
@@ -71,12 +71,13 @@ internal sealed class FolderStorage(string root, IFileSystem files) : IArchiveSt
         return OnlyVersion;
     }
 
-    public void PutFile(string name, string path)
+    public string? PutFile(string name, string path)
     {
         Claim?.Require();
         var target = PathOf(name);
         files.Rename(path, target);
         files.SyncDirectory(target[..target.LastIndexOf('/')]);
+        return null;
     }
 
     public IEnumerable<string> List(string folder) => files.DirectoryExists(PathOf(folder)) ? files.List(PathOf(folder)) : [];

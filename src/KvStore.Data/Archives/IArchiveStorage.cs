@@ -23,14 +23,16 @@ internal interface IArchiveStorage
     /// <exception cref="Backups.BackupException">The object is archived.</exception>
     string? Get(string name, Action<ReadOnlySpan<byte>> receive);
 
-    void Put(string name, byte[] bytes);
+    /// <returns>The new <see cref="StoredObject.Version"/>.</returns>
+    string? Put(string name, byte[] bytes);
 
     /// <summary>Writes an object if it has the given version or, for null, if it does not exist.</summary>
     /// <returns>The new version, or null if the condition failed.</returns>
     string? PutIf(string name, byte[] bytes, string? version);
 
     /// <summary>Stores a synced and closed local file, which may be gone afterwards.</summary>
-    void PutFile(string name, string path);
+    /// <returns>The new <see cref="StoredObject.Version"/>.</returns>
+    string? PutFile(string name, string path);
 
     /// <summary>Lists the objects in a folder, without the folder's name. The root is the empty string.</summary>
     IEnumerable<string> List(string folder);

@@ -47,7 +47,7 @@ internal sealed class LogPull(LogRun run, Moment cut, bool wasInterrupted, RingR
                     break;
                 }
                 var name = LogIndex.ChunkName(writer.Catalog.OpenPage, run.Node, next.Head.Sha256);
-                writer.Folder.Objects.Put(name, next.Chunk);
+                writer.Upload(name, next.Chunk);
                 _events.AddRange(options.EventsIn?.Invoke(next.Entries.ToArray(), head.Mark) ?? []);
                 _scan ??= new DiskScan(run.States is [.., var last] ? last : AssumedState(seal, next.Entries), ringIn);
                 _scan.Read(next.Entries, head.Mark);

@@ -41,6 +41,8 @@ internal sealed class BackupWriter : IDisposable
 
     public BackupFolder Folder { get; }
 
+    public UploadedVersions Uploads { get; } = new();
+
     public Catalog Catalog => _catalog.Committed;
 
     /// <inheritdoc cref="CatalogWriter.Losses"/>
@@ -128,16 +130,19 @@ internal sealed class BackupWriter : IDisposable
         if (!CheckpointStore.IsFileName(file.Name)) throw UnknownFile();
         var identity = $"{checkpoint.DataSet} {file.Name} {file.Bytes} {file.WrittenAt.UtcTicks}";
         var name = $"{checkpoint.Node}-{Checksum.Of(Encoding.UTF8.GetBytes(identity))}";
-        return new IncomingFile(_objects, _files, $"{_partial.Value}/{name}");
+        return new IncomingFile(_objects, Uploads, _files, $"{_partial.Value}/{name}");
     }
 
     /// <summary>Stores a file that was created in memory instead of by a node.</summary>
     public BackupFile Store(BackupFile file, byte[] bytes)
     {
         var placed = Place(file);
-        _objects.Put(placed.ObjectName, bytes);
+        Upload(placed.ObjectName, bytes);
         return placed;
     }
+
+    /// <summary>Stores an object that a manifest or the index of the logs will list.</summary>
+    public void Upload(string name, byte[] bytes) => Uploads.Add(name, _objects.Put(name, bytes));
 
     /// <summary>Writes the manifest. The backup is complete and durable when this returns.</summary>
     public void Commit(BackupManifest manifest)

@@ -12,12 +12,14 @@ internal sealed class IncomingFile : IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly IArchiveStorage _objects;
+    private readonly UploadedVersions _uploads;
     private readonly IFileSystem _files;
     private readonly IWritableFile _file;
 
-    internal IncomingFile(IArchiveStorage objects, IFileSystem files, string path)
+    internal IncomingFile(IArchiveStorage objects, UploadedVersions uploads, IFileSystem files, string path)
     {
         _objects = objects;
+        _uploads = uploads;
         _files = files;
         var isBegun = files.Exists(path);
         Length = isBegun ? Checksum.Append(_hash, files, path) : 0;
@@ -47,7 +49,7 @@ internal sealed class IncomingFile : IDisposable
             if (isTable && !new CopiedTable(_files, _file.Path, expected.Name).MatchesItsChecksums()) return false;
             _file.Sync();
             _file.Dispose();
-            _objects.PutFile(expected.ObjectName, _file.Path);
+            _uploads.Add(expected.ObjectName, _objects.PutFile(expected.ObjectName, _file.Path));
             return true;
         }
         finally

@@ -43,6 +43,23 @@ public sealed class DamagedArchiveSpec : IDisposable
             && !message.Contains(_cluster.Stored.Bases.First().Backup, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_chunk_that_is_replaced_by_one_of_equal_length_before_its_first_check_is_noticed()
+    {
+        await _cluster.Round("a", rounds: 2);
+        await _cluster.Idle(Check);
+        _objects.AfterPut = name =>
+        {
+            if (name.StartsWith("logs/", StringComparison.Ordinal)) _objects.All[name] = new byte[_objects.All[name].Length];
+        };
+        await _cluster.Round("b");
+        _objects.AfterPut = null;
+        await _cluster.Idle(Check);
+
+        Assert.Contains(_cluster.Messages, message => message.Contains("its checksum is wrong", StringComparison.Ordinal));
+        Assert.Equal("c c c", _cluster.ValuesAt(await _cluster.Round("c")));
+    }
+
     [Theory]
     [InlineData("delete")]
     [InlineData("overwrite")]

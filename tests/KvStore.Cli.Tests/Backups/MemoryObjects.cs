@@ -54,24 +54,24 @@ internal sealed class MemoryObjects : IArchiveStorage
         return Checksum.Of(bytes);
     }
 
-    public void Put(string name, byte[] bytes)
+    public string? Put(string name, byte[] bytes)
     {
         BeforePut?.Invoke(name);
         _writtenAt[name] = Interlocked.Increment(ref _requests);
         All[name] = bytes;
         Archived.TryRemove(name, out _);
         AfterPut?.Invoke(name);
+        return Checksum.Of(bytes);
     }
 
     public string? PutIf(string name, byte[] bytes, string? version)
     {
         var current = All.TryGetValue(name, out var stored) ? Checksum.Of(stored) : null;
         if (current != version && !IgnoresConditions) return null;
-        Put(name, bytes);
-        return Checksum.Of(bytes);
+        return Put(name, bytes);
     }
 
-    public void PutFile(string name, string path) => Put(name, File.ReadAllBytes(path));
+    public string? PutFile(string name, string path) => Put(name, File.ReadAllBytes(path));
 
     public IEnumerable<string> List(string folder) =>
         All.Keys.Where(name => name.StartsWith(folder, StringComparison.Ordinal)).Select(name => name.Split('/')[^1]);
@@ -87,6 +87,7 @@ internal sealed class MemoryObjects : IArchiveStorage
         ? new StoredObject(name, bytes.Length)
         {
             WrittenAt = DateTimeOffset.UnixEpoch.AddTicks(_writtenAt.GetValueOrDefault(name)),
+            Version = Checksum.Of(bytes),
             IsArchived = Archived.ContainsKey(name),
         }
         : null;
