@@ -38,7 +38,7 @@ public sealed partial class DisastersSpec : IDisposable
             for (var node = 1; node <= 3; node++)
             {
                 var place = $"127.0.0.1:{cluster.HttpPort(node)}";
-                (await Programs.Kv("compact", "--node", place)).EnsureSuccess("kv compact");
+                (await Programs.Kv("compact", "--this-node", "--node", place)).EnsureSuccess("kv compact");
                 Flip(cluster.DataOf(node), new Random(node));
                 await data.Check(0, stored);
                 (await Programs.Kv("repair", "--wait", "--node", place)).EnsureSuccess("kv repair");

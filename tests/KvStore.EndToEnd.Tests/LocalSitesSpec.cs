@@ -22,7 +22,9 @@ public sealed class LocalSitesSpec
         await WritesAcrossSites(cluster, node: 2, "meanwhile");
         foreach (var key in keys) await Reads(cluster, node: 3, key);
         Assert.StartsWith("site a is cut off", (await cluster.Kv("status")).Errors, StringComparison.Ordinal);
-        (await cluster.Kv("sites", "b", "c", "a")).EnsureSuccess("kv sites");
+        var reordered = await cluster.Kv("sites", "b", "c", "a");
+        Assert.Equal(4, reordered.ExitCode);
+        Assert.Contains("have not confirmed the change", reordered.Errors, StringComparison.Ordinal);
 
         (await cluster.Kv("play", "reconnect", "a")).EnsureSuccess("kv play reconnect");
         await Reads(cluster, node: 4, "meanwhile");

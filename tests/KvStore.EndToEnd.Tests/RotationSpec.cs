@@ -56,8 +56,9 @@ public sealed class RotationSpec(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal("OK", (await open.Ask("AUTH", "shop", First)).Text);
         var blocked = open.Ask("BLPOP", "shop:queue", "0");
         await _cluster.Kill(3);
-        Assert.Contains(
-            "not applied yet at node 3", await Done(_cluster.Kv("account", "drop", "shop")), StringComparison.Ordinal);
+        var dropped = await _cluster.Kv("account", "drop", "shop");
+        Assert.Equal(4, dropped.ExitCode);
+        Assert.Contains("not applied yet at node 3", dropped.Errors, StringComparison.Ordinal);
         await Assert.ThrowsAnyAsync<IOException>(() => blocked.WaitAsync(TimeSpan.FromMinutes(1)));
 
         await _cluster.Up();
@@ -84,8 +85,10 @@ public sealed class RotationSpec(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>A change waits only three seconds for a slow node, and then names it. This waits for such a node.</summary>
     private async Task DoneEverywhere(Task<Ended> change)
     {
-        var printed = await Done(change) + (await change).Errors;
-        if (!Regex.IsMatch(printed, "not applied yet|not confirmed it yet")) return;
+        var ended = await change;
+        if (ended.ExitCode == 0) return;
+        Assert.Equal(4, ended.ExitCode);
+        Assert.Matches("not applied yet|not confirmed it yet", ended.Errors);
         await Waiting.Until(
             async () => await _cluster.Kv("status") is { ExitCode: 0 } status
                 && status.Output.Split('\n').Skip(1).DistinctBy(line => line.Split('\t')[4]).Count() == 1,
@@ -97,7 +100,7 @@ public sealed class RotationSpec(ITestOutputHelper output) : IAsyncLifetime
         await DoneEverywhere(_cluster.KvTyped(Second, "account", "password", "add", "shop", "--password-stdin"));
         await Replace(PasswordFile, Second);
         await load.NextRound();
-        await Done(_cluster.Kv("account", "password", "remove", "shop"));
+        await DoneEverywhere(_cluster.Kv("account", "password", "remove", "shop"));
         Assert.Equal("WRONGPASS", await ErrorOfLogin(1, First));
     }
 
@@ -107,7 +110,7 @@ public sealed class RotationSpec(ITestOutputHelper output) : IAsyncLifetime
         File.Copy(_cluster.Certificate("node1.pem"), old);
         await Install([1], Path.GetDirectoryName(AuthorityFile)!, "renewed");
         await load.NextRound();
-        await Done(_cluster.Kv("cert", "revoke", old));
+        await DoneEverywhere(_cluster.Kv("cert", "revoke", old));
     }
 
     private async Task ReplaceAuthority(AccountLoad load)

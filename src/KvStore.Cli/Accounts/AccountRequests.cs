@@ -45,17 +45,9 @@ internal static class AccountRequests
                 Line(reply, "password", "password (shown only now)"),
                 Line(reply, "access_key_id", "access key id"),
                 Line(reply, "secret_access_key", "secret access key (shown only now)"),
-                Unconfirmed(context, reply),
             ]).OfType<string>()));
         }
     }
-
-    /// <summary>Names the nodes that have not applied a change; null if all have.</summary>
-    public static string? Unconfirmed(VerbContext context, JsonElement answer) =>
-        answer.Items("unconfirmed").Select(node => $"node {context.Cluster.NameOf(node.ToString())}").ToList() is [_, ..] nodes
-            ? $"not applied yet at {string.Join(", ", nodes)}. A node applies it when it reaches the others; "
-                + "until then, a running node decides as before."
-            : null;
 
     private static string? Line(JsonElement answer, string field, string label) =>
         answer.Text(field) is { Length: > 0 } value ? $"{label}: {value}" : null;

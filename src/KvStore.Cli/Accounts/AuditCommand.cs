@@ -59,35 +59,29 @@ internal sealed class AuditCommand
     ];
 
     private static async Task<(string Node, JsonElement? Answer, string Problem)> Ask(
-        VerbContext context, string node, string place, string path)
+        VerbContext context, NodeTarget node, string path)
     {
-        if (!Uri.TryCreate($"http://{place}", UriKind.Absolute, out _)) return (node, null, "its HTTP address is not known.");
-        using var endpoint = new NodeHttpClient(place, context.Cluster.Keys);
+        if (!node.HasPlace) return (node.Id!, null, "its HTTP address is not known.");
+        using var endpoint = context.Cluster.ClientOf(node);
         try
         {
-            var answer = await endpoint.Get(path, context.Cancelled);
-            return answer.Text("node_id") == node
-                ? (node, answer, "")
-                : (node, null, $"another node answers at {place}. Correct its kv-store.listeners.http.public-address.");
+            return (node.Id!, await endpoint.Get(path, context.Cancelled), "");
         }
         catch (CliException problem)
         {
-            return (node, null, problem.Message);
+            return (node.Id!, null, problem.Message);
         }
     }
 
     private async Task<int> Run(VerbContext context)
     {
         var (path, cluster) = (PathOf(context.Parsed), context.Cluster);
-        var (endpoint, status) = await cluster.AnyNode(context.Cancelled);
-        using var first = endpoint;
-        var own = (Node: status.Text("node_id"), Answer: (JsonElement?)await first.Get(path, context.Cancelled), Problem: "");
-        var others = await Task.WhenAll(
-            from member in status.Items("members")
-            let id = member.Text("node_id")
-            where id != own.Node
-            let place = cluster.Nodes.FirstOrDefault(node => node.Local?.Id == id)?.Place ?? member.Text("http")
-            select Ask(context, id, place, path));
+        var nodes = await cluster.Members.FindAll(context.Cancelled);
+
+        // A refusal by the first node is the command's failure, because every node would repeat it.
+        using var first = cluster.ClientOf(nodes[0]);
+        var own = (Node: nodes[0].Id!, Answer: (JsonElement?)await first.Get(path, context.Cancelled), Problem: "");
+        var others = await Task.WhenAll(nodes.Skip(1).Select(node => Ask(context, node, path)));
         var missing = others.Where(log => log.Answer is null).ToList();
         var entries = Merge(
             others.Prepend(own).Where(log => log.Answer is not null).Select(log => (log.Node, log.Answer!.Value)),

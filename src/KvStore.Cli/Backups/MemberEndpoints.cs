@@ -12,11 +12,6 @@ namespace KvStore.Cli.Backups;
 /// </summary>
 internal sealed class MemberEndpoints : IDisposable
 {
-    /// <summary>The number of polls. After a node starts, gossip takes a few seconds to spread its ports.</summary>
-    private const int LooksForAddresses = 20;
-
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(500);
-
     private readonly ClusterAccess _access;
     private readonly ConcurrentDictionary<NodeId, CheckpointClient> _endpoints = [];
     private readonly ConcurrentDictionary<NodeId, string> _problems = [];
@@ -28,9 +23,11 @@ internal sealed class MemberEndpoints : IDisposable
     private Status _newest;
     private int _looks;
 
-    private MemberEndpoints(ClusterAccess access, string place, Status status)
+    private MemberEndpoints(ClusterAccess access, string entry, string place, Status status)
     {
-        (_access, _newest, _entry) = (access, status, new CheckpointClient(place, access.Keys));
+        _access = access;
+        _newest = status;
+        _entry = new CheckpointClient(entry, access.Keys);
         _endpoints[status.NodeId] = new CheckpointClient(place, access.Keys);
     }
 
@@ -61,8 +58,9 @@ internal sealed class MemberEndpoints : IDisposable
         endpoint.Dispose();
         try
         {
-            return new MemberEndpoints(
-                access, endpoint.Place, status.Deserialize<Status>(BackupJson.Options) ?? throw new JsonException());
+            var parsed = Parse(status);
+            var responder = await access.Members.Responder(status, endpoint.Place, cancelled);
+            return new MemberEndpoints(access, endpoint.Place, responder.Place, parsed);
         }
         catch (JsonException)
         {
@@ -86,9 +84,9 @@ internal sealed class MemberEndpoints : IDisposable
             var placed = sought.Where(member => PlaceOf(member) is not null).DistinctBy(member => member.NodeId).ToList();
             foreach (var member in placed) _endpoints[member.NodeId] = new CheckpointClient(PlaceOf(member)!, _access.Keys);
             if (placed.Count > 0) continue;
-            if (!sought.Any(member => member.Reachable) || ++_looks > LooksForAddresses)
+            if (!sought.Any(member => member.Reachable) || ++_looks > MemberLocator.MaxPolls)
                 return ForgetFormerMembers();
-            await Task.Delay(BetweenLooks, cancelled);
+            await Task.Delay(MemberLocator.PollEvery, cancelled);
         }
     }
 
@@ -97,9 +95,11 @@ internal sealed class MemberEndpoints : IDisposable
         foreach (var endpoint in _endpoints.Values.Append(_entry)) endpoint.Dispose();
     }
 
+    private static Status Parse(JsonElement status) =>
+        status.Deserialize<Status>(BackupJson.Options) ?? throw new JsonException();
+
     private string? PlaceOf(Member member) =>
-        _access.Nodes.FirstOrDefault(node => node.Local?.Id == member.NodeId.ToString())?.Place
-        ?? MemberPlace.Of(member.Http, member.Address, _entry.Place);
+        _access.Members.PlaceOf($"{member.NodeId}", member.Http, member.Address, _entry.Place);
 
     private List<NodeId> ForgetFormerMembers()
     {
@@ -114,22 +114,31 @@ internal sealed class MemberEndpoints : IDisposable
     {
         var places = statuses.SelectMany(status => status.Members).Where(member => member.Reachable)
             .Select(member => (Node: member.NodeId, Place: PlaceOf(member))).ToList();
-        try
-        {
-            if (!_problems.IsEmpty && await _entry.AskOnce<Status>(HttpMethod.Get, "/v1/status", cancelled) is var entry
-                && entry.Cluster == Cluster && !IsCopy(entry))
-                places.Add((entry.NodeId, _entry.Place));
-        }
-        catch (NodeUnavailableException)
-        {
-            // The next search tries again.
-        }
+        if (!_problems.IsEmpty && await FailedNodeAtEntry(cancelled) is { } found) places.Add(found);
         var moved = places.Where(one => one.Place is not null && one.Place != _endpoints.GetValueOrDefault(one.Node)?.Place);
         foreach (var (node, place) in moved.DistinctBy(one => one.Node).ToList())
         {
             if (_endpoints.TryGetValue(node, out var former) && !_problems.ContainsKey(node)) continue;
             _endpoints[node] = new CheckpointClient(place!, _access.Keys);
             former?.Dispose();
+        }
+    }
+
+    /// <summary>Returns the node that answers at the entry address with its place, if it is one of the failed nodes.</summary>
+    private async Task<(NodeId Node, string? Place)?> FailedNodeAtEntry(CancellationToken cancelled)
+    {
+        try
+        {
+            var reply = await _entry.AskOnce<JsonElement>(HttpMethod.Get, "/v1/status", cancelled);
+            var status = Parse(reply);
+            var isKnownToWork = _endpoints.ContainsKey(status.NodeId) && !_problems.ContainsKey(status.NodeId);
+            if (isKnownToWork || status.Cluster != Cluster || IsCopy(status)) return null;
+            return (status.NodeId, (await _access.Members.Responder(reply, _entry.Place, cancelled)).Place);
+        }
+        catch (Exception problem) when (problem is NodeUnavailableException or JsonException)
+        {
+            // The next search tries again.
+            return null;
         }
     }
 
@@ -158,7 +167,8 @@ internal sealed class MemberEndpoints : IDisposable
     private string? WhyNotOf(NodeId node, Status status)
     {
         if (status.NodeId != node || status.Cluster != Cluster)
-            return "Another node answers at its HTTP address. Correct its kv-store.listeners.http.public-address.";
+            return "Another node answers at its HTTP address, which may be that of a load balancer. "
+                + "Set its kv-store.listeners.http.public-address to an address that this machine can reach.";
         return IsCopy(status)
             ? $"A node on a copy of its data, in {status.Directory}, answers at its HTTP address. "
                 + "Stop the copy. If it replaces the original, start the backup again."

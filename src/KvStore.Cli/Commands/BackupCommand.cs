@@ -32,11 +32,11 @@ internal sealed class BackupCommand
     };
     private readonly Option<bool> _strict = new("--strict")
     {
-        Description = "fail if the backup might miss an acknowledged write",
+        Description = "fail if the backup might miss an acknowledged write (the default)",
     };
     private readonly Option<bool> _risk = new("--accept-risk")
     {
-        Description = "save the other partitions even if some have no complete copy",
+        Description = "save what the nodes have, even if partitions or acknowledged writes are missing",
     };
 
     private readonly Option<bool> _quick = new("--quick")
@@ -103,10 +103,11 @@ internal sealed class BackupCommand
         var options = plain with
         {
             BytesPerSecond = ByteSize.Parse(rate ?? ""),
-            IsStrict = parsed.GetValue(_strict),
             AcceptsGaps = parsed.GetValue(_risk),
             IsQuick = parsed.GetValue(_quick),
         };
+        var isStrict = parsed.GetValue(_strict);
+        var hasBackupOptions = keep is not null || isStrict || options != plain;
         var wrong = string.IsNullOrWhiteSpace(parsed.GetValue(_folder)) ? "the folder needs a name"
             : rate is not null && options.BytesPerSecond is not >= LowestRate
                 ? $"--rate must be bytes per second, 1K or more, such as 500K or 50M, not '{rate}'"
@@ -114,11 +115,11 @@ internal sealed class BackupCommand
             : keep is not null && KeepOf(parsed) is null ? "--keep must be 1 or more, or a time such as 90m, 12h or 7d"
             : follows && KeepOf(parsed) is { Age: null } ? "with --follow, --keep must be a time such as 12h or 7d"
             : follows && (lists || options.AcceptsGaps) ? "--follow cannot be used with --list or --accept-risk"
-            : parsed.GetValue(_stop) && (follows || lists || keep is not null || options != plain)
+            : parsed.GetValue(_stop) && (follows || lists || hasBackupOptions)
                 ? "--stop cannot be used with the options that make or list backups"
-            : options.AcceptsGaps && (keep is not null || options.IsStrict || lists)
+            : options.AcceptsGaps && (keep is not null || isStrict || lists)
                 ? "--accept-risk cannot be used with --keep, --strict or --list"
-            : lists && (keep is not null || options != plain)
+            : lists && hasBackupOptions
                 ? "--list cannot be used with --keep, --rate, --strict or --quick"
             : null;
         return wrong is null ? options : throw new CliException(ExitCode.Usage, $"{wrong}; nothing was done.");
@@ -135,8 +136,9 @@ internal sealed class BackupCommand
             options = options with { Reader = source.Holder, Progress = progress.Show, Remark = HttpVerb.Remark };
             result = await new BackupRun(source, writer, options).Run(context.Cancelled);
         }
-        BackupReport.Write(writer.Folder, result, await Prune(context.Parsed, writer, result.Manifest), context.WantsJson);
-        return ExitCode.Done;
+        var (removed, isPruned) = await Prune(context.Parsed, writer, result.Manifest);
+        BackupReport.Write(writer.Folder, result, removed, context.WantsJson);
+        return isPruned ? ExitCode.Done : ExitCode.Unknown;
     }
 
     private static async Task<bool> MayRemove(BackupWriter writer, KeepRule keep, BackupManifest made)
@@ -153,9 +155,11 @@ internal sealed class BackupCommand
         return false;
     }
 
-    /// <summary>Removes old backups. The new backup is already complete, so a failure here is only a warning.</summary>
-    private async Task<IReadOnlyList<string>> Prune(ParseResult parsed, BackupWriter writer, BackupManifest made)
+    /// <summary>Removes old backups. The new backup is already complete, so it is reported even if this fails.</summary>
+    private async Task<(IReadOnlyList<string> Removed, bool IsComplete)> Prune(
+        ParseResult parsed, BackupWriter writer, BackupManifest made)
     {
+        var isRequested = KeepOf(parsed) is not null;
         try
         {
             var keep = KeepOf(parsed) ?? KeepRule.All;
@@ -167,13 +171,13 @@ internal sealed class BackupCommand
                 HttpVerb.Remark(
                     $"warning: {writer.Folder.ManifestPath(name)} cannot be read, so no space was freed. "
                     + "If a later release wrote it, update kv. Otherwise delete it to discard that backup.");
-            return removed;
+            return (removed, IsComplete: !isRequested || unreadable.Count == 0);
         }
         catch (Exception problem) when (problem is StorageException or BackupException)
         {
             HttpVerb.Remark(
                 $"warning: not all old files were removed. {problem.Message.TrimEnd('.')}. The next backup tries again.");
-            return [];
+            return ([], IsComplete: !isRequested);
         }
     }
 }

@@ -12,7 +12,7 @@ internal static class CompactCommand
     private const string Path = "/v1/compaction", Done = "done";
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
 
-    public static Command Create() => HttpVerb.Create(
+    public static Command Create() => HttpVerb.CreateForEachNode(
         "compact", "Rewrite each node's tables now, to free the space of deleted and overwritten data.", async context =>
         {
             try
@@ -40,7 +40,7 @@ internal static class CompactCommand
             var answers = await context.Cluster.AskAll(HttpMethod.Get, Path, context.Cancelled);
             // A node that misses one poll is not asked again: after a restart, it would seem to have finished.
             nodes = nodes.ConvertAll(node => node.IsRunning
-                ? node with { Last = answers.FirstOrDefault(answer => answer.Node.Name == node.Target.Name).Answer }
+                ? node with { Last = answers.FirstOrDefault(answer => answer.Node.Id == node.Target.Id).Answer }
                 : node);
         }
         return nodes;
@@ -66,6 +66,7 @@ internal static class CompactCommand
             foreach (var node in nodes) table.Add(node.Target.Name, node.State, SizeOf(node.Before), SizeOf(node.After));
             table.Write(Console.Out);
         }
+        HttpVerb.RemarkSilent(context, [.. nodes.Where(node => node.Last is null).Select(node => node.Target)]);
         if (!isWhole)
             HttpVerb.Remark(
                 $"Not every node has finished; no data is affected. Check the others with {Installation.Kv} status, "

@@ -64,12 +64,18 @@ internal sealed class ExportCommand
         var writer = (IRowWriter?)rdb ?? new RowWriter(format, isPlain, isStream);
         await using var client = await DataAccess.Connect(context, ClusterReader.RequestTimeout);
         ExportPosition end;
+        List<BucketDefinition> leftOut = [];
         try
         {
             var ring = await client.GetRingAsync();
             var account = await OwnAccount.ForData(context);
             var buckets = Chosen(ring.Buckets, bulk.Filter, account);
-            if (rdb is not null) buckets = AsDatabases(buckets, areNamed: bulk.Filter.Buckets.Count > 0);
+            if (rdb is not null)
+            {
+                var databases = AsDatabases(buckets, areNamed: bulk.Filter.Buckets.Count > 0);
+                leftOut = await WithKeys(context, [.. buckets.Except(databases)]);
+                buckets = databases;
+            }
             var job = WorkFolder.Fingerprint(
                 new
                 {
@@ -113,7 +119,19 @@ internal sealed class ExportCommand
                 $"Some values have more than {SpreadsheetText.MaxCell:N0} characters. "
                 + "Excel truncates them: do not import what it saves.");
         Report(context, path, end, Math.Round(clock.Elapsed.TotalSeconds, 1));
-        return ExitCode.Done;
+        foreach (var bucket in leftOut)
+            HttpVerb.Remark(
+                $"bucket {bucket.Name} is no Redis database, and is left out. Export it to a file of its own with "
+                + $"--bucket {bucket.Name}, and name the databases with --bucket too.");
+        return leftOut.Count == 0 ? ExitCode.Done : ExitCode.Unknown;
+    }
+
+    /// <summary>A bucket that cannot be counted may have keys.</summary>
+    private static async Task<List<BucketDefinition>> WithKeys(VerbContext context, List<BucketDefinition> buckets)
+    {
+        if (buckets.Count == 0) return buckets;
+        var contents = await BucketContents.OfAll(context);
+        return buckets.FindAll(bucket => contents.GetValueOrDefault(bucket.Name.Value)?.Keys != 0);
     }
 
     private static bool HasPages(Ring ring, BucketDefinition bucket, OwnAccount account) =>
@@ -134,10 +152,6 @@ internal sealed class ExportCommand
     /// <summary>An RDB file has databases instead of buckets. Another bucket becomes database 0 if it is named.</summary>
     private static List<BucketDefinition> AsDatabases(List<BucketDefinition> buckets, bool areNamed)
     {
-        foreach (var other in buckets.Where(bucket => !areNamed && FileRow.DatabaseOf(bucket.Name) is null))
-            HttpVerb.Remark(
-                $"warning: bucket {other.Name} is no Redis database, and is left out. "
-                + $"Export it to a file of its own with --bucket {other.Name}.");
         if (!areNamed) return buckets.FindAll(bucket => FileRow.DatabaseOf(bucket.Name) is not null);
         return buckets.FindAll(bucket => (FileRow.DatabaseOf(bucket.Name) ?? 0) == 0) is [var first, var second, ..]
             ? throw BulkOptions.Wrong(

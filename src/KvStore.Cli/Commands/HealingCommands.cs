@@ -10,13 +10,13 @@ internal static class HealingCommands
 {
     public static IEnumerable<Command> Create() =>
     [
-        HttpVerb.Create("hints", "Show the hints that each node holds for unreachable nodes.", Hints),
-        HttpVerb.Create("anti-entropy", "Show the progress of anti-entropy on each node.", context => HttpVerb.ShowAll(
-            context, HttpMethod.Get, "/v1/anti-entropy",
-            "pairs", "equal", "differing", "failing", "done", "failed", "keys_sent", "keys_received", "tombstones", "reaped",
-            "repair")),
+        HttpVerb.CreateForEachNode("hints", "Show the hints that each node holds for unreachable nodes.", Hints),
+        HttpVerb.CreateForEachNode("anti-entropy", "Show the progress of anti-entropy on each node.", context =>
+            HttpVerb.ShowAll(
+                context, HttpMethod.Get, "/v1/anti-entropy", "pairs", "equal", "differing", "failing", "done", "failed",
+                "keys_sent", "keys_received", "tombstones", "reaped", "repair")),
         RepairCommand.Create(),
-        HttpVerb.Create("stats", "Show summary statistics for each node.", context => HttpVerb.ShowAll(
+        HttpVerb.CreateForEachNode("stats", "Show summary statistics for each node.", context => HttpVerb.ShowAll(
             context, HttpMethod.Get, "/v1/stats", "keys", "bytes", "tables", "requests", "writes", "log_syncs", "remote_messages",
             "remote_items", "redis_connections", "cache_hits", "cache_misses", "damage", "cpu_milliseconds", "memory_bytes",
             "items", "events")),
@@ -34,7 +34,7 @@ internal static class HealingCommands
                     Owners(context, reply));
             else table.Add(node.Name, "no answer", "", "", "", "", "");
         table.Write(Console.Out);
-        return answers.All(answer => answer.Answer is not null) ? ExitCode.Done : ExitCode.Failed;
+        return HttpVerb.ExitCodeOf(context, answers);
     }
 
     private static string Owners(VerbContext context, JsonElement hints) => string.Join(

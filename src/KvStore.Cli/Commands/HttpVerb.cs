@@ -20,6 +20,18 @@ internal static class HttpVerb
         return command;
     }
 
+    /// <summary>Creates a command that covers each node, or only one with --this-node.</summary>
+    public static Command CreateForEachNode(
+        string name, string description, Func<VerbContext, Task<int>> run, params Symbol[] symbols)
+    {
+        var alone = new Option<bool>("--this-node") { Description = "cover only the node of --node, instead of all members" };
+        return Create(name, description, async context =>
+        {
+            if (context.Parsed.GetValue(alone)) await context.Cluster.CoverOneNode(context.Cancelled);
+            return await run(context);
+        }, [.. symbols, alone]);
+    }
+
     /// <summary>Returns a command without an action, for one that does not always need a cluster.</summary>
     public static Command Declare(string name, string description, ClusterOptions cluster, Symbol[] symbols)
     {
@@ -55,11 +67,27 @@ internal static class HttpVerb
         using (endpoint) return Say(context, await endpoint.Send(method, path, context.Cancelled), words);
     }
 
+    /// <summary>Prints the reply to a change, and returns the exit code.</summary>
     public static int Say(VerbContext context, JsonElement answer, Func<JsonElement, string> words)
     {
         if (context.WantsJson) Json.Write(answer);
         else Console.WriteLine(words(answer));
-        return ExitCode.Done;
+        return ExitCodeOfChange(context, answer);
+    }
+
+    /// <summary>Names the members that have not confirmed a change. One that seems down may be cut off, and serving.</summary>
+    public static int ExitCodeOfChange(VerbContext context, JsonElement answer)
+    {
+        var nodes = answer.Items("unconfirmed").Select(node => $"node {context.Cluster.NameOf(node.ToString())}").ToList();
+
+        // The reply to a change of buckets or sites has a message only if it names such members.
+        var remark = nodes.Count == 0
+            ? answer.Text("message")
+            : $"the change is made, but not applied yet at {string.Join(", ", nodes)}. A node applies it when it reaches the "
+                + "others; until then, a running node decides as before. Reconnect or stop these nodes.";
+        if (remark.Length == 0) return ExitCode.Done;
+        Remark(remark);
+        return ExitCode.Unknown;
     }
 
     /// <summary>Queries every node and prints a row for each. Returns exit code 1 if any node does not respond.</summary>
@@ -70,7 +98,7 @@ internal static class HttpVerb
     public static int WriteAll(
         VerbContext context, IReadOnlyList<(NodeTarget Node, JsonElement? Answer)> answers, string[] fields)
     {
-        if (context.WantsJson) return WriteJson(answers);
+        if (context.WantsJson) return WriteJson(context, answers);
         var table = new TextTable(["node", "state", .. fields.Select(field => field.Replace('_', ' '))]);
         foreach (var (node, answer) in answers)
             table.Add(
@@ -79,19 +107,34 @@ internal static class HttpVerb
                     .. fields.Select(field => answer is { } reply ? reply.Text(field) : ""),
                 ]);
         table.Write(Console.Out);
-        return ExitCodeOf(answers);
+        return ExitCodeOf(context, answers);
     }
 
     /// <summary>Prints the responses of all nodes as one document, and returns the exit code.</summary>
-    public static int WriteJson(IReadOnlyList<(NodeTarget Node, JsonElement? Answer)> answers)
+    public static int WriteJson(VerbContext context, IReadOnlyList<(NodeTarget Node, JsonElement? Answer)> answers)
     {
         var nodes = answers.Select(answer => new { node = answer.Node.Name, answer = answer.Answer });
         Json.Write(new { schema = 1, whole = answers.All(answer => answer.Answer is not null), nodes });
-        return ExitCodeOf(answers);
+        return ExitCodeOf(context, answers);
     }
 
-    public static int ExitCodeOf(IReadOnlyList<(NodeTarget Node, JsonElement? Answer)> answers) =>
-        answers.All(answer => answer.Answer is not null) ? ExitCode.Done : ExitCode.Failed;
+    public static int ExitCodeOf(VerbContext context, IReadOnlyList<(NodeTarget Node, JsonElement? Answer)> answers)
+    {
+        var silent = answers.Where(answer => answer.Answer is null).Select(answer => answer.Node).ToList();
+        RemarkSilent(context, silent);
+        return silent.Count == 0 ? ExitCode.Done : ExitCode.Failed;
+    }
+
+    /// <summary>Says what to do about the nodes that a command for each node has not covered.</summary>
+    public static void RemarkSilent(VerbContext context, IReadOnlyList<NodeTarget> silent)
+    {
+        if (silent.Count == 0) return;
+        foreach (var stranger in context.Cluster.Strangers) Remark(stranger);
+        var advice = context.Cluster.Layout is null
+            ? "If a node runs, check its kv-store.listeners.http.public-address, or run the command there with --this-node."
+            : $"{Installation.Kv} status shows more.";
+        Remark($"no answer from node {string.Join(", ", silent.Select(node => node.Name))}. {advice}");
+    }
 
     /// <summary>Writes a diagnostic message to stderr.</summary>
     public static void Remark(string text) => Console.Error.WriteLine(text);

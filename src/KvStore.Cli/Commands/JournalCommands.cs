@@ -136,11 +136,17 @@ internal sealed class JournalCommands
             await Confirmation.Require(cancelled);
         }
         var (found, trimmed) = await PurgeAll(nodes, path, cancelled);
-        if (context.WantsJson) Json.Write(new { schema = 1, outcome = "done", found, logs_trimmed = trimmed });
-        else Console.WriteLine(found ? $"purged {id}" : $"nothing is stored for {id}");
+        var outcome = trimmed ? "done" : "unknown";
+        if (context.WantsJson) Json.Write(new { schema = 1, outcome, found, logs_trimmed = trimmed });
         if (!trimmed)
-            HttpVerb.Remark("The logs keep the id for a node that is behind. Purge it again a minute after all nodes are up.");
-        else if (found) HttpVerb.Remark($"It stays in the files until {Installation.Kv} compact, and in existing backups.");
+        {
+            HttpVerb.Remark(
+                $"the events and snapshots of {id} are erased, but the logs keep the id for a node that is behind. "
+                + "Purge it again a minute after all nodes are up.");
+            return ExitCode.Unknown;
+        }
+        if (!context.WantsJson) Console.WriteLine(found ? $"purged {id}" : $"nothing is stored for {id}");
+        if (found) HttpVerb.Remark($"It stays in the files until {Installation.Kv} compact, and in existing backups.");
         return ExitCode.Done;
     }
 

@@ -73,7 +73,7 @@ internal static class RingSubcommands
     {
         var risk = new Option<bool>("--accept-risk")
         {
-            Description = "commit even if the plan warns that acknowledged writes may be lost",
+            Description = "commit even if acknowledged writes may be lost, or a receiving node is unreachable",
         };
         var wait = new Option<bool>("--wait") { Description = "wait until everything has moved" };
         return HttpVerb.Create("commit", "Start the change that kv plan has shown.", async context =>
@@ -96,14 +96,26 @@ internal static class RingSubcommands
     {
         var path = acceptsRisk ? "/v1/ring/commit?acceptRisk=true" : "/v1/ring/commit";
         var answer = await endpoint.Send(HttpMethod.Post, path, context.Cancelled);
-        await Follow(context, endpoint);
+        var committed = await Follow(context, endpoint);
         HttpVerb.Say(context, answer, reply => $"committed: the ring is {reply.Text("epoch")}"
             + (waits ? "" : ". Partitions are moving, kv transfers --watch shows the progress"));
         if (!waits) return ExitCode.Done;
         await TransfersCommand.Watch(context, endpoint);
-        await Follow(context, endpoint);
-        return ExitCode.Done;
+        var members = (await Follow(context, endpoint)).Items("members").Select(member => member.Text("node_id")).ToHashSet();
+        var reversed = committed.Items("members").Where(member => IsReversed(member, members)).ToList();
+        if (reversed.Count == 0) return ExitCode.Done;
+        var names = reversed.Select(member => context.Cluster.NameOf(member.Text("node_id")));
+        HttpVerb.Remark($"the change was reversed for node {string.Join(", ", names)}. See {Installation.Kv} ring.");
+        return ExitCode.Failed;
     }
+
+    /// <summary>Whether a member's join or departure was cancelled, given the members after the change.</summary>
+    private static bool IsReversed(JsonElement member, HashSet<string> members) => member.Text("status") switch
+    {
+        "joining" => !members.Contains(member.Text("node_id")),
+        "leaving" => members.Contains(member.Text("node_id")),
+        _ => false,
+    };
 
     private static async Task<int> Cancel(VerbContext context)
     {
@@ -118,11 +130,13 @@ internal static class RingSubcommands
         }
     }
 
-    /// <summary>Updates the local cluster's layout with the nodes that have joined or are being removed.</summary>
-    private static async Task Follow(VerbContext context, NodeHttpClient endpoint)
+    /// <summary>Returns the ring, and updates a local cluster's layout with the nodes that have joined or are leaving.</summary>
+    private static async Task<JsonElement> Follow(VerbContext context, NodeHttpClient endpoint)
     {
-        if (context.Cluster.Layout is null || context.Cluster.Directory.Load() is not { } layout) return;
-        LocalRing.Follow(context.Cluster.Directory, layout, await endpoint.Get("/v1/ring", context.Cancelled));
+        var ring = await endpoint.Get("/v1/ring", context.Cancelled);
+        if (context.Cluster.Layout is not null && context.Cluster.Directory.Load() is { } layout)
+            LocalRing.Follow(context.Cluster.Directory, layout, ring);
+        return ring;
     }
 
     private static void Remark(JsonElement ring)

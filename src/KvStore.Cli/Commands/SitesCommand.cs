@@ -55,10 +55,9 @@ internal static class SitesCommand
         using (endpoint)
         {
             var answer = await endpoint.Send(method, path, context.Cancelled);
-            HttpVerb.Say(context, answer, _ => result);
-            if (answer.Text("message") is { Length: > 0 } unconfirmed) HttpVerb.Remark($"warning: {unconfirmed}");
+            var exitCode = HttpVerb.Say(context, answer, _ => result);
             foreach (var warning in WarningsIn(await endpoint.Get(Route, context.Cancelled))) HttpVerb.Remark(warning);
-            return ExitCode.Done;
+            return exitCode;
         }
     }
 

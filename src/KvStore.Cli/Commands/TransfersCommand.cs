@@ -20,7 +20,8 @@ internal static class TransfersCommand
     public static Command Create()
     {
         var watch = new Option<bool>("--watch") { Description = "show progress until everything has moved" };
-        return HttpVerb.Create("transfers", "Show which partitions are moving, and between which nodes.", async context =>
+        const string description = "Show which partitions are moving, and between which nodes.";
+        return HttpVerb.CreateForEachNode("transfers", description, async context =>
         {
             if (!context.Parsed.GetValue(watch)) return await Show(context);
             var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
@@ -45,7 +46,7 @@ internal static class TransfersCommand
     private static async Task<int> Show(VerbContext context)
     {
         var answers = await context.Cluster.AskAll(HttpMethod.Get, TransferPoll.Path, context.Cancelled);
-        if (context.WantsJson) return HttpVerb.WriteJson(answers);
+        if (context.WantsJson) return HttpVerb.WriteJson(context, answers);
         var (endpoint, _) = await context.Cluster.AnyNode(context.Cancelled);
         var summary = TransferSummary.Of([.. answers.Select(answer => answer.Answer).OfType<JsonElement>()]);
         using (endpoint) HttpVerb.Remark(Words(await endpoint.Get("/v1/ring", context.Cancelled), summary));
@@ -56,7 +57,7 @@ internal static class TransfersCommand
             else foreach (var row in RowsOf(node.Name, reply, context.Cluster.NameOf)) table.Add(row);
         }
         table.Write(Console.Out);
-        return HttpVerb.ExitCodeOf(answers);
+        return HttpVerb.ExitCodeOf(context, answers);
     }
 
     /// <summary>Returns a row for each image of a node, and for each of its other transfers.</summary>

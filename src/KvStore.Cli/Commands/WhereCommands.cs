@@ -27,9 +27,26 @@ internal static class WhereCommands
         var name = new KeyNameArguments();
         return HttpVerb.Create(
             "explain", "Show the state of a key on each node. Changes nothing.",
-            context =>
-                HttpVerb.Show(context, $"/v1/explain?{name.Query(context.Parsed)}", answer => WriteCopies(context, answer)),
-            name.All);
+            context => Explain(context, $"/v1/explain?{name.Query(context.Parsed)}"), name.All);
+    }
+
+    private static async Task<int> Explain(VerbContext context, string path)
+    {
+        using var endpoint = (await context.Cluster.AnyNode(context.Cancelled)).Endpoint;
+        var answer = await endpoint.Get(path, context.Cancelled);
+        if (context.WantsJson) Json.Write(answer);
+        else WriteCopies(context, answer);
+        var missing = answer.Items("copies").Where(IsMissing)
+            .Select(copy => context.Cluster.NameOf(copy.Text("node_id"))).ToList();
+        if (missing.Count == 0) return ExitCode.Done;
+        HttpVerb.Remark($"the state on node {string.Join(", ", missing)} is not known. {Installation.Kv} status shows more.");
+        return ExitCode.Failed;
+    }
+
+    private static bool IsMissing(JsonElement copy)
+    {
+        var answer = copy.Text("answer");
+        return answer is "out of reach" or "no answer in time" || answer.StartsWith("refused", StringComparison.Ordinal);
     }
 
     private static void WriteLocation(VerbContext context, JsonElement answer)

@@ -19,7 +19,7 @@ internal sealed record Addressee
     /// <summary>The cluster's id, once a node has told it.</summary>
     public string? Cluster { get; init; }
 
-    /// <summary>The id of a local node.</summary>
+    /// <summary>The node's id, if the request is for one node only.</summary>
     public string? Node { get; init; }
 
     /// <summary>The directory of a local node's cluster.</summary>
@@ -49,11 +49,17 @@ internal sealed record Addressee
     }
 
     /// <summary>Returns the message for a place at which someone else answers.</summary>
-    public string DescribeStranger(string place) => Directory is null
-        ? $"a node of another cluster answers at {place}; nothing was done there. "
-            + "Check that the intended node runs, and that this address leads to it."
-        : $"the node at {place} does not belong to the cluster in {Directory.Path}; nothing was done there. "
-            + $"Another cluster has this port. Stop it, and run {Installation.Kv} up.";
+    public string DescribeStranger(string place)
+    {
+        if (Directory is not null)
+            return $"the node at {place} does not belong to the cluster in {Directory.Path}; nothing was done there. "
+                + $"Another cluster has this port. Stop it, and run {Installation.Kv} up.";
+        if (Node is not null)
+            return $"another node answers at {place}; nothing was done there. If this is a load balancer, "
+                + "give each node an address that this machine can reach, in kv-store.listeners.http.public-address.";
+        return $"a node of another cluster answers at {place}; nothing was done there. "
+            + "Check that the intended node runs, and that this address leads to it.";
+    }
 
     private static string FieldOf(JsonElement status, string name) =>
         status.ValueKind == JsonValueKind.Object ? status.Text(name) : "";

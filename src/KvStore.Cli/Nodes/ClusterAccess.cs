@@ -7,11 +7,11 @@ using KvStore.Cli.Output;
 namespace KvStore.Cli.Nodes;
 
 /// <summary>
-/// The nodes that a command can contact: the one given by --node, or those of the local cluster. A ring change is staged on a
-/// single node, so ring commands always use the first node that responds.
+/// The nodes that a command can contact: the one given by --node and the members that it names, or those of the local cluster. A
+/// ring change is staged on a single node, so ring commands always use the first node that responds.
 /// <para>Invariants: (1) a local node counts only if it has the id and the directory of its entry in the layout; (2) once
 /// <see cref="AnyNode"/> has reached a cluster, the command reaches no other; (3) only
-/// <see cref="AskAll"/> may read while one of the <see cref="TwinNodes"/> runs, and nothing may change.</para>
+/// <c>AskAll</c> may read while one of the <see cref="TwinNodes"/> runs, and nothing may change.</para>
 /// </summary>
 internal sealed class ClusterAccess
 {
@@ -19,6 +19,7 @@ internal sealed class ClusterAccess
 
     private readonly ConcurrentDictionary<string, string> _strangers = [];
     private volatile bool _hasNoTwins;
+    private IReadOnlyList<NodeTarget>? _covered;
 
     private ClusterAccess(
         ClusterDirectory directory, ClusterLayout? layout, IReadOnlyList<NodeTarget> nodes, ClientCredentials keys) =>
@@ -29,11 +30,14 @@ internal sealed class ClusterAccess
     /// <summary>The layout of the local cluster, or null if --node was given.</summary>
     public ClusterLayout? Layout { get; }
 
+    /// <summary>The nodes through which the cluster is reached.</summary>
     public IReadOnlyList<NodeTarget> Nodes { get; }
+
+    public MemberLocator Members => new(this);
 
     public ClientCredentials Keys { get; private set; }
 
-    /// <summary>The error message for each address at which a node of another cluster has answered.</summary>
+    /// <summary>The error message for each address at which an unexpected node has answered.</summary>
     public IEnumerable<string> Strangers => _strangers.Values.Order(StringComparer.Ordinal);
 
     /// <summary>Opens the local cluster, whether or not it is running.</summary>
@@ -75,16 +79,33 @@ internal sealed class ClusterAccess
             + $"{Installation.Kv} status shows more, {Installation.Kv} up starts them.");
     }
 
+    /// <summary>Limits <see cref="Covered"/> to the first node that responds.</summary>
+    public async Task CoverOneNode(CancellationToken cancelled)
+    {
+        var (endpoint, status) = await AnyNode(cancelled);
+        endpoint.Dispose();
+        _covered = [await Members.Responder(status, endpoint.Place, cancelled)];
+    }
+
+    /// <summary>Returns the nodes that a command for each node covers. With --node, the node given there is the first.</summary>
+    public async Task<IReadOnlyList<NodeTarget>> Covered(CancellationToken cancelled) =>
+        _covered ??= Layout is null ? await Members.FindAll(cancelled) : Nodes;
+
+    public Task<IReadOnlyList<(NodeTarget Node, JsonElement? Answer)>> AskAll(
+        HttpMethod method, string path, CancellationToken cancelled) =>
+        AskAll(method, _ => path, cancelled);
+
     /// <summary>
-    /// Sends a request to all nodes concurrently. The response is null for a node that does not respond. Such a node is omitted
-    /// if it has left the ring.
+    /// Sends a request to all <see cref="Covered"/> nodes concurrently. The response is null for a node that does not respond.
+    /// Such a local node is omitted if it has left the ring.
     /// </summary>
     public async Task<IReadOnlyList<(NodeTarget Node, JsonElement? Answer)>> AskAll(
-        HttpMethod method, string path, CancellationToken cancelled)
+        HttpMethod method, Func<NodeTarget, string> pathOf, CancellationToken cancelled)
     {
         if (method != HttpMethod.Get) await RequireNoTwins(cancelled);
+        var nodes = await Covered(cancelled);
         var answers = await Task.WhenAll(
-            Nodes.Select(async node => (Node: node, Answer: await Ask(node, method, path, cancelled))));
+            nodes.Select(async node => (Node: node, Answer: await Ask(node, method, pathOf(node), cancelled))));
         if (Layout is null || answers.All(answer => answer.Answer is not null)) return answers;
         var now = (await LocalRing.Follow(Directory, Layout, cancelled)).Nodes.ToDictionary(node => node.Id);
         return
@@ -128,7 +149,9 @@ internal sealed class ClusterAccess
         _hasNoTwins = true;
     }
 
-    private ClientCredentials KeysOf(NodeTarget node) => node.Local is { } local ? Keys.For(Directory, local) : Keys;
+    private ClientCredentials KeysOf(NodeTarget node) => node.Local is { } local
+        ? Keys.For(Directory, local)
+        : Keys with { Addressee = Keys.Addressee with { Node = node.Id } };
 
     /// <summary>The failure of an only node is thrown, because it is the command's.</summary>
     private async Task<JsonElement?> StatusOf(NodeTarget node, CancellationToken cancelled)
@@ -141,6 +164,7 @@ internal sealed class ClusterAccess
     /// <summary>Returns null if the node does not respond.</summary>
     public async Task<JsonElement?> Ask(NodeTarget node, HttpMethod method, string path, CancellationToken cancelled)
     {
+        if (!node.HasPlace) return null;
         using var endpoint = ClientOf(node);
         try
         {
@@ -161,6 +185,12 @@ internal sealed class ClusterAccess
 
 /// <summary>A node that a command can contact.</summary>
 /// <param name="Name">The display name.</param>
-/// <param name="Place">The HOST:PORT of its HTTP port.</param>
+/// <param name="Place">The HOST:PORT of its HTTP port, or an empty string if that is not known.</param>
 /// <param name="Local">Its entry in the local cluster's layout, if any.</param>
-internal sealed record NodeTarget(string Name, string Place, LocalNode? Local);
+internal sealed record NodeTarget(string Name, string Place, LocalNode? Local)
+{
+    /// <summary>Null for the address of --node, at which any node may answer.</summary>
+    public string? Id { get; init; } = Local?.Id;
+
+    public bool HasPlace => Place.Length > 0;
+}

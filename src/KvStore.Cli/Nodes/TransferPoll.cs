@@ -19,7 +19,13 @@ internal sealed class TransferPoll(ClusterAccess cluster, CancellationToken canc
     {
         if (_asking is { IsCompleted: false }) return _latest;
         if (_asking is { IsCompletedSuccessfully: true }) _latest = TransferSummary.Of([.. _asking.Result.OfType<JsonElement>()]);
-        _asking = Task.WhenAll(cluster.Nodes.Select(node => cluster.Ask(node, HttpMethod.Get, Path, cancelled)));
+        _asking = Ask();
         return _latest;
+    }
+
+    private async Task<JsonElement?[]> Ask()
+    {
+        var nodes = await cluster.Covered(cancelled);
+        return await Task.WhenAll(nodes.Select(node => cluster.Ask(node, HttpMethod.Get, Path, cancelled)));
     }
 }

@@ -54,12 +54,8 @@ internal static class AccountsRestore
                     unconfirmed = answer?.Items("unconfirmed") ?? [],
                     warnings,
                 });
-            else
-            {
-                Console.WriteLine(message);
-                if (answer is { } reply && AccountRequests.Unconfirmed(context, reply) is { } late) Console.WriteLine(late);
-            }
-            return ExitCode.Done;
+            else Console.WriteLine(message);
+            return answer is { } reply ? HttpVerb.ExitCodeOfChange(context, reply) : ExitCode.Done;
         }
     }
 

@@ -135,10 +135,12 @@ internal sealed class RestoreRun(SavedCluster saved, TargetCluster target, Resto
                 ExitCode.Failed,
                 $"{loss}; nothing was changed. Choose another backup with --at or --backup, "
                 + "or add --accept-risk to restore the rest.");
-        if (saved.At is not null && (Manifest.Doubts.Count > 0 || survey.HasDoubts) && !request.AcceptsRisk)
+        var mayLackWrites = Manifest.Doubts.Count > 0 || survey.HasDoubts;
+        var chosen = saved.At is null ? "backup" : "time";
+        if (mayLackWrites && !request.AcceptsRisk)
             throw new CliException(
                 ExitCode.Failed,
-                "too few nodes' copies of that time can be read; nothing was changed. Choose another time, "
+                $"too few nodes' copies of that {chosen} can be read; nothing was changed. Choose another {chosen}, "
                 + "or add --accept-risk: writes may then be missing, and transactions incomplete.");
         if (survey.Tables.Definitions.Count == 0 && !Selection.TakesEveryKey && Selection.Buckets.All(TableBucket.Name.Equals))
             throw new CliException(

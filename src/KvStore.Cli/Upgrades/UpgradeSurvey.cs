@@ -24,10 +24,11 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
                     + $"from release 0.1.0, stop all nodes "
                     + "first: see docs/operations/upgrade.md.");
             var buckets = await endpoint.Get("/v1/buckets?counts=false", cancelled);
+            var nodes = (await cluster.Members.AllIn(status, endpoint.Place, cancelled)).ToDictionary(node => node.Id!);
             var members = await Task.WhenAll(status.Items("members").Select(member =>
-                member.Text("node_id") == status.Text("node_id") ? Ask(member, endpoint.Place, cancelled)
-                : asksOthers ? Ask(member, PlaceOf(member, endpoint.Place), cancelled)
-                : Task.FromResult(Heard(member))));
+                asksOthers || member.Text("node_id") == status.Text("node_id")
+                    ? Ask(member, nodes[member.Text("node_id")], cancelled)
+                    : Task.FromResult(Heard(member))));
             return new ClusterFacts(
                 status.Number("level"), [.. members.OrderBy(member => member.Address, StringComparer.Ordinal)],
                 [.. buckets.Items("buckets").Select(BucketOf)])
@@ -38,16 +39,15 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
         }
     }
 
-    private async Task<MemberFacts> Ask(JsonElement member, string? place, CancellationToken cancelled)
+    private async Task<MemberFacts> Ask(JsonElement member, NodeTarget node, CancellationToken cancelled)
     {
         var heard = Heard(member);
-        if (place is null) return Silent("it advertises no HTTP address that other machines can reach.");
-        using var endpoint = new NodeHttpClient(place, cluster.Keys);
+        if (!node.HasPlace) return Silent("it advertises no HTTP address that other machines can reach.");
+        using var endpoint = cluster.ClientOf(node);
         try
         {
             var status = await endpoint.Get("/v1/status", cancelled);
-            if (!HasClusterVersions(status) || status.Text("node_id") != heard.Id)
-                return Silent($"a different server responds at {place}.");
+            if (!HasClusterVersions(status)) return Silent($"a different server responds at {node.Place}.");
             var highest = status.Items("members").Where(own => own.Text("node_id") == heard.Id)
                 .Max(own => Optional(own, "highest_level"));
             return heard with
@@ -96,10 +96,6 @@ internal sealed class UpgradeSurvey(ClusterAccess cluster, bool asksOthers)
         new(
             cluster.NameOf(member.Text("node_id")), member.Text("node_id"), member.Text("address"),
             Optional(member, "highest_level"));
-
-    private string? PlaceOf(JsonElement member, string entry) =>
-        cluster.Nodes.FirstOrDefault(node => node.Local?.Id == member.Text("node_id"))?.Place
-        ?? MemberPlace.Of(member.Text("http"), member.Text("address"), entry);
 
     private static bool HasClusterVersions(JsonElement status) =>
         status.ValueKind == JsonValueKind.Object && Optional(status, "level") is not null && status.Items("members").Any();

@@ -9,10 +9,7 @@ internal sealed record BackupOptions(TimeProvider Time)
     /// <summary>The rate limit for all nodes combined, or null for no limit.</summary>
     public long? BytesPerSecond { get; init; }
 
-    /// <summary>Whether to fail if the backup might not contain every acknowledged write.</summary>
-    public bool IsStrict { get; init; }
-
-    /// <summary>Whether to save the other partitions if some have no complete copy.</summary>
+    /// <summary>Whether to save what is left if a partition has no complete copy, or may lack acknowledged writes.</summary>
     public bool AcceptsGaps { get; init; }
 
     /// <summary>Whether to trust the files already in the directory without reading them.</summary>

@@ -105,7 +105,10 @@ internal sealed class BackupRun(IBackupSource source, BackupWriter writer, Backu
         var coverage = BackupCoverage.Of(taken.Ring, reached.Select(part => (part.Node, part.WholePartitions)));
         if (options.AcceptsGaps && reached.Count > 0) return coverage with { Doubts = [.. coverage.Gaps, .. coverage.Doubts] };
         if (coverage.Gaps.Count > 0) throw TooFew([.. coverage.Gaps, "--accept-risk saves the rest."]);
-        return options.IsStrict && coverage.Doubts.Count > 0 ? throw TooFew(coverage.Doubts) : coverage;
+
+        // A follower needs a base to keep copying. Its catalog lists the times with too few copies as a gap.
+        if (coverage.Doubts.Count == 0 || options.LogUse == LogUse.Follow) return coverage;
+        throw TooFew([.. coverage.Doubts, "--accept-risk saves what these copies have."]);
     }
 
     private BackupException TooFew(IEnumerable<string> diagnostics) => new(string.Join('\n', (string[])

@@ -127,19 +127,18 @@ public sealed class BackupRunSpec
     }
 
     [Fact]
-    public async Task A_backup_from_one_copy_of_three_is_marked_doubtful_and_fails_in_strict_mode()
+    public async Task A_backup_from_one_copy_of_three_fails_and_is_marked_doubtful_if_the_risk_is_accepted()
     {
         using var cluster = new DiskCluster(3);
-        var strict = new BackupOptions(cluster.Time) { IsStrict = true };
         cluster.Nodes[0].IsAway = true;
-        Assert.Empty((await cluster.Backup(strict)).Manifest.Doubts);
+        Assert.Empty((await cluster.Backup()).Manifest.Doubts);
         cluster.BeforeRead = (node, _) => node.IsAway = node == cluster.Nodes[1];
         cluster.Put("k", "v");
         Assert.Contains(
-            "It is switched off.", (await Assert.ThrowsAsync<BackupException>(() => cluster.Backup(strict))).Message,
+            "It is switched off.", (await Assert.ThrowsAsync<BackupException>(() => cluster.Backup())).Message,
             StringComparison.Ordinal);
         Assert.Single(cluster.Folder.Names());
-        await cluster.Backup();
+        await cluster.Backup(new BackupOptions(cluster.Time) { AcceptsGaps = true });
         Assert.Equal(
             ["There are too few copies of 64 partitions of bucket default: confirmed writes may be missing."],
             cluster.Folder.Read().Doubts);

@@ -1,0 +1,82 @@
+using System.Text.Json;
+using KvStore.Cli.Output;
+
+namespace KvStore.Cli.Nodes;
+
+/// <summary>
+/// Finds the HTTP port of each member in the status of one. The address at which that node has answered may be a load
+/// balancer's, which would send the next request to another node. Thread-safe.
+/// </summary>
+internal sealed class MemberLocator(ClusterAccess cluster)
+{
+    /// <summary>After a node starts, gossip takes a few seconds to spread its ports.</summary>
+    public const int MaxPolls = 20;
+
+    public static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Short, because a firewall may drop the connection to an advertised address without a reply.</summary>
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Returns the first node that responds, and then the other members.</summary>
+    public async Task<List<NodeTarget>> FindAll(CancellationToken cancelled)
+    {
+        for (var poll = 1; ; poll++)
+        {
+            var (endpoint, status) = await cluster.AnyNode(cancelled);
+            endpoint.Dispose();
+            var isSpreading = status.Items("members").Any(member => member.Is("reachable") && member.Text("highest_level") is "");
+            if (!isSpreading || poll == MaxPolls) return await AllIn(status, endpoint.Place, cancelled);
+            await Task.Delay(PollEvery, cancelled);
+        }
+    }
+
+    /// <summary>Returns the node that has reported the status at <paramref name="entry"/>, and then the other members.</summary>
+    public async Task<List<NodeTarget>> AllIn(JsonElement status, string entry, CancellationToken cancelled) =>
+    [
+        await Responder(status, entry, cancelled),
+        .. from member in status.Items("members")
+           where member.Text("node_id") != status.Text("node_id")
+           select TargetOf(member.Text("node_id"), PlaceOf(member, entry)),
+    ];
+
+    /// <summary>
+    /// Returns the node that has reported the status, at its own address if it answers there. Otherwise
+    /// <paramref name="entry"/> may be the only way to it, as with a forwarded port.
+    /// </summary>
+    public async Task<NodeTarget> Responder(JsonElement status, string entry, CancellationToken cancelled)
+    {
+        var id = status.Text("node_id");
+        var advertised = status.Items("members").Where(member => member.Text("node_id") == id)
+            .Select(member => PlaceOf(member, entry)).FirstOrDefault();
+        if (advertised is null || advertised == entry) return TargetOf(id, entry);
+        var direct = TargetOf(id, advertised);
+        return await IsSameNode(direct, status, cancelled) ? direct : TargetOf(id, entry);
+    }
+
+    /// <summary>Returns null if the member advertises no valid address.</summary>
+    public string? PlaceOf(string id, string? advertised, string? remoting, string entry) =>
+        cluster.Nodes.FirstOrDefault(node => node.Id == id)?.Place ?? MemberPlace.Of(advertised, remoting, entry);
+
+    private string? PlaceOf(JsonElement member, string entry) =>
+        PlaceOf(member.Text("node_id"), member.Text("http"), member.Text("address"), entry);
+
+    private NodeTarget TargetOf(string id, string? place) =>
+        cluster.Nodes.FirstOrDefault(node => node.Id == id)
+        ?? new NodeTarget(place ?? cluster.NameOf(id), place ?? "", Local: null) { Id = id };
+
+    private async Task<bool> IsSameNode(NodeTarget node, JsonElement status, CancellationToken cancelled)
+    {
+        using var endpoint = cluster.ClientOf(node);
+        try
+        {
+            // A node that runs on a copy of the data has the same id.
+            var found = await endpoint.TryGet(NodeHttpClient.StatusPath, ProbeTimeout, cancelled);
+            return found?.Text("directory") == status.Text("directory");
+        }
+        catch (CliException)
+        {
+            // Another server has that address.
+            return false;
+        }
+    }
+}

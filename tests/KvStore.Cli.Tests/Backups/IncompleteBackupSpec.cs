@@ -1,0 +1,59 @@
+using KvStore.Data.Backups;
+using KvStore.Storage.Vfs;
+
+namespace KvStore.Cli.Backups;
+
+/// <summary>Backups, restores and exports that leave something out do not exit with 0.</summary>
+[Collection(nameof(JsonOutputSpec))]
+[Trait("Run", "Release")]
+public sealed class IncompleteBackupSpec
+{
+    [Fact]
+    public async Task A_backup_that_may_lack_writes_is_restored_only_if_the_risk_is_accepted()
+    {
+        await using var node = await CommandNode.Start();
+        node.Ask("default", "SET a 1");
+        var folder = new BackupFolder(node.PathOf("backups"), RealFileSystem.Instance);
+        await node.Kv($"backup {folder.Path}");
+
+        // With a cut, the restore would derive the doubts from the copies.
+        var made = folder.Read();
+        var doubtful = made with
+        {
+            Cut = null,
+            Copies = [.. made.Copies.Select(copy => copy with { Log = null })],
+            Doubts = ["There are too few copies."],
+        };
+        await File.WriteAllBytesAsync(folder.ManifestPath(doubtful.Name), ManifestFile.Write(doubtful));
+        node.Ask("default", "DEL a");
+
+        await node.Refuses($"restore {folder.Path} --key a --yes", "--accept-risk");
+        await node.Says($"restore {folder.Path} --key a --yes --accept-risk", "1 restored");
+    }
+
+    [Fact]
+    public async Task A_backup_that_cannot_remove_the_old_files_is_kept_and_does_not_succeed()
+    {
+        await using var node = await CommandNode.Start();
+        var folder = new BackupFolder(node.PathOf("backups"), RealFileSystem.Instance);
+        await node.Kv($"backup {folder.Path}");
+        await File.WriteAllTextAsync(folder.ManifestPath(folder.Read().Name), "damaged");
+
+        await node.Kv($"backup {folder.Path} --keep 1", ExitCode.Unknown);
+
+        Assert.Equal(2, folder.Names().Count);
+    }
+
+    [Fact]
+    public async Task An_RDB_export_of_all_keys_is_incomplete_without_those_of_a_named_bucket()
+    {
+        await using var node = await CommandNode.Start();
+        var export = $"export {node.PathOf("all.rdb")} --overwrite";
+        await node.Kv("bucket create carts");
+        await node.Kv(export);
+        node.Ask("carts", "SET a 1");
+
+        await node.Kv(export, ExitCode.Unknown);
+        await node.Kv($"{export} --bucket default");
+    }
+}
