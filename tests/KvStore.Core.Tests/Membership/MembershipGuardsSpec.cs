@@ -41,6 +41,33 @@ public sealed class MembershipGuardsSpec
     }
 
     [Fact]
+    public void A_plan_lacks_a_receiver_that_is_unreachable_but_not_one_that_it_removes()
+    {
+        var removal = PlanOf(Four, new RingChange.Remove(Rings.Node(4)));
+
+        Assert.Null(MembershipGuards.LacksReceiver(removal, Nodes.Without(Rings.Node(4))));
+        Assert.EndsWith("stage its removal too.", MembershipGuards.LacksReceiver(removal, Nodes.Without(Rings.Node(1))));
+    }
+
+    [Fact]
+    public void A_plan_lacks_a_joining_node_that_has_stopped_repeating_its_request()
+    {
+        var join = new RingChange.Join(Rings.Member(5)) { Level = ClusterVersion.V5 };
+        var requests = new JoinRequests();
+        requests.OnRequest(join.Node);
+        for (var tick = 0; tick < 40; tick++) requests.OnTick([join]);
+        Assert.Null(Objection());
+
+        requests.OnTick([join]);
+        Assert.EndsWith("discard its join with kv clear.", Objection());
+
+        requests.OnRequest(join.Node);
+        Assert.Null(Objection());
+
+        string? Objection() => MembershipGuards.LacksReceiver(PlanOf(Four, join), node => !requests.HasStopped(node, Four));
+    }
+
+    [Fact]
     public void A_low_write_quorum_does_not_keep_a_lost_node_that_has_served_no_partition()
     {
         var weak = new BucketChange.Create(BucketName.Create("weak"), BucketPolicy.Siblings, Quorum.Create(3, 3, 1));

@@ -146,6 +146,22 @@ public sealed class RingOwnerSpec
     }
 
     [Fact]
+    public async Task A_change_is_not_committed_while_a_member_that_would_receive_partitions_is_unreachable()
+    {
+        using var owners = new RingOwners(4);
+        var commit = new RingCommands.Commit(AcceptRisk: false);
+        var objection = $"Node {RingOwners.Id(2).Short()} would receive partitions, and is unreachable";
+        await owners[1].Ask(new RingCommands.Stage(new RingChange.Leave(RingOwners.Id(4))));
+        owners[1].Reachability.Publish(new Reachability(1, [RingOwners.Id(2)]));
+
+        Assert.Contains((await owners[1].Plan()).Value!.Warnings, text => text.StartsWith(objection, StringComparison.Ordinal));
+        Assert.StartsWith(objection, (await owners[1].Ask(commit)).Message, StringComparison.Ordinal);
+
+        owners[1].Reachability.Publish(Reachability.All);
+        Assert.Equal(RingCommands.Outcome.Done, (await owners[1].Ask(commit)).Outcome);
+    }
+
+    [Fact]
     public async Task A_leaver_gives_its_share_away_and_learns_of_its_removal()
     {
         using var owners = new RingOwners(4);

@@ -99,6 +99,8 @@ internal sealed class RingOwners : IDisposable
 
         public CurrentRing Ring { get; private set; } = new();
 
+        public CurrentReachability Reachability { get; } = new();
+
         public IActorRef Ref { get; private set; } = ActorRefs.Nobody;
 
         /// <summary>Completes when the node is notified that it is out of the ring.</summary>
@@ -119,7 +121,7 @@ internal sealed class RingOwners : IDisposable
         {
             if (!Ref.IsNobody()) Ref.GracefulStop(Soon).Wait(Soon);
             Ring = new CurrentRing();
-            Ref = _system.ActorOf(RingOwnerActor.Props(new RingOwnerContext(self, 1, this, Ring, new CurrentReachability())
+            Ref = _system.ActorOf(RingOwnerActor.Props(new RingOwnerContext(self, 1, this, Ring, Reachability)
             {
                 First = first,
                 // Otherwise a lone ring owner would raise the cluster version at an arbitrary time, between the epochs that a

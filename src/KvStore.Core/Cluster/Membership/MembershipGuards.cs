@@ -56,6 +56,23 @@ internal static class MembershipGuards
         return Shrinks(plan.Base, [.. plan.Next.Members.Where(member => member.Stays)]);
     }
 
+    /// <summary>Applies to an operator's plan too, and returns complete sentences.</summary>
+    /// <param name="plan">The plan.</param>
+    /// <param name="isReachable">Also judges the nodes that are not members yet.</param>
+    public static string? LacksReceiver(RingPlan plan, Func<NodeId, bool> isReachable)
+    {
+        // A running change that waits for a lost node can only be ended by such a plan.
+        if (plan.Base.IsChanging) return null;
+
+        // A move waits for its receiver. The change would stall, and block other changes and the emptying of buckets meanwhile.
+        var missing = plan.Moves.SelectMany(move => move.New.Except(move.Old))
+            .Where(node => !plan.Next.IsLost(node) && !isReachable(node)).Order().ToList();
+        if (missing.Count == 0) return null;
+        var remedy = plan.Base.Contains(missing[0]) ? "stage its removal too" : "discard its join with kv clear";
+        return $"Node {missing[0].Short()} would receive partitions, and is unreachable, so the change would wait for it. "
+            + $"Start it, or {remedy}.";
+    }
+
     /// <summary>So many nodes rarely fail for good, and their copies could overwhelm the rest.</summary>
     public static string? IsOutage(MembershipFacts facts)
     {

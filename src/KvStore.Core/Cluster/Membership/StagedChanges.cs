@@ -18,6 +18,9 @@ internal sealed class StagedChanges(Func<NodeId, bool>? isReachable = null)
     /// <summary>The staged changes, in the order in which they were added.</summary>
     public ImmutableArray<RingChange> Changes => [.. _changes];
 
+    /// <summary>The plan that was shown, or null if the changes have none.</summary>
+    public RingPlan? Shown => _plan;
+
     /// <summary>Whether changes are staged that have not been planned.</summary>
     public bool NeedsPlan => _plan is null && _changes.Count > 0;
 

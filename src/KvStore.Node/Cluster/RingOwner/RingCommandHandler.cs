@@ -33,6 +33,8 @@ internal sealed class RingCommandHandler(
     /// <summary>The disks of the nodes whose join is staged. Each of their repeated requests renews it.</summary>
     private readonly Dictionary<NodeId, DiskUse> _joinerDisks = [];
 
+    private readonly JoinRequests _joinRequests = new();
+
     public StagedChanges Staged => _staged;
 
     private RingEpoch Epoch => rings.Current?.Epoch ?? RingEpoch.None;
@@ -42,6 +44,8 @@ internal sealed class RingCommandHandler(
         _staged.OnRing(ring);
         _joinerDisks.Clear();
     }
+
+    public void OnTick() => _joinRequests.OnTick(_staged.Changes);
 
     public RingCommands.RingStatus Status()
     {
@@ -60,6 +64,7 @@ internal sealed class RingCommandHandler(
     public RingRefusal? Stage(NodeProtocol.StageChange request)
     {
         var refusal = Stage(request.Change, request.JoiningNodeCluster);
+        if (refusal is null) _joinRequests.OnRequest(request.Change.Node);
         if (refusal is null && request.Disk is { } disk) _joinerDisks[request.Change.Node] = disk;
         return refusal;
     }
@@ -98,6 +103,7 @@ internal sealed class RingCommandHandler(
         {
             var shortages = MembershipGuards.SpaceWarnings(FactsOf(ring), plan, _joinerDisks);
             plan = plan with { Warnings = [.. plan.Warnings, .. shortages] };
+            if (LacksReceiver(plan) is { } objection) plan = plan with { Warnings = [.. plan.Warnings, objection] };
         }
         return new RingCommands.Planned(plan, refusal is { } why ? RingRefusalMessages.Of(why, ring) : "");
     }
@@ -116,6 +122,8 @@ internal sealed class RingCommandHandler(
                 "The staged changes have no plan yet. Nothing was changed. Run kv plan, review the plan, and then commit it."));
         else if (_staged.Commit(ring, commit.AcceptRisk, out var next) is { } refusal) requester.Tell(ReplyOf(refusal));
         else if (ring.IsChanging && !CanEndInterruptedChange(next!)) requester.Tell(ReplyOf(RingRefusal.UpgradeNeeded));
+        else if (!commit.AcceptRisk && LacksReceiver(_staged.Shown!) is { } objection)
+            requester.Tell(Refused($"{objection} Nothing was changed. With --accept-risk, the change starts nevertheless."));
         else Propose(commit, requester, next!);
     }
 
@@ -210,6 +218,9 @@ internal sealed class RingCommandHandler(
     /// <summary>With manual membership, a lack of space never refuses a change.</summary>
     private string? FillsDisk(RingPlan plan) =>
         plan.Base.IsAutomatic ? MembershipGuards.FillsDisk(FactsOf(plan.Base), plan) : null;
+
+    private string? LacksReceiver(RingPlan plan) => MembershipGuards.LacksReceiver(
+        plan, node => plan.Base.Contains(node) ? members.IsUnsuspected(node) : !_joinRequests.HasStopped(node, plan.Base));
 
     private MembershipFacts FactsOf(Ring ring) => new(ring, members.DescriptionOf, _ => null, [], TimeSpan.Zero);
 

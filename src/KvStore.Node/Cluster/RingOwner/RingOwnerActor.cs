@@ -222,6 +222,7 @@ internal sealed class RingOwnerActor : ReceivePersistentActor, IWithTimers
             _discovery.QueryUnreachable(ring);
             _membership.OnTick(ring);
             _automatic.OnTick(ring);
+            _commands.OnTick();
         }
     }
 
