@@ -126,8 +126,20 @@ public sealed class CommandBatchSpec
         Merge(next, unsent);
         Assert.Equal(5, Run(next, Calls(6)).Calls[0].Answer.Span[0]);
 
-        void At(int second, int ahead) =>
-            Now = new ReplicaTime(TimeSpan.FromSeconds(second), 1_000_000 + 1000 * (second + ahead));
+        void At(int second, int ahead) => Now = new ReplicaTime(TimeSpan.FromSeconds(second), 1_000_000 + 1000 * (second + ahead))
+        {
+            Majority = new MajorityTime { Reached = 1_000_000 + 1000 * second },
+        };
+    }
+
+    [Fact]
+    public void A_leader_that_has_read_no_other_clock_yet_changes_nothing()
+    {
+        var leader = Ready(A);
+        Now = Now with { Majority = MajorityTime.Unknown };
+        Run(leader, [new BatchCall(new RequestId(1, 1), Count.One, TimeSpan.MaxValue) { Mandate = _mandate }]);
+        Assert.Equal(Refusal.NotReady, Assert.Single(_effects.OfType<ReplicaEffect.Refused>()).Refusal);
+        Assert.Empty(_effects.OfType<ReplicaEffect.Minted>());
     }
 
     [Fact]

@@ -101,7 +101,11 @@ internal sealed record ClusterTime
         if (known < needed && known + expected >= needed) return MajorityTime.Unknown;
         if (known == 0) return default;
         offsets[..known].Sort();
-        return new MajorityTime { Reached = now + offsets[Math.Max(0, known - needed)] };
+        return new MajorityTime
+        {
+            Reached = now + offsets[Math.Max(0, known - needed)],
+            HasAllClocks = known == primaries.Length - (primaries.Contains(self) ? 1 : 0),
+        };
     }
 
     private static RemoteClockReading MedianOf(List<RemoteClockReading> others, long now)

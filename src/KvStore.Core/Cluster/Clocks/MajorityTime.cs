@@ -4,8 +4,8 @@ namespace KvStore.Core.Clocks;
 
 /// <summary>
 /// The latest time shown by the clocks of enough other primaries to form a majority with this node. A command that
-/// finds a value expired replaces it permanently, so one node's clock must not decide that. The default value sets no limit,
-/// because no other clock is known.
+/// finds a value expired replaces it permanently, and a timestamp decides which write wins, so one node's clock must decide
+/// neither. The default value sets no limit, because no other clock is known.
 /// </summary>
 internal readonly record struct MajorityTime
 {
@@ -19,9 +19,26 @@ internal readonly record struct MajorityTime
 
     public bool IsUnknown { get; private init; }
 
+    /// <summary>Whether the clocks of all primaries were read. Otherwise a majority may have reached a later time.</summary>
+    public bool HasAllClocks { get; init; }
+
+    /// <summary>
+    /// The time of a write's timestamp. Every later election has a voter whose clock has reached it. The next leader's writes are
+    /// therefore later, also than a write that has reached none of its voters, and that appears afterwards.
+    /// </summary>
+    /// <param name="wall">This node's time.</param>
+    public long WriteTime(long wall) => Math.Min(wall, Reached ?? wall);
+
+    /// <summary>
+    /// The time that a voter reports to a new leader. A fast clock is left out if possible, because the leader's timestamps would
+    /// follow it beyond the <see cref="WriteTime"/>.
+    /// </summary>
+    /// <param name="wall">This node's time.</param>
+    public long PromiseTime(long wall) => HasAllClocks ? WriteTime(wall) : wall;
+
     /// <summary>Values that expire at or before the result count as expired.</summary>
     /// <param name="wall">This node's time.</param>
-    public long ExpiryTime(long wall) => IsUnknown ? 0 : Math.Min(wall, Reached ?? wall);
+    public long ExpiryTime(long wall) => IsUnknown ? 0 : WriteTime(wall);
 
     /// <summary>
     /// Whether a command must wait for the other clocks. Treating the value as expired could destroy it. Treating it as live

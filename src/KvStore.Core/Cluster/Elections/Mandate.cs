@@ -20,8 +20,8 @@ internal sealed class Mandate(Term term, PreferenceList electedBy)
     public Term Term => term;
 
     /// <summary>
-    /// The latest timestamp that the voters had seen. A plain write reads no other primary, so it must follow this one to win
-    /// against the acknowledged writes of an earlier leader whose clock was ahead.
+    /// The latest timestamp that the voters had seen. The writes of this term follow it, so that they win against all those of
+    /// earlier leaders, even the ones that this node has not seen.
     /// </summary>
     public HybridTimestamp Latest { get; init; }
 

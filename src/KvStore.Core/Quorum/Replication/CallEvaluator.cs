@@ -190,6 +190,9 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
     {
         if (state.Terms.Refuses(call.Term))
             return Refuse(call, Refusal.StaleTerm, effects);
+        // This node has just started. If its clock is ahead, the write could win against those of the next leader.
+        if (time.Majority.IsUnknown && !call.Term.IsNone)
+            return Refuse(call, Refusal.NotReady, effects);
         var refusal = writes.Apply(write, next, state.Incarnation, SeenAsPrimary, time, out var dot, out var after);
         // No other primary checks a refusal, and the collection may be a stale copy of a key that is now a string.
         if (refusal == Refusal.WrongType && write.IsConditional)
@@ -221,6 +224,8 @@ internal sealed class CallEvaluator(ReplicaState state, KeyQueues queues, Client
                 return Refuse(call, Refusal.NotReady, effects);
         }
 
+        // An earlier leader's last write may appear later, and must not win against this batch.
+        if (batch.Mandate is { } mandate) writes.Follow(mandate.Latest, time);
         if (batch.Part is { } step)
         {
             var refusal = Parts.Run(batch, step, next, time);

@@ -17,14 +17,23 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
 {
     private readonly RecentRequests _recent = new(requests);
     private readonly HybridClock _clock = new(HybridTimestamp.None);
-    private readonly FastestClock _fastest = new();
 
-    /// <summary>Returns the latest timestamp seen, or the time if that is later: a restart forgets the timestamps.</summary>
+    /// <summary>
+    /// Returns the latest timestamp seen, or the latest time that a leader can have used: a restart forgets the timestamps, and
+    /// a leader's last write may have reached none of the voters.
+    /// </summary>
     public HybridTimestamp LatestTimestamp(ReplicaTime time)
     {
         DiscardWrongTimestamp(time);
-        var now = HybridTimestamp.AtMilliseconds(time.WallMilliseconds);
+        var now = HybridTimestamp.AtMilliseconds(time.Majority.PromiseTime(time.WallMilliseconds));
         return now > _clock.Last ? now : _clock.Last;
+    }
+
+    /// <summary>Gives all further writes a later timestamp, unless this one is too far ahead.</summary>
+    public void Follow(HybridTimestamp stamp, ReplicaTime time)
+    {
+        DiscardWrongTimestamp(time);
+        _clock.Observe(stamp, time.WallMilliseconds);
     }
 
     /// <summary>Records the request ids of both states of a merge, and observes the incoming timestamps.</summary>
@@ -33,16 +42,7 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         // After a restart, a request id exists only in its stored version. If this merge supersedes that version and the id is
         // not remembered, a retry is applied again.
         _recent.Remember(held, arriving, time.Now);
-        DiscardWrongTimestamp(time);
-        if (SiblingView.Latest(arriving) is not { } latest)
-            return;
-        if (latest.Timestamp <= _clock.Last)
-            return;
-
-        // A timestamp that is too far ahead is rejected. Following that clock would carry its error into this node's writes.
-        var isAdopted = _clock.Observe(latest.Timestamp, time.WallMilliseconds);
-        if (isAdopted)
-            _fastest.Observe(latest.Timestamp, time.Now);
+        Follow(CausalContext.LatestOf(arriving), time);
     }
 
     public Dot? RememberedDot(RequestId request) => _recent.TryFind(request, out var dot) ? dot : null;
@@ -155,8 +155,7 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         dot = default;
         after = held;
         _recent.Remember(held, time.Now);
-        DiscardWrongTimestamp(time);
-        _clock.Observe(CausalContext.LatestOf(held), time.WallMilliseconds);
+        Follow(CausalContext.LatestOf(held), time);
         for (var i = 0; i < key.Values.Length; i++)
         {
             var hasDot = incarnation.TryMint(out dot);
@@ -173,12 +172,7 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         return Refusal.None;
     }
 
-    /// <summary>
-    /// Follows the fastest clock of the partition's writers. A failed leader whose clock was ahead may have left a version that
-    /// this node has not seen. When that version spreads, it would otherwise hide the writes made since.
-    /// </summary>
-    private HybridTimestamp NextStamp(ReplicaTime time) =>
-        _clock.Next(Math.Max(time.WallMilliseconds, _fastest.MillisecondsAt(time.Now)));
+    private HybridTimestamp NextStamp(ReplicaTime time) => _clock.Next(time.Majority.WriteTime(time.WallMilliseconds));
 
     /// <summary>
     /// After one write with a clock that was hours ahead, all writes of those hours would win every conflict. The majority's
@@ -206,12 +200,11 @@ internal sealed class ClientWrites(ReplicaOptions options, RequestTable requests
         // that are yet to be minted, and the writes that get them would count as already superseded.
         if (ClaimsOwnFuture(context, dot))
             return Refusal.ContextFromFuture;
-        DiscardWrongTimestamp(time);
 
         // The previous writer's clock was ahead. With an earlier timestamp, this write would lose to a version that it follows,
         // wherever the two remain siblings.
-        _clock.Observe(CausalContext.LatestOf(held), time.WallMilliseconds);
-        _clock.Observe(write.Context.Latest, time.WallMilliseconds);
+        Follow(CausalContext.LatestOf(held), time);
+        Follow(write.Context.Latest, time);
         var stamp = NextStamp(time);
         if (write.Members is { } members)
         {
