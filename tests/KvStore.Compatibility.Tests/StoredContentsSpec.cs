@@ -10,7 +10,7 @@ using KvStore.Storage;
 namespace KvStore.Compatibility;
 
 /// <summary>
-/// The files of releases 0.3.0 and 0.4.0 contain what the upgrade tests rely on. What a kill interrupts differs between runs of
+/// The files of releases 0.3.0 and later contain what the upgrade tests rely on. What a kill interrupts differs between runs of
 /// the scripts that write them, so regenerated files may fail here.
 /// </summary>
 public sealed class StoredContentsSpec : IDisposable
@@ -34,6 +34,10 @@ public sealed class StoredContentsSpec : IDisposable
 
     private static readonly string[] StrongReservations = ["undecided strong reservation", "committed strong reservation"];
 
+    private static readonly string[] Indexes = ["name index entry", "leaf index entry"];
+
+    private static readonly string[] LargePartitionKinds = [.. Indexes, "tree mark"];
+
     private readonly string _directory = Directory.CreateTempSubdirectory("kv-stored-").FullName;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
@@ -45,14 +49,44 @@ public sealed class StoredContentsSpec : IDisposable
         Assert.Empty(ThirdKinds.Except(KindsOf(StoredCluster.Third, node)));
 
     /// <summary>Node 2 is in the preferred site. It led every partition, so only it has hints.</summary>
-    [Fact]
-    public void The_leading_node_of_0_4_0_has_every_kind_of_data() =>
-        Assert.Empty(FourthKinds.Except(KindsOf(StoredCluster.Fourth, 2)));
+    [Theory]
+    [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
+    public void The_leading_node_has_every_kind_of_data(string release) =>
+        Assert.Empty(FourthKinds.Except(KindsOf(StoredCluster.Of(release), 2)));
 
     /// <summary>Node 1 and the leader are a majority, so each decision that node 1 has accepted is chosen.</summary>
+    [Theory]
+    [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
+    public void The_following_node_has_parts_of_committed_and_of_undecided_transactions(string release) =>
+        Assert.Empty(PreparedParts.Concat(StrongReservations).Except(KindsOf(StoredCluster.Of(release), 1)));
+
     [Fact]
-    public void The_following_node_of_0_4_0_has_parts_of_committed_and_of_undecided_transactions() =>
-        Assert.Empty(PreparedParts.Concat(StrongReservations).Except(KindsOf(StoredCluster.Fourth, 1)));
+    public void The_joining_node_has_an_image_that_it_does_not_serve_yet() =>
+        Assert.Contains("image mark", KindsOf(StoredCluster.Moving, 5));
+
+    [Fact]
+    public void A_node_of_the_moving_cluster_has_the_indexes_and_the_saved_tree_of_a_large_partition() => Assert.Contains(
+        Enumerable.Range(1, 4), node => !LargePartitionKinds.Except(KindsOf(StoredCluster.Moving, node)).Any());
+
+    [Fact]
+    public void The_backup_of_the_moving_cluster_is_intact_and_has_a_ring_change_in_flight()
+    {
+        StoredCluster.Moving.UnpackBackupTo(_directory);
+        var folder = BackupFolder.Open(_directory);
+        Assert.Empty(BackupVerification.Run(folder, folder.Names()).Damaged);
+        Assert.True(folder.Read().Ring.IsChanging);
+    }
+
+    [Fact]
+    public void The_backup_of_the_bulk_import_is_intact_and_has_the_indexes_of_a_large_partition()
+    {
+        StoredCluster.Moving.UnpackImportTo(_directory);
+        var folder = BackupFolder.Open(_directory);
+        Assert.Empty(BackupVerification.Run(folder, folder.Names()).Damaged);
+        Assert.Empty(Indexes.Except(KindsOf(folder, folder.Read())));
+    }
 
     [Fact]
     public void The_node_that_ran_alone_has_sloppy_reservations() =>
@@ -71,15 +105,17 @@ public sealed class StoredContentsSpec : IDisposable
         Assert.Empty(ThirdKinds.Except(KindsOf(folder, backup)));
     }
 
-    [Fact]
-    public void The_backup_of_0_4_0_is_intact_and_has_every_kind_of_data_and_the_sites_rules_and_limits()
+    [Theory]
+    [InlineData("0.4.0", ClusterVersion.V5)]
+    [InlineData("0.5.0", ClusterVersion.V6)]
+    public void A_backup_with_sites_is_intact_and_has_every_kind_of_data_and_the_rules_and_limits(string release, int version)
     {
-        StoredCluster.Fourth.UnpackBackupTo(_directory);
+        StoredCluster.Of(release).UnpackBackupTo(_directory);
         var folder = BackupFolder.Open(_directory);
         Assert.Empty(BackupVerification.Run(folder, folder.Names()).Damaged);
 
         var backup = folder.Read();
-        Assert.Equal(ClusterVersion.V5, backup.Ring.Level);
+        Assert.Equal(version, backup.Ring.Level);
         Assert.NotNull(backup.Cut);
         Assert.Equal("b a c", string.Join(' ', backup.Ring.Sites));
         Assert.NotNull(backup.Ring.Accounts.Accounts.Single(account => account.Name == "clerk").Rights.Commands);
@@ -93,19 +129,22 @@ public sealed class StoredContentsSpec : IDisposable
         Assert.NotEmpty(StrongReservations.Intersect(kinds));
     }
 
-    [Fact]
-    public void The_continuous_backup_is_intact_and_only_its_logs_reach_the_time_of_the_answers()
+    [Theory]
+    [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
+    public void The_continuous_backup_is_intact_and_only_its_logs_reach_the_time_of_the_answers(string release)
     {
-        StoredCluster.Fourth.UnpackContinuousBackupTo(_directory);
+        var stored = StoredCluster.Of(release);
+        stored.UnpackContinuousBackupTo(_directory);
         var folder = BackupFolder.Open(_directory);
         Assert.Empty(BackupVerification.Run(folder, folder.Names()).Damaged);
         Assert.Empty(ArchiveVerification.Run(folder).Damaged);
 
         var catalog = folder.ReadCatalog();
         var interval = Assert.Single(catalog.Intervals);
-        var answeredAt = DateTimeOffset.Parse(StoredCluster.Fourth.AnsweredAt, CultureInfo.InvariantCulture);
+        var answeredAt = DateTimeOffset.Parse(stored.AnsweredAt, CultureInfo.InvariantCulture);
         Assert.InRange(answeredAt, interval.From.Time, interval.To.Time);
-        Assert.Equal(StoredCluster.Fourth.Nodes, catalog.Runs.Count(run => !run.IsClosed));
+        Assert.Equal(stored.Nodes, catalog.Runs.Count(run => !run.IsClosed));
         Assert.DoesNotContain("unfinished import", KindsOf(folder, folder.Read()));
     }
 

@@ -13,7 +13,7 @@ using KvStore.Storage;
 namespace KvStore.Compatibility;
 
 /// <summary>
-/// Names the kinds of records in a node's engine, by the layouts in docs/internals/formats at cluster versions 4 and 5.
+/// Names the kinds of records in a node's engine, by the layouts in docs/internals/formats at cluster versions 4 to 6.
 /// </summary>
 internal static class StoredKinds
 {
@@ -94,8 +94,12 @@ internal static class StoredKinds
     {
         [0x00, 0x0A] => "continuous backup",
         [0x00, 0x10, ..] => "hint",
+        [0x01, _, _, 0x05] => "tree mark",
+        [0x01, _, _, 0x07] => "image mark",
         [0x01, _, _, 0x11, ..] => "register",
         [0x01, _, _, 0x12, ..] => "page",
+        [0x01, _, _, 0x18, ..] => "name index entry",
+        [0x01, _, _, 0x1A, ..] => "leaf index entry",
         [0x01, _, _, DataKeys.RowArea, 0x01, ..] when value is [3, 6, ..] => "undelivered commit",
         [0x01, _, _, DataKeys.RowArea, 0x04, ..] => "decision",
         [0x01, _, _, DataKeys.RowArea, .. var row] when BucketRows.KeyOfRecord(row) is { } name => OfStrongKey(name.Key, value),

@@ -5,7 +5,7 @@ namespace KvStore.EndToEnd;
 /// <summary>A program in tests/Releases, built against the current sources.</summary>
 internal sealed partial class EarlierProgram(string release, string name)
 {
-    public const string First = "4116f70", Second = "534fd6f", Third = "60b50ff4", Fourth = "c60381ee";
+    public const string First = "4116f70", Second = "534fd6f", Third = "60b50ff4", Fourth = "c60381ee", Fifth = "55845622";
 
     private string Assembly => Path.Combine(
         Programs.Root, "artifacts", "releases", release, "bin", name, Path.GetFileName(AppContext.BaseDirectory.TrimEnd('/')),

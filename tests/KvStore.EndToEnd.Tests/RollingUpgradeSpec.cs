@@ -6,14 +6,14 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd;
 
 /// <summary>
-/// Upgrades three nodes from release 0.4.0 to the current build under load, one at a time, each when kv upgrade --check allows
+/// Upgrades three nodes from release 0.5.0 to the current build under load, one at a time, each when kv upgrade --check allows
 /// it.
 /// </summary>
 [Trait("Part", "upgrades")]
 public sealed class RollingUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
-    /// <summary>The highest cluster version of release 0.4.0.</summary>
-    private const int Released = ClusterVersion.V5;
+    /// <summary>The highest cluster version of release 0.5.0.</summary>
+    private const int Released = ClusterVersion.V6;
 
     private NodeBuild _earlier = null!;
     private NodeGroup _group = null!;

@@ -15,5 +15,18 @@ internal static class StoredClusterStart
                 stored.UnpackTo(cluster.Folder);
                 return cluster.Up();
             });
+
+        /// <summary>Starts a new cluster from a backup of an earlier release, which <paramref name="unpack"/> provides.</summary>
+        public static Task<RealCluster> RestoredFrom(StoredCluster stored, Action<string> unpack) => ProcessCluster.Started(
+            new RealCluster(stored.Nodes, StoredCluster.PortOffset) { Variables = stored.Variables },
+            async cluster =>
+            {
+                var backup = Directory.CreateTempSubdirectory("kv-stored-").FullName;
+                unpack(backup);
+                var ended = await cluster.Kv(
+                    "up", "--restore", backup, "--port-offset", $"{StoredCluster.PortOffset}", "--detach", "--yes");
+                Directory.Delete(backup, recursive: true);
+                ended.EnsureSuccess("kv up");
+            });
     }
 }

@@ -5,28 +5,34 @@ using KvStore.Releases;
 namespace KvStore.EndToEnd;
 
 /// <summary>
-/// Checks that current nodes continue what release 0.4.0 had begun: a continuous backup, the import of a journal, a projection
+/// Checks that current nodes continue what an earlier release had begun: a continuous backup, the import of a journal, a projection
 /// and the eviction from a cache. The steps share one test, because starting the cluster is expensive.
 /// </summary>
 [Trait("Part", "upgrades")]
 public sealed class UpgradeContinuationSpec : IAsyncLifetime
 {
-    private static readonly StoredCluster Stored = StoredCluster.Fourth;
-
     /// <summary>A siblings bucket and a strong one, in each of which the key "moment" names the state.</summary>
     private static readonly string[] MarkedBuckets = ["default", "locks"];
 
+    private StoredCluster _stored = null!;
     private RealCluster _cluster = null!;
 
     private string Backup => Path.Combine(_cluster.Folder, "continuous");
 
-    public async Task InitializeAsync() => _cluster = await RealCluster.Of(Stored);
+    public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync() => await _cluster.DisposeAsync();
-
-    [Fact]
-    public async Task The_backup_the_import_the_projection_and_the_cache_of_0_4_0_continue()
+    public async Task DisposeAsync()
     {
+        if (_cluster is not null) await _cluster.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
+    public async Task The_backup_the_import_the_projection_and_the_cache_continue(string release)
+    {
+        _stored = StoredCluster.Of(release);
+        _cluster = await RealCluster.Of(_stored);
         await Waiting.Until(
             async () => await _cluster.Api(1).Number("status", "level") == ClusterVersion.Highest, "the level has risen");
         await SitesKeepTheirOrder();
@@ -46,7 +52,7 @@ public sealed class UpgradeContinuationSpec : IAsyncLifetime
 
     private async Task TheImportIsFinishedAndTheProjectionResumes()
     {
-        var import = await _cluster.Kv("journal", "import", "--bucket", "journal-sql", "--files", Stored.SqlFolder, "--finish");
+        var import = await _cluster.Kv("journal", "import", "--bucket", "journal-sql", "--files", _stored.SqlFolder, "--finish");
         import.EnsureSuccess("kv journal import");
 
         // Its output names the events that the projection has handled: only those after the stored offset.
@@ -72,7 +78,7 @@ public sealed class UpgradeContinuationSpec : IAsyncLifetime
     /// <summary>Returns a restorable time between the marks "upgraded" and "latest".</summary>
     private async Task<string> ContinueTheBackup()
     {
-        Stored.UnpackContinuousBackupTo(Backup);
+        _stored.UnpackContinuousBackupTo(Backup);
         var before = Assert.Single(await RestorableIntervals());
         // The default retention would prune the release's base once the files are more than a week old.
         using var follower = new ChildProcess(
@@ -98,11 +104,11 @@ public sealed class UpgradeContinuationSpec : IAsyncLifetime
         foreach (var bucket in MarkedBuckets)
         {
             var copy = $"{bucket}-answered";
-            await Restore(bucket, Stored.AnsweredAt, copy);
+            await Restore(bucket, _stored.AnsweredAt, copy);
             Assert.Equal("OK\n\"answered\"", await StoredReplies.Ask(_cluster, 1, $"KV.USE {copy}\nGET moment"));
 
             var selection = $"KV.USE {bucket}\n";
-            var answers = Stored.Answers.Where(read => read.Command.StartsWith(selection, StringComparison.Ordinal)).ToList();
+            var answers = _stored.Answers.Where(read => read.Command.StartsWith(selection, StringComparison.Ordinal)).ToList();
             Assert.NotEmpty(answers);
             foreach (var (command, answer) in answers)
             {

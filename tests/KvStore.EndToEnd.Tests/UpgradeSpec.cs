@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using KvStore.Core.Placement;
 using KvStore.Releases;
@@ -8,7 +9,7 @@ namespace KvStore.EndToEnd;
 [Trait("Part", "upgrades")]
 public sealed class UpgradeSpec : IAsyncLifetime
 {
-    /// <summary>The bucket and the table in which releases 0.3.0 and 0.4.0 left transactions open.</summary>
+    /// <summary>The bucket and the table in which releases 0.3.0 and later left transactions open.</summary>
     private const string Transfers = "transfers";
 
     private RealCluster _cluster = null!;
@@ -48,6 +49,7 @@ public sealed class UpgradeSpec : IAsyncLifetime
 
         if (stored.HasAccounts) await AccountsAndTablesAreIntact(stored, through: 3);
         if (stored == StoredCluster.Third) await TheJournalIsIntact(through: 3);
+        if (stored == StoredCluster.Fifth) await TypedValuesAreIntact(through: 3);
         await ContextsAndVersionsThatClientsHoldAreGood(stored);
         await ThePrimariesHoldAlike(nodes);
     }
@@ -56,6 +58,8 @@ public sealed class UpgradeSpec : IAsyncLifetime
     [InlineData("0.2.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
+    [InlineData("0.5.0, moving")]
     public async Task A_backup_of_an_earlier_release_is_verified_and_restored(string release)
     {
         var stored = StoredCluster.Of(release);
@@ -68,17 +72,46 @@ public sealed class UpgradeSpec : IAsyncLifetime
         (await _cluster.Kv("restore", backup, "--with-caches")).EnsureSuccess("kv restore");
         if (stored.HasAccounts) (await _cluster.Kv("restore", backup, "--accounts", "--yes")).EnsureSuccess("kv restore");
 
-        // A restore writes the values again, so they have new contexts.
-        static string Values(string reply) => reply.Split("\"context\"")[0];
-        foreach (var (command, answer) in stored.Answers)
-            Assert.Equal((command, Values(answer)), (command, Values(await Ask(1, command))));
+        await ValuesAre(stored.Answers);
         if (!stored.HasAccounts) return;
 
         await AccountsAndTablesAreIntact(stored, through: 1);
         if (stored == StoredCluster.Third) await TheJournalIsIntact(through: 1);
-        if (stored == StoredCluster.Fourth) await TransactionsAreRestoredWhole(stored);
+        if (stored == StoredCluster.Fifth) await TypedValuesAreIntact(through: 1);
+        if (stored.HasSites) await TransactionsAreRestoredWhole(stored);
         await TransfersAreRestoredWithoutTheirLocks(stored);
     }
+
+    [Theory]
+    [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
+    [InlineData("0.5.0, moving")]
+    public async Task A_new_cluster_starts_from_a_backup_of_an_earlier_release(string release)
+    {
+        var stored = StoredCluster.Of(release);
+        _cluster = await RealCluster.RestoredFrom(stored, stored.UnpackBackupTo);
+        await RingChanges.UntilSettled(_cluster.Api(1));
+        await ValuesAre(stored.Answers);
+    }
+
+    [Fact]
+    public async Task A_new_cluster_starts_from_a_bulk_import_of_an_earlier_release()
+    {
+        _cluster = await RealCluster.RestoredFrom(StoredCluster.Moving, StoredCluster.Moving.UnpackImportTo);
+        Assert.Equal("(integer) 803\n(integer) 16388\n(integer) 1500", await Ask(1, "DBSIZE\nSTRLEN {large}:160\nHLEN hash"));
+        await ValuesAre(StoredCluster.Moving.Answers.Where(read => read.Command.Contains("latest", StringComparison.Ordinal)));
+    }
+
+    /// <summary>A restored cluster issues contexts of its own.</summary>
+    private async Task ValuesAre(IEnumerable<(string Command, string Answer)> answers)
+    {
+        static string Values(string reply) => reply.Split("\"context\"")[0];
+        foreach (var (command, answer) in answers)
+            Assert.Equal((command, Values(answer)), (command, Values(await Ask(1, command))));
+    }
+
+    private Task TypedValuesAreIntact(int through) =>
+        new EarlierProgram(EarlierProgram.Fifth, "Carts").PrintsWhatItDid(_cluster.Contact(through), "use");
 
     private async Task AccountsAndTablesAreIntact(StoredCluster stored, int through)
     {
@@ -158,8 +191,12 @@ public sealed class UpgradeSpec : IAsyncLifetime
         await Ask(2, $"KV.PUT basket:2 paid CONTEXT {basket.Split('"')[^2]}");
         Assert.Equal("paid", await _cluster.Redis(3, "GET", "basket:2"));
 
-        Assert.Contains("MISMATCH", await Ask(2, "KV.PUT door late VERSION 5 BUCKET locks"), StringComparison.Ordinal);
-        Assert.Contains("(integer) 7", await Ask(2, "KV.PUT door next VERSION 6 BUCKET locks"), StringComparison.Ordinal);
+        var door = stored.Answers.Single(read => read.Command == "KV.GET door BUCKET locks").Answer;
+        var version = long.Parse(door.Split(' ')[^1], CultureInfo.InvariantCulture);
+        var late = await Ask(2, $"KV.PUT door late VERSION {version - 1} BUCKET locks");
+        Assert.Contains("MISMATCH", late, StringComparison.Ordinal);
+        var next = await Ask(2, $"KV.PUT door next VERSION {version} BUCKET locks");
+        Assert.Contains($"(integer) {version + 1}", next, StringComparison.Ordinal);
     }
 
     private async Task ThePrimariesHoldAlike(List<int> nodes)

@@ -27,6 +27,7 @@ public sealed class StoredClusterSpec
     [Theory]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public void Open_transactions_end_atomically_and_indexes_and_streams_match_their_tables(string release) =>
         Run(StoredCluster.Of(release), async node =>
         {
@@ -52,6 +53,7 @@ public sealed class StoredClusterSpec
     [Theory]
     [InlineData("0.4.0", "ledger")]
     [InlineData("0.4.0, sloppy", "single")]
+    [InlineData("0.5.0", "ledger")]
     public void Strong_and_sloppy_reservations_end_atomically(string release, string bucket) =>
         Run(StoredCluster.Of(release), async node =>
         {
@@ -95,6 +97,22 @@ public sealed class StoredClusterSpec
             Assert.Equal(value, await Get(node, "locks", "door"));
             Assert.Null(await Get(node, "locks", "gone:1"));
         });
+
+    [Fact]
+    public void A_join_that_was_killed_with_images_on_their_way_ends_with_every_key() => Run(StoredCluster.Moving, async node =>
+    {
+        Assert.False(node.Ring.IsChanging);
+        Assert.Equal(StoredCluster.Moving.Nodes, node.Ring.Members.Length);
+        var filler = string.Concat(Enumerable.Repeat("0123456789abcdef", 1024));
+        for (var number = 1; number <= 640; number++)
+        {
+            var isChanged = number <= 160 && number % 10 is 1 or 2;
+            var imported = $"{number}:{filler}";
+            Assert.Equal(isChanged ? $"round:{number % 10}" : imported, await Get(node, "default", $"wide:{number}"));
+            if (number <= 160) Assert.Equal(isChanged ? null : imported, await Get(node, "default", $"{{large}}:{number}"));
+        }
+        Assert.Equal("round-2-writer-3", await Get(node, "locks", "door"));
+    });
 
     /// <summary>Runs a test at the last node, once recovery is due to have ended.</summary>
     private static void Run(StoredCluster stored, Func<KvNode, Task> test)

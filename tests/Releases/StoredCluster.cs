@@ -25,11 +25,18 @@ internal sealed record StoredCluster(string Release, string Folder, int Nodes)
 
     public static StoredCluster Sloppy { get; } = new("0.4.0, sloppy", "c60381ee/Data/sloppy", 2);
 
+    public static StoredCluster Fifth { get; } = new("0.5.0", "55845622/Data", 3);
+
+    public static StoredCluster Moving { get; } = new("0.5.0, moving", "55845622/Data/moving", 5);
+
     public static IReadOnlyList<StoredCluster> All { get; } =
-        [new("0.1.0", "4116f70/Data", 5), new("0.2.0", "534fd6f/Data", 3), Third, Migrating, Fourth, Sloppy];
+        [new("0.1.0", "4116f70/Data", 5), new("0.2.0", "534fd6f/Data", 3), Third, Migrating, Fourth, Sloppy, Fifth, Moving];
 
     /// <summary>Whether it has the accounts and the tables of sample-data.sh.</summary>
-    public bool HasAccounts => this == Third || this == Fourth;
+    public bool HasAccounts => this == Third || HasSites;
+
+    /// <summary>Whether cluster-with-sites.sh has written it.</summary>
+    public bool HasSites => this == Fourth || this == Fifth;
 
     /// <summary>The settings that are not in the nodes' files, as environment variables.</summary>
     public string[] Variables => HasAccounts ? [$"KV_STORE__CLUSTER__SECRET={Secret}"] : [];
@@ -68,6 +75,9 @@ internal sealed record StoredCluster(string Release, string Folder, int Nodes)
     public void UnpackBackupTo(string directory) => Unpack("backup", directory);
 
     public void UnpackContinuousBackupTo(string directory) => Unpack("continuous", directory);
+
+    /// <summary>Unpacks the folder to which a bulk import has added its backup.</summary>
+    public void UnpackImportTo(string directory) => Unpack("imported", directory);
 
     /// <summary>The release's kv dump of a node. From 0.4.0, it includes strong data.</summary>
     public string DumpOf(int node) => Read($"dump-{node}");

@@ -22,18 +22,18 @@ await() {
   until "$@"; do ((SECONDS < end)) || { echo "timed out: $*" >&2; exit 1; }; done
 }
 
-# build_program NAME [EXCLUDED]: builds ../NAME into $work/NAME/out against the release's libraries, except the one named.
+# build_program [PATH/]NAME [EXCLUDED]: builds ../PATH/NAME into $work/NAME/out against the release's libraries, except the one named.
 build_program() {
-  local libraries=$release/artifacts/bin/Bank/release
-  mkdir "$work/$1"
-  cp "$here/../$1"/*.cs "$work/$1"
+  local name=${1##*/} libraries=$release/artifacts/bin/Bank/release
+  mkdir "$work/$name"
+  cp "$here/../$1"/*.cs "$work/$name"
   echo "<Project Sdk='Microsoft.NET.Sdk.Web'>
     <PropertyGroup>
       <OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings>
     </PropertyGroup>
     <ItemGroup><Reference Include='$libraries/*.dll' Exclude='$libraries/Bank.dll;$libraries/${2:-}.dll' /></ItemGroup>
-  </Project>" > "$work/$1/$1.csproj"
-  dotnet build "$work/$1" -o "$work/$1/out" -v quiet -p:RunAnalyzers=false --disable-build-servers
+  </Project>" > "$work/$name/$name.csproj"
+  dotnet build "$work/$name" -o "$work/$name/out" -v quiet -p:RunAnalyzers=false --disable-build-servers
 }
 
 kill_all() {

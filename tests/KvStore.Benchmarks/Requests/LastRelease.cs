@@ -6,9 +6,9 @@ namespace KvStore.Benchmarks.Requests;
 /// </summary>
 internal static class LastRelease
 {
-    public const string Name = "0.4.0";
+    public const string Name = "0.5.0";
 
-    private const string Commit = "c60381ee";
+    private const string Commit = "55845622";
 
     public static string App => Path.Combine(Folder, "artifacts", "bin", "KvStore.Server", "release");
 

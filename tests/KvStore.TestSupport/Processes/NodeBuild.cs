@@ -15,8 +15,8 @@ internal sealed record NodeBuild(string Name, string Server, string Cli)
 
     public string Settings => MaxLevel is { } clusterVersion ? $"kv-store.node.max-level = {clusterVersion}" : "";
 
-    /// <summary>Release 0.4.0, whose highest cluster version is 5. Only long tests may build any other commit.</summary>
-    public static Task<NodeBuild> LastRelease() => Of("c60381ee");
+    /// <summary>Release 0.5.0, whose highest cluster version is 6. Only long tests may build any other commit.</summary>
+    public static Task<NodeBuild> LastRelease() => Of("55845622");
 
     /// <summary>Release 0.3.0, the last that serves requests below cluster version 4.</summary>
     public static Task<NodeBuild> ThirdRelease() => Of("60b50ff4");
