@@ -11,7 +11,7 @@ namespace KvStore.Wire.Formats;
 /// Encodes a ring as <c>cluster | epoch | replicas | members | Q | primary of each partition | changing (1 byte) | [next
 /// primaries | phase of each partition] | removed | buckets | dropped buckets | [cluster version | placement of each bucket |
 /// [strong epochs | accounts | [limits | rewinds | partition epochs | membership | size limits | sites | [split-brain
-/// protections | identity]]]]</c>.
+/// protections | identity | [image epochs]]]]]</c>.
 /// Primaries are varint indexes into the member list: a ring of 256 partitions and 10 nodes takes about 1 KB.
 /// <para>The same bytes are stored on disk. Every release must be able to parse as far as the cluster version, to report that it
 /// does not support it. So existing fields keep their positions and values, and new attributes of members, partitions or buckets
@@ -66,7 +66,7 @@ internal static class RingFields
             return;
         writer.Limits(accounts.Limits);
         writer.Rewinds(ring.Rewinds);
-        writer.PartitionEpochs(ring);
+        writer.PartitionEpochs(ring, ring.EpochOf);
         writer.Byte((byte)ring.Membership);
         writer.SizeLimits(ring.Buckets);
         writer.Flag(ring.ChosenSites is not null);
@@ -78,6 +78,8 @@ internal static class RingFields
         writer.EvictionOrders(ring.Buckets);
         writer.Identity(ring);
         writer.BucketNames(ring.Paused);
+        if (ring.HasImageEpochs)
+            writer.PartitionEpochs(ring, ring.ImageEpochOf);
     }
 
     private static void Identity(this WireWriter writer, Ring ring)
@@ -141,7 +143,7 @@ internal static class RingFields
         var paused = clusterVersion >= ClusterVersion.V6 ? reader.BucketNames() : [];
         try
         {
-            return new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)
+            var ring = new Ring(cluster, epoch, replicas, members, owners, next, phases, removed, buckets)
             {
                 Level = clusterVersion,
                 StrongEpochs = strongEpochs with { Restored = restored },
@@ -150,7 +152,8 @@ internal static class RingFields
                 ChosenSites = sites,
                 Identity = identity,
                 Paused = paused,
-            }.WithPartitionEpochs(partitionEpochs);
+            };
+            return ring.WithPartitionEpochs(partitionEpochs, ring.HasImageEpochs ? reader.ImageEpochs(partitions, epoch) : []);
         }
         catch (ArgumentException wrong)
         {
@@ -228,12 +231,18 @@ internal static class RingFields
             source.List(PartitionId.MaxCount, 1, static (ref WireReader list) => list.Partition()))))
         : null;
 
-    private static void PartitionEpochs(this WireWriter writer, Ring ring)
+    private static void PartitionEpochs(this WireWriter writer, Ring ring, Func<PartitionId, RingEpoch> epochOf)
     {
-        var hasOlder = ring.Partitions.Any(partition => ring.EpochOf(partition) != ring.Epoch);
+        var hasOlder = ring.Partitions.Any(partition => epochOf(partition) != ring.Epoch);
         writer.Flag(hasOlder);
         for (var i = 0; hasOlder && i < ring.PartitionCount; i++)
-            writer.Number(ring.Epoch.Number - ring.EpochOf(new PartitionId(i)).Number);
+            writer.Number(ring.Epoch.Number - epochOf(new PartitionId(i)).Number);
+    }
+
+    private static ImmutableArray<RingEpoch> ImageEpochs(this ref WireReader reader, int count, RingEpoch epoch)
+    {
+        var epochs = reader.PartitionEpochs(count, epoch);
+        return epochs.IsEmpty ? [.. Enumerable.Repeat(epoch, count)] : epochs;
     }
 
     private static ImmutableArray<RingEpoch> PartitionEpochs(this ref WireReader reader, int count, RingEpoch epoch)

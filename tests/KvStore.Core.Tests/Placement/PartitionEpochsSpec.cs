@@ -49,14 +49,34 @@ public sealed class PartitionEpochsSpec
         Assert.All(rings, ring => Assert.Equal(ring.Partitions, AffectedBy(ring)));
     }
 
+    [Fact]
+    public void An_image_keeps_its_epoch_until_its_change_is_canceled()
+    {
+        var join = new RingChange.Join(Member(4)) { Level = ClusterVersion.V7 };
+        var began = Commit(join, Settled.Next(level: ClusterVersion.V7));
+        var waiting = began.Partitions.First(one => began.PhaseOf(one) == MovePhase.Waiting);
+
+        var later = PartitionEpochs.Carry(began, began.Next());
+        Assert.Equal(later.Epoch, later.EpochOf(waiting));
+        Assert.Equal(began.Epoch, later.ImageEpochOf(waiting));
+
+        Assert.Null(RingSteps.Cancel(later, out var canceled));
+        var again = Commit(new RingChange.Join(Member(5)) { Level = ClusterVersion.V7 }, PartitionEpochs.Carry(later, canceled!));
+        Assert.All(
+            again.Partitions.Where(one => again.PhaseOf(one) == MovePhase.Waiting),
+            one => Assert.Equal(again.Epoch, again.ImageEpochOf(one)));
+    }
+
     private static RingMember Member(ulong number) => RingMember.Of(new NodeId(number << 56, 1), $"host-{number}:4053");
 
     private static Ring Relocated(Ring ring) => PartitionEpochs.Carry(ring, RingSteps.Relocate(ring, Member(1).Id, "new:4053"));
 
-    private static Ring Commit(RingChange change)
+    private static Ring Commit(RingChange change) => Commit(change, Settled);
+
+    private static Ring Commit(RingChange change, Ring ring)
     {
-        RingPlanner.Plan(Settled, [change], partitionBytes: null, out var plan);
-        return PartitionEpochs.Carry(Settled, plan!.Next);
+        RingPlanner.Plan(ring, [change], partitionBytes: null, out var plan);
+        return PartitionEpochs.Carry(ring, plan!.Next);
     }
 
     private static IEnumerable<PartitionId> AffectedBy(Ring ring) =>

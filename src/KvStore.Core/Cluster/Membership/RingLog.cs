@@ -30,6 +30,9 @@ internal sealed class RingLog
     private Ring? _proposed;
     private Ballot _highest;
     private bool _hasFoundEpochOpen;
+
+    /// <summary>Whether the proposal is settled without a new ring if the current one is the newest.</summary>
+    private bool _isConfirming;
     private int _attempt;
     private ulong _random;
 
@@ -82,7 +85,20 @@ internal sealed class RingLog
     /// arrive while no majority is reachable. Returns false and does nothing if the ring does not follow the current one, or if
     /// another local proposal is in flight.
     /// </summary>
-    public bool Propose(Ring next, List<RingLogEffect> effects)
+    public bool Propose(Ring next, List<RingLogEffect> effects) => Begin(next, isConfirming: false, effects);
+
+    /// <summary>
+    /// Like <see cref="Propose"/>, but makes no ring for a change that changes nothing. The proposal then succeeds with the
+    /// current ring, once a majority has confirmed that there is no newer one, in which the change could make a difference.
+    /// </summary>
+    public bool ProposeIfChanged(Ring next, List<RingLogEffect> effects)
+    {
+        // Any new ring ends a pause.
+        var changesNothing = Current is { Paused.IsEmpty: true } && next.IsSameAs(Current.Next());
+        return Begin(next, isConfirming: changesNothing, effects);
+    }
+
+    private bool Begin(Ring next, bool isConfirming, List<RingLogEffect> effects)
     {
         // A second proposal would replace the first, which may still be decided, and whose outcome would never be reported.
         if (IsProposing)
@@ -97,6 +113,7 @@ internal sealed class RingLog
         next.ReuseOrdersOf(Current);
         _ownProposal = PartitionEpochs.Carry(Current, Identity?.RecordIn(next) ?? next);
         _hasFoundEpochOpen = false;
+        _isConfirming = isConfirming;
         _backoff.Reset();
         BeginRound(effects);
         return true;
@@ -201,7 +218,7 @@ internal sealed class RingLog
 
     /// <summary>A rival's decision settles this proposal too, so a retry helps only if the rival has stopped.</summary>
     private TimeSpan PauseAfter(PaxosRound<Ring> lost) =>
-        lost.Highest.Node != _self ? RivalPause : _backoff.After(lost, _random);
+        lost.Highest.Node != _self && lost.Highest.Epoch > Epoch ? RivalPause : _backoff.After(lost, _random);
 
     private bool IsRingOfEarlierCluster(RingLogMessage message) =>
         Current is not null && message is RingLogMessage.Learned learned
@@ -260,7 +277,7 @@ internal sealed class RingLog
 
             // The rival is making progress, so the pause starts again. On slow disks, proposers would otherwise preempt each
             // other until all have timed out.
-            if (from != _self && _round is { Stage: RoundStage.Lost })
+            if (from != _self && _round is { Stage: RoundStage.Lost } && next.Promised.Epoch > Epoch)
             {
                 _attempt++;
                 effects.Add(new RingLogEffect.StartTimer(_attempt, RivalPause));
@@ -275,7 +292,11 @@ internal sealed class RingLog
         _attempt++;
         if (_round is { } last && last.Highest > _highest)
             _highest = last.Highest;
-        var ballot = _ballots.Next(Epoch.Next(), _highest);
+
+        // A confirmation has a ballot of the current epoch, so its promises delay no proposal. It cannot outbid one that has
+        // begun, and then becomes a proposal itself.
+        _isConfirming &= _highest.Epoch <= Epoch;
+        var ballot = _ballots.Next(_isConfirming ? Epoch : Epoch.Next(), _highest);
         _round = new PaxosRound<Ring>(ballot, Voters());
         RequestVotes(_round, effects);
         effects.Add(new RingLogEffect.StartTimer(_attempt, _options.RoundTimeout));
@@ -304,6 +325,11 @@ internal sealed class RingLog
             return;
         switch (round.Stage)
         {
+            case RoundStage.Promised when _isConfirming:
+                Invariant.Check(round.Value is null, "a voter that has accepted a ring rejects the ballot of a confirmation");
+                Abandon();
+                effects.Add(new RingLogEffect.ProposalSettled(Current!, ProposalOutcome.Decided));
+                break;
             case RoundStage.Promised:
                 // Two flushes of a bucket propose equal rings. A node that has missed the first would take it for its own, and
                 // acknowledge a flush that has left the later writes. Only a majority without an accepted ring rules that out.

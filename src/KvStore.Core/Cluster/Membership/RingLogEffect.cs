@@ -38,7 +38,7 @@ internal abstract record RingLogEffect
     /// <summary>Call <see cref="RingLog.OnTimer"/> with this number after the delay.</summary>
     public sealed record StartTimer(int Number, TimeSpan Delay) : RingLogEffect;
 
-    /// <summary>The local proposal is settled, because a ring of its epoch or a later one is decided.</summary>
+    /// <summary>The local proposal is settled: a ring of its epoch or a later one is decided, or it needs none.</summary>
     public sealed record ProposalSettled(Ring Proposed, ProposalOutcome Outcome) : RingLogEffect
     {
         /// <summary>

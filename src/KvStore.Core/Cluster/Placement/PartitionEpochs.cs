@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.Placement;
@@ -6,15 +7,21 @@ namespace KvStore.Core.Placement;
 /// Computes <see cref="Ring.EpochOf"/>. A partition's requests are routed and counted the same way in all rings since its epoch,
 /// so its replicas and its log need not know which of them a sender has. Pure.
 /// <para>Invariant: a ring that changes anything but members, owners and phases affects every partition. So does one that changes
-/// nothing, because its purpose is to void ballots.</para>
+/// nothing, because its purpose is to void ballots. Neither changes <see cref="Ring.ImageEpochOf"/>.</para>
 /// </summary>
 internal static class PartitionEpochs
 {
     /// <summary>Returns the next ring, in which the partitions that it does not affect keep their epochs.</summary>
-    public static Ring Carry(Ring before, Ring after) => !ChangesOnlyPlacement(before, after)
-        ? after
-        : after.WithPartitionEpochs(
-            [.. after.Partitions.Select(one => IsUnaffected(before, after, one) ? before.EpochOf(one) : after.Epoch)]);
+    public static Ring Carry(Ring before, Ring after)
+    {
+        ImmutableArray<RingEpoch> epochs = ChangesOnlyPlacement(before, after)
+            ? [.. after.Partitions.Select(one => IsUnaffected(before, after, one) ? before.EpochOf(one) : after.Epoch)]
+            : [];
+        ImmutableArray<RingEpoch> ofImages = after.HasImageEpochs
+            ? [.. after.Partitions.Select(one => KeepsImage(before, after, one) ? before.ImageEpochOf(one) : after.Epoch)]
+            : [];
+        return after.WithPartitionEpochs(epochs, ofImages);
+    }
 
     /// <summary>Returns the epoch to send for a request of the given one, so that a node which is behind can serve it.</summary>
     public static RingEpoch OldestLike(this Ring ring, PartitionId partition, RingEpoch epoch) =>
@@ -34,6 +41,13 @@ internal static class PartitionEpochs
     /// <summary>Quorums shrink in a ring with few owners: <see cref="Ring.InForce"/>.</summary>
     private static int CopiesIn(Ring ring) =>
         Math.Min(ring.Replicas, Math.Min(ring.Owners.Distinct().Count(), ring.NextOwners.Distinct().Count()));
+
+    /// <summary>No key of a waiting partition is reaped or flushed, so the fill brings all that an image lacks.</summary>
+    private static bool KeepsImage(Ring before, Ring after, PartitionId partition) =>
+        after.Epoch == before.Epoch.Next()
+        && before.PhaseOf(partition) == MovePhase.Waiting && after.PhaseOf(partition) == MovePhase.Waiting
+        && after.NextPrimaries(partition).SequenceEqual(before.NextPrimaries(partition))
+        && IsUnaffected(before, after, partition);
 
     private static bool IsUnaffected(Ring before, Ring after, PartitionId partition)
     {

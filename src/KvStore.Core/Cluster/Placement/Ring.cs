@@ -36,6 +36,7 @@ public sealed class Ring
     private readonly PreferenceList?[]?[] _lists = new PreferenceList?[]?[MaxReplicas + 1];
     private readonly int _clusterVersion = ClusterVersion.First;
     private ImmutableArray<RingEpoch> _partitionEpochs = [];
+    private ImmutableArray<RingEpoch> _waitingSince = [];
     private ImmutableArray<ulong>? _identity;
     private ImmutableArray<BucketName> _paused = [];
 
@@ -298,11 +299,24 @@ public sealed class Ring
     /// <summary>Returns the last epoch that affected a partition: see <see cref="PartitionEpochs"/>.</summary>
     internal RingEpoch EpochOf(PartitionId partition) => _partitionEpochs.IsEmpty ? Epoch : _partitionEpochs[partition.Value];
 
-    /// <summary>Returns this ring with an epoch for each partition. If the array is empty, all have the ring's.</summary>
-    internal Ring WithPartitionEpochs(ImmutableArray<RingEpoch> epochs)
+    /// <summary>
+    /// Returns the epoch that identifies a partition's image. From cluster version 7, it is the one since which the partition has
+    /// waited for its move with the same primaries. Otherwise it is <see cref="EpochOf"/>.
+    /// </summary>
+    internal RingEpoch ImageEpochOf(PartitionId partition) =>
+        _waitingSince.IsEmpty || PhaseOf(partition) != MovePhase.Waiting ? EpochOf(partition) : _waitingSince[partition.Value];
+
+    /// <summary>Whether <see cref="ImageEpochOf"/> can differ from <see cref="EpochOf"/>.</summary>
+    internal bool HasImageEpochs => Level >= ClusterVersion.V7 && Phases.Contains(MovePhase.Waiting);
+
+    /// <summary>Returns this ring with the epochs of its partitions.</summary>
+    /// <param name="epochs">See <see cref="EpochOf"/>. If it is empty, all partitions have the ring's epoch.</param>
+    /// <param name="ofImages">See <see cref="ImageEpochOf"/>. Empty unless the ring <see cref="HasImageEpochs"/>.</param>
+    internal Ring WithPartitionEpochs(ImmutableArray<RingEpoch> epochs, ImmutableArray<RingEpoch> ofImages)
     {
         var copy = (Ring)MemberwiseClone();
         copy._partitionEpochs = epochs;
+        copy._waitingSince = ofImages;
         return copy;
     }
 

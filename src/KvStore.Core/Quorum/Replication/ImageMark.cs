@@ -7,7 +7,7 @@ namespace KvStore.Core.Replication;
 /// The record that keeps a replica closed while its keys are an image. It is written before the image replaces the keys, and
 /// again, with the summary, afterwards. It is deleted when the replica adopts the image as a primary, or together with the keys.
 /// </summary>
-/// <param name="Epoch">The partition's epoch, in which the move coordinator has asked for the image.</param>
+/// <param name="Epoch">The <see cref="Ring.ImageEpochOf"/> with which the move coordinator has asked for the image.</param>
 /// <param name="Summary">Null until the image is installed.</param>
 internal sealed record ImageMark(RingEpoch Epoch, ImageSummary? Summary)
 {
@@ -18,7 +18,7 @@ internal sealed record ImageMark(RingEpoch Epoch, ImageSummary? Summary)
 
     /// <summary>Whether a partition still waits for the move for which an image was requested in an epoch.</summary>
     public static bool IsAwaited(Ring ring, PartitionId partition, RingEpoch epoch) =>
-        ring.PhaseOf(partition) == MovePhase.Waiting && ring.EpochOf(partition) == epoch;
+        ring.PhaseOf(partition) == MovePhase.Waiting && ring.ImageEpochOf(partition) == epoch;
 
     public byte[] ToBytes()
     {
@@ -35,7 +35,7 @@ internal sealed record ImageMark(RingEpoch Epoch, ImageSummary? Summary)
         if (IsAwaited(ring, partition, Epoch))
             return ImageUse.Keep;
 
-        // The move began right after the mark's epoch: in any later one, the coordinator has asked this node again. In every
+        // The move began right after the mark's epoch: for any later one, the coordinator has asked this node again. In every
         // other ring, keys may have been reaped since the image was taken.
         return ring.IsBeingFilled(partition, self) ? ImageUse.Adopt : ImageUse.Discard;
     }

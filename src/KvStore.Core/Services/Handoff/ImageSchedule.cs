@@ -1,12 +1,13 @@
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
+using KvStore.Core.Replication;
 
 namespace KvStore.Core.Handoff;
 
 /// <summary>
 /// Chooses the waiting partitions whose new primaries take an image next, and collects their replies. It stays only a little
 /// ahead of the moves, because the writes that an image lacks are copied one by one. Owned by a <see cref="MoveCoordinator"/>.
-/// <para>Invariant: a partition is prepared only if each new primary has replied in the partition's current epoch.</para>
+/// <para>Invariant: a partition is prepared only if each new primary has replied for its <see cref="Ring.ImageEpochOf"/>.</para>
 /// </summary>
 internal sealed class ImageSchedule
 {
@@ -28,8 +29,7 @@ internal sealed class ImageSchedule
         // makes that receiver discard its old image, which still has the key.
         foreach (var (partition, preparation) in _begun.ToList())
         {
-            var isCurrent = ring.PhaseOf(partition) == MovePhase.Waiting && ring.EpochOf(partition) == preparation.Epoch;
-            if (!isCurrent)
+            if (!ImageMark.IsAwaited(ring, partition, preparation.Epoch))
                 _begun.Remove(partition);
         }
     }
@@ -72,7 +72,7 @@ internal sealed class ImageSchedule
     {
         var move = PartitionMove.Of(ring, partition)!;
         var fills = move.Fills.Where(fill => ring.Level >= ClusterVersion.V6 && !move.Old.Contains(fill.Receiver));
-        return new Preparation(move, ring.EpochOf(partition), [.. fills]);
+        return new Preparation(move, ring.ImageEpochOf(partition), [.. fills]);
     }
 
     /// <summary>Any old primary can supply the image. The fill's sources come first, because they differ least from it.</summary>

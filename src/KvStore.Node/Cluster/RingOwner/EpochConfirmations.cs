@@ -16,13 +16,19 @@ internal sealed class EpochConfirmations(MemberView members, IRingRoutes routes,
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    private readonly Dictionary<RingEpoch, (IActorRef Requester, HashSet<NodeId> Missing, NodeId[] Down)> _pending = [];
+    private readonly Dictionary<RingEpoch, (List<IActorRef> Requesters, HashSet<NodeId> Missing, NodeId[] Down)> _pending = [];
 
     public void Begin(IActorRef requester, Ring ring)
     {
+        // A command that changes nothing has the ring of an earlier one.
+        if (_pending.TryGetValue(ring.Epoch, out var earlier))
+        {
+            earlier.Requesters.Add(requester);
+            return;
+        }
         var others = ring.Members.Select(member => member.Id)
             .Where(node => node != members.Self && members.IsLive(node)).ToHashSet();
-        _pending[ring.Epoch] = (requester, others, [.. ring.Voters().Where(node => !members.IsLive(node))]);
+        _pending[ring.Epoch] = ([requester], others, [.. ring.Voters().Where(node => !members.IsLive(node))]);
         foreach (var node in others) routes.RingOf(node).Tell(new NodeProtocol.AskEpoch(members.Self, ring.Epoch));
         timers.StartSingleTimer(ring.Epoch, new TimedOut(ring.Epoch), Timeout);
         OnReached(members.Self, ring.Epoch);
@@ -41,12 +47,13 @@ internal sealed class EpochConfirmations(MemberView members, IRingRoutes routes,
     {
         if (!_pending.Remove(epoch, out var change)) return;
         timers.Cancel(epoch);
-        change.Requester.Tell(new RingCommands.Answered(RingCommands.Outcome.Done, change.Missing.Count == 0 ? "" :
+        var answer = new RingCommands.Answered(RingCommands.Outcome.Done, change.Missing.Count == 0 ? "" :
             $"It is done. These nodes have not confirmed it yet: {string.Join(", ", change.Missing.Order())}.", epoch)
         {
             Unconfirmed = [.. change.Missing.Concat(change.Down).Order()],
             HasLateMembers = change.Missing.Count > 0,
-        });
+        };
+        foreach (var requester in change.Requesters) requester.Tell(answer);
     }
 
     public sealed record TimedOut(RingEpoch Epoch) : ILocalMessage;

@@ -59,7 +59,7 @@ internal sealed class RingProposals(
                     or RingCommands.SetSites);
         if (_isAutomatic && _operator is null) Abandon();
         var accepted = false;
-        run(effects => accepted = rings.Propose(next, effects));
+        run(effects => accepted = rings.ProposeIfChanged(next, effects));
         if (!accepted) return false;
         _operator = request;
         StartTimer();

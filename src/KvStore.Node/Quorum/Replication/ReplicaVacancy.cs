@@ -24,7 +24,9 @@ internal sealed class ReplicaVacancy(ReplicaContext context, ReplicaComponents p
 
     /// <summary>Whether the replica refuses requests. A ring that affects the partition may make it a primary.</summary>
     public bool IsVacant =>
-        _vacancy is { } vacancy && parts.Driver.Now.Now < vacancy.Until && context.Ring.EpochOf(parts.Partition) == vacancy.Epoch;
+        _vacancy is { } vacancy && parts.Driver.Now.Now < vacancy.Until && Epoch == vacancy.Epoch;
+
+    private RingEpoch Epoch => context.Ring.ImageEpochOf(parts.Partition);
 
     private Replica Replica => parts.Driver.Replica;
 
@@ -42,7 +44,7 @@ internal sealed class ReplicaVacancy(ReplicaContext context, ReplicaComponents p
             return;
         }
         var id = IsVacant ? _vacancy!.Id : context.Disk.NextLife();
-        _vacancy = new Vacancy(id, context.Ring.EpochOf(parts.Partition), parts.Driver.Now.Now + LastsFor);
+        _vacancy = new Vacancy(id, Epoch, parts.Driver.Now.Now + LastsFor);
 
         // The hint actor learns of a stored copy from the replica's reply. The detour through storage puts this reply after
         // all of those, so that the caller's count of hints includes them.

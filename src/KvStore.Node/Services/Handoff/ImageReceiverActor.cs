@@ -16,7 +16,7 @@ namespace KvStore.Node.Handoff;
 /// <summary>
 /// Gives a future primary an image of a waiting partition: it fetches the files, vacates the replica, and has it install them. It
 /// announces to all members when it has done so or has given up, and again whenever the move coordinator asks. A child of the
-/// handoff actor, for one epoch of the partition.
+/// handoff actor, for one <see cref="Ring.ImageEpochOf"/> of the partition.
 /// <para>Invariant: it announces only after the replica has confirmed that it has no image of another epoch.</para>
 /// </summary>
 internal sealed class ImageReceiverActor : ReceiveActor, IWithTimers
