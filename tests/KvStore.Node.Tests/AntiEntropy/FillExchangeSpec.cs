@@ -18,6 +18,7 @@ public sealed class FillExchangeSpec
     private static readonly NodeId Peer = new(1, 1);
     private static readonly BucketKey Reaped = new(BucketName.Default, Key.Of("reaped"));
     private static readonly Dot Write = new(new Incarnation(Peer, 1), 1);
+    private static readonly Dot Own = new(new Incarnation(new NodeId(1, 2), 1), 1);
     private static readonly SiblingSet Stale = SiblingSet.Empty.Update(VersionVector.Empty, Sibling.OfValue(Write, new byte[1]));
     private static readonly SeenClaim Claim = new(VersionVector.Of(Write), VersionVector.Empty);
 
@@ -66,15 +67,74 @@ public sealed class FillExchangeSpec
     }
 
     [Fact]
-    public void A_fill_fails_if_a_write_has_joined_the_reaped_version()
+    public void A_fill_fails_if_a_reaped_key_cannot_be_removed()
     {
         var host = FillUntilTheRemoval();
-        var joined = Stale.Update(VersionVector.Empty, Sibling.OfValue(Write with { Counter = 2 }, new byte[1]));
 
-        host.Calls.Dequeue()(new ReplicaEffect.Stored(CallId.None, joined));
+        host.Calls.Dequeue()(new ReplicaEffect.Refused(CallId.None, Refusal.Busy, RingEpoch.First));
 
         Assert.Equal(ExchangeEnd.Failed, _outcome);
         Assert.False(host.Replica.Meta.IsWhole);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_fill_removes_a_reaped_version_and_keeps_a_write_that_has_joined_it(bool hasJoined)
+    {
+        var later = Write with { Counter = 2 };
+        var held = hasJoined ? Stale.Update(VersionVector.Empty, Sibling.OfValue(later, new byte[1])) : Stale;
+        var host = FillUntilTheRemoval();
+
+        host.Replica.OnLoaded(Reaped, new LoadResult(held), host.Now, host.Effects);
+
+        var stored = Assert.Single(host.Effects.OfType<ReplicaEffect.Store>()).Set;
+        Assert.False(stored.Contains(Write));
+        Assert.Equal(hasJoined, stored.Contains(later));
+    }
+
+    [Fact]
+    public void A_fill_sends_its_source_no_state_and_no_claim()
+    {
+        var host = FillUntilTheRemoval();
+        host.Calls.Dequeue()(new ReplicaEffect.Stored(CallId.None, Held: null));
+
+        var steps = host.Sent.Select(message => Assert.IsType<ReplicaProtocol.ExchangeStep>(message).Step).ToList();
+        Assert.Equal(SeenClaim.None, Assert.IsType<ExchangeMessage.Open>(steps[0]).SeenClaim);
+        Assert.DoesNotContain(steps, step => step is ExchangeMessage.Push);
+    }
+
+    [Fact]
+    public void A_fill_does_not_begin_without_a_link_and_ends_when_its_link_closes()
+    {
+        var host = new RecordingReplicaHost(ReplicaMeta.ToBeFilled);
+        var exchanges = ExchangesOf(host);
+        exchanges.BeginFill(Peer, outcome => _outcome = outcome);
+        Assert.Equal(ExchangeEnd.Failed, _outcome);
+        Assert.Empty(host.Sent);
+
+        _outcome = null;
+        host.OtherPrimaries = [Peer];
+        exchanges.BeginFill(Peer, outcome => _outcome = outcome);
+        exchanges.OnLinkClosed(new NodeId(3, 3));
+        Assert.Null(_outcome);
+        exchanges.OnLinkClosed(Peer);
+        Assert.Equal(ExchangeEnd.Failed, _outcome);
+    }
+
+    [Fact]
+    public void A_source_that_has_ended_an_exchange_declines_its_pending_and_its_next_request()
+    {
+        var host = new RecordingReplicaHost();
+        var exchanges = ExchangesOf(host);
+        exchanges.OnStep(StepOf(new ExchangeMessage.Open(host.ExchangeEpoch, 1, 0, Claim) { Step = 1, IsFill = true }));
+        exchanges.OnStep(StepOf(new ExchangeMessage.Pull([Reaped]) { Step = 2, Responder = 1 }));
+
+        exchanges.EndAll();
+        Assert.Equal(2, Assert.IsType<ExchangeMessage.Declined>(LastSent(host)).Step);
+
+        exchanges.OnStep(StepOf(new ExchangeMessage.Pull([Reaped]) { Step = 3, Responder = 1 }));
+        Assert.Equal(3, Assert.IsType<ExchangeMessage.Declined>(LastSent(host)).Step);
     }
 
     private static ReplicaExchanges ExchangesOf(RecordingReplicaHost host) =>
@@ -88,9 +148,10 @@ public sealed class FillExchangeSpec
     /// <summary>The replica has one key, which its source has reaped.</summary>
     private RecordingReplicaHost FillUntilTheRemoval()
     {
-        var host = new RecordingReplicaHost(ReplicaMeta.ToBeFilled)
+        var host = new RecordingReplicaHost(ReplicaMeta.ToBeFilled with { Origins = VersionVector.Of(Own) })
         {
             IsUnfilled = true, Leaves = [new KeyHash(Reaped, Stale.Hash)], Pace = new BackgroundPace(new PaceClock()),
+            OtherPrimaries = [Peer],
         };
         host.Replica.Tree.Update(Token.Of(Reaped), before: 0, Stale.Hash);
         var exchanges = ExchangesOf(host);
@@ -98,8 +159,7 @@ public sealed class FillExchangeSpec
         Answer(new ExchangeMessage.Opened(Depth: 1, Root: 0, Claim));
         Answer(new ExchangeMessage.Sums(Level: 0, Parents: [0], new ulong[HashTree.Fanout]));
         Answer(new ExchangeMessage.Listed([], Missing: [0], Through: null));
-        host.Calls.Dequeue()(new ReplicaEffect.Answered(CallId.None, ReadReply.Found(Stale, provisional: true)));
-        Answer(new ExchangeMessage.Pushed([new KeyState(Reaped, SiblingSet.Empty)], Rest: []));
+        Answer(new ExchangeMessage.Pulled([], Rest: []));
         return host;
 
         void Answer(ExchangeMessage reply) => exchanges.OnStep(StepOf(reply with { Step = LastSent(host).Step }));

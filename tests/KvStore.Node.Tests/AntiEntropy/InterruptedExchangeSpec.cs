@@ -7,6 +7,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Transactions;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
+using KvStore.Node.Links;
 using KvStore.Node.Replication;
 using KvStore.Node.Settings;
 using KvStore.Node.Tests.Disk;
@@ -24,9 +25,10 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
     [Fact]
     public async Task A_restarted_replica_reports_that_its_exchanges_have_ended()
     {
-        await TestNodes.Start(Sys, files: new MemoryFileSystem());
+        var node = await TestNodes.Start(Sys, files: new MemoryFileSystem());
         Sys.EventStream.Subscribe(TestActor, typeof(ReplicaExchanges.Ended));
         var peer = new NodeId(1, 1);
+        node.Peers.OnLinkOpened(new PeerAddress(peer, node.Peers.At("peer:4053")) { IsOpen = true }, ActorRefs.Nobody);
         var replicas = Sys.ActorSelection("/user/kv/replicas");
         var key = new BucketKey(BucketName.Default, Key.Of("k"));
         // While the replica is still scanning its data, an exchange ends immediately, before the following read is answered.
@@ -66,7 +68,8 @@ public sealed class InterruptedExchangeSpec() : ActorSpec(TestNodes.ConfigOf(Tes
     [Fact]
     public void An_exchange_opens_only_once_the_peer_has_stored_the_prepared_parts()
     {
-        var (host, peer) = (new RecordingReplicaHost(), new NodeId(1, 1));
+        var peer = new NodeId(1, 1);
+        var host = new RecordingReplicaHost { OtherPrimaries = [peer] };
         var step = new TransactionStep(StepKind.Prepare, new TransactionName(new RequestId(1, 1), StartedAt: 0, Partition));
         var value = PreparedPart.Encode(step, firstCounter: 1, [new(new(BucketName.Default, Key.Of("k")), SiblingSet.Empty)]);
         var version = Sibling.OfValue(new Dot(new Incarnation(peer, 1), 1), value);

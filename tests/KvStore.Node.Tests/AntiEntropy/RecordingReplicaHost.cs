@@ -66,6 +66,8 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
 
     public bool IsDiskBehind => false;
 
+    public bool IsDiskFull => false;
+
     public BackgroundPace Pace { get; init; } = null!;
 
     public Replica Replica { get; } =
@@ -113,6 +115,8 @@ internal sealed class RecordingReplicaHost(ReplicaMeta? meta = null) : IUpkeepRe
     public void ClearPendingRequests() => OnReply = null;
 
     public bool IsLinked(NodeId node) => OtherPrimaries.Contains(node);
+
+    public bool IsLinkUsable(NodeId node) => IsLinked(node);
 
     public void WhenStored(Action done) => throw new NotSupportedException();
 

@@ -302,6 +302,31 @@ public sealed class StorageActorSpec : ActorSpec
         FishForMessage(message => message is StorageProtocol.Logged);
     }
 
+    [Fact]
+    public void A_full_disk_accepts_only_deletes_and_the_commits_that_ask_for_its_reserve()
+    {
+        _disk.IsFull = true;
+        _storage.Tell(CommitOf(tag: 1, "apple", BytesOf(1)));
+        Assert.Equal(1, ExpectMsg<StorageProtocol.NoSpace>().Tag);
+
+        _storage.Tell(CommitOf(tag: 2, "pear", BytesOf(2)) with { UsesReserve = true });
+        _storage.Tell(CommitOf(tag: 3, "plum", value: null));
+        foreach (var tag in new[] { 2, 3 })
+        {
+            Until(() =>
+            {
+                _engine.RunAll();
+                return HasMessages;
+            });
+            Assert.Equal(tag, ExpectMsg<StorageProtocol.Committed>().Tag);
+        }
+        Assert.Null(_disk.Store.Get(KeyOf("apple")));
+        Assert.NotNull(_disk.Store.Get(KeyOf("pear")));
+
+        StorageProtocol.Commit CommitOf(long tag, string key, ReadOnlyMemory<byte>? value) => new(
+            new StorageProtocol.WriteTicket(TestActor, 1, _generation, tag), [new(KeyOf(key), value)], Synced: false);
+    }
+
     /// <summary>TestKit's own interval is a tenth of the timeout.</summary>
     private void Until(Func<bool> holds) => AwaitCondition(holds, RemainingOrDefault, TimeSpan.FromMilliseconds(10));
 

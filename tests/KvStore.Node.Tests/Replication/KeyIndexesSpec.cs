@@ -20,6 +20,8 @@ public sealed class KeyIndexesSpec : ActorSpec
 
     private readonly List<BucketKey> _indexed = [];
     private readonly KeyIndexes _index;
+    private bool _hasSpace = true;
+    private int _reads;
 
     public KeyIndexesSpec() : base(TestNodes.ConfigOf("""
         kv-store.node.id = "6f1d3c5a8e7b4290a1c3e5f708192a3b"
@@ -38,7 +40,7 @@ public sealed class KeyIndexesSpec : ActorSpec
         {
             Peers = new Peers("kv", settings.Id),
         };
-        _index = new KeyIndexes(context, ring.PartitionOf(Name), send: _ => { }, read: _ => { }, Write);
+        _index = new KeyIndexes(context, ring.PartitionOf(Name), send: _ => { }, read: _ => _reads++, Write);
         _index.Build();
     }
 
@@ -86,18 +88,32 @@ public sealed class KeyIndexesSpec : ActorSpec
             leaf => Assert.True(LeafIndex.TryRead(leaf.Key, out _)));
     }
 
+    [Fact]
+    public void A_build_that_a_full_disk_refuses_is_repeated()
+    {
+        _hasSpace = false;
+        _index.OnRead(new NamesRead(WriterId: 1, [(Name, new NameEntry(NameEntry.Liveness.Live))], Next: null));
+        Assert.False(_index.HasAllNames);
+
+        _hasSpace = true;
+        _index.Build();
+        ReceiveLastPage();
+
+        Assert.Equal(2, _reads);
+    }
+
     private void ReceiveLastPage()
     {
         _index.OnRead(new NamesRead(WriterId: 1, [(Name, new NameEntry(NameEntry.Liveness.Live))], Next: null));
         Assert.True(_index.HasAllLeaves);
     }
 
-    private void Write(StorageProtocol.DataWrite[] records, Action done)
+    private void Write(StorageProtocol.DataWrite[] records, Action<bool> done)
     {
-        foreach (var record in records)
+        foreach (var record in _hasSpace ? records : [])
         {
             if (DataKeys.TryReadName(record.Key, out var name, out _)) _indexed.Add(name);
         }
-        done();
+        done(_hasSpace);
     }
 }

@@ -230,12 +230,12 @@ public sealed class ImageMoveSpec : MovingPartitionTests
         var listener = system.ActorOf(Props.Create(() => new FirstEnd(pair, ended)));
         system.EventStream.Subscribe(listener, typeof(ReplicaExchanges.Ended));
 
-        // The responder declines an unsuitable epoch at once, and otherwise waits for the next step until its timeout.
+        // The responder declines an unsuitable epoch at once, and otherwise waits until the isolated node's link closes.
         var claim = new SeenClaim(VersionVector.Empty, VersionVector.Empty);
         var open = new ExchangeMessage.Open(epoch, Depth: 1, Root: 0, claim) { Step = 1 };
         Cluster.Replicas(Staying[0]).Tell(new ReplicaProtocol.ExchangeStep(Cluster.Id(Receiver), Partition, Session: 1, open));
 
-        Assert.Equal(ExchangeEnd.Timeout, await ended.Task);
+        Assert.Equal(ExchangeEnd.Failed, await ended.Task);
     });
 
     [Fact]

@@ -81,7 +81,7 @@ public abstract class MovingPartitionTests : IDisposable
     private protected SiblingSet StateOn(int node, BucketKey key) =>
         Cluster.Node(node)!.Disk.Load(DataKeys.State(Partition, key)).Set!;
 
-    private protected Task Put(int key) => Write(key, new byte[ValueBytes]);
+    private protected Task Put(int key, int bytes = ValueBytes) => Write(key, new byte[bytes]);
 
     private protected Task Delete(int key) => Write(key, value: null);
 

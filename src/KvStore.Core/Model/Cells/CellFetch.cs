@@ -47,6 +47,9 @@ internal sealed class CellFetch
     /// <summary>Whether the holder still had every write that its digest covered.</summary>
     internal bool HasCause => _merge.Arriving.Context.Covers(Cause.Context);
 
+    /// <summary>Whether it removes the cells that the holder has seen in its partition and no longer has.</summary>
+    internal bool RemovesReapedCells => _merge.SeenByOther != SeenEvents.None;
+
     /// <exception cref="CellsException">A local page is unreadable.</exception>
     public FetchStep Next()
     {

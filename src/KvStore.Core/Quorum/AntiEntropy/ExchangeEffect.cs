@@ -1,3 +1,4 @@
+using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 
 namespace KvStore.Core.AntiEntropy;
@@ -37,6 +38,12 @@ internal abstract record ExchangeEffect
     {
         /// <summary>The estimated size of the large local states that the merge loads.</summary>
         public long LoadedBytes { get; init; }
+
+        /// <summary>
+        /// In a fill, the events that the source has seen. Those that its state lacks are removed (Replica.OnStreamed), and a
+        /// state may be empty. Otherwise null.
+        /// </summary>
+        public VersionVector? SeenBySource { get; init; }
     }
 
     /// <summary>
@@ -46,7 +53,7 @@ internal abstract record ExchangeEffect
     public sealed record Forget(BucketKey Key, ulong Hash) : ExchangeEffect;
 
     /// <summary>
-    /// Notify the replica that the exchange is complete, so it has every event in the peer's seen claim
+    /// Notify the replica that it has all of the peer's states, and so every event in the peer's seen claim
     /// (Replica.OnExchangeCompleted).
     /// </summary>
     public sealed record RaiseWatermarks(SeenClaim ByPeer) : ExchangeEffect;

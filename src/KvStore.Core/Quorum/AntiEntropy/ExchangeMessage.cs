@@ -12,7 +12,11 @@ internal readonly record struct KeyState(BucketKey Key, SiblingSet Set);
 /// <summary>The events that a replica reports as seen at the start of an exchange.</summary>
 /// <param name="Origins">Incarnations for which it stores everything minted up to these counters (Replica.Origins).</param>
 /// <param name="Watermarks">Incarnations for which its own exchanges have shown it every event up to these counters.</param>
-internal sealed record SeenClaim(VersionVector Origins, VersionVector Watermarks);
+internal sealed record SeenClaim(VersionVector Origins, VersionVector Watermarks)
+{
+    /// <summary>The claim that raises no watermark.</summary>
+    public static readonly SeenClaim None = new(VersionVector.Empty, VersionVector.Empty);
+}
 
 /// <summary>
 /// A message between the two sides of an exchange. The initiator sends one request at a time, and the responder replies. A reply

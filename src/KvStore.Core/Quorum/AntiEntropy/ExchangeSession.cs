@@ -1,3 +1,4 @@
+using KvStore.Core.Causality;
 using KvStore.Core.Identity;
 using KvStore.Core.Links;
 
@@ -5,13 +6,14 @@ namespace KvStore.Core.AntiEntropy;
 
 /// <summary>
 /// The initiating side of one anti-entropy exchange. It compares the trees of two replicas from the root down, rechecks the
-/// differing leaves after a delay, compares their keys, and then pushes and pulls only the states that differ.
+/// differing leaves after a delay, compares their keys, and then pushes and pulls only the states that differ. A fill
+/// only pulls, and so does the rest of an exchange whose peer has not stored a push.
 /// <para>Not thread-safe. One driver owns it, passes it the replies one at a time, and calls <see cref="OnTimeout"/> when a reply
 /// is late.</para>
-/// <para>Invariants: (1) watermarks are raised only after every difference is transferred and stored, and only to the seen claim
+/// <para>Invariants: (1) watermarks are raised only after every differing state of the peer is stored, and only to the seen claim
 /// that the peer made before the first comparison; (2) traffic grows with the difference, not with the data size; (3) memory
 /// holds at most the keys of one listing and the states of about one message, even if the peer has far more keys than this
-/// side; (4) events after End are ignored.</para>
+/// side; (4) events after End are ignored; (5) a fill changes neither the keys nor the watermarks of its source.</para>
 /// <para>Based on DeCandia et al., "Dynamo" (2007), section 4.7, and Riak's tictac trees.</para>
 /// </summary>
 internal sealed class ExchangeSession
@@ -34,6 +36,7 @@ internal sealed class ExchangeSession
     private LeafKeys? _listed;
     private ListedSizes _sizes = ListedSizes.None;
     private int[] _page = [];
+    private List<BucketKey> _pulling = [];
     private KeyRange? _remainingRange;
     private int _leafLevel;
     private int _requestedCount;
@@ -43,6 +46,8 @@ internal sealed class ExchangeSession
     private bool _awaitsRecheck;
     private bool _isRecheck;
     private bool _ended;
+    private bool _awaitsPushed;
+    private bool _hasPushFailed;
     private bool _hasNoFailures = true;
     private long _readBytes;
     private long _sent;
@@ -71,6 +76,14 @@ internal sealed class ExchangeSession
     /// <inheritdoc cref="ExchangeMessage.Open.IsFill"/>
     public bool IsFill { get; init; }
 
+    /// <summary>Whether the local replica is a new primary, which must learn of every key that the peer has reaped.</summary>
+    public bool IsUnfilled { get; init; }
+
+    /// <summary>Whether the local disk is full, so that the keys that only the peer has would be refused.</summary>
+    public bool IsDiskFull { get; set; }
+
+    private bool OnlyPulls => IsFill || _hasPushFailed;
+
     private int Scale => LinkWindow.Scale(RoundTrip, milliseconds: 1, most: 64);
 
     /// <summary>A new primary differs by more than the writes in flight, and its move waits for it.</summary>
@@ -86,8 +99,10 @@ internal sealed class ExchangeSession
 
     public void Start(List<ExchangeEffect> effects)
     {
+        // The source of a fill is sent no write. If its watermarks covered them, it would drop them as reaped.
+        var claim = IsFill ? SeenClaim.None : _seenClaim;
         if (_tree.IsComplete)
-            Send(new ExchangeMessage.Open(_epoch, _tree.Depth, _tree.Root, _seenClaim) { IsFill = IsFill }, effects);
+            Send(new ExchangeMessage.Open(_epoch, _tree.Depth, _tree.Root, claim) { IsFill = IsFill }, effects);
         else
             End(ExchangeEnd.TreeIncomplete, effects);
     }
@@ -123,6 +138,9 @@ internal sealed class ExchangeSession
                 break;
             case ExchangeMessage.Pulled pulled:
                 OnPulled(pulled, effects);
+                break;
+            case ExchangeMessage.Failed when _awaitsPushed && !IsUnfilled:
+                OnPushFailed(effects);
                 break;
             default:
                 End(ExchangeEnd.Failed, effects);
@@ -294,11 +312,18 @@ internal sealed class ExchangeSession
         _remainingRange = compared.Through is null ? null : new KeyRange(compared.Through, null);
         var missing = theirs.Missing.Where(index => compared.Contains(_listed.Entries[index].Key)).ToList();
         _sizes = new ListedSizes(_listed, missing);
+        var differing = OnlyPulls ? _toPull : _toPush;
         foreach (var index in missing)
-            _toPush.Enqueue(_listed.Entries[index].Key);
+            differing.Enqueue(_listed.Entries[index].Key);
         var ours = _listed.Entries.Select(entry => entry.Key).ToHashSet();
         foreach (var entry in theirs.Entries.Where(entry => !ours.Contains(entry.Key)))
-            _toPull.Enqueue(entry.Key);
+        {
+            if (IsDiskFull && !IsFill)
+                _hasNoFailures = false;
+            else
+                _toPull.Enqueue(entry.Key);
+        }
+
         _listed = null;
         MoveStates(effects);
     }
@@ -321,9 +346,9 @@ internal sealed class ExchangeSession
         }
         else if (_toPull.Count > 0)
         {
-            var batch = Take(_toPull, MaxStates);
-            _requestedCount = batch.Count;
-            Send(new ExchangeMessage.Pull(batch), effects);
+            // The merge of the reply loads the local states of these keys.
+            _pulling = _sizes.TakeGroup(_toPull, static key => key, MaxStates, _options.BytesPerMessage);
+            Send(new ExchangeMessage.Pull(_pulling), effects);
         }
         else
         {
@@ -348,7 +373,7 @@ internal sealed class ExchangeSession
     /// </summary>
     private void OnPulled(ExchangeMessage.Pulled pulled, List<ExchangeEffect> effects)
     {
-        if (pulled.Rest.Count >= _requestedCount)
+        if (pulled.Rest.Count >= _pulling.Count)
         {
             End(ExchangeEnd.Failed, effects);
             return;
@@ -358,11 +383,25 @@ internal sealed class ExchangeSession
         _received += pulled.States.Count;
         foreach (var state in pulled.States)
             _pulled.Enqueue(state);
+        if (IsFill)
+            QueueAbsentKeys(pulled);
+        _pulling = [];
         MergePulled(effects);
     }
 
+    /// <summary>The source may have reaped a key that it omits. The merge with an empty state then removes it here.</summary>
+    private void QueueAbsentKeys(ExchangeMessage.Pulled pulled)
+    {
+        foreach (var key in _pulling.Except(pulled.States.Select(state => state.Key)).Except(pulled.Rest))
+            _pulled.Enqueue(new KeyState(key, SiblingSet.Empty));
+    }
+
     /// <summary>A reply of release 0.4.0 can have more large objects than the replica can fetch at once.</summary>
-    private void MergePulled(List<ExchangeEffect> effects) => effects.Add(_sizes.MergeOf(TakeOneMessage(_pulled)));
+    private void MergePulled(List<ExchangeEffect> effects)
+    {
+        var merge = _sizes.MergeOf(TakeOneMessage(_pulled));
+        effects.Add(IsFill ? merge with { SeenBySource = _byPeer!.Watermarks.Join(_byPeer.Origins) } : merge);
+    }
 
     private List<KeyState> TakeOneMessage(Queue<KeyState> states) =>
         Take(states, StateBatchLimit.CountThatFit(states, _options.BytesPerMessage));
@@ -384,6 +423,21 @@ internal sealed class ExchangeSession
             effects.Add(_sizes.MergeOf(merge));
         else
             MoveStates(effects);
+    }
+
+    /// <summary>
+    /// The peer's disk may be full. This replica still takes the peer's writes, or it could neither become complete nor raise its
+    /// watermarks until the peer has space.
+    /// </summary>
+    private void OnPushFailed(List<ExchangeEffect> effects)
+    {
+        _hasPushFailed = true;
+        _sent -= _pushedHashes.Count;
+        PullLater([.. _pushedHashes.Keys, .. _read.Select(state => state.Key), .. _toPush]);
+        _read.Clear();
+        _toPush.Clear();
+        _readBytes = 0;
+        MoveStates(effects);
     }
 
     /// <summary>The keys are copied, because a decoded key would keep its whole message in memory, with the states.</summary>
@@ -409,9 +463,11 @@ internal sealed class ExchangeSession
             return;
         }
 
-        Send(new ExchangeMessage.Complete(), effects);
+        // A peer that lacks some of these writes must not raise its watermarks over them.
+        if (!_hasPushFailed)
+            Send(new ExchangeMessage.Complete(), effects);
         effects.Add(new ExchangeEffect.RaiseWatermarks(_byPeer!));
-        End(ExchangeEnd.Complete, effects);
+        End(_hasPushFailed ? ExchangeEnd.Failed : ExchangeEnd.Complete, effects);
     }
 
     private void End(ExchangeEnd outcome, List<ExchangeEffect> effects)
@@ -420,6 +476,9 @@ internal sealed class ExchangeSession
         effects.Add(new ExchangeEffect.End(outcome, _sent, _received));
     }
 
-    private void Send(ExchangeMessage message, List<ExchangeEffect> effects) =>
+    private void Send(ExchangeMessage message, List<ExchangeEffect> effects)
+    {
+        _awaitsPushed = message is ExchangeMessage.Push;
         effects.Add(new ExchangeEffect.Send(message with { Step = _awaitedStep = ++_step, Responder = _responder }));
+    }
 }

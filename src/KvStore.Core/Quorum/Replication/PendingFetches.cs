@@ -1,6 +1,9 @@
+using KvStore.Core.AntiEntropy;
 using KvStore.Core.Calls;
+using KvStore.Core.Causality;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
+using KvStore.Core.Identity;
 
 namespace KvStore.Core.Replication;
 
@@ -14,6 +17,16 @@ internal sealed class PendingFetches(
     ReplicaState state, KeyQueues queues, CallEvaluator evaluator, PendingStores stores, CallScheduler scheduler,
     ReplicaOptions options)
 {
+    private readonly HashSet<KeyHash> _compared = [];
+
+    /// <summary>
+    /// Whether a fetch has already removed the cells that the source of a fill with this state has reaped. An object that is
+    /// newer than the source's keeps differing from it, so each attempt of the fill would otherwise fail on the same long fetch.
+    /// </summary>
+    public bool HasCompared(BucketKey key, SiblingSet ofSource) => _compared.Contains(new KeyHash(key, ofSource.Hash));
+
+    public void ForgetComparisons() => _compared.Clear();
+
     /// <summary>Starts a fetch. A fallback refuses the waiting calls instead if it would have to copy too much.</summary>
     public void Begin(PendingKey pending, LargeMerge merge, ReplicaTime time, List<ReplicaEffect> effects)
     {
@@ -32,6 +45,8 @@ internal sealed class PendingFetches(
         var (call, result) = (new ReplicaCall(CallId.None, CallKind.Merge, state.Fence.Epoch), fetch.Result);
         if (result.IsEmpty)
             DropStagedPages(pending, effects);
+        if (fetch.RemovesReapedCells)
+            _compared.Add(new KeyHash(pending.Key with { Key = Key.Create(pending.Key.Key.Memory.ToArray()) }, fetch.Cause.Hash));
         evaluator.ObserveFetched(pending, fetch.Cause, result, time);
         queues.Enter(call);
         pending.InFlight.Add(call);

@@ -24,7 +24,8 @@ namespace KvStore.Core.Replication;
 /// prefix of an incarnation; (3) the replica begins a new incarnation when it drops data that other nodes still hold or a store's
 /// outcome is unknown, and mints no dot until the new one is durable; (4) a call is acknowledged only after the store that
 /// contains it, and reads do not see that store earlier; (5) only a complete primary replies "not found"; (6) the tree
-/// reflects the states that are stored or being stored.</para>
+/// reflects the states that are stored or being stored; (7) on a full disk, it admits only deletes and the calls that ask for
+/// the reserve, whoever sends them.</para>
 /// <para><see cref="PendingStores"/> asserts invariants 1, 2 and 4. The protocol simulator checks 3 and 6 under crashes and
 /// damage; see <c>SimulationSpec</c>.</para>
 /// <para>Based on Riak KV's vnode. Incarnations prevent a replica that has lost data from minting a dot that it has used before,
@@ -81,6 +82,9 @@ internal sealed class Replica
         get => _scheduler.ReadCached;
         init => _scheduler.ReadCached = value;
     }
+
+    /// <summary>Returns whether the disk has only its reserve left.</summary>
+    public Func<bool> IsDiskFull { get; init; } = static () => false;
 
     /// <summary>Primary or fallback; changes with the ring.</summary>
     public ReplicaRole Role => _state.Role;
@@ -149,6 +153,12 @@ internal sealed class Replica
         CallId call, RingEpoch epoch, BucketKey key, WriteRequest write, NodeId? fallbackFor, ReplicaTime time,
         List<ReplicaEffect> effects)
     {
+        if (IsDiskFull() && !write.IsDelete)
+        {
+            RefuseForSpace(call, effects);
+            return;
+        }
+
         var pending = _queues.NewCall(call, CallKind.Coordinate, epoch);
         pending.Write = write;
         pending.FallbackFor = fallbackFor;
@@ -164,6 +174,12 @@ internal sealed class Replica
     /// </summary>
     public void OnBatch(CallId call, RingEpoch epoch, CommandBatch batch, ReplicaTime time, List<ReplicaEffect> effects)
     {
+        if (IsDiskFull() && batch.MayStoreValue)
+        {
+            RefuseForSpace(call, effects);
+            return;
+        }
+
         var pending = _queues.NewCall(call, CallKind.Coordinate, epoch);
         pending.Batch = batch;
         pending.Term = batch.Mandate?.Term ?? Term.None;
@@ -188,6 +204,12 @@ internal sealed class Replica
         CallId call, RingEpoch epoch, BucketKey key, SiblingSet set, NodeId? fallbackFor, ReplicaTime time,
         List<ReplicaEffect> effects, Replicated? from = null)
     {
+        if (IsDiskFull() && !ReserveRule.Allows(set, from))
+        {
+            RefuseForSpace(call, effects);
+            return;
+        }
+
         var merge = _queues.NewCall(call, CallKind.Merge, epoch);
         merge.Set = set;
         merge.FallbackFor = fallbackFor;
@@ -208,6 +230,12 @@ internal sealed class Replica
         CallId call, RingEpoch epoch, ImmutableArray<KeyState> states, NodeId? fallbackFor, Replicated from,
         ReplicaTime time, List<ReplicaEffect> effects)
     {
+        if (IsDiskFull() && !ReserveRule.Allows(states, from))
+        {
+            RefuseForSpace(call, effects);
+            return;
+        }
+
         var merge = new ReplicaCall(call, CallKind.Merge, epoch)
         {
             States = states, FallbackFor = fallbackFor, Replies = from.Replies, Term = from.Term, ReadClocks = from.ReadClocks,
@@ -223,16 +251,26 @@ internal sealed class Replica
     }
 
     /// <summary>
-    /// Merges the full state that a stream's source held for a key, which may be <see cref="SiblingSet.Empty"/>. Versions left
+    /// Merges the full state that a fill's source held for a key, which may be <see cref="SiblingSet.Empty"/>. Versions left
     /// from this replica's time as a fallback are removed if the source has seen them and no longer holds them. Replies with
     /// Stored or Refused.
     /// </summary>
     public void OnStreamed(
         CallId call, RingEpoch epoch, BucketKey key, SiblingSet set, VersionVector seenBySource, ReplicaTime time,
-        List<ReplicaEffect> effects) =>
-        _scheduler.Submit(
-            key, new ReplicaCall(call, CallKind.Merge, epoch) { Set = set, SeenBySender = new SeenEvents(seenBySource, default) },
-            time, effects);
+        List<ReplicaEffect> effects)
+    {
+        if (IsDiskFull() && !ReserveRule.Allows(set, from: null))
+        {
+            RefuseForSpace(call, effects);
+            return;
+        }
+
+        var seen = _scheduler.Fetches.HasCompared(key, set) ? SeenEvents.None : new SeenEvents(seenBySource, default);
+        _scheduler.Submit(key, new ReplicaCall(call, CallKind.Merge, epoch) { Set = set, SeenBySender = seen }, time, effects);
+    }
+
+    private void RefuseForSpace(CallId call, List<ReplicaEffect> effects) =>
+        effects.Add(new ReplicaEffect.Refused(call, Refusal.Busy, Fence));
 
     /// <summary>Whether a read at this epoch can bypass the queue, as most can.</summary>
     /// <remarks>The driver then only passes the stored state to <see cref="ReadReplyOf"/>.</remarks>
@@ -453,6 +491,7 @@ internal sealed class Replica
 
         // A late verdict would otherwise store a proposal whose calls have ended.
         _stores.Clear();
+        _scheduler.Fetches.ForgetComparisons();
 
         // The retry of a write that was lost would count as a duplicate, and never be applied.
         _writes.ClearRecentRequests();
@@ -568,8 +607,13 @@ internal sealed class Replica
 
     /// <inheritdoc cref="ReplicaState.OnFence"/>
     public void OnFence(
-        CallId call, RingEpoch epoch, ReplicaRole role, List<ReplicaEffect> effects, bool isOnlyPrimary = false) =>
+        CallId call, RingEpoch epoch, ReplicaRole role, List<ReplicaEffect> effects, bool isOnlyPrimary = false)
+    {
+        // A fallback may be sent reaped versions again.
+        if (role != Role)
+            _scheduler.Fetches.ForgetComparisons();
         _state.OnFence(call, epoch, role, isOnlyPrimary, effects);
+    }
 
     /// <summary>A fence is durable.</summary>
     public void OnFenceSaved(RingEpoch epoch, List<ReplicaEffect> effects)

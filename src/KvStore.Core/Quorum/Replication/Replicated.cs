@@ -15,4 +15,7 @@ internal readonly record struct Replicated(Term Term, ImmutableArray<CachedReply
     /// unconditional merge.
     /// </summary>
     public ImmutableArray<VersionVector> ReadClocks { get; init; }
+
+    /// <summary>Whether the change may use the reserve of a full disk, as a removal or the end of a transaction.</summary>
+    public bool UsesReserve { get; init; }
 }

@@ -218,7 +218,10 @@ internal sealed class AcceptorActor : ReceiveActor
 
     private void Store(StorageProtocol.DataWrite[] writes) => _context.Storage.Tell(
         new StorageProtocol.Commit(
-            new StorageProtocol.WriteTicket(Self, _writerId, _generation, _lastTag), writes, Synced: true));
+            new StorageProtocol.WriteTicket(Self, _writerId, _generation, _lastTag), writes, Synced: true)
+        {
+            UsesReserve = true,
+        });
 
     /// <summary>
     /// Reads frozen registers. A vote that was cast before they were frozen may still be on its way to the disk, and the

@@ -50,6 +50,7 @@ internal sealed class LogDisk(LogContext context, StorageOutbox storage, Partiti
 
     public void Run(LogJob job) => storage.Add(job);
 
+    /// <summary>The log has decided whether a full disk may take the store.</summary>
     public void Store(LogEffect.Store store)
     {
         var ticket = new StorageProtocol.WriteTicket(self, WriterId, _generation, ++_issued);
@@ -59,7 +60,7 @@ internal sealed class LogDisk(LogContext context, StorageOutbox storage, Partiti
         for (var i = 0; i < store.Changes.Count; i++) Add(store.Changes[i], writes, buffer);
         writes.Add(new(Keys.State, store.State?.Encode()));
         if (outbox is not null) outbox.End(ticket, store.Synced);
-        else storage.Add(new StorageProtocol.Commit(ticket, writes.Listed!, store.Synced));
+        else storage.Add(new StorageProtocol.Commit(ticket, writes.Listed!, store.Synced) { UsesReserve = true });
     }
 
     /// <summary>

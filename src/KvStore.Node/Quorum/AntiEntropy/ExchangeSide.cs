@@ -19,6 +19,9 @@ internal sealed class ExchangeSide(NodeId peer, ulong session)
 
     public bool IsFill => OnFillEnded is not null;
 
+    /// <summary>The highest step that the peer has sent.</summary>
+    public int PeerStep { get; set; }
+
     public bool HasEnded { get; set; }
 
     /// <summary>How long the next message has waited for the window and for the pace.</summary>

@@ -47,6 +47,9 @@ internal interface IUpkeepRequests
     /// <inheritdoc cref="NodeDisk.IsBehind"/>
     bool IsDiskBehind { get; }
 
+    /// <inheritdoc cref="NodeDisk.IsFull"/>
+    bool IsDiskFull { get; }
+
     BackgroundPace Pace { get; }
 
     /// <summary>The time at which the replica has last stored a key, or null if it has not since its start.</summary>
@@ -104,6 +107,9 @@ internal interface IUpkeepRequests
 
     /// <summary>Returns true if the connection to a node is open.</summary>
     bool IsLinked(NodeId node);
+
+    /// <summary>Like <see cref="IsLinked"/>, but also true while the first connection is being established.</summary>
+    bool IsLinkUsable(NodeId node);
 
     /// <summary>Performs <see cref="Effects"/>, and calls back once the metadata that they save is stored.</summary>
     void WhenStored(Action done);

@@ -14,13 +14,13 @@ internal static class PartTransfer
     private static readonly TimeSpan Budget = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Calls back once each part that is stored now has reached the peer or has ended here. After a failure it does not, and the
-    /// exchange or stream times out.
+    /// Calls back once each part that is stored now has reached the peer or has ended here. If the peer does not store one, it
+    /// calls <paramref name="failed"/> instead.
     /// </summary>
-    public static void SendPartsFirst(this IUpkeepRequests host, NodeId peer, Action then) =>
-        SendNext(host, peer, new Queue<PreparedPart>(host.Replica.Reserved.Parts.All), then);
+    public static void SendPartsFirst(this IUpkeepRequests host, NodeId peer, Action then, Action? failed = null) =>
+        SendNext(host, peer, new Queue<PreparedPart>(host.Replica.Reserved.Parts.All), then, failed);
 
-    private static void SendNext(IUpkeepRequests host, NodeId peer, Queue<PreparedPart> left, Action then)
+    private static void SendNext(IUpkeepRequests host, NodeId peer, Queue<PreparedPart> left, Action then, Action? failed)
     {
         while (left.TryDequeue(out var part))
         {
@@ -30,7 +30,8 @@ internal static class PartTransfer
                 new SiblingSet(VersionVector.Of(part.Version.Dot), part.Version), FallbackFor: null, Budget);
             host.Ask(peer, store, reply =>
             {
-                if (reply is ReplicaProtocol.ReplicaStored) SendNext(host, peer, left, then);
+                if (reply is ReplicaProtocol.ReplicaStored) SendNext(host, peer, left, then, failed);
+                else failed?.Invoke();
             });
             return;
         }

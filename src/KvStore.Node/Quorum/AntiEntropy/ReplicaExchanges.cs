@@ -14,6 +14,8 @@ namespace KvStore.Node.AntiEntropy;
 /// <summary>
 /// Runs one replica's exchanges, as initiator and as responder, by performing the effects of <see cref="ExchangeSession"/> and
 /// <see cref="ExchangeResponder"/>. Owned by the replica whose hash tree they compare; not thread-safe.
+/// <para>Invariant: an exchange ends at once if its link closes, or if its responder cannot continue. The timeout covers only
+/// a peer that is silent.</para>
 /// </summary>
 internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings settings, Peers? peers = null)
 {
@@ -36,13 +38,18 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     /// <summary>Begins an exchange; <see cref="Ended"/> follows.</summary>
     public void Begin(Start start)
     {
-        if (Fill?.DefersExchanges() == true)
-            host.Publish(new Ended(new ExchangePair(host.Partition, start.Peer), true, ExchangeEnd.Busy, 0, 0));
+        var pair = new ExchangePair(host.Partition, start.Peer);
+        if (Fill?.DefersExchanges() == true) host.Publish(new Ended(pair, true, ExchangeEnd.Busy, 0, 0));
+        else if (!host.IsLinkUsable(start.Peer)) host.Publish(new Ended(pair, true, ExchangeEnd.Failed, 0, 0));
         else Initiate(start.Peer, start.Session, onFillEnded: null);
     }
 
     /// <summary>Begins an exchange with the source of a fill. Only the callback learns of its end.</summary>
-    public void BeginFill(NodeId source, Action<ExchangeEnd> ended) => Initiate(source, host.NewNumber(), ended);
+    public void BeginFill(NodeId source, Action<ExchangeEnd> ended)
+    {
+        if (host.IsLinked(source)) Initiate(source, host.NewNumber(), ended);
+        else ended(ExchangeEnd.Failed);
+    }
 
     /// <summary>Handles a message from the other side of an exchange.</summary>
     public void OnStep(ReplicaProtocol.ExchangeStep step)
@@ -55,12 +62,14 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         }
         if (!_responding.TryGetValue((step.From, step.Session), out var side))
         {
-            if (step.Step is not ExchangeMessage.Open) return;
+            if (step.Step is not ExchangeMessage.Open)
+            {
+                Decline(step, ExchangeEnd.Failed);
+                return;
+            }
             if (_responding.Count >= MaxResponding || Fill?.DefersExchanges() == true)
             {
-                Send(
-                    step.From, step.Session,
-                    new ExchangeMessage.Declined(ExchangeEnd.Busy, host.Replica.Fence) { Step = step.Step.Step });
+                Decline(step, ExchangeEnd.Busy);
                 return;
             }
             _responding.Add((step.From, step.Session), side = NewResponder(step));
@@ -68,19 +77,33 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         Receive(side, step.Step);
     }
 
+    /// <summary>Answers a request that no responder handles, so that its initiator does not wait for the timeout.</summary>
+    public void Decline(ReplicaProtocol.ExchangeStep step, ExchangeEnd reason)
+    {
+        var awaitsReply = !IsResponse(step.Step) && step.Step is not ExchangeMessage.Complete;
+        if (awaitsReply) SendDeclined(step.From, step.Session, step.Step.Step, reason);
+    }
+
+    /// <summary>Ends the exchanges with a peer. Their messages may be lost, and the peer may have restarted.</summary>
+    public void OnLinkClosed(NodeId peer)
+    {
+        foreach (var side in _initiated.Values.Concat(_responding.Values).Where(side => side.Peer == peer).ToList())
+            OnEnd(side, new ExchangeEffect.End(ExchangeEnd.Failed, 0, 0));
+    }
+
     /// <summary>Reports the exchanges that this replica started as failed, when its actor stops.</summary>
     public void OnStopped()
     {
         foreach (var side in _initiated.Values.Concat(_responding.Values)) side.ReleaseAll();
+        foreach (var side in _responding.Values) SendDeclined(side.Peer, side.Session, side.PeerStep, ExchangeEnd.Failed);
         foreach (var side in _initiated.Values.Where(side => !side.IsFill))
             host.Publish(new Ended(new ExchangePair(host.Partition, side.Peer), true, ExchangeEnd.Failed, 0, 0));
     }
 
-    /// <summary>Ends all exchanges, because what they have seen belongs to a past epoch.</summary>
+    /// <summary>Ends all exchanges, because what they have seen belongs to a past epoch or session of storage.</summary>
     public void EndAll()
     {
-        foreach (var side in _initiated.Values.Concat(_responding.Values).ToList())
-            OnEnd(side, new ExchangeEffect.End(ExchangeEnd.StaleEpoch, 0, 0));
+        foreach (var side in _initiated.Values.Concat(_responding.Values).ToList()) Abort(side, ExchangeEnd.StaleEpoch);
     }
 
     private static bool IsResponse(ExchangeMessage step) =>
@@ -95,6 +118,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             Lookups = host.Lookups,
             IsIdle = host.LastStoredAt is not { } stored || host.Now.Now - stored >= settings.Exchange.SecondLookAfter,
             IsFill = onFillEnded is not null,
+            IsUnfilled = host.IsUnfilled,
         };
         var side = new ExchangeSide(peer, number)
         {
@@ -105,6 +129,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
             {
                 // A node that has just started begins its exchanges before it knows the distances.
                 session.RoundTrip = peers?.Distances.RoundTripTo(peer) ?? default;
+                session.IsDiskFull = host.IsDiskFull;
                 if (session.IsFill && message is not ExchangeMessage.Declined) Fill?.OnProgress();
                 session.OnMessage(message, effects);
             },
@@ -135,6 +160,7 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     /// <summary>The peer sends its next message only when it has stored the states of the last one.</summary>
     private void Receive(ExchangeSide side, ExchangeMessage message)
     {
+        side.PeerStep = Math.Max(side.PeerStep, message.Step);
         EndFlight(side);
         Run(side, effects => side.OnMessage(message, effects));
     }
@@ -184,16 +210,10 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         var waiting = keys.Count;
         foreach (var (key, hash) in keys)
         {
-            var call = host.Call(answer =>
+            var call = host.Call(_ =>
             {
-                if (side.HasEnded) return;
                 waiting--;
-
-                // A write has joined the reaped version since it was compared. Only another exchange removes that version.
-                var hasChanged = answer is ReplicaEffect.Stored { Held: { IsEmpty: false } held } && held.Hash != hash;
-                var hasFailed = hasChanged || answer is not ReplicaEffect.Stored;
-                if (hasFailed && side.IsFill) OnEnd(side, new ExchangeEffect.End(ExchangeEnd.Failed, 0, 0));
-                else if (waiting == 0) then();
+                if (waiting == 0 && !side.HasEnded) then();
             });
             host.Replica.OnForget(call, host.Replica.Fence, key, hash, host.Now, host.Effects);
         }
@@ -204,8 +224,8 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     {
         switch (effect)
         {
-            case ExchangeEffect.Send { Message: ExchangeMessage.Open or ExchangeMessage.Opened } first:
-                host.SendPartsFirst(side.Peer, () => Send(side.Peer, side.Session, first.Message));
+            case ExchangeEffect.Send { Message: ExchangeMessage.Open or ExchangeMessage.Opened } first when !side.IsFill:
+                SendAfterParts(side, first.Message);
                 break;
             case ExchangeEffect.Send send:
                 side.DelayedFor = TimeSpan.Zero;
@@ -233,6 +253,16 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
                 break;
             default:
                 throw new UnreachableException();
+        }
+    }
+
+    private void SendAfterParts(ExchangeSide side, ExchangeMessage first)
+    {
+        host.SendPartsFirst(side.Peer, Continue, failed: () => Abort(side, ExchangeEnd.Failed));
+
+        void Continue()
+        {
+            if (!side.HasEnded) Send(side.Peer, side.Session, first);
         }
     }
 
@@ -269,16 +299,16 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         side.Loading = merge.LoadedBytes > 0 ? host.Reserve(host.Self, merge.LoadedBytes, Continue) : null;
         if (side.Loading?.WasQueued != true) Continue();
 
-        void Continue() => MergeWhenWritable(side, merge.States);
+        void Continue() => MergeWhenWritable(side, merge);
     }
 
-    /// <summary>A fill may bring a whole partition. It must not use up the reserve of a full disk, or delay a slow one.</summary>
-    private void MergeWhenWritable(ExchangeSide side, IReadOnlyList<KeyState> states)
+    /// <summary>A fill may bring a whole partition. It waits for a full or slow disk, instead of sending all again.</summary>
+    private void MergeWhenWritable(ExchangeSide side, ExchangeEffect.Merge merge)
     {
         if (side.HasEnded) return;
         var mustWait = side.IsFill && host.IsDiskBehind;
-        if (mustWait) host.StartTimer(side.RecheckTimer, DiskPause, () => MergeWhenWritable(side, states));
-        else Merge(states, OnMerged);
+        if (mustWait) host.StartTimer(side.RecheckTimer, DiskPause, () => MergeWhenWritable(side, merge));
+        else Merge(merge, OnMerged);
 
         void OnMerged(IReadOnlyList<KeyState>? held)
         {
@@ -309,6 +339,14 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         void Continue() => Run(side, effects => side.OnRead(states, effects));
     }
 
+    /// <summary>Ends an exchange for a local reason. An initiator that waits for this side's reply is told.</summary>
+    private void Abort(ExchangeSide side, ExchangeEnd reason)
+    {
+        if (side.HasEnded) return;
+        if (!side.IsInitiator) SendDeclined(side.Peer, side.Session, side.PeerStep, reason);
+        OnEnd(side, new ExchangeEffect.End(reason, 0, 0));
+    }
+
     private void OnEnd(ExchangeSide side, ExchangeEffect.End end)
     {
         side.HasEnded = true;
@@ -321,6 +359,10 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
         if (side.OnFillEnded is { } ended) ended(end.Outcome);
         else host.Publish(new Ended(pair, side.IsInitiator, end.Outcome, end.KeysSent, end.KeysReceived));
     }
+
+    /// <summary>It names no fence, because the replica may not be open.</summary>
+    private void SendDeclined(NodeId to, ulong session, int step, ExchangeEnd reason) =>
+        Send(to, session, new ExchangeMessage.Declined(reason, RingEpoch.None) { Step = step });
 
     private void Send(NodeId to, ulong session, ExchangeMessage message) =>
         host.Send(to, new ReplicaProtocol.ExchangeStep(host.Self, host.Partition, session, message));
@@ -343,8 +385,9 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
     }
 
     /// <summary>Merges states into the replica. The result is the merged states, or null if any could not be stored.</summary>
-    private void Merge(IReadOnlyList<KeyState> states, Action<IReadOnlyList<KeyState>?> done)
+    private void Merge(ExchangeEffect.Merge merge, Action<IReadOnlyList<KeyState>?> done)
     {
+        var states = merge.States;
         var (held, waiting) = (new List<KeyState>(), states.Count);
         foreach (var state in states)
         {
@@ -353,7 +396,10 @@ internal sealed class ReplicaExchanges(IUpkeepRequests host, AntiEntropySettings
                 if (answer is ReplicaEffect.Stored stored) held.Add(new KeyState(state.Key, stored.Held ?? state.Set));
                 if (--waiting == 0) done(held.Count == states.Count ? held : null);
             });
-            host.Replica.OnMerge(call, host.Replica.Fence, state.Key, state.Set, fallbackFor: null, host.Now, host.Effects);
+            var fence = host.Replica.Fence;
+            if (merge.SeenBySource is { } seen)
+                host.Replica.OnStreamed(call, fence, state.Key, state.Set, seen, host.Now, host.Effects);
+            else host.Replica.OnMerge(call, fence, state.Key, state.Set, fallbackFor: null, host.Now, host.Effects);
         }
         if (states.Count == 0) done(held);
     }

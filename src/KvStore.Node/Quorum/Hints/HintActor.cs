@@ -271,7 +271,7 @@ internal sealed class HintActor : ReceiveActor, IWithTimers
 
     private void Write(HintId id, ReadOnlyMemory<byte>? record) => _context.Storage.Tell(new StorageProtocol.Commit(
         new StorageProtocol.WriteTicket(ActorRefs.Nobody, _writerId, _generation, 0),
-        [new StorageProtocol.DataWrite(DataKeys.Hint(id), record)], Synced: false));
+        [new StorageProtocol.DataWrite(DataKeys.Hint(id), record)], Synced: false) { UsesReserve = true });
 
     private static long WallNow() => NodeClock.Get(Context.System).Now;
 

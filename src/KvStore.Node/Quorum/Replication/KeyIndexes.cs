@@ -24,10 +24,10 @@ namespace KvStore.Node.Replication;
 /// <param name="partition">The replica's partition.</param>
 /// <param name="send">Sends a request to the storage actor.</param>
 /// <param name="read">Requests the page of names that begins at a position; <see cref="OnRead"/> follows.</param>
-/// <param name="write">Writes records in order with the stores, and calls back once they are stored.</param>
+/// <param name="write">Writes records in order with the stores, and calls back with whether they are stored.</param>
 internal sealed class KeyIndexes(
     ReplicaContext context, PartitionId partition, Action<object> send, Action<byte[]?> read,
-    Action<StorageProtocol.DataWrite[], Action> write)
+    Action<StorageProtocol.DataWrite[], Action<bool>> write)
 {
     /// <summary>The most pages in which a partition without an index is listed.</summary>
     private const int MaxPages = 16;
@@ -67,12 +67,12 @@ internal sealed class KeyIndexes(
     }
 
     /// <summary>
-    /// Begins a build, unless the indexes are as complete as the cluster's version allows. Call it when no store is waiting to be
-    /// sent.
+    /// Begins a build, unless the indexes are as complete as the cluster's version allows, or the disk is full. Call it when no
+    /// store is waiting to be sent.
     /// </summary>
     public void Build()
     {
-        if (_goal >= Allowed || _isBuilding) return;
+        if (_goal >= Allowed || _isBuilding || context.Disk.IsFull) return;
         _goal = Allowed;
         if (_state == IndexState.None) _state = IndexState.Partial;
         _isBuilding = true;
@@ -135,11 +135,19 @@ internal sealed class KeyIndexes(
 
         // The next page is read after these writes, and so after the changes. Without writes, it is read at once.
         if (writes.Count > 0) ForgetChanges();
-        write([.. writes], () =>
+        write([.. writes], isStored =>
         {
-            if (page.Next is null) _state = goal;
+            if (!isStored) PostponeBuild();
+            else if (page.Next is null) _state = goal;
             else read(page.Next);
         });
+    }
+
+    /// <summary>The next <see cref="Build"/> with space on the disk begins again.</summary>
+    private void PostponeBuild()
+    {
+        EndBuild();
+        _goal = _state;
     }
 
     private bool ChangesName(BucketKey name, SiblingSet before, NameEntry entry)

@@ -24,7 +24,7 @@ internal sealed class ReplicaComponents
         Calls = new ReplicaCalls(slot);
         Lifecycle = new ReplicaLifecycle(slot.Address, slot.Postponed);
         Disk = new ReplicaDisk(context, partition, slot) { TreeMark = () => TreeSaver!.Mark };
-        TreeSaver = new TreeSaver(partition, context.Options, records => Disk.Write(records));
+        TreeSaver = new TreeSaver(partition, context.Options, Disk.WriteWithReserve);
         Counts = new PartitionCounts(context, partition, slot, DataKeys.StateCounts(partition), Disk.Write);
         Indexes = new KeyIndexes(context, partition, Disk.Send, Disk.ReadNames, (records, done) => Host!.Write(records, done));
         Driver = new ReplicaDriver(context, slot, Disk, Counts, Indexes, TreeSaver, Calls, clock, Session.BeginFetch, log);

@@ -115,7 +115,7 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         return false;
     }
 
-    /// <param name="store">The state to write.</param>
+    /// <param name="store">The state to write. The replica has decided whether a full disk may take it.</param>
     /// <param name="derived">The counts and index entries that change with it.</param>
     public void Store(ReplicaEffect.Store store, StorageProtocol.DataWrite[] derived)
     {
@@ -155,7 +155,10 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
         // A table and the tree's changes are not written atomically. The table writer deletes the mark meanwhile.
         if (isTable && TreeMark() is { } mark) _batch.Add(mark);
-        var commit = new StorageProtocol.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), _batch.ToArray(), _hasPart);
+        var commit = new StorageProtocol.Commit(TicketOf(store.Ticket.Value, store.AwaitsLogged), _batch.ToArray(), _hasPart)
+        {
+            UsesReserve = true,
+        };
         _hasPart = false;
         Send(isTable ? new TableWriterActor.TableCommit(partition, commit) : commit);
         _batch.Clear();
@@ -165,27 +168,29 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
     /// <summary>Writes the metadata in order with the stores, without a sync.</summary>
     public void SaveMeta(ReplicaMeta meta) => Send(LastMeta = --_lastTag, [MetaRecord(meta)], synced: false);
 
-    /// <summary>Writes any other record in order with the stores, without a sync.</summary>
+    /// <summary>Writes any other small record in order with the stores, without a sync.</summary>
     public void Write(StorageProtocol.DataWrite record)
     {
         if (_batch.Count > 0) _batch.Add(record);
         else Send(--_lastTag, [record], synced: false);
     }
 
-    /// <summary>Writes at least one record in order with the stores; returns the tag of the Committed that follows.</summary>
+    /// <summary>Writes records on which later stores depend, in order with them, and also on a full disk.</summary>
+    public void WriteWithReserve(StorageProtocol.DataWrite[] records) => Send(--_lastTag, records, synced: false);
+
+    /// <summary>Writes at least one record in order with the stores. Returns the tag of its Committed or NoSpace.</summary>
     public long Write(StorageProtocol.DataWrite[] records)
     {
-        Send(--_lastTag, records, synced: false);
+        Send(new StorageProtocol.Commit(TicketOf(--_lastTag, wantsLogged: false), records, Synced: false));
         return _lastTag;
     }
 
-    /// <summary>Writes pages in order with the stores; returns the tag of the Committed that follows.</summary>
+    /// <summary>Writes pages in order with the stores. Returns the tag of their Committed or NoSpace.</summary>
     public long Write(BucketKey name, PageBatch pages)
     {
         // The storage actor does not reply to an empty batch. Page 0 never exists, so deleting it is harmless.
         var nothing = new StorageProtocol.DataWrite(DataKeys.Page(partition, name, 0), Value: null);
-        Send(--_lastTag, [.. WritesOf(name, pages).DefaultIfEmpty(nothing)], synced: false);
-        return _lastTag;
+        return Write([.. WritesOf(name, pages).DefaultIfEmpty(nothing)]);
     }
 
     /// <summary>
@@ -297,8 +302,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
         // The record of a saved tree is its checkpoint, to which the next start adds the changes.
         if (TreeMark() is null)
         {
+            // The trees of all partitions could use up the reserve of a full disk. The next start scans instead.
             ReadOnlyMemory<byte>? tree = null;
-            if (replica.Tree.IsComplete) tree = SavedTree.BytesOf(replica.Tree);
+            if (replica.Tree.IsComplete && !context.Disk.IsFull) tree = SavedTree.BytesOf(replica.Tree);
             writes.Add(new StorageProtocol.DataWrite(DataKeys.Tree(partition), tree));
         }
         _unsynced.Clear();
@@ -361,8 +367,9 @@ internal sealed class ReplicaDisk(ReplicaContext context, PartitionId partition,
 
     private StorageProtocol.DataWrite MetaRecord(ReplicaMeta meta) => new(DataKeys.Meta(partition), ReplicaMetaCodec.Write(meta));
 
-    private void Send(long tag, StorageProtocol.DataWrite[] writes, bool synced, bool wantsLogged = false) =>
-        Send(new StorageProtocol.Commit(TicketOf(tag, wantsLogged), writes, synced));
+    /// <summary>Sends records without which the replica can neither delete keys nor follow the ring.</summary>
+    private void Send(long tag, StorageProtocol.DataWrite[] writes, bool synced) =>
+        Send(new StorageProtocol.Commit(TicketOf(tag, wantsLogged: false), writes, synced) { UsesReserve = true });
 
     private StorageProtocol.WriteTicket TicketOf(long tag, bool wantsLogged) =>
         new(Owner, WriterId, Generation, tag, wantsLogged);

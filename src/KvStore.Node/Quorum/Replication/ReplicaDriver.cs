@@ -299,6 +299,7 @@ internal sealed class ReplicaDriver(
                 calls.Reply(read.Call, ReplyTo(read));
                 break;
             case ReplicaEffect.Refused refused:
+                if (refused.Refusal == Refusal.Busy && context.Disk.IsFull) StorageMetrics.CountBusy();
                 if (calls.TryCallBack(refused.Call, result)) break;
                 calls.Reply(refused.Call, new ReplicaProtocol.ReplicaRefused(context.Self, refused.Refusal, refused.Fence));
                 break;

@@ -15,9 +15,9 @@ namespace KvStore.Node.Replication;
 /// <param name="host">The replica's services.</param>
 /// <param name="context">The node's replica context.</param>
 /// <param name="self">Receives the sources' replies, <see cref="Tagged"/> with negative numbers.</param>
-/// <param name="write">Writes pages, and calls back when they are readable.</param>
+/// <param name="write">Writes pages, and calls back with whether they are stored.</param>
 internal sealed class ReplicaFetches(
-    IUpkeepRequests host, ReplicaContext context, IActorRef self, Action<BucketKey, PageBatch, Action> write)
+    IUpkeepRequests host, ReplicaContext context, IActorRef self, Action<BucketKey, PageBatch, Action<bool>> write)
 {
     public const int MaxConcurrent = 8;
 
@@ -92,22 +92,26 @@ internal sealed class ReplicaFetches(
                 context.Peers.Link(ask.Holder).Tell(
                     new ReplicaProtocol.AskCells(host.Partition, fetch.Key, ask.Hash, ask.Queries), new TaggedRef(self, tag));
                 break;
-            case FetchStep.Write staged when !context.Disk.IsFull:
-                write(fetch.Key, staged.Pages, () =>
-                {
-                    if (_running.Contains(fetch)) Step(fetch);
-                    RunMore();
-                });
+            case FetchStep.Write staged:
+                write(fetch.Key, staged.Pages, isStored => OnStaged(fetch, isStored));
                 break;
             case FetchStep.Done:
                 _running.Remove(fetch);
                 host.Replica.OnFetched(fetch, host.Now, host.Effects);
                 break;
             default:
-                // Either this node's own digest refers to data that it no longer has, or the disk is full.
+                // This node's own digest refers to data that it no longer has.
                 Fail(fetch);
                 break;
         }
+    }
+
+    private void OnStaged(CellFetch fetch, bool isStored)
+    {
+        if (!_running.Contains(fetch)) return;
+        if (isStored) Step(fetch);
+        else Fail(fetch);
+        RunMore();
     }
 
     private void Fail(CellFetch fetch)

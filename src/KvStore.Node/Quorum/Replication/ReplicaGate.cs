@@ -38,15 +38,14 @@ internal sealed class ReplicaGate(ReplicaContext context, ReplicaComponents part
         return false;
     }
 
-    /// <summary>Like <see cref="Admit"/>, but also refuses the write while the disk is behind.</summary>
-    public bool AdmitWrite(object request, Requester from, bool isDelete = false)
+    /// <summary>Like <see cref="Admit"/>, but also refuses the write while the engine is stalled.</summary>
+    public bool AdmitWrite(object request, Requester from)
     {
         var isAdmitted = Admit(request, from);
         if (!isAdmitted) return false;
-        if (!context.Disk.IsBehind) return true;
 
-        // Deleting is how a full disk gets space again.
-        if (isDelete && context.Disk.IsFull) return true;
+        // On a full disk, the replica decides by what the write stores.
+        if (!context.Disk.IsBehind || context.Disk.IsFull) return true;
         StorageMetrics.CountBusy();
         Refuse(from, Refusal.Busy);
         return false;

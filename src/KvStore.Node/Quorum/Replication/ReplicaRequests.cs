@@ -79,7 +79,7 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
 
     public void OnMint(MintReplica m, Requester from)
     {
-        var isAdmitted = gate.AdmitWrite(m, from, m.Write.IsDelete);
+        var isAdmitted = gate.AdmitWrite(m, from);
         if (!isAdmitted) return;
         if (parts.Repair.IsLost(m.Key))
         {
@@ -92,7 +92,7 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
 
     public void OnBatch(RunBatch m, Requester from)
     {
-        var isAdmitted = gate.AdmitWrite(m, from, isDelete: context.Disk.IsFull && !m.Peek().MayStoreValue);
+        var isAdmitted = gate.AdmitWrite(m, from);
         if (!isAdmitted) return;
         if (parts.Repair.IsLost(m.Peek()))
         {
@@ -106,10 +106,10 @@ internal sealed class ReplicaRequests(ReplicaContext context, ReplicaComponents 
 
     public void OnStore(ReplicaProtocol.StoreReplica m, Requester from)
     {
-        var isAdmitted = gate.AdmitWrite(m, from, isDelete: context.Disk.IsFull && m.OnlyDeletes());
+        var isAdmitted = gate.AdmitWrite(m, from);
         if (!isAdmitted) return;
         var call = parts.Calls.Add(from);
-        var origin = new Replicated(m.Term, m.Answers) { ReadClocks = m.ReadClocks };
+        var origin = new Replicated(m.Term, m.Answers) { ReadClocks = m.ReadClocks, UsesReserve = m.OnlyRemoves };
         if (m.Others.IsEmpty) Replica.OnMerge(call, Renewed(m.Epoch), m.Key, m.Set, m.FallbackFor, Now, Effects, origin);
         else
             Replica.OnMergeMultiKey(

@@ -53,6 +53,6 @@ internal sealed class ReplicaReservations(IUpkeepRequests host, ReplicaContext c
     private bool IsValid(PreparedPart part) => part.IsValidIn(context.Ring.Buckets.Find(part.Bucket));
 
     private void End(PreparedPart part, TransactionDecision decision) => host.Replica.OnMergeMultiKey(
-        CallId.None, host.Replica.Fence, PartRecords.EndOf(part, decision), fallbackFor: null, new Replicated(Term.None, []),
-        host.Now, host.Effects);
+        CallId.None, host.Replica.Fence, PartRecords.EndOf(part, decision), fallbackFor: null,
+        new Replicated(Term.None, []) { UsesReserve = true }, host.Now, host.Effects);
 }

@@ -88,6 +88,7 @@ internal sealed class ReplicaServer : IHostedPart
             case LeaderProtocol.RequestPreVote m: Requests.OnPreVote(m, from); break;
             case LeaderProtocol.PromiseTerm m: Requests.OnPromise(m, from); break;
             case ExpireOverdue: _session.OnExpireOverdue(); break;
+            case StorageProtocol.NoSpace m when m.WriterId == WriterId: _parts.Host.OnNoSpace(m.Tag); break;
             case StorageProtocol.Listed m when m.WriterId == WriterId: _parts.Host.OnListed(m); break;
             case StorageProtocol.DueListed m when m.WriterId == WriterId: _parts.Host.OnDueListed(m); break;
             default: _upkeep.Handle(message, from); break;

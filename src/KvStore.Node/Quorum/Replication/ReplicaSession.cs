@@ -42,6 +42,7 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
     {
         parts.Lifecycle.BeginOpening();
         parts.Host.OnOpening();
+        parts.Exchanges.EndAll();
         parts.Fetches.Forget();
         parts.Sources.ReleaseAll();
         parts.Reaping.Abort();
@@ -227,7 +228,10 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         var meta = replica.Meta;
         var isLarge = meta is { Role: ReplicaRole.Primary, MustCompare: false } && parts.Driver.Size.IsLarge;
         if (isLarge && meta.IsWhole) parts.Indexes.Build();
-        parts.TreeSaver.Save(replica.Tree, mayBegin: isLarge && context.Ring.Level >= ClusterVersion.V6);
+
+        // The first checkpoints of all partitions could use up the reserve of a full disk.
+        var mayBeginSaving = isLarge && context.Ring.Level >= ClusterVersion.V6 && !context.Disk.IsFull;
+        parts.TreeSaver.Save(replica.Tree, mayBeginSaving);
     }
 
     /// <summary>The tree is corrected by reading either the deleted keys or the remaining ones, whichever are fewer.</summary>
@@ -282,6 +286,7 @@ internal sealed class ReplicaSession(ReplicaContext context, ReplicaComponents p
         {
             Pages = pages,
             ReadCached = parts.Disk.TryReadSmall,
+            IsDiskFull = () => context.Disk.IsFull,
         };
         if (opened.SavedTree is { } saved) parts.TreeSaver.Resume(saved, tree);
         else parts.TreeSaver.Reset(opened.HasSavedTreeRecords);

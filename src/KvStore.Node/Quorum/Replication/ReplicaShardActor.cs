@@ -6,6 +6,7 @@ using KvStore.Node.Actors;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Clocks;
 using KvStore.Node.Disk;
+using KvStore.Node.Links;
 using KvStore.Transport.Loop;
 using KvStore.Wire;
 using static KvStore.Node.Replication.ReplicaMessages;
@@ -116,6 +117,7 @@ internal sealed class ReplicaShardActor : UntypedActor
             case HostedMessage hosted: Deliver(hosted.To.Partition, hosted.Message, Requester.Of(sender)); break;
             case Handover<Loan<ReplicaServer>> returned: _host.OnReturned(returned); break;
             case CloseReplica or FollowRing or StorageProtocol.StorageRestarted or AntiEntropyActor.ReportIfIncomplete:
+            case PeerLinkActor.Closed:
                 _isClosing |= message is CloseReplica;
                 _host.DeliverToAll(message, Requester.Of(_parent));
                 break;

@@ -11,6 +11,7 @@ using KvStore.Node.Addresses;
 using KvStore.Node.AntiEntropy;
 using KvStore.Node.Disk;
 using KvStore.Node.Images;
+using KvStore.Node.Links;
 using KvStore.Node.Transactions;
 using KvStore.Wire;
 using static KvStore.Node.Replication.ReplicaMessages;
@@ -41,7 +42,8 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
             case ReplicaImages.Discarded m: parts.Images.OnDiscarded(m); break;
             case PartDecided m: WhenOpen(() => parts.Reservations.OnDecided(m)); break;
             case ReplicaExchanges.Start m: OnStartExchange(m); break;
-            case ReplicaProtocol.ExchangeStep step: WhenOpen(() => parts.Exchanges.OnStep(step)); break;
+            case ReplicaProtocol.ExchangeStep step: OnExchangeStep(step); break;
+            case PeerLinkActor.Closed link: parts.Exchanges.OnLinkClosed(link.Peer); break;
             case ReplicaReaping.Start m: OnStartReaping(m); break;
             case ReplicaProtocol.AskReap ask: WhenOpen(() => parts.Reaping.OnProposed(ask, sender)); break;
             case ReplicaProtocol.CommitReap commit: WhenOpen(() => parts.Reaping.OnCommitted(commit)); break;
@@ -64,7 +66,7 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
         if (!parts.Lifecycle.IsOpen) gate.Refuse(from, Refusal.NotReady);
         // A change may be replicated before it is stored, but a snapshot contains it only afterwards.
         else if (ask.Hash == 0 && Replica.IsStoring(ask.Key))
-            parts.Host.WritePages(ask.Key, new PageBatch(), () => parts.Slot.Address.Tell(new ServeCells(ask), requester));
+            parts.Host.WritePages(ask.Key, new PageBatch(), _ => parts.Slot.Address.Tell(new ServeCells(ask), requester));
         else ServeCellsTo(from, ask);
     }
 
@@ -133,6 +135,12 @@ internal sealed class ReplicaUpkeep(ReplicaContext context, ReplicaComponents pa
         if (hasBegun) return;
         var pair = new ExchangePair(parts.Partition, start.Peer);
         parts.Host.Publish(new ReplicaExchanges.Ended(pair, true, ExchangeEnd.Failed, 0, 0));
+    }
+
+    private void OnExchangeStep(ReplicaProtocol.ExchangeStep step)
+    {
+        var isHandled = session.IfOpen(() => parts.Exchanges.OnStep(step));
+        if (!isHandled) parts.Exchanges.Decline(step, ExchangeEnd.Busy);
     }
 
     private void OnStartReaping(ReplicaReaping.Start start)

@@ -86,6 +86,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
         {
             foreach (var child in Context.GetChildren()) child.Tell(restarted);
         });
+        Receive<PeerLinkActor.Closed>(closed => shards.ForEach(shard => shard.Tell(closed)));
         Receive<CloseReplicas>(_ => OnClose());
         Receive<ReplicaMessages.ReplicaClosed>(_ => { _closing.Remove(Sender); });
         Receive<ReplicaMessages.ShardClosed>(_ => { _closing.Remove(Sender); });
@@ -107,6 +108,7 @@ internal sealed class ReplicasActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Subscribe(Self, typeof(StorageProtocol.StorageRestarted));
         Context.System.EventStream.Subscribe(Self, typeof(CurrentRing.RingChanged));
+        Context.System.EventStream.Subscribe(Self, typeof(PeerLinkActor.Closed));
     }
 
     protected override void PostStop()

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using KvStore.Core;
 using KvStore.Core.AntiEntropy;
 using KvStore.Core.Cells;
 using KvStore.Core.Clocks;
@@ -36,7 +37,7 @@ internal sealed class UpkeepRequests(
     private readonly Dictionary<long, Action<StorageProtocol.Listed>> _listings = [];
     private readonly Dictionary<long, Action<StorageProtocol.DueListed>> _dueListings = [];
     private readonly Dictionary<long, Action<object>> _pendingRequests = [];
-    private readonly Dictionary<long, Action> _whenStored = [];
+    private readonly Dictionary<long, Action<bool>> _whenStored = [];
     private long _lastListing;
     private long _lastRequestTag;
 
@@ -64,6 +65,8 @@ internal sealed class UpkeepRequests(
     public bool IsUnfilled => !Replica.Meta.IsWhole && context.Ring.IsBeingFilled(partition, Self);
 
     public bool IsDiskBehind => context.Disk.IsBehind;
+
+    public bool IsDiskFull => context.Disk.IsFull;
 
     public BackgroundPace Pace => context.Disk.Pace;
 
@@ -120,7 +123,7 @@ internal sealed class UpkeepRequests(
     public void AddDue(IReadOnlyList<DueKey> entries, Action? stored = null)
     {
         var tag = disk.WriteDue(entries, arePresent: true);
-        if (stored is not null) _whenStored.Add(tag, stored);
+        if (stored is not null) _whenStored.Add(tag, _ => stored());
     }
 
     public void RemoveDue(DueKey entry) => disk.WriteDue([entry], arePresent: false);
@@ -133,22 +136,24 @@ internal sealed class UpkeepRequests(
         disk.Write(new StorageProtocol.DataWrite(DataKeys.DueIndexMark(partition), mark));
     }
 
-    /// <summary>Writes pages of a large object, and calls back when they are readable, if the replica is open then.</summary>
-    public void WritePages(BucketKey key, PageBatch pages, Action done) =>
-        _whenStored.Add(disk.Write(key, pages), () => owner.WhenOpen(done));
+    /// <summary>Like <see cref="Write"/>, for pages of a large object. It calls back only if the replica is open.</summary>
+    public void WritePages(BucketKey key, PageBatch pages, Action<bool> done) =>
+        _whenStored.Add(disk.Write(key, pages), isStored => owner.WhenOpen(() => done(isStored)));
 
-    /// <summary>Writes records in order with the stores, and calls back when they are readable.</summary>
-    public void Write(StorageProtocol.DataWrite[] records, Action done)
+    /// <summary>
+    /// Writes records in order with the stores. Calls back with true when they are readable, and with false if the disk is full.
+    /// </summary>
+    public void Write(StorageProtocol.DataWrite[] records, Action<bool> done)
     {
         // The storage actor does not reply to an empty batch.
-        if (records.Length == 0) done();
+        if (records.Length == 0) done(true);
         else _whenStored.Add(disk.Write(records), done);
     }
 
     public void WhenStored(Action done)
     {
         owner.Perform();
-        _whenStored.Add(disk.LastMeta, done);
+        _whenStored.Add(disk.LastMeta, _ => done());
     }
 
     public void Send(NodeId node, IWireMessage message) => context.Peers.Link(node).Tell(message, owner.Self);
@@ -164,6 +169,8 @@ internal sealed class UpkeepRequests(
     public void ClearPendingRequests() => _pendingRequests.Clear();
 
     public bool IsLinked(NodeId node) => context.Peers.IsLinked(node);
+
+    public bool IsLinkUsable(NodeId node) => context.Peers.IsLinkUsable(node);
 
     public void Publish(object fact) => owner.Events.Publish(fact);
 
@@ -189,8 +196,16 @@ internal sealed class UpkeepRequests(
     public bool OnCommitted(long tag)
     {
         if (!_whenStored.Remove(tag, out var done)) return false;
-        done();
+        done(true);
         return true;
+    }
+
+    public void OnNoSpace(long tag)
+    {
+        var isAwaited = _whenStored.Remove(tag, out var done);
+        Invariant.Check(isAwaited, "a write that can be refused has a callback");
+        done!(false);
+        owner.Perform();
     }
 
     public void OnListed(StorageProtocol.Listed listed)

@@ -15,6 +15,7 @@ namespace KvStore.Node.Disk;
 /// <summary>
 /// Consecutive commits of one shard's partitions, which the shard has encoded in the engine's format. The storage actor
 /// copies them as one block, and acknowledges them with one message. It owns the records once it has received the group.
+/// Its members are admitted, so they may use the reserve of a full disk.
 /// </summary>
 /// <param name="ticket">The address of any partition of the shard, and the generation of all members.</param>
 /// <param name="members">The commits, in order.</param>
@@ -69,7 +70,7 @@ internal sealed class CommitGroup(
         foreach (var member in members)
         {
             var own = new WriteTicket(member.Writer, member.WriterId, ticket.Generation, member.Tag, member.WantsLogged);
-            commits.Add(new Commit(own, writes[start..member.End], Synced));
+            commits.Add(new Commit(own, writes[start..member.End], Synced) { UsesReserve = true });
             start = member.End;
         }
         return commits;

@@ -19,7 +19,8 @@ namespace KvStore.Node.Disk;
 /// outcome of the writes in flight is unknown: see <see cref="StorageProtocol.StorageRestarted"/>.</para>
 /// <para>Invariants: (1) a writer's records reach the log in the order of its messages; (2) a commit addressed to an earlier
 /// instance (generation) of this actor is ignored; (3) an action passed to <see cref="WhenSettled"/> runs when all of its
-/// writer's earlier writes have completed and are visible, and none of its later ones are.</para>
+/// writer's earlier writes have completed and are visible, and none of its later ones are; (4) a commit that arrives while the
+/// disk is full uses the reserve only if it asks to, or only deletes.</para>
 /// </summary>
 internal sealed class StorageActor : UntypedActor, IWithTimers
 {
@@ -182,7 +183,9 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
     private void OnCommit(StorageProtocol.Commit commit)
     {
         if (commit.Ticket.Generation != _generation || _isClosed) return;
-        if (_held.Count > 0 && _held.TryGetValue(commit.Ticket.ReplyTo, out var held)) held.Enqueue(commit);
+        if (_disk.IsFull && !commit.FitsFullDisk)
+            commit.Ticket.ReplyTo.Tell(new StorageProtocol.NoSpace(commit.Ticket.WriterId, commit.Ticket.Tag));
+        else if (_held.Count > 0 && _held.TryGetValue(commit.Ticket.ReplyTo, out var held)) held.Enqueue(commit);
         else Gather(commit);
     }
 
@@ -301,7 +304,7 @@ internal sealed class StorageActor : UntypedActor, IWithTimers
 
     /// <summary>
     /// Rejects new writes until the engine, which is stalled or out of disk space, accepts the pending ones. On a full disk, the
-    /// writes that were already admitted and any further deletes use the reserved space.
+    /// writes that were already admitted use the reserved space, as do those that ask for it.
     /// </summary>
     private void Pause(WriteResult result)
     {

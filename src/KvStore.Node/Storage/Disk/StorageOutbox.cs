@@ -97,9 +97,9 @@ internal sealed class StorageOutbox(IActorRef storage, NodeDisk? disk = null)
         }
     }
 
-    /// <summary>A single shard gains nothing from encoding a list of writes.</summary>
+    /// <summary>A single shard gains nothing from encoding a list of writes. Only a lone commit can be refused.</summary>
     private bool JoinsGroup(StorageProtocol.Commit commit) =>
-        disk is { HasShards: true } && commit.Writes.Count > 0
+        disk is { HasShards: true } && commit.Writes.Count > 0 && (!disk.IsFull || commit.FitsFullDisk)
         && commit.Writes.Sum(static write => (long)write.Key.Length + (write.Value?.Length ?? 0)) <= MaxCommitBytes;
 
     private void EndGroup()

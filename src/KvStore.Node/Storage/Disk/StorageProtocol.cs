@@ -41,12 +41,25 @@ internal static class StorageProtocol
 
     /// <summary>
     /// Writes the records atomically, after all earlier writes. The replies are <see cref="Logged"/>, if it was requested and the
-    /// acknowledgment waits for a sync, and <see cref="Committed"/>.
+    /// acknowledgment waits for a sync, and <see cref="Committed"/>, or else <see cref="NoSpace"/>.
     /// </summary>
     /// <param name="Synced">Whether to sync before the acknowledgment, regardless of the sync setting.</param>
-    public sealed record Commit(WriteTicket Ticket, IReadOnlyList<DataWrite> Writes, bool Synced) : ILocalMessage;
+    public sealed record Commit(WriteTicket Ticket, IReadOnlyList<DataWrite> Writes, bool Synced) : ILocalMessage
+    {
+        /// <summary>
+        /// Whether it may use the reserve of a full disk: it is a small record that the node needs in order to serve, or its
+        /// writer has admitted it by the rules for a full disk.
+        /// </summary>
+        public bool UsesReserve { get; init; }
 
-    /// <summary>Writes a record with the next batch. There is no reply.</summary>
+        /// <summary>Whether a full disk accepts it.</summary>
+        public bool FitsFullDisk => UsesReserve || Writes.All(static write => write.Value is null);
+    }
+
+    /// <summary>The disk is full, and nothing of the commit was written. The writer's later commits are not affected.</summary>
+    public sealed record NoSpace(long WriterId, long Tag) : ILocalMessage;
+
+    /// <summary>Writes a small record with the next batch, also on a full disk. There is no reply.</summary>
     public sealed record WriteRecord(DataWrite Write) : ILocalMessage;
 
     /// <summary>
