@@ -1,4 +1,9 @@
+using Akka.Actor;
+using KvStore.Core.Identity;
+using KvStore.Core.Placement;
+using KvStore.Data;
 using KvStore.Node;
+using KvStore.Node.AntiEntropy;
 using KvStore.Simulator.Disks;
 
 namespace KvStore.Simulator.Combined.Faults;
@@ -8,8 +13,18 @@ internal sealed class DiskTrouble(Testbed testbed, Supervisor supervisor, FaultP
 {
     private const string Data = "/data";
 
+    private static readonly TimeSpan MaxWaitForChange = TimeSpan.FromSeconds(10);
+
     private readonly Ballast _ballast = new(testbed);
     private readonly HashSet<int> _full = [];
+
+    /// <summary>Whether <see cref="Fill"/> has filled a disk, or has given up.</summary>
+    public bool HasFilled { get; private set; }
+
+    public List<string> Violations { get; } = [];
+
+    /// <summary>Whether the current ring change may have to wait for space.</summary>
+    public bool BlocksChange => _full.Any(NeedsSpace);
 
     private SimulatedCluster Nodes => testbed.Nodes;
 
@@ -37,7 +52,10 @@ internal sealed class DiskTrouble(Testbed testbed, Supervisor supervisor, FaultP
         supervisor.Recorder.End(incomplete);
     }
 
-    /// <summary>Leaves a disk no free space. The fault begins when a write has failed.</summary>
+    /// <summary>
+    /// Leaves a disk no free space. The fault begins when a write has failed, and lasts through a ring change
+    /// that needs no space on that disk.
+    /// </summary>
     public async Task Fill()
     {
         await testbed.Until(() => testbed.Serving.Length > 0);
@@ -47,15 +65,59 @@ internal sealed class DiskTrouble(Testbed testbed, Supervisor supervisor, FaultP
         _full.Add(node);
         files.CapacityBytes -= files.FreeBytes(Data);
         for (var writes = 0; writes < 4 && !IsFull(node); writes++) await _ballast.Write(valueBytes: 800);
+        HasFilled = true;
         if (IsFull(node))
         {
             using var period = periods.BeginFault(FaultKind.FullDisk, $"n{node + 1}");
-            await testbed.Wait(2, 8);
+            var duration = Task.WhenAll(testbed.Wait(2, 8), UntilRingChanged());
+            await Task.WhenAll(duration, CheckReserve(node, duration));
         }
         Nodes.Files(node).CapacityBytes = long.MaxValue;
         await testbed.Until(() => !IsFull(node));
         _full.Remove(node);
         supervisor.Recorder.End(unusable, after: TimeSpan.FromSeconds(1));
+    }
+
+    private async Task UntilRingChanged()
+    {
+        if (!testbed.Mix.Faults.Contains(FaultKind.RingChange)) return;
+        var deadline = testbed.World.Now + MaxWaitForChange;
+        await testbed.Until(() => supervisor.Ring.IsChanging || testbed.World.Now > deadline);
+        await testbed.Until(() => !supervisor.Ring.IsChanging || BlocksChange);
+    }
+
+    /// <summary>Checks that no path stores the values that the node misses, as long as its process finds the disk full.</summary>
+    private async Task CheckReserve(int node, Task duration)
+    {
+        var process = Nodes.Node(node)!;
+        await testbed.Until(() => process.Disk.IsFull || !IsStillFull() || duration.IsCompleted);
+        if (!IsStillFull() || duration.IsCompleted) return;
+        var missed = await _ballast.WriteNew();
+        if (!IsStillFull()) return;
+        Nodes.System(node).ActorSelection("/user/kv/anti-entropy").Tell(AntiEntropyActor.Repair.Instance, ActorRefs.Nobody);
+        await testbed.Until(() => !IsStillFull() || duration.IsCompleted);
+        if (!IsStillFull()) return;
+        var stored = missed.Count(IsStored);
+        if (stored > 0) Violations.Add($"n{node + 1} has spent the reserve of its full disk on {stored} values");
+        testbed.Timeline.Note($"the full disk of n{node + 1} has {Nodes.Files(node).FreeBytes(Data)} bytes left");
+
+        bool IsStillFull() => Nodes.Node(node) == process && IsFull(node);
+
+        bool IsStored(BucketKey key) => process.Disk.Store.Contains(DataKeys.State(process.Ring.PartitionOf(key), key));
+    }
+
+    /// <summary>
+    /// A receiver needs space for its partitions, and an incomplete source for its repair. A leaving member may have hints for
+    /// the node, and a log that has lost a member needs the node's copy.
+    /// </summary>
+    private bool NeedsSpace(int node)
+    {
+        if (Nodes.Ring(node) is null || !IsHealed(node) || Nodes.Node(node)!.IncompletePartitions > 0) return true;
+        var ring = supervisor.Ring;
+        var id = Nodes.Node(node)!.Settings.Id;
+        if (ring.Members.Any(member => member.Id != id && !member.Stays)) return true;
+        var moves = ring.Partitions.Select(partition => PartitionMove.Of(ring, partition)).OfType<PartitionMove>();
+        return moves.Any(move => move.Fills.Any(fill => fill.Receiver == id));
     }
 
     private bool IsFull(int node) => Nodes.Ring(node) is not null && Nodes.Node(node)!.Disk.Store.Statistics().DiskIsFull;

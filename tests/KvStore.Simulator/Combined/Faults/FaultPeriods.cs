@@ -17,6 +17,8 @@ internal sealed class FaultPeriods(World world)
         return _faults[^1].Period;
     }
 
+    public bool IsActive(FaultKind kind) => _faults.Exists(fault => fault.Kind == kind && fault.Period.IsOpen);
+
     /// <summary>Begins a request, which is in flight until the result is disposed.</summary>
     public IDisposable BeginRequest(string feature)
     {
@@ -39,6 +41,8 @@ internal sealed class FaultPeriods(World world)
     {
         private readonly TimeSpan _began = world.Now;
         private TimeSpan? _ended;
+
+        public bool IsOpen => _ended is null;
 
         private TimeSpan End => _ended ?? TimeSpan.MaxValue;
 

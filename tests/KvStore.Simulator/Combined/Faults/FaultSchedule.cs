@@ -39,16 +39,26 @@ internal sealed class FaultSchedule(Testbed testbed, Supervisor supervisor, Faul
             FaultKind.Power => Repeat(CutPower),
             FaultKind.Partition => Repeat(() => WithNetwork(Partition)),
             FaultKind.Sickness => Repeat(() => WithNetwork(Sicken)),
-            FaultKind.RingChange => Once(ring.Change),
+            FaultKind.RingChange => Once(() => ChangeRing(ring, disks)),
             FaultKind.LostDisk => Once(ring.LoseDisk),
             FaultKind.WrongClock => Once(SetClock),
             FaultKind.Damage => Once(() => disks.Damage(_fragile)),
             _ => Once(disks.Fill),
         }));
-        await await Task.WhenAny(faults, supervising);
+        var watching = new MoveWatch(testbed, supervisor, periods, disks).Run(faults);
+        await await Task.WhenAny(faults, supervising, watching);
+        if (disks.Violations.Count > 0) throw testbed.World.Failed(string.Join("; ", disks.Violations));
     }
 
     private static string Names(IEnumerable<int> nodes) => string.Join(' ', nodes.Select(node => $"n{node + 1}"));
+
+    /// <summary>In most seeds with a full disk, the change begins while it is full.</summary>
+    private async Task ChangeRing(RingTrouble ring, DiskTrouble disks)
+    {
+        var awaitsFullDisk = testbed.Mix.Faults.Contains(FaultKind.FullDisk) && testbed.World.Random.Chance(0.75);
+        if (awaitsFullDisk) await testbed.Until(() => disks.HasFilled);
+        await ring.Change();
+    }
 
     private async Task Once(Func<Task> fault)
     {

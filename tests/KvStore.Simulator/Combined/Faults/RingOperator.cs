@@ -1,4 +1,5 @@
 using Akka.Actor;
+using KvStore.Core.Accounts;
 using KvStore.Core.Identity;
 using KvStore.Core.Placement;
 using KvStore.Node.RingOwner;
@@ -52,6 +53,13 @@ internal sealed class RingOperator(Testbed testbed, Supervisor supervisor)
             await testbed.Wait(0.2, 0.5);
         }
     }
+
+    /// <summary>Enables or disables an account that no client uses. It may fail.</summary>
+    public Task ToggleAccount() => Ask(new RingCommands.ChangeAccounts(
+        new AccountChange.Alter("idle", account => account with { IsEnabled = !account.IsEnabled })
+        {
+            IfMissing = new Account("idle", Rights.Of(Role.Read)),
+        }));
 
     /// <summary>Returns null if the node is down, or crashes before it replies.</summary>
     private async Task<object?> Ask(object command)

@@ -14,7 +14,7 @@ namespace KvStore.Simulator.Combined.Faults;
 /// <param name="fragile">The only node that may lose data.</param>
 internal sealed class RingTrouble(Testbed testbed, Supervisor supervisor, FaultPeriods periods, int fragile)
 {
-    private const int MaxNodes = 7;
+    private const int MaxNodes = 7, MaxAccountChanges = 4;
 
     private readonly RingOperator _operator = new(testbed, supervisor);
     private bool _isBusy;
@@ -95,6 +95,17 @@ internal sealed class RingTrouble(Testbed testbed, Supervisor supervisor, FaultP
     private async Task Moves(string cause)
     {
         using var period = periods.BeginFault(FaultKind.RingChange, cause);
+        if (testbed.World.Random.Chance(0.5)) await ChangeAccountsMeanwhile();
         await testbed.Until(() => !Ring.IsChanging);
+    }
+
+    /// <summary>Each change raises the epochs of all partitions, which their images must outlast.</summary>
+    private async Task ChangeAccountsMeanwhile()
+    {
+        for (var changes = 0; changes < MaxAccountChanges && Ring.Phases.Contains(MovePhase.Waiting); changes++)
+        {
+            await _operator.ToggleAccount();
+            await testbed.Wait(0.01, 0.5);
+        }
     }
 }
