@@ -21,6 +21,15 @@ public sealed class ChartSpec : IDisposable
             File.ReadAllText(file), File.ReadAllText(Path.Combine(FreshUser.Repository, Path.GetRelativePath(_folder, file)))));
     }
 
+    [Fact]
+    public async Task Secrets_that_are_generated_without_access_to_the_cluster_are_immutable()
+    {
+        var secrets = (await Run($"{Template} --show-only templates/secrets.yaml")).Split("kind: Secret")[1..];
+
+        Assert.Equal(3, secrets.Length);
+        Assert.All(secrets, secret => Assert.Contains("\nimmutable: true\n", secret, StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("replicas: 6", "kind: NetworkPolicy")]
     [InlineData("sites: [eu-west-1a", "--set=kv-store.cluster.sites=[\\\"eu-west-1a\\\",")]

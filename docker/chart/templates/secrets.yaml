@@ -1,7 +1,11 @@
 {{- /*
 Each Secret is generated once, and then read back from the cluster. Like the volumes, the Secrets outlive the release, because the
 data is of little use without them.
+
+Without access to the cluster, as in Argo CD, every rendering generates new values, which would ruin the access keys and the
+clients' trust. Such Secrets are immutable, so that Kubernetes refuses the second rendering. Only then is the lookup of a list empty.
 */ -}}
+{{- $isOffline := empty (lookup "v1" "Secret" .Release.Namespace "") }}
 {{- $name := include "kvstore.name" . }}
 {{- if not .Values.auth.existingSecret }}
 {{- $old := (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
@@ -11,6 +15,9 @@ metadata:
   name: {{ $name }}
   labels: {{ include "kvstore.labels" . }}
   annotations: { helm.sh/resource-policy: keep }
+{{- if $isOffline }}
+immutable: true
+{{- end }}
 data:
   password: {{ $old.password | default (randAlphaNum 32 | b64enc) }}
   secret: {{ $old.secret | default (randAlphaNum 64 | b64enc) }}
@@ -42,6 +49,9 @@ metadata:
   name: {{ $name }}-ca
   labels: {{ include "kvstore.labels" . }}
   annotations: { helm.sh/resource-policy: keep }
+{{- if $isOffline }}
+immutable: true
+{{- end }}
 data:
   {{- toYaml $authority | nindent 2 }}
 ---
@@ -51,6 +61,9 @@ metadata:
   name: {{ $name }}-tls
   labels: {{ include "kvstore.labels" . }}
   annotations: { helm.sh/resource-policy: keep, kvstore/hosts: {{ $hosts | quote }} }
+{{- if $isOffline }}
+immutable: true
+{{- end }}
 data:
   {{- toYaml $node | nindent 2 }}
 {{- end }}
