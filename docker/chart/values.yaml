@@ -49,7 +49,8 @@ tls:
   # Lets cert-manager issue and renew the certificate.
   certManager:
     enabled: false
-    # An issuer that signs for this cluster alone, because every certificate that it issues may act as a node.
+    # An issuer that signs for this cluster alone, because every certificate that it issues may act as a node. It may be an
+    # intermediate CA: the other issuers under its root are not trusted.
     # Empty: the chart creates one.
     issuerRef: {}
 

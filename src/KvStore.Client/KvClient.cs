@@ -333,6 +333,7 @@ public sealed partial class KvClient : IAsyncDisposable, IDisposable
         : ConfigurationFactory.ParseString($$"""
             akka.remote.dot-netty.tcp {
               enable-ssl = on
+              ssl.{{Transport.Tls.TlsHandshake.ApplicationSetting}} = on
               {{(options.AuthorityFile is null
                 ? $"ssl.certificate {{ path = {Quoted(options.CertificateFile)}, password = \"\" }}"
                 : $"ssl.pem {{ ca = {Quoted(options.AuthorityFile)}, certificate = {Quoted(options.CertificateFile)}, "

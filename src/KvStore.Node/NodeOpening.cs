@@ -30,6 +30,7 @@ internal static class NodeOpening
     public static async Task<NodeContext> Open(
         ActorSystem system, NodeSettings settings, NodeStartup startup, Discovery? discovery, StartProgress progress)
     {
+        if (SocketTransport.Of(system)?.Tls?.WhyNoNode is { } unfit) throw new SettingsException([unfit.TrimEnd('.')]);
         startup = Completed(system, settings, startup);
         var disk = NodeDisk.Get(system);
         var restore = settings.Restore is null ? null : new StartupRestore(system, settings, startup);

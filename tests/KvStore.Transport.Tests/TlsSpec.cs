@@ -18,10 +18,10 @@ public sealed class TlsSpec : IDisposable
     }
 
     [Fact]
-    public async Task Systems_of_one_authority_connect_also_through_an_intermediate_authority()
+    public async Task Systems_of_one_intermediate_authority_connect()
     {
         await using var here = new TestSystem(settings: _ours.Settings("here"));
-        await using var there = new TestSystem(settings: _ours.Settings("there", signedByTheRoot: true));
+        await using var there = new TestSystem(settings: _ours.Settings("there"));
         Assert.Equal("akka.ssl.tcp", here.Address.Protocol);
         await here.Reaches(there);
         await there.Reaches(here);
@@ -46,7 +46,7 @@ public sealed class TlsSpec : IDisposable
         // Akka.NET's own transport sometimes delays its first reply until there is more to read.
         using var port = new TcpListener(System.Net.IPAddress.Loopback, 0);
         port.Start();
-        await using var here = new TestSystem(settings: _ours.Settings("here"));
+        await using var here = new TestSystem(settings: _ours.Settings("here", signedByTheRoot: true));
         here.System.ActorSelection($"akka.ssl.tcp://test@127.0.0.1:{((System.Net.IPEndPoint)port.LocalEndpoint).Port}/user/echo")
             .Tell("hello");
         using var caller = await port.AcceptTcpClientAsync();
@@ -71,7 +71,7 @@ public sealed class TlsSpec : IDisposable
     [InlineData(SslProtocols.Tls12, SslProtocols.Tls12)]
     public async Task The_newest_TLS_version_is_used_and_1_2_with_older_peers(SslProtocols offered, SslProtocols spoken)
     {
-        await using var system = new TestSystem(settings: _ours.Settings("here"));
+        await using var system = new TestSystem(settings: _ours.Settings("here", signedByTheRoot: true));
         using var caller = new TcpClient();
         await caller.ConnectAsync("127.0.0.1", system.Port);
         await using var tls = new SslStream(caller.GetStream());

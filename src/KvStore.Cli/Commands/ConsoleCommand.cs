@@ -48,7 +48,7 @@ internal static class ConsoleCommand
         var typed = isNamed ? words[1..] : words;
         var user = Environment.GetEnvironmentVariable("KV_USER") is { } name and not "default" ? name : "";
         using var link = await ConsoleLink.Open(
-            place, user, Environment.GetEnvironmentVariable(PasswordVariable) ?? "", cancelled);
+            place, user, ClientCredentials.PasswordIn(PasswordVariable) ?? "", cancelled);
         if (local is not null) await RequireOwn(directory, local, link.Welcome.Host, cancelled);
         if (wantsJson && link.Welcome.Palettes.Any(palette => IsSwitchOf(palette, typed)))
             (typed, wantsJson) = ([.. typed, Json], false);

@@ -39,12 +39,17 @@ internal sealed record ClientCredentials
     public string? User { get; init; } = Variable("KV_USER");
 
     /// <summary>The password of the account, or of the HTTP port.</summary>
-    public string? Password { get; init; } = Variable("KV_PASSWORD");
+    public string? Password { get; init; } = PasswordIn("KV_PASSWORD");
 
     /// <summary>The cluster or node for which requests are meant.</summary>
     public Addressee Addressee { get; init; } = Addressee.Anyone;
 
     public string Scheme => IsTls ? "https" : "http";
+
+    private string[] TlsFiles => [.. new[] { Ca, Certificate, Key }.OfType<string>()];
+
+    /// <summary>Returns the password in a variable, without the line break with which a Kubernetes Secret often ends.</summary>
+    public static string? PasswordIn(string variable) => Variable(variable)?.TrimEnd('\r', '\n');
 
     public override string ToString() => $"the credentials of {User ?? "default"}";
 
@@ -59,8 +64,7 @@ internal sealed record ClientCredentials
             throw new CliException(
                 ExitCode.Usage,
                 "KV_USER is set, and KV_PASSWORD is not; nothing was done. Set it, or unset KV_USER to log in with KV_CERT.");
-        var tls = IsTls ? NewTlsOptions() : new SslClientAuthenticationOptions();
-        var client = new HttpClient(new SocketsHttpHandler { SslOptions = tls })
+        var client = new HttpClient(IsTls ? new ReloadingTlsHandler(TlsFiles, NewTlsOptions) : new SocketsHttpHandler())
         {
             BaseAddress = new Uri($"{Scheme}://{place}"),
             Timeout = timeout,
@@ -94,7 +98,12 @@ internal sealed record ClientCredentials
     private void Secure(SslClientAuthenticationOptions options)
     {
         if (Certificate is not null)
-            options.ClientCertificates = [SystemTls.Usable(X509Certificate2.CreateFromPemFile(Certificate, Key))];
+        {
+            var own = SystemTls.Usable(X509Certificate2.CreateFromPemFile(Certificate, Key));
+            var chain = new X509Certificate2Collection();
+            chain.ImportFromPemFile(Certificate);
+            options.ClientCertificateContext = SslStreamCertificateContext.Create(own, [.. chain.Skip(1)], offline: true);
+        }
         if (Ca is null) return;
         var roots = new X509Certificate2Collection();
         roots.ImportFromPemFile(Ca);

@@ -29,7 +29,7 @@ internal sealed class ListenerTls : IDisposable
     {
         (_state, _accounts, _log) = (new State(settings), accounts, log);
         _trusted = new TrustedConnections(
-            (peer, _) => peer.IsValidUnder(Settings.ClientAuthorities, PresentedChain.ClientUse),
+            (peer, _) => _state.Keys.IsClient(peer),
             (certificate, reason) => log.Info("Closing the client connections of {0}: {1}", certificate.Subject, reason));
         accounts.Changed += OnAccountsChanged;
         OnAccountsChanged();
@@ -87,7 +87,7 @@ internal sealed class ListenerTls : IDisposable
         {
             if (certificate is not X509Certificate2 shown) return !settings.AsksClients;
             var presented = PresentedChain.Of(shown, chain);
-            var problem = errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) ? "is not trusted"
+            var problem = !keys.IsClient(presented) ? "is not trusted"
                 : _trusted.IsRevoked(presented) ? "is revoked"
                 : null;
             if (problem is null) connection.Features.Set(new Client(presented, version));
@@ -122,7 +122,9 @@ internal sealed class ListenerTls : IDisposable
     private sealed record State(TlsSettings Settings, TlsKeys Keys)
     {
         public State(TlsSettings settings)
-            : this(settings, new TlsKeys(settings.Certificate, settings.Chain, settings.Authorities, settings.ClientAuthorities))
+            : this(settings, new TlsKeys(
+                settings.Certificate, settings.Chain, settings.Authorities,
+                settings.HasClientAuthorities ? settings.ClientAuthorities : null))
         {
         }
     }

@@ -27,6 +27,9 @@ internal sealed record TlsSettings(
     /// <summary>The authorities for client certificates; by default, the cluster's.</summary>
     public X509Certificate2Collection ClientAuthorities { get; private init; } = Authorities;
 
+    /// <summary>Whether <see cref="ClientAuthorities"/> come from a file of their own.</summary>
+    public bool HasClientAuthorities { get; private init; }
+
     /// <summary>Whether clients are asked for a certificate, but may connect without one.</summary>
     public bool AcceptsClients { get; private init; }
 
@@ -57,7 +60,8 @@ internal sealed record TlsSettings(
             reader.Mistake(ClientsPath, $"'{asked}' is not none, optional or required");
         if (!IsWanted(reader))
         {
-            _ = reader.Text(ClientAuthorityPath);
+            if (reader.Text(ClientAuthorityPath).Length > 0)
+                reader.Mistake(ClientAuthorityPath, $"is set, but there is no TLS. Set {CertificatePath}, key and ca");
             if (asked is "optional" or "required")
                 reader.Mistake(ClientsPath, $"is {asked}, but there is no TLS. Set {CertificatePath}, key and ca");
             return null;
@@ -67,7 +71,7 @@ internal sealed record TlsSettings(
         var keyFile = FileOf(reader, KeyPath, folder);
         var clientsAuthorities = reader.Text(ClientAuthorityPath).Length > 0
             ? ReadAll(reader, ClientAuthorityPath, folder)
-            : authorities;
+            : null;
         if (own is null || keyFile is null || authorities is null || ReadKey(reader, keyFile, own[0]) is not { } certificate)
             return null;
         X509Certificate2Collection chain = [.. own.Skip(1)];
@@ -75,6 +79,7 @@ internal sealed record TlsSettings(
         return new TlsSettings(certificate, chain, authorities, AsksClientsIn(reader))
         {
             ClientAuthorities = clientsAuthorities ?? authorities,
+            HasClientAuthorities = clientsAuthorities is not null,
             AcceptsClients = asked == "optional",
             Files =
             [

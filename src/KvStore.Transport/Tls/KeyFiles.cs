@@ -47,19 +47,19 @@ internal sealed class KeyFiles(Config ssl)
         }
         var own = all.FirstOrDefault(certificate => certificate.HasPrivateKey)
             ?? throw Unusable(Bundle, "has no certificate with its private key, so this system cannot present one");
-        var isRoot = all.ToLookup(one => one.SubjectName.RawData.AsSpan().SequenceEqual(one.IssuerName.RawData));
+        var isRoot = all.ToLookup(TrustedIssuers.IsSelfSigned);
         if (!isRoot[true].Any() && !ssl.GetBoolean("suppress-validation"))
             throw new ConfigurationException(
                 $"'{PathOf(Bundle)}' has no CA certificate besides {own.Subject}, so no peer can be trusted: the machine's trust "
                 + "store is not used. Add the cluster's CA certificate to the file.");
-        return new TlsKeys(
-            own, [.. isRoot[false].Where(certificate => certificate != own)], [.. isRoot[true]], [.. isRoot[true]]);
+        X509Certificate2Collection between = [.. isRoot[false].Where(certificate => certificate != own)];
+        return new TlsKeys(own, between, [.. isRoot[true], .. between], clientAuthorities: null);
     }
 
     private TlsKeys ReadPem()
     {
         var authorities = ReadAll(Authority);
-        var clientAuthorities = IsSet(ClientAuthority) ? ReadAll(ClientAuthority) : authorities;
+        var clientAuthorities = IsSet(ClientAuthority) ? ReadAll(ClientAuthority) : null;
         if (!IsSet(Certificate)) return new TlsKeys(null, [], authorities, clientAuthorities);
         var (chain, keySetting) = (ReadAll(Certificate), IsSet(Key) ? Key : Certificate);
         try

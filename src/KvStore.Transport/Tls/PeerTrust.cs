@@ -38,9 +38,9 @@ internal sealed class PeerTrust(
         if (!rules.TrustsAnyPeer)
         {
             Presented = PresentedChain.Of(shown, chain);
-            Kind = errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) ? PeerKind.Application : PeerKind.Node;
+            Kind = rules.Trusts(Presented, PeerKind.Node) ? PeerKind.Node : PeerKind.Application;
             if (Kind == PeerKind.Application && !(admitsApplications && rules.Trusts(Presented, Kind)))
-                return $"{name} {FaultOf(shown, chain)}";
+                return $"{name} {FaultOf(Presented, chain)}";
             if (isRevoked(Presented)) return $"{name} has been revoked";
         }
         return errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) && rules.ChecksNames
@@ -48,15 +48,20 @@ internal sealed class PeerTrust(
             : null;
     }
 
-    private static string FaultOf(X509Certificate2 shown, X509Chain? chain)
+    private string FaultOf(PresentedChain peer, X509Chain? chain)
     {
+        var shown = peer.Leaf;
         var faults = (chain?.ChainStatus ?? []).Aggregate(X509ChainStatusFlags.NoError, (all, status) => all | status.Status);
         if ((faults & (X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot)) != 0)
             return "does not lead to a trusted authority";
         if (faults.HasFlag(X509ChainStatusFlags.NotTimeValid))
             return $"is expired or not yet valid ({shown.NotBefore:u} to {shown.NotAfter:u}), or one of its issuers is";
-        return faults.HasFlag(X509ChainStatusFlags.NotValidForUsage)
-            ? "is not valid for both client and server authentication"
+        if (admitsApplications && peer.IsValidUnder(rules.Keys.ClientAuthorities, PresentedChain.ClientUse))
+            return "is from an issuer that this cluster does not trust. To trust it for clients, set client-ca";
+        if (faults.HasFlag(X509ChainStatusFlags.NotValidForUsage) || !TlsKeys.ListsNodeUses(peer))
+            return "is not valid for both client and server authentication";
+        return faults == X509ChainStatusFlags.NoError
+            ? "is not from the issuer of the nodes. To trust its issuer for nodes, add that to the CA file"
             : $"is not valid ({faults})";
     }
 }

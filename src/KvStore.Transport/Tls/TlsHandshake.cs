@@ -11,6 +11,9 @@ namespace KvStore.Transport.Tls;
 /// </summary>
 internal sealed class TlsHandshake : IDisposable
 {
+    /// <summary>Marks the actor system that a client has created for itself. It is not a setting for users.</summary>
+    public const string ApplicationSetting = "is-application";
+
     private readonly KeyFiles _files;
     private readonly ILoggingAdapter _log;
     private readonly CancellationTokenSource _stopping = new();
@@ -33,7 +36,10 @@ internal sealed class TlsHandshake : IDisposable
         {
             _rules = new TlsRules(
                 _files.Read(), ssl.GetBoolean("require-mutual-authentication", true), ssl.GetBoolean("suppress-validation"),
-                ssl.GetBoolean("validate-certificate-hostname"));
+                ssl.GetBoolean("validate-certificate-hostname"))
+            {
+                IsApplication = ssl.GetBoolean(ApplicationSetting),
+            };
         }
         catch (ConfigurationException problem)
         {
@@ -48,6 +54,9 @@ internal sealed class TlsHandshake : IDisposable
 
     /// <summary>A description of this system's certificate, for messages.</summary>
     public string Own => _rules.Keys.Description;
+
+    /// <inheritdoc cref="TlsRules.WhyNoNode"/>
+    public string? WhyNoNode => _rules.WhyNoNode;
 
     public TrustedConnections Trusted { get; }
 
@@ -115,8 +124,11 @@ internal sealed class TlsHandshake : IDisposable
             if (keys.IsSameAs(_rules.Keys)) return null;
             if (!keys.TrustsItself && _rules.Keys.TrustsItself)
                 return $"The certificate {keys.Description}, is not valid now, or its authority is not among the trusted ones.";
+            var next = _rules with { Keys = keys };
+            var mayHostNode = !_rules.IsApplication && _rules.WhyNoNode is null;
+            if (mayHostNode && next.WhyNoNode is { } unfit) return unfit;
             var isRenewed = keys.Own?.Thumbprint != _rules.Keys.Own?.Thumbprint;
-            _rules = _rules with { Keys = keys };
+            _rules = next;
             _log.Info("Remoting has reloaded its certificates. Its own is: {0}", keys.Description);
             _ = Trusted.OnAuthorities();
             if (isRenewed) _ = Reconnect();

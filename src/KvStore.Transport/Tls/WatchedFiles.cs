@@ -29,11 +29,14 @@ internal sealed class WatchedFiles : IDisposable
         _timer = new Timer(_ => Check(), null, Interval, Interval);
     }
 
+    /// <summary>Returns a text that changes with the content of the files.</summary>
+    public static string DigestOf(IEnumerable<string> paths) => string.Join(' ', paths.Select(DigestOf));
+
     public void Check()
     {
         lock (_gate)
         {
-            var content = string.Join(' ', _paths.Select(DigestOf));
+            var content = DigestOf(_paths);
             if (content == _loaded) return;
             if (_load() is not { } problem) (_loaded, _failed, _reported) = (content, null, null);
             else if (content != _failed) _failed = content;

@@ -50,6 +50,12 @@ public class AccountsFixture : NodeFixture
 
     public bool UsesTls { get; init; }
 
+    /// <summary>The intermediate authority that signs the node's certificate; null for the root.</summary>
+    public string? Issuer { get; init; }
+
+    /// <summary>The extended key usages of the node's certificate.</summary>
+    public IReadOnlyList<string> Uses { get; init; } = [TestAuthority.ServerUse, TestAuthority.ClientUse];
+
     /// <summary>Issues the node's certificate, and those of clients.</summary>
     internal TestAuthority Authority { get; } = new("cluster");
 
@@ -118,7 +124,7 @@ public class AccountsFixture : NodeFixture
             $"kv-store.listeners.http.password={PortPassword}", .. UsesTls ? tls : [], .. Settings,
         ]);
         if (!UsesTls) return configuration;
-        Authority.Issue(Folder, "node");
+        Authority.IssueBy(Folder, "node", Issuer, [.. Uses]);
         using var keys = new RemotingKeys(configuration.Settings, Folder);
         return configuration.With(keys.Settings);
     }

@@ -15,6 +15,7 @@ internal sealed class TestAuthority : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kv-test-tls-");
     private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
     private readonly X509Certificate2 _root, _between;
+    private readonly Dictionary<string, X509Certificate2> _issuers = [];
 
     public TestAuthority(string name)
     {
@@ -31,6 +32,7 @@ internal sealed class TestAuthority : IDisposable
         _folder.Delete(recursive: true);
         _root.Dispose();
         _between.Dispose();
+        foreach (var issuer in _issuers.Values) issuer.Dispose();
     }
 
     /// <summary>Returns remoting settings that present a certificate of this authority, and trust the authority.</summary>
@@ -49,6 +51,7 @@ internal sealed class TestAuthority : IDisposable
             $"CN={name}", signedByTheRoot ? _root : _between, isAuthority: false, ends ?? _now.AddDays(30), uses);
         X509Certificate2Collection all = [own, (trusts ?? this).Root];
         if (!signedByTheRoot) all.Add(X509CertificateLoader.LoadCertificate(_between.RawData));
+        if (trusts is not null) all.Add(X509CertificateLoader.LoadCertificate(trusts._between.RawData));
         var file = FileOf(name);
         File.WriteAllBytes(file, all.Export(X509ContentType.Pkcs12, Password)!);
         return SettingsOf(file, more);
@@ -61,16 +64,24 @@ internal sealed class TestAuthority : IDisposable
         Sign($"CN={name}", _root, isAuthority: false, _now.AddDays(30), [ServerUse, ClientUse]);
 
     /// <summary>Writes NAME.pem, NAME.key and NAME.ca.pem. The root signs the certificate, which is for 127.0.0.1.</summary>
-    public void Issue(string folder, string name, int endsInDays = 100, bool isClient = false)
+    public void Issue(string folder, string name, int endsInDays = 100, bool isClient = false) =>
+        Write(folder, name, _root, endsInDays, isClient ? [ClientUse] : [ServerUse, ClientUse]);
+
+    /// <summary>Writes the same files for a certificate with exactly these extended key usages, which may be none.</summary>
+    /// <param name="folder">The folder of the files.</param>
+    /// <param name="name">The certificate's name.</param>
+    /// <param name="issuer">The name of the intermediate authority that signs it and follows it in its file; null for the
+    /// root.</param>
+    /// <param name="uses">The extended key usages.</param>
+    public void IssueBy(string folder, string name, string? issuer, params string[] uses) =>
+        Write(folder, name, issuer is null ? _root : Intermediate(issuer), endsInDays: 100, uses.Length == 0 ? null : uses);
+
+    /// <summary>Returns the intermediate authority with this name, which the root signs at the first use.</summary>
+    public X509Certificate2 Intermediate(string name)
     {
-        using var signed = Sign(
-            $"CN={name}", _root, isAuthority: false, _now.AddDays(endsInDays), isClient ? [ClientUse] : null, IPAddress.Loopback);
-        using var key = signed.GetECDsaPrivateKey()!;
-        var path = Path.Combine(folder, name);
-        File.WriteAllText($"{path}.pem", signed.ExportCertificatePem());
-        File.WriteAllText($"{path}.ca.pem", Pem);
-        File.WriteAllText($"{path}.key", key.ExportPkcs8PrivateKeyPem());
-        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode($"{path}.key", UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        if (!_issuers.TryGetValue(name, out var issuer))
+            _issuers[name] = issuer = Sign($"CN={name}", _root, isAuthority: true, _now.AddMonths(6));
+        return issuer;
     }
 
     /// <summary>Trusts this authority and no other.</summary>
@@ -93,6 +104,18 @@ internal sealed class TestAuthority : IDisposable
           }
         }
         """;
+
+    private void Write(string folder, string name, X509Certificate2 issuer, int endsInDays, string[]? uses)
+    {
+        using var signed = Sign($"CN={name}", issuer, isAuthority: false, _now.AddDays(endsInDays), uses, IPAddress.Loopback);
+        using var key = signed.GetECDsaPrivateKey()!;
+        var path = Path.Combine(folder, name);
+        var chain = issuer == _root ? "" : $"\n{issuer.ExportCertificatePem()}";
+        File.WriteAllText($"{path}.pem", signed.ExportCertificatePem() + chain);
+        File.WriteAllText($"{path}.ca.pem", Pem);
+        File.WriteAllText($"{path}.key", key.ExportPkcs8PrivateKeyPem());
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode($"{path}.key", UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    }
 
     private X509Certificate2 Sign(
         string subject, X509Certificate2? by, bool isAuthority, DateTimeOffset ends, string[]? uses = null,
