@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Event;
 using Akka.Hosting;
 using Akka.Persistence.Hosting;
+using KvStore.Client.Hosting;
 using KvStore.Persistence;
 using KvStore.Persistence.Query;
 using KvStore.Persistence.Storage;
@@ -57,9 +57,13 @@ internal sealed class HostedJournal(AkkaConfigurationBuilder builder, KvStorePer
         AddPlugin(options.SnapshotPluginId, KvPersistence.SnapshotStoreId, ("write-plugin", _id));
         AddPlugin(options.QueryPluginId, KvReadJournal.Identifier, ("write-plugin", _id));
 
-        void AddPlugin(string id, string standard, (string, object?) difference) => builder
-            .AddSettings(id, [difference], HoconAddMode.Append)
-            .AddHocon(KvPersistence.DefaultConfig().GetConfig(standard).MoveTo(id), HoconAddMode.Append);
+        void AddPlugin(string id, string standard, (string, object?) difference)
+        {
+            var own = OptionsHocon.ConfigOf(id, [difference]);
+            var shared = KvPersistence.DefaultConfig().GetConfig(standard).MoveTo(id);
+            builder.AddHocon(own, HoconAddMode.Append).AddHocon(shared, HoconAddMode.Append);
+            new HiddenSettings(nameof(KvStorePluginExtensions.WithKvStorePersistence), id, own, shared).Forbid(builder);
+        }
     }
 
     private void AddOptions()
@@ -92,12 +96,12 @@ internal sealed class HostedJournal(AkkaConfigurationBuilder builder, KvStorePer
         if (!(isAsked ?? (other is null || _id == KvPersistence.JournalId))) return;
         if (other is not null && builder.Current().HasPath($"{other}.{Added}"))
             throw new ArgumentException($"{other} and {_id} cannot both be the default journal. Set IsDefault = false for one.");
-        builder.AddSettings("akka.persistence", [("journal.plugin", _id), ("snapshot-store.plugin", options.SnapshotPluginId)]);
-        // Applications of release 0.3.0 have their events here, so yielding to the other plugin would hide them.
+        // Either choice could hide events: the application may have them in the other journal, or already in this one.
         if (other is not null && isAsked is null)
-            builder.StartActors((ActorSystem system, IActorRegistry _) => system.Log.Warning(
-                "WithKvStorePersistence replaces the default journal {0}, whose events actors no longer recover. "
-                + "Set IsDefault to true to confirm that, or to false to keep that journal.", other));
+            throw new ArgumentException(
+                $"WithKvStorePersistence would replace the default journal {other}, whose events actors would no longer recover. "
+                + "Set IsDefault to true to replace it, or to false to keep it.");
+        builder.AddSettings("akka.persistence", [("journal.plugin", _id), ("snapshot-store.plugin", options.SnapshotPluginId)]);
     }
 
     /// <summary>Names the journal for Akka.Persistence.Hosting, which adds its event adapters and its health check.</summary>

@@ -1,6 +1,7 @@
 using Akka.Actor.Setup;
 using Akka.Hosting;
 using Akka.Hosting.Coordination;
+using KvStore.Client.Hosting;
 using KvStore.Coordination;
 using KvStore.Core.Identity;
 
@@ -48,6 +49,7 @@ public sealed class KvStoreLeaseOptions : LeaseOptionBase
     public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null)
     {
         var lease = builder.AddHocon(KvLease.DefaultConfig(), HoconAddMode.Append).Current().GetConfig(ConfigPath);
+        new HiddenSettings(nameof(KvStorePluginExtensions.WithKvStoreLease), ConfigPath, KvLease.DefaultConfig()).Forbid(builder);
         var timeout = HeartbeatTimeoutOption.Given as TimeSpan? ?? lease.GetTimeSpan("heartbeat-timeout");
         var interval = HeartbeatIntervalOption.Given as TimeSpan? ?? lease.GetTimeSpan("heartbeat-interval");
         // Akka.NET creates a lease only at its first use, and a singleton would then fail long after the start.

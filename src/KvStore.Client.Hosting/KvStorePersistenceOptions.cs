@@ -29,19 +29,20 @@ public sealed class KvStorePersistenceOptions
     public string Bucket { get => BucketOption.Get(DefaultBucket); set => BucketOption.Set(value); }
 
     /// <summary>
-    /// The number of slices, each of which has one leader: a power of two, at most 128. Used only when the journal is created.
+    /// The number of slices, each of which has one leader: a power of two, at most 128. If it is set, an existing journal must
+    /// have this number.
     /// </summary>
     public int Slices { get => SlicesOption.Get(8); set => SlicesOption.Set(value); }
 
-    /// <summary>Whether there is an index for the queries of all events. Used only when the journal is created.</summary>
+    /// <summary>Whether there is an index for the queries of all events. If it is set, an existing journal must agree.</summary>
     public bool IndexAllEvents { get => IndexAllEventsOption.Get(true); set => IndexAllEventsOption.Set(value); }
 
     /// <summary>How long a request is repeated while the cluster does not answer.</summary>
     public TimeSpan Timeout { get => TimeoutOption.Get(TimeSpan.FromSeconds(20)); set => TimeoutOption.Set(value); }
 
     /// <summary>
-    /// Whether persistent actors use these plugins unless they name others. If it is not set, a journal with its own
-    /// <see cref="PluginIdentifier"/> becomes the default only if there is none yet.
+    /// Whether persistent actors use these plugins unless they name others. If there is another default journal, it must be set,
+    /// except for a journal with its own <see cref="PluginIdentifier"/>, which then leaves the default unchanged.
     /// </summary>
     public bool IsDefault { get => IsDefaultOption.Get(true); set => IsDefaultOption.Set(value); }
 

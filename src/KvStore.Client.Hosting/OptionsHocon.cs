@@ -19,9 +19,16 @@ internal static class OptionsHocon
         this AkkaConfigurationBuilder builder, string section, IEnumerable<(string Path, object? Value)> settings,
         HoconAddMode mode = HoconAddMode.Prepend)
     {
+        var config = ConfigOf(section, settings);
+        return config.IsEmpty ? builder : builder.AddHocon(config, mode);
+    }
+
+    /// <summary>Returns the settings that are not null.</summary>
+    public static Config ConfigOf(string section, IEnumerable<(string Path, object? Value)> settings)
+    {
         var lines = settings.Where(setting => setting.Value is not null)
             .Select(setting => $"{section}.{setting.Path} = {TextOf(setting.Value!)}").ToList();
-        return lines.Count == 0 ? builder : builder.AddHocon(ConfigurationFactory.ParseString(string.Join('\n', lines)), mode);
+        return lines.Count == 0 ? Config.Empty : ConfigurationFactory.ParseString(string.Join('\n', lines));
     }
 
     /// <summary>JSON values are valid in HOCON.</summary>

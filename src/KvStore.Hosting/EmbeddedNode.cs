@@ -32,6 +32,12 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
     /// <summary>The time in which an empty node finds a cluster that is running.</summary>
     private static readonly TimeSpan SearchTime = TimeSpan.FromSeconds(10);
 
+    private static readonly HiddenSettings[] Hidden =
+    [
+        new(nameof(KvStoreHostingExtensions.WithKvStore), "kv-store", Kv.DefaultConfig(), NodeOptionSettings.Defaults),
+        new(nameof(KvStoreHostingExtensions.WithKvStore), ConsoleListener.Section, ConsoleListener.Defaults),
+    ];
+
     private Task<KvNode>? _ready;
 
     public AkkaConfigurationBuilder AddTo(AkkaConfigurationBuilder builder)
@@ -43,17 +49,17 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
             .AddSettings("kv-store", settings)
             .AddHocon(Kv.DefaultConfig(), HoconAddMode.Append)
             .AddHocon(ConsoleListener.Defaults, HoconAddMode.Append)
-            .AddHocon(HiddenProtection.Boundary, HoconAddMode.Append)
             .AddSetup(new KvClientSetup(options.Client) { LoggerFactoryOf = LoggerFactoryOf })
             .WithHealthCheck(
                 new AkkaHealthCheckRegistration("kvstore-node", this, HealthStatus.Unhealthy, ["akka", "kvstore", "ready"]))
             .StartActors((ActorSystem system, IActorRegistry _) => NamingOptions(system, Start(system)));
+        foreach (var section in Hidden) section.MarkEndOfDefaults(builder);
         if (builder.Current().GetBoolean("kv-store.listeners.console.enabled"))
             builder.AddSettings(ConsoleListener.Section, [("port", options.ConsolePort), ("password", options.Password)]);
         var given = settings.Where(setting => setting.Value is not null)
             .Select(setting => $"kv-store.{setting.Path}").ToHashSet();
         if (options.ConsolePort is not null) given.Add($"{ConsoleListener.Section}.port");
-        return builder.AddSetup(new SettingNames(new NodeOptionNames(given, builder.Current()).OptionOf));
+        return builder.AddSetup(new SettingNames(new NodeOptionNames(given, builder.Current(), Hidden).OptionOf));
     }
 
     public Task<HealthCheckResult> CheckHealthAsync(
@@ -140,6 +146,8 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
 
     private async Task Start(ActorSystem system)
     {
+        List<string> hidden = [.. Hidden.SelectMany(section => section.PathsIn(system.Settings.Config).Select(section.Describe))];
+        if (hidden.Count > 0) throw new SettingsException(hidden);
         var reader = new SettingsReader(system.Settings.Config);
         var listeners = ListenerSettings.Read(reader);
         listeners = listeners with
@@ -148,7 +156,6 @@ internal sealed class EmbeddedNode(KvStoreOptions options) : IAkkaHealthCheck
             OpensResp = options.RedisPort is not null || listeners.Resp.Endpoint.Port != 0,
         };
         var tls = TlsSettings.Read(reader, Directory.GetCurrentDirectory());
-        HiddenProtection.RequireNone(system.Settings.Config, OpensPorts(listeners));
         reader.ThrowIfAny();
         var backup = options.Backup is { } wanted ? new EmbeddedBackup(system, wanted, options.InMemory) : null;
         ListenerPorts.EnsureFree(listeners);

@@ -8,7 +8,8 @@ namespace KvStore.Hosting;
 /// <summary>Finds the option behind a setting, for the node's messages. Immutable.</summary>
 /// <param name="given">The paths that the options have set.</param>
 /// <param name="withOptions">The configuration just after the options were added.</param>
-internal sealed class NodeOptionNames(IReadOnlySet<string> given, Config withOptions)
+/// <param name="hidden">Finds the application's HOCON that has no effect.</param>
+internal sealed class NodeOptionNames(IReadOnlySet<string> given, Config withOptions, IReadOnlyList<HiddenSettings> hidden)
 {
     private static readonly Dictionary<string, string> Options = new()
     {
@@ -52,7 +53,7 @@ internal sealed class NodeOptionNames(IReadOnlySet<string> given, Config withOpt
     {
         if (RemotingOptions.TryGetValue(path, out var remoting)) return $"{nameof(RemoteOptions)}.{remoting} (WithRemoting)";
         if (!Options.TryGetValue(path, out var option)) return null;
-        if (HiddenProtection.Includes(effective, path)) return null;
+        if (hidden.Any(section => section.PathsIn(effective).Contains(path))) return null;
         var withoutHocon = given.Contains(path) ? withOptions : Kv.DefaultConfig();
         var isFromHocon = $"{effective.GetValue(path)}" != $"{withoutHocon.GetValue(path)}";
         return isFromHocon ? null : $"{nameof(KvStoreOptions)}.{option}";

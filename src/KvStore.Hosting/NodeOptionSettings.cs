@@ -6,6 +6,19 @@ namespace KvStore.Hosting;
 /// <summary>Turns a node's options into settings. An option that is not set yields to the application's HOCON.</summary>
 internal static class NodeOptionSettings
 {
+    /// <summary>The defaults that differ from a standalone node's. An unused port is 0, which conflicts with no other.</summary>
+    private static readonly Dictionary<string, object?> DefaultValues = new()
+    {
+        ["storage.directory"] = KvStoreOptions.DefaultDirectory,
+        ["cluster.initial-nodes"] = KvStoreOptions.DefaultInitialNodes,
+        ["listeners.console.enabled"] = false,
+        ["listeners.http.port"] = 0,
+        ["listeners.resp.port"] = 0,
+    };
+
+    public static Config Defaults { get; } =
+        OptionsHocon.ConfigOf("kv-store", DefaultValues.Select(setting => (setting.Key, setting.Value)));
+
     /// <summary>Returns the settings under <c>kv-store</c> to add above a configuration. Null leaves one unchanged.</summary>
     public static IEnumerable<(string Path, object? Value)> Of(KvStoreOptions options, Config config)
     {
@@ -15,11 +28,10 @@ internal static class NodeOptionSettings
             RequireNoHiddenData(directory, KvStoreOptions.DefaultDirectory);
         return
         [
-            WithDefault("storage.directory", options.DataDirectoryOption.Given, KvStoreOptions.DefaultDirectory),
-            WithDefault("cluster.initial-nodes", options.InitialNodesOption.Given, KvStoreOptions.DefaultInitialNodes),
-            WithDefault("listeners.console.enabled", On(options.ConsolePort is not null), false),
-            // An unused port gets 0, so that it cannot conflict with another.
-            WithDefault("listeners.http.port", options.HttpPort, 0), WithDefault("listeners.resp.port", options.RedisPort, 0),
+            WithDefault("storage.directory", options.DataDirectoryOption.Given),
+            WithDefault("cluster.initial-nodes", options.InitialNodesOption.Given),
+            WithDefault("listeners.console.enabled", On(options.ConsolePort is not null)),
+            WithDefault("listeners.http.port", options.HttpPort), WithDefault("listeners.resp.port", options.RedisPort),
             ("listeners.dynamodb.enabled", On(options.DynamoDbPort is not null)),
             ("listeners.dynamodb.port", options.DynamoDbPort),
             Host("listeners.http", options.HttpPort), Host("listeners.resp", options.RedisPort),
@@ -36,8 +48,8 @@ internal static class NodeOptionSettings
             ("tls.key", Text(options.Tls?.Key)), ("tls.ca", Text(options.Tls?.Authority)),
         ];
 
-        (string, object?) WithDefault(string path, object? given, object byDefault) =>
-            (path, given ?? (Own(config, path) is null ? byDefault : null));
+        (string, object?) WithDefault(string path, object? given) =>
+            (path, given ?? (Own(config, path) is null ? DefaultValues[path] : null));
 
         // A port that only HOCON opens keeps the host of HOCON.
         (string, object?) Host(string section, int? port) =>

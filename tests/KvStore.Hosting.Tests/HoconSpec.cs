@@ -71,7 +71,7 @@ public sealed class HoconSpec
         await using var group = new HostGroup(1);
         var former = new KvStorePersistenceOptions { PluginIdentifier = "former", Bucket = "journal" };
         group.Application = (akka, _) => akka
-            .AddHocon($"{Journal}.bucket = events, akka.persistence.journal.plugin = sql", HoconAddMode.Prepend)
+            .AddHocon($"{Journal}.bucket = events", HoconAddMode.Prepend)
             .WithKvStorePersistence().WithKvStorePersistence(former);
         await group.Start();
         await group[0].AskDiary("stored", former);
@@ -79,10 +79,23 @@ public sealed class HoconSpec
         var refusal = await Assert.ThrowsAsync<KvException>(JournalStore.Of(group[0].System, Journal).Open);
         Assert.Contains("Set KvStorePersistenceOptions.Bucket", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(HealthStatus.Unhealthy, (await group[0].Health("kvstore-journal")).Status);
-        await group.UntilLogged("replaces the default journal sql");
         var data = group[0].Options!.DataDirectory;
         Assert.Throws<ConfigurationException>(() => NodeOptionSettings.RequireNoHiddenData(group.Folder, data));
         NodeOptionSettings.RequireNoHiddenData(data, data);
+    }
+
+    [Theory]
+    [InlineData(true, Journal)]
+    [InlineData(false, "sql")]
+    public void Another_default_journal_is_replaced_or_kept_only_on_request(bool isDefault, string expected)
+    {
+        const string plugin = "akka.persistence.journal.plugin";
+
+        var refusal = Assert.Throws<ArgumentException>(() => With($"{plugin} = sql").WithKvStorePersistence());
+        var chosen = With($"{plugin} = sql").WithKvStorePersistence(new() { IsDefault = isDefault });
+
+        Assert.Contains("Set IsDefault", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(expected, chosen.Current().GetString(plugin));
     }
 
     private static T Bound<T>(T options, string key, string value)

@@ -125,11 +125,24 @@ public sealed class JournalSpec(SharedCluster shared) : PluginSpec(shared.Nodes,
         StringComparison.Ordinal);
 
     [Fact]
-    public async Task The_stored_layout_counts_and_not_the_settings_of_a_later_system()
+    public async Task A_system_that_configures_no_layout_uses_the_stored_one()
     {
-        foreach (var id in Enumerable.Range(0, 8)) await Write($"id{id}", 1, id);
-        var other = OtherSystem($"{KvPersistence.JournalId}.slices = 1");
-        foreach (var id in Enumerable.Range(0, 8)) Assert.Single((await Replay($"id{id}", system: other)).Events);
+        var creator = OtherSystem($"{KvPersistence.JournalId}.slices = 2");
+        foreach (var id in Enumerable.Range(0, 8)) await Send(creator, Atomic($"id{id}", 1, id));
+        foreach (var id in Enumerable.Range(0, 8)) Assert.Single((await Replay($"id{id}")).Events);
+    }
+
+    [Theory]
+    [InlineData("slices = 1")]
+    [InlineData("all-events = off")]
+    public async Task A_layout_that_differs_from_the_stored_one_is_refused(string setting)
+    {
+        await Write("a", 1, 1);
+        var other = OtherSystem($"{KvPersistence.JournalId}.{setting}");
+
+        var problem = await Assert.ThrowsAsync<KvException>(() => Replay("a", system: other));
+
+        Assert.Contains("created with slices = 8 and all-events = on", problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]

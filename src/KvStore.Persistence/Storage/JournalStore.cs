@@ -28,7 +28,7 @@ internal sealed class JournalStore
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    private readonly JournalLayout _wanted;
+    private readonly WantedLayout _wanted;
     private readonly BucketName? _formerBucket;
     private readonly Lock _gate = new();
     private Task<OpenJournal>? _opening;
@@ -38,9 +38,9 @@ internal sealed class JournalStore
         var config = (system.Settings.Config.GetConfig(pluginId) ?? throw new ConfigurationException(
                 $"There is no journal {pluginId}. Add KvPersistence.DefaultConfig() as a fallback to the configuration."))
             .WithFallback(KvPersistence.DefaultConfig().GetConfig(KvPersistence.JournalId));
-        _wanted = new JournalLayout(config.GetInt("slices"), config.GetBoolean("all-events"));
+        _wanted = WantedLayout.Read(config);
         Timeout = config.GetTimeSpan("timeout");
-        if (!JournalLayout.IsSliceCount(_wanted.Slices) || Timeout <= TimeSpan.Zero)
+        if (!JournalLayout.IsSliceCount(_wanted.ForNewJournal.Slices) || Timeout <= TimeSpan.Zero)
             throw new ConfigurationException(
                 $"{pluginId}: slices must be a power of two up to {JournalLayout.Shards}, and timeout must be above zero.");
         Bucket = BucketName.TryCreate(config.GetString("bucket"), out var bucket, out var problem)
@@ -167,7 +167,7 @@ internal sealed class JournalStore
         var keys = Client.Strong(Bucket);
         var marker = (await keys.GetAsync(JournalLayout.MarkerKey)).EnsureDone();
         if (marker.Data is null)
-            marker = await keys.CompareAndSetAsync(JournalLayout.MarkerKey, marker.Version, _wanted.Encode());
+            marker = await keys.CompareAndSetAsync(JournalLayout.MarkerKey, marker.Version, _wanted.ForNewJournal.Encode());
         if (marker.Status != StrongStatus.Mismatch) marker.EnsureDone();
         return JournalLayout.Parse(marker.Data.GetValueOrDefault().Span) switch
         {
@@ -181,6 +181,11 @@ internal sealed class JournalStore
             { Importing: not null } => throw new KvException(
                 $"The import into the journal in bucket '{Bucket}' is not finished. Nothing was done. "
                 + "Stop the application that uses SQL, and run kv journal import with --finish."),
+            var layout when !_wanted.Allows(layout) => throw ResultExtensions.Failure(
+                WriteStatus.WrongType,
+                $"The journal in bucket '{Bucket}' was created with slices = {layout.Slices} and all-events = "
+                + $"{(layout.IndexesAll ? "on" : "off")}, which cannot change. Nothing was done. Remove the settings that "
+                + "differ (the options Slices and IndexAllEvents), or use another bucket."),
             var layout => new OpenJournal(this, layout, definition?.CreatedAt ?? RingEpoch.None),
         };
     }

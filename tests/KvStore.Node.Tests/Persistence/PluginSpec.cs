@@ -1,3 +1,5 @@
+using KvStore.Node.Membership;
+
 namespace KvStore.Node.Tests.Persistence;
 
 /// <summary>The base of both plugins' specs: an actor system whose journal and snapshots are in a node's data.</summary>
@@ -15,8 +17,8 @@ public abstract class PluginSpec() : ActorSpec($$"""
     /// <summary>The timeout for an expected reply on a busy machine.</summary>
     protected static readonly TimeSpan Soon = HangGuard.Timeout;
 
-    /// <summary>The persistence id, which is unique to each test.</summary>
-    protected string Pid { get; } = "pid-" + Guid.NewGuid().ToString("N");
+    /// <summary>The only persistence id that the plugins serve. Each test has its own data.</summary>
+    protected static string Pid => RingRecord.Journal;
 
     private static string Named(Type type) => $"{type.FullName}, {type.Assembly.GetName().Name}";
 }

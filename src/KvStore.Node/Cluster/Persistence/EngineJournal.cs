@@ -1,11 +1,9 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Akka.Actor;
-using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using KvStore.Node.Disk;
-using KvStore.Node.Membership;
 using KvStore.Storage;
 
 namespace KvStore.Node.Persistence;
@@ -25,7 +23,6 @@ internal sealed class EngineJournal : AsyncWriteJournal
     private readonly ActorSystem _system = Context.System;
     private readonly LsmStore _store;
     private readonly EngineWrites _writes;
-    private readonly NotReplicatedWarning _warning = new(Context.GetLogger(), PluginId);
 
     public EngineJournal()
     {
@@ -36,8 +33,7 @@ internal sealed class EngineJournal : AsyncWriteJournal
     public override Task<long> ReadHighestSequenceNrAsync(
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
-        _warning.OnUsedBy(persistenceId); // every persistent actor calls this when it starts
-        if (persistenceId != RingRecord.Journal) NodeDisk.Get(_system).Damage.HasLocalEvents = true;
+        RingOnly.Require(persistenceId, PluginId);
         return Task.FromResult(HighestOf(persistenceId));
     }
 

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
 using KvStore.Node.Disk;
@@ -19,7 +18,6 @@ internal sealed class EngineSnapshotStore : SnapshotStore
     private readonly ActorSystem _system = Context.System;
     private readonly LsmStore _store;
     private readonly EngineWrites _writes;
-    private readonly NotReplicatedWarning _warning = new(Context.GetLogger(), PluginId);
 
     public EngineSnapshotStore()
     {
@@ -30,7 +28,7 @@ internal sealed class EngineSnapshotStore : SnapshotStore
     protected override Task<SelectedSnapshot> LoadAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
-        _warning.OnUsedBy(persistenceId);
+        RingOnly.Require(persistenceId, PluginId);
         try
         {
             return Task.FromResult(FirstMatch(Scan()));

@@ -62,7 +62,7 @@ internal sealed class DropPreparation
     {
         if (_context.Disk.IsFull) return ("The disk is full. Free space on it", false);
         if (_acceptsRisk) return null;
-        if (Partitions.Any(partition => !_context.PeersOf(partition).Any()) || (ReachesJournal && Damage.HasLocalEvents))
+        if (Partitions.Any(partition => !_context.PeersOf(partition).Any()))
             return ("No other node has a copy. Restore a backup, or drop the damaged data with kv repair --accept-risk", true);
         // Registers cannot recover a lost vote.
         if (_context.Ring is { IsMigrating: true } or { Level: < ClusterVersion.V4 })

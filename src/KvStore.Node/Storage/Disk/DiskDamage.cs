@@ -40,9 +40,6 @@ internal sealed class DiskDamage
     /// <summary>Whether this node asks the others to lead its partitions.</summary>
     public bool YieldsLeadership { get; set; }
 
-    /// <summary>Whether an application keeps events in the node's own journal, which has no other copy.</summary>
-    public bool HasLocalEvents { get; set; }
-
     /// <summary>Whether a partition has a damaged block, or has lost one and has not been compared since.</summary>
     public bool Affects(PartitionId partition) => LossOf(partition) != ReplicaLoss.None || _found.Partitions.Contains(partition);
 
