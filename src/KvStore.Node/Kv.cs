@@ -30,7 +30,7 @@ public sealed class Kv : IExtension
             throw new SettingsException(
                 ["the actor system does not have KvStore's default settings. Put Kv.DefaultConfig() below its own settings: "
                     + "ActorSystem.Create(name, config.WithFallback(Kv.DefaultConfig()))"]);
-        var settings = given.Settings ?? NodeSettings.Read(system.Settings.Config);
+        var settings = given.Settings ?? ReadSettings(system.Settings.Config);
         _system = system;
         Started = CallerContext.Without(() => KvNode.Start(system, settings, given.Startup));
     }
@@ -66,6 +66,15 @@ public sealed class Kv : IExtension
     public static LogFilterSetup LogFilter() => new([new AkkaLogFilter()]);
 
     internal static bool HasDefaults(Config config) => config.HasPath(OfDefaults) && config.HasPath(Serializer);
+
+    private static NodeSettings ReadSettings(Config config)
+    {
+        var reader = new SettingsReader(config);
+        KnownSettings.RefuseUnknown(config, reader);
+        var settings = NodeSettings.Read(reader);
+        reader.ThrowIfAny();
+        return settings;
+    }
 }
 
 /// <summary>Creates the <see cref="Kv"/> extension of an actor system.</summary>

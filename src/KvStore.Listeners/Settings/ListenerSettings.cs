@@ -46,7 +46,7 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
         const string respListener = $"{Section}.resp", httpApi = $"{Section}.http", tables = DynamoDbListenerSettings.Section;
         var resp = new RespListenerSettings(
             Endpoint(reader, respListener), reader.Int($"{respListener}.max-connections", 1, 1_000_000),
-            reader.Text($"{respListener}.password"))
+            reader.Password($"{respListener}.password"))
         {
             Public = Public(reader, respListener),
             Bucket = Bucket(reader, $"{respListener}.bucket"),
@@ -54,7 +54,7 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
             SentinelName = SentinelName(reader, $"{respListener}.sentinel-name"),
         };
         resp = WithClusterPort(reader, resp);
-        var http = new HttpListenerSettings(Endpoint(reader, httpApi), reader.Text($"{httpApi}.password"))
+        var http = new HttpListenerSettings(Endpoint(reader, httpApi), reader.Password($"{httpApi}.password"))
         {
             Public = Public(reader, httpApi),
         };
@@ -99,7 +99,7 @@ internal sealed record ListenerSettings(RespListenerSettings Resp, HttpListenerS
     /// <summary>Rejects a console outside loopback that lacks TLS or a password. It checks no client certificates.</summary>
     private static void CheckConsole(SettingsReader reader, IPAddress address, string redisPassword)
     {
-        var hasPassword = redisPassword.Length > 0 || reader.Text($"{ConsoleListener.Section}.password").Length > 0;
+        var hasPassword = redisPassword.Length > 0 || reader.Password($"{ConsoleListener.Section}.password").Length > 0;
         var needsLogin = hasPassword || NodeSettings.ReadDefaultAccount(reader) == DefaultAccountMode.Off;
         var missing = !ConsoleAccounts.HasTls ? "no TLS in a build with the packages of Petabridge.Cmd"
             : !TlsSettings.IsWanted(reader) ? "no TLS (kv-store.tls.certificate, key and ca)"

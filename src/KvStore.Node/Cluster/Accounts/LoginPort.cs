@@ -9,7 +9,7 @@ namespace KvStore.Node.Accounts;
 /// <param name="admitsAnonymous">Whether a port without a password admits clients that do not log in.</param>
 internal sealed class LoginPort(string name, string password, bool admitsAnonymous = true)
 {
-    private readonly byte[]? _digest = password.Length == 0 ? null : SHA256.HashData(Encoding.UTF8.GetBytes(password));
+    private readonly byte[]? _digest = password.Length == 0 ? null : DigestOf(Encoding.UTF8.GetBytes(password));
 
     public string Name => name;
 
@@ -19,5 +19,8 @@ internal sealed class LoginPort(string name, string password, bool admitsAnonymo
 
     /// <summary>Compares digests in constant time, so that timing reveals neither the length nor the first difference.</summary>
     public bool Matches(ReadOnlySpan<byte> given) =>
-        _digest is not null && CryptographicOperations.FixedTimeEquals(SHA256.HashData(given), _digest);
+        _digest is not null && CryptographicOperations.FixedTimeEquals(DigestOf(given), _digest);
+
+    /// <summary>A password from a Kubernetes Secret often ends with a line break, which only some clients drop.</summary>
+    private static byte[] DigestOf(ReadOnlySpan<byte> text) => SHA256.HashData(text.TrimEnd("\r\n"u8));
 }

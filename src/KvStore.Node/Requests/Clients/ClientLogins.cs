@@ -43,8 +43,10 @@ internal sealed class ClientLogins(
         ClientOrigin origin, string user = "", string password = "")
     {
         var given = Encoding.UTF8.GetBytes(password);
+        // Without TLS a client needs no password, but a wrong one must not go unnoticed until TLS is enabled.
+        var isOpen = origin.Peer.Kind == PeerKind.Unverified && HttpPassword?.Contradicts(given) != true;
         var port = HttpPassword is { } http && given.Length > 0 && http.Admits(origin, given) ? http.Port
-            : origin.Peer.Kind == PeerKind.Unverified ? Open
+            : isOpen ? Open
             : Closed;
         var caller = new Caller(port, origin.Remote, origin.Peer.Certificate);
         var result = given.Length > 0 ? await accounts.LogIn(caller, user, given)

@@ -37,6 +37,17 @@ internal static class EnvironmentSettings
             + $"{string.Join(" and ", same.Select(variable => variable.Key).Order(StringComparer.Ordinal))}: "
             + "are the same setting with two values. Unset one";
 
+    /// <summary>
+    /// Returns an error for each variable that names a setting, but with a single underscore after the prefix. Other variables
+    /// with that prefix are left alone, because Kubernetes sets them for a service named kv-store.
+    /// </summary>
+    public static IEnumerable<string> Misspellings(IEnumerable<KeyValuePair<string, string>> environment) =>
+        from variable in environment
+        let name = variable.Key.ToUpperInvariant()
+        where variable.Value.Length > 0 && !IsSetting(name)
+        join meant in KnownSettings.All.Select(VariableOf) on WithoutUnderscores(name) equals WithoutUnderscores(meant)
+        select $"{Origin(variable.Key)}: is not a setting. Use {meant}";
+
     /// <summary>Each setting as HOCON, with the variable that it comes from; sorted by path.</summary>
     public static IReadOnlyList<SettingOverride> Of(IEnumerable<KeyValuePair<string, string>> environment)
     {
@@ -64,6 +75,11 @@ internal static class EnvironmentSettings
 
     private static string PathOf(string variable) =>
         variable.Replace("__", ".", StringComparison.Ordinal).Replace('_', '-').ToLowerInvariant();
+
+    private static string VariableOf(string path) =>
+        path.Replace(".", "__", StringComparison.Ordinal).Replace('-', '_').ToUpperInvariant();
+
+    private static string WithoutUnderscores(string variable) => variable.Replace("_", "", StringComparison.Ordinal);
 
     private static void Add(
         string variable, string value, List<SettingOverride> single,

@@ -27,6 +27,9 @@ internal sealed class HoconCursor(string text, string? name)
     /// <summary>Whether the cursor is at the end of a line or the start of a comment.</summary>
     public bool AtLineEnd => AtEnd || Current is '\n' or '#' || Sees("//");
 
+    /// <summary>Whether a comment begins here that could as well be the rest of a word.</summary>
+    public bool AtAmbiguousComment => (Sees("#") && !Sees("# ")) || (Sees("//") && !Sees("// "));
+
     public bool AtReserved => Reserved.Contains(Current);
 
     private bool AtBlank => !AtEnd && Current != '\n' && (char.IsWhiteSpace(Current) || Current == '\uFEFF');

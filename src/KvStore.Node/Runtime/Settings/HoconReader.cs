@@ -173,6 +173,8 @@ internal sealed partial class HoconReader
     /// <summary>Reads a value. Returns null if it consists only of undefined <c>${?NAME}</c> references.</summary>
     private HoconValue? ReadValue(string[] key)
     {
+        if (_at.Current == '\'')
+            throw _at.Error("a single quote would become part of the value. Put the whole value in \"quotes\"");
         var (line, isThere, parts) = (_at.Line, false, new List<HoconValue>());
         for (var blanks = ""; !_at.AtLineEnd && _at.Current is not (',' or '}' or ']'); blanks = _at.TakeBlanks())
         {
@@ -199,12 +201,16 @@ internal sealed partial class HoconReader
                 return HoconSettings.TextOf(_at.TakeQuoted());
             case '$':
                 return ReadReference(key);
-            case '“' or '”' or '„':
+            case '“' or '”' or '„' or '‘':
                 throw _at.Error($"{_at.Current} is a typographic quote. Use \"");
         }
         if (_at.AtReserved)
             throw _at.Error($"'{_at.Current}' is not allowed in a text without quotes. Put the whole value in \"quotes\"");
         var text = _at.TakeUnquoted(isKey: false);
+        if (_at.AtAmbiguousComment)
+            throw _at.Error(
+                "'#' or '//' begins a comment, and would cut this value short. Put the whole value in \"quotes\", "
+                + "or a space before the comment");
         return text == "null" ? new HoconValue() : HoconSettings.TextOf(text);
     }
 

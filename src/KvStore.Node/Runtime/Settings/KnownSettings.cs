@@ -23,14 +23,20 @@ internal static class KnownSettings
     public static IReadOnlyList<string> All { get; } =
         [.. PathsOf(ConfigurationFiles.Reference).Where(path => !IsOfTheRuntime(path))];
 
-    /// <summary>Reports an error for each unknown key in the section.</summary>
+    /// <summary>Reports an error for each unknown key in the section, and for a misspelled section.</summary>
     /// <param name="own">The node's configuration, without defaults.</param>
     /// <param name="reader">The reader that collects the errors.</param>
     public static void RefuseOthers(Config own, SettingsReader reader)
     {
         foreach (var name in own.Root.GetObject().Items.Keys.Where(IsSlip))
             reader.Mistake(name, $"is not a section. Use {Section}");
-        foreach (var path in PathsOf(own)
+        RefuseUnknown(own, reader);
+    }
+
+    /// <summary>Like <see cref="RefuseOthers"/>, for an application, whose own sections may have any name.</summary>
+    public static void RefuseUnknown(Config config, SettingsReader reader)
+    {
+        foreach (var path in PathsOf(config)
             .Where(path => !All.Contains(RenamedSettings.CurrentNameOf(path)) && !IsOfTheRuntime(path)))
             reader.Mistake(path, $"is not a setting{Meant(RenamedSettings.CurrentNameOf(path))}");
     }

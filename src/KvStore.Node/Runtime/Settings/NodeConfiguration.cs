@@ -42,6 +42,7 @@ internal sealed class NodeConfiguration
         Add(layers, Given(given, mistakes), "of the command line", mistakes);
         var service = EnvironmentSettings.ServiceIn(variables);
         mistakes.AddRange(EnvironmentSettings.Contradictions(variables));
+        mistakes.AddRange(EnvironmentSettings.Misspellings(variables));
         Add(layers,
             EnvironmentSettings.Of(service is null ? variables : variables.Where(variable => variable.Key != "CLUSTER_PORT")),
             "environment variables", mistakes);

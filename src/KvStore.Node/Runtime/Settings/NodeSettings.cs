@@ -283,7 +283,8 @@ public sealed record ClusterSettings(string Name, int Partitions, IReadOnlyList<
     private static string ReadSecret(SettingsReader reader)
     {
         const string path = "kv-store.cluster.secret";
-        var secret = reader.Text(path);
+        // Dropping even a final line break would ruin the access keys that were encrypted with it.
+        var secret = reader.Verbatim(path);
         if (secret.Length is > 0 and < MinSecret)
             reader.Mistake(path, $"has {secret.Length} characters, and needs at least {MinSecret}, or none");
         return secret;

@@ -76,7 +76,20 @@ public sealed class SettingsReader(Config config, Func<string, string?>? where =
         TryRead(path, "on or off", value => SettingValueParser.Flag(TextOf(value)) ?? throw new FormatException(), out var flag)
         && flag;
 
-    public string Text(string path) => TryRead(path, "a string", TextOf, out var text) ? text : "";
+    public string Text(string path) => Printable(path, Verbatim(path));
+
+    /// <summary>Reads a string that may have any character.</summary>
+    internal string Verbatim(string path) => TryRead(path, "a string", TextOf, out var text) ? text : "";
+
+    /// <summary>Reads a password, without the line break with which a file or a Kubernetes Secret often ends.</summary>
+    internal string Password(string path)
+    {
+        var text = Verbatim(path);
+        var password = text.TrimEnd('\r', '\n');
+        // An empty password would leave the port open.
+        if (text.Length > 0 && password.Length == 0 && AreGood(path)) Mistake(path, "is only a line break");
+        return Printable(path, password);
+    }
 
     public IReadOnlyList<string> Texts(string path) =>
         TryRead(path, "a list of strings: [\"one\", \"another\"]", TextsOf, out var texts) ? texts : [];
@@ -124,6 +137,17 @@ public sealed class SettingsReader(Config config, Func<string, string?>? where =
         value.Values is [.., var _, var last] && last.IsString() && string.IsNullOrWhiteSpace(last.GetString())
             ? value.Values[..^1]
             : value.Values;
+
+    /// <summary>Rejects control characters, which come from a stray line break or a Windows path such as "data\temp".</summary>
+    private string Printable(string path, string text)
+    {
+        if (text.Any(char.IsControl) && AreGood(path))
+            Mistake(
+                path,
+                $"has the control character U+{(int)text.First(char.IsControl):X4}, such as a tab or a line break. "
+                + @"Remove it. In quotes, write a backslash as \\");
+        return text;
+    }
 
     /// <summary>Returns the name under which the effective value of a setting was given.</summary>
     private string AsGiven(string path) =>
